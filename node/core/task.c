@@ -72,29 +72,43 @@ static uint64_t line_of(const struct key *key)
     return key->low ^ key->high;
 }
 
+// NULL: the key has no line.
+static struct task *line_first(const struct node *node, const struct key *key)
+{
+    struct task *first = table_find(&node->lines, line_of(key));
+
+    check(!first || !first->front->behind);
+    return first;
+}
+
 struct task *task_join(struct node *node, struct task *task)
 {
-    struct task *last = table_find(&node->lines, line_of(&task->poll.key));
+    struct task *first = line_first(node, &task->poll.key);
 
-    task->waited = true;
-    if (!last) {
+    check(!task->front);
+    if (!first) {
+        task->front = task;
         table_set(&node->lines, line_of(&task->poll.key), task);
         return NULL;
     }
-    while (last->behind)
-        last = last->behind;
-    last->behind = task;
-    return last;
+    task->front = first->front;
+    task->front->behind = task;
+    first->front = task;
+    return task->front;
 }
 
 void task_join_first(struct node *node, struct task *task)
 {
-    struct task *first = table_find(&node->lines, line_of(&task->poll.key));
+    struct task *first = line_first(node, &task->poll.key);
 
-    task->waited = true;
+    check(!task->front);
+    task->front = first ? first->front : task;
     task->behind = first;
     table_set(&node->lines, line_of(&task->poll.key), task);
-    if (first && first->state != TASK_APPLIES) {
+    if (!first)
+        return;
+    first->front = task;
+    if (first->state != TASK_APPLIES) {
         first->state = TASK_QUEUED;
         first->number = 0;
     }
@@ -102,37 +116,43 @@ void task_join_first(struct node *node, struct task *task)
 
 bool task_is_first(const struct node *node, const struct task *task)
 {
-    return table_find(&node->lines, line_of(&task->poll.key)) == task;
+    return line_first(node, &task->poll.key) == task;
 }
 
 uint64_t task_await(struct node *node, const struct key *key)
 {
-    struct task *last = table_find(&node->lines, line_of(key));
+    struct task *first = line_first(node, key);
 
-    if (!last)
+    if (!first)
         return 0;
-    while (last->behind)
-        last = last->behind;
-    last->awaited = true;
-    return last->poll.op.id;
+    first->front->awaited = true;
+    return first->front->poll.op.id;
+}
+
+// Returns the one that has become the first; NULL: none has.
+static struct task *line_remove(struct node *node, struct task *task)
+{
+    struct task *first = line_first(node, &task->poll.key);
+    struct task *behind = task->behind;
+
+    (behind ? behind : first)->front = task->front;
+    if (task != first)
+        task->front->behind = behind;
+    else if (behind)
+        table_set(&node->lines, line_of(&task->poll.key), behind);
+    else
+        table_remove(&node->lines, line_of(&task->poll.key));
+    task->front = task->behind = NULL;
+    return task == first ? behind : NULL;
 }
 
 uint64_t task_step_out(struct node *node, struct task *task)
 {
-    struct task *at = task->waited ? table_find(&node->lines, line_of(&task->poll.key)) : NULL;
-    struct task *next = at == task ? task->behind : NULL;
+    struct task *next = task->front ? line_remove(node, task) : NULL;
 
-    if (at == task && next)
-        table_set(&node->lines, line_of(&task->poll.key), next);
-    else if (at == task)
-        table_remove(&node->lines, line_of(&task->poll.key));
-    while (at && at != task && at->behind != task)
-        at = at->behind;
-    if (at && at != task)
-        at->behind = task->behind;
     if (task->awaited)
         parked_wake(node, task->poll.op.id, 0, NULL);
-    task->awaited = task->waited = false;
+    task->awaited = false;
     return next ? next->poll.op.id : 0;
 }
 

@@ -29,8 +29,8 @@ struct task {
     struct buffer wish;   // struct request
     struct buffer write;  // struct written, encoded
     struct task *behind;  // waits for this one
+    struct task *front;   // that it waits for; of the first, the last. NULL: it is in no line
     bool found;           // its term began with it: it has no client
-    bool waited;          // those behind it wait for it
     bool ahead;           // it reads while the write before it is under way ..
     bool handed;          // .. and that is done: `write` has it
 };
