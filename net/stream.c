@@ -36,6 +36,7 @@ void hub_done(struct hub *hub)
     free(hub->memory);
     hub->memory = NULL;
     buffer_done(&hub->opened);
+    buffer_done(&hub->sealed);
     hub_set_tls(hub, NULL);
 }
 
@@ -345,7 +346,44 @@ static void write_later(struct stream *stream, struct buffer *wire, size_t sent)
         stream->output_since_ms = stream->hub->now_ms;
 }
 
-// What leaves now: what was collected, sealed where there is TLS.
+// Returns how many bytes the socket has taken. It may have been closed.
+static size_t write_some(struct stream *stream, struct slice bytes)
+{
+    uv_buf_t all = uv_buf_init((char *)(uintptr_t)bytes.data, (unsigned)bytes.size);
+    int result = uv_try_write((uv_stream_t *)&stream->handle, &all, 1);
+
+    if (result < 0 && result != UV_EAGAIN)
+        stream_close(stream, result);
+    return result > 0 ? (size_t)result : 0;
+}
+
+// Seals and sends what fits one record by the hub's buffer, which stays in the cache. What the
+// socket does not take is the connection's own again.
+static int write_record(struct stream *stream)
+{
+    struct buffer *record = &stream->hub->sealed;
+    size_t sent;
+    int err;
+
+    record->size = 0;
+    err = tls_seal_into(stream->tls, buffer_slice(&stream->output), record);
+    if (err)
+        return err;
+    sent = write_some(stream, buffer_slice(record));
+    buffer_add(&stream->tls->sealed, record->data + sent, record->size - sent);
+    return 0;
+}
+
+static int seal_output(struct stream *stream)
+{
+    size_t size = stream->output.size;
+
+    if (size > 0 && size <= TLS_RECORD && stream->tls->sealed.size == 0)
+        return write_record(stream);
+    return tls_seal(stream->tls, buffer_slice(&stream->output));
+}
+
+// What is to leave now: what was collected; with TLS sealed, and as far as it has not left by that.
 static struct buffer *wire_of(struct stream *stream)
 {
     struct tls *tls = stream->tls;
@@ -358,7 +396,7 @@ static struct buffer *wire_of(struct stream *stream)
     if (!tls)
         return &stream->output;
     if (tls->is_open) {
-        if (tls_seal(tls, buffer_slice(&stream->output)))
+        if (seal_output(stream))
             stream_close(stream, UV_EPROTO);
         buffer_reset(&stream->output, stream->keep);
         if (stream->finishing)
@@ -370,14 +408,10 @@ static struct buffer *wire_of(struct stream *stream)
 // True when all of it is out.
 static bool write_now(struct stream *stream, struct buffer *wire)
 {
-    uv_buf_t all = uv_buf_init((char *)wire->data, (unsigned)wire->size);
-    int result = uv_try_write((uv_stream_t *)&stream->handle, &all, 1);
-    size_t sent = result > 0 ? (size_t)result : 0;
+    size_t sent = write_some(stream, buffer_slice(wire));
 
-    if (result < 0 && result != UV_EAGAIN) {
-        stream_close(stream, result);
+    if (stream->closing)
         return false;
-    }
     if (sent < wire->size) {
         write_later(stream, wire, sent);
         stream_account(stream);

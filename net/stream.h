@@ -13,8 +13,8 @@
 // is there, nothing is sent. A handshake costs as much as a hundred requests, so a turn has room
 // for some of them only, and the others wait.
 //
-// A connection with nothing under way holds no buffer worth mentioning: small reads go through one
-// buffer of the hub.
+// A connection with nothing under way holds no buffer worth mentioning: small reads, and small
+// writes with TLS, go through buffers of the hub.
 #ifndef NET_STREAM_H
 #define NET_STREAM_H
 
@@ -113,6 +113,7 @@ struct hub {
     uint8_t *memory;            // read into by connections without input: it stays in the cache
     size_t read_size;
     struct buffer opened; // the same, of what TLS has decrypted
+    struct buffer sealed; // .. and of a single record on its way out
 };
 
 // The most that is read at once, in bytes, is read_size.

@@ -13,12 +13,9 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-enum {
-    RECORD = 16 << 10, // bytes that one holds at most
-    // Connections that keep OpenSSL's two buffers of a record each. To allocate them for every
-    // record costs a twentieth of it; those beyond do, for the sake of memory.
-    BUFFERED_MAX = 512
-};
+// Connections that keep OpenSSL's two buffers of a record each. To allocate them for every record
+// costs a twentieth of it; those beyond do, for the sake of memory.
+enum { BUFFERED_MAX = 512 };
 
 // ---- bytes --------------------------------------------------------------------------------------
 
@@ -41,7 +38,7 @@ static int bio_write(BIO *bio, const char *bytes, int size)
 {
     struct tls *tls = BIO_get_data(bio);
 
-    buffer_add(&tls->sealed, bytes, (size_t)size);
+    buffer_add(tls->into, bytes, (size_t)size);
     return size;
 }
 
@@ -81,6 +78,7 @@ static struct tls *tls_new(struct tls_context *context)
     BIO *bio;
 
     tls->context = tls_context_hold(context);
+    tls->into = &tls->sealed;
     tls->ssl = SSL_new(context->ssl);
     check(tls->ssl);
     bio = bio_of(tls);
@@ -193,9 +191,9 @@ int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain)
         tls->is_open = result == 1;
     }
     while (result > 0) {
-        uint8_t *room = buffer_reserve(plain, RECORD);
+        uint8_t *room = buffer_reserve(plain, TLS_RECORD);
 
-        result = SSL_read(tls->ssl, room, RECORD);
+        result = SSL_read(tls->ssl, room, TLS_RECORD);
         plain->size += result > 0 ? (size_t)result : 0;
         if (result > 0 && tls->arrived.size == 0 && !SSL_has_pending(tls->ssl))
             return 0; // that was all: to ask once more is not free
@@ -203,6 +201,7 @@ int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain)
     return judge(tls, result);
 }
 
+// Whether it has failed does not depend on older complaints, so they are not looked for.
 int tls_seal(struct tls *tls, struct slice plain)
 {
     size_t done;
@@ -210,8 +209,18 @@ int tls_seal(struct tls *tls, struct slice plain)
     check(tls->is_open);
     if (plain.size == 0)
         return 0;
-    forget_complaints();
     return SSL_write_ex(tls->ssl, plain.data, plain.size, &done) == 1 ? 0 : fail(tls);
+}
+
+int tls_seal_into(struct tls *tls, struct slice plain, struct buffer *out)
+{
+    int err;
+
+    check(tls->sealed.size == 0);
+    tls->into = out;
+    err = tls_seal(tls, plain);
+    tls->into = &tls->sealed;
+    return err;
 }
 
 void tls_finish(struct tls *tls)

@@ -17,7 +17,8 @@ struct ssl_st;
 enum {
     TLS_FIRST_BYTE = 0x16, // of a connection that begins with TLS: no other protocol of ours has it
     TLS_NAME_SIZE = 128,   // of a subject, terminated
-    TLS_WHY_SIZE = 200
+    TLS_WHY_SIZE = 200,
+    TLS_RECORD = 16 << 10 // plain bytes that one holds at most
 };
 
 struct tls {
@@ -26,6 +27,7 @@ struct tls {
     char place[TLS_PLACE_SIZE]; // the other side: with tls_connect name and address
     struct slice arrived;       // not yet read by OpenSSL
     struct buffer sealed;       // to be sent
+    struct buffer *into;        // what OpenSSL writes to: `sealed`, but within tls_seal_into
     bool is_open;               // the handshake is done
     bool is_over;               // the other side has said that nothing follows
     bool has_finished;          // we have
@@ -47,6 +49,9 @@ int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain);
 
 // Appends the bytes to `sealed`; only when is_open. ERR_PROTOCOL as above.
 int tls_seal(struct tls *tls, struct slice plain);
+
+// The same into another buffer; only while `sealed` is empty, which would have to go first.
+int tls_seal_into(struct tls *tls, struct slice plain, struct buffer *out);
 
 // Appends that nothing follows, once.
 void tls_finish(struct tls *tls);

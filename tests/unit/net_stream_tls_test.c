@@ -209,6 +209,39 @@ static void what_is_long_arrives_in_order(void **state)
     place_done(&place);
 }
 
+// Small pieces of two connections, until neither socket takes any more, and beyond.
+static void what_a_socket_leaves_of_a_record_follows(void **state)
+{
+    struct place place;
+    struct pair *pairs = place.pairs;
+    uint32_t count = 0, beyond = 0;
+
+    (void)state;
+    place_init(&place);
+    for (int i = 0; i < 2; i++) {
+        open_pair(&place, &pairs[i], "localhost");
+        TURN_UNTIL(&place, pairs[i].b.stream.tls && pairs[i].b.stream.tls->is_open);
+        stream_pause(&pairs[i].b.stream);
+    }
+    while (beyond < 3) {
+        for (uint32_t end = count + 1000; count < end; count++) {
+            buffer_add_u32(stream_output(&pairs[0].a.stream), count);
+            buffer_add_u32(stream_output(&pairs[1].a.stream), count + 1);
+        }
+        turn(&place);
+        beyond += stream_unsent(&pairs[0].a.stream) && stream_unsent(&pairs[1].a.stream);
+        assert_true(count < 100 * BIG / 4);
+    }
+    for (uint32_t i = 0; i < 2; i++) {
+        stream_resume(&pairs[i].b.stream);
+        TURN_UNTIL(&place, pairs[i].b.got.size == (size_t)count * 4 || pairs[i].b.closed);
+        assert_false(pairs[i].b.closed);
+        for (uint32_t at = 0; at < count; at++)
+            assert_true(bytes_u32(pairs[i].b.got.data + (size_t)at * 4) == at + i);
+    }
+    place_done(&place);
+}
+
 // A newcomer is told why he is sent away, in the way that he speaks.
 static void last_words_wait_for_the_first_byte(void **state)
 {
@@ -310,6 +343,7 @@ int main(void)
         cmocka_unit_test(both_kinds_come_to_one_port),
         cmocka_unit_test(the_wrong_host_hears_nothing),
         cmocka_unit_test(what_is_long_arrives_in_order),
+        cmocka_unit_test(what_a_socket_leaves_of_a_record_follows),
         cmocka_unit_test(last_words_wait_for_the_first_byte),
         cmocka_unit_test(who_does_not_speak_is_cut),
         cmocka_unit_test(handshakes_take_turns),
