@@ -81,16 +81,27 @@ static bool names_next(const struct node *node, struct reader *question, struct 
 
 // ---- taking a get -------------------------------------------------------------------------------
 
-// The first one that can be asked, as get.c would; NULL: there is none.
+static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner)
+{
+    return node_reachable(node, owner) && peer_has(node, owner, FEATURE_CONFIRM) &&
+           !member_is_dead(node, owner) && owner_serves(node, shard, owner);
+}
+
+// One that is asked in this turn anyway: gets that came together are then answered together, and
+// their client is written to once. Else the first, as get.c would; NULL: there is none.
 static struct peer *other_owner(const struct node *node, uint32_t shard)
 {
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
 
+    for (uint32_t rank = 0; rank < count && node->gathered.size; rank++) {
+        struct peer *peer = peer_find(node, owners[rank]);
+
+        if (peer && peer->gathers && can_be_asked(node, shard, peer->id))
+            return peer;
+    }
     for (uint32_t rank = 0; rank < count; rank++) {
-        if (owners[rank] != node->settings.self.id && node_reachable(node, owners[rank]) &&
-            peer_has(node, owners[rank], FEATURE_CONFIRM) && !member_is_dead(node, owners[rank]) &&
-            owner_serves(node, shard, owners[rank]))
+        if (owners[rank] != node->settings.self.id && can_be_asked(node, shard, owners[rank]))
             return peer_find(node, owners[rank]);
     }
     return NULL;

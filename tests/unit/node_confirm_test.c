@@ -7,6 +7,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -46,22 +47,27 @@ static void the_same_is_not_sent(void **state)
     world_free(world);
 }
 
-// All that come in one turn are asked about together.
+// All that come in one turn are asked about together, whichever owner is the first of each.
 static void gets_of_a_turn_share_a_question(void **state)
 {
     struct world *world = world_of(52);
-    struct request get = query_get("k");
+    struct request gets[GETS];
     uint64_t tickets[GETS], asked;
+    char keys[GETS][8];
 
     (void)state;
-    query_put_ok(world, 0, "k", "value");
-    query_expect(world, 0, "k", "value");
+    for (uint32_t i = 0; i < GETS; i++) {
+        snprintf(keys[i], sizeof keys[i], "k%u", i);
+        query_put_ok(world, 0, keys[i], "value");
+        gets[i] = query_get(keys[i]);
+    }
+    query_expect(world, 0, keys[0], "value");
     world_run(world, 1000000);
     asked = world_sent(world, MESSAGE_CONFIRM);
     for (uint32_t i = 0; i < GETS - 1; i++)
-        tickets[i] = world_request_of_turn(world, 0, &get);
+        tickets[i] = world_request_of_turn(world, 0, &gets[i]);
     assert_int_equal(world_sent(world, MESSAGE_CONFIRM), asked);
-    tickets[GETS - 1] = world_request(world, 0, &get);
+    tickets[GETS - 1] = world_request(world, 0, &gets[GETS - 1]);
     assert_int_equal(world_sent(world, MESSAGE_CONFIRM), asked + 1);
     for (uint32_t i = 0; i < GETS; i++) {
         struct world_reply reply = world_wait(world, tickets[i]);
