@@ -13,7 +13,8 @@
  *
  * More than half of the key's owners must be reachable, else it is QUORATE_UNAVAILABLE at once.
  * Where the condition does not hold the error is QUORATE_PRECONDITION, nothing was written, and the
- * result has `found`, `values` and `context` as a get would show them now.
+ * result has `found`, `values` and `context` as a get would show them now. For a user who may not
+ * read the key it has none of them.
  *
  * When `unknown` is set, the write may have been done, or may still be. The library does not ask
  * again, since it would then meet its own value. Ask the node that was asked (`address` of the

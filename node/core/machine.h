@@ -55,6 +55,7 @@ struct peer {
 // Who gets the reply: a client of ours by ticket, or a peer that forwarded its client's request.
 struct origin {
     enum { ORIGIN_NONE, ORIGIN_CLIENT, ORIGIN_PEER } kind;
+    bool may_not_read; // the client is not told what is there when his condition does not hold
     uint64_t id;       // ticket, or the peer's op
     uint64_t peer;     // node id
     uint64_t since_us; // when the request came, however often it has begun anew since

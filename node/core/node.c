@@ -136,7 +136,8 @@ static void led_message(struct node *node, uint64_t from, const struct message *
 
 static void forwarded_step(struct node *node, uint64_t from, const struct message *message)
 {
-    struct origin origin = {ORIGIN_PEER, message->op, from, node->now_us};
+    struct origin origin = {
+        .kind = ORIGIN_PEER, .id = message->op, .peer = from, .since_us = node->now_us};
 
     request_step(node, &origin, message->request);
 }
@@ -256,7 +257,7 @@ static void upkeep(struct node *node)
 
 const struct actions *node_step(struct node *node, const struct event *event)
 {
-    struct origin origin = {ORIGIN_CLIENT, event->ticket, 0, 0};
+    struct origin origin = {.kind = ORIGIN_CLIENT, .id = event->ticket};
 
     arena_reset(&node->arena);
     node->actions.count = 0;

@@ -47,10 +47,22 @@ void reply_outcome(struct node *node, const struct op *op, struct reply *reply)
     reply_send(node, &op->origin, reply);
 }
 
+// The error and its sentence, without the values and the context that came with them.
+static const struct reply *reply_bare(struct node *node, const struct reply *reply)
+{
+    struct reply *bare = reply_new(node, reply->method);
+
+    bare->err = reply->err;
+    bare->text = reply->text;
+    return bare;
+}
+
 void reply_send(struct node *node, const struct origin *origin, const struct reply *reply)
 {
     struct action *action;
 
+    if (reply->err == ERR_PRECONDITION && origin->may_not_read)
+        reply = reply_bare(node, reply);
     if (reply->err)
         node->counts.refused += 1;
     if (reply->err && origin->kind == ORIGIN_CLIENT)

@@ -271,15 +271,17 @@ static int context_refusal(struct node *node, const struct event *event, const c
 
 void request_asked(struct node *node, const struct origin *origin, const struct event *event)
 {
+    struct origin asker = *origin;
     const char *text;
     int err = rights_refusal(node, &event->who, event->request, &text);
 
+    asker.may_not_read = rights_hide_key(node, &event->who, event->request);
     if (!err)
         err = context_refusal(node, event, &text);
     if (err)
         reply_error(node, origin, event->request->method, err, text);
     else
-        request_step(node, origin, event->request);
+        request_step(node, &asker, event->request);
 }
 
 // ---- beginning anew -----------------------------------------------------------------------------

@@ -165,6 +165,13 @@ int rights_refusal(struct node *node, const struct identity *who, const struct r
     return refusal(node, who, &rule, request, out_text);
 }
 
+bool rights_hide_key(const struct node *node, const struct identity *who,
+                     const struct request *request)
+{
+    return request->condition != CONDITION_NONE && node->access.is_on && !who->is_node &&
+           !is_allowed(&node->access, who->user, &rules[METHOD_GET], request);
+}
+
 int rights_refusal_in(struct node *node, const struct identity *who, unsigned rights,
                       struct slice bucket, const char **out_text)
 {

@@ -9,8 +9,12 @@
 int rights_refusal(struct node *node, const struct identity *who, const struct request *request,
                    const char **out_text);
 
-// The same of what is asked in other words than those of the machine: `rights` for a whole bucket;
-// 0: any of them there; without a bucket: to be a user at all.
+// True when the request states a condition about a key that who asks may not read.
+bool rights_hide_key(const struct node *node, const struct identity *who,
+                     const struct request *request);
+
+// As rights_refusal, of what is asked in other words than those of the machine: `rights` for a
+// whole bucket; 0: any of them there; without a bucket: to be a user at all.
 int rights_refusal_in(struct node *node, const struct identity *who, unsigned rights,
                       struct slice bucket, const char **out_text);
 

@@ -5,6 +5,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stddef.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -143,6 +144,18 @@ static int refusal(struct world *world, const char *name, const struct request *
     return refusal_of(world, 1, name, request);
 }
 
+static void expect_may(struct world *world, const struct request *request, const char *may,
+                       const char *what)
+{
+    for (int who = 0; who < ASKERS; who++) {
+        int err = refusal(world, askers[who], request);
+
+        if (err != (may[who] == 'y' ? 0 : ERR_DENIED))
+            fail_msg("%s (%s) by %s: %s", method_name(request->method), what,
+                     *askers[who] ? askers[who] : "nobody", err_code(err));
+    }
+}
+
 static void each_method_asks_for_its_right(void **state)
 {
     struct world *world = world_of(1);
@@ -154,17 +167,77 @@ static void each_method_asks_for_its_right(void **state)
         struct request request = request_of(table[i].method, table[i].variant);
 
         seen[table[i].method] = true;
-        for (int who = 0; who < ASKERS; who++) {
-            int err = refusal(world, askers[who], &request);
-
-            if (err != (table[i].may[who] == 'y' ? 0 : ERR_DENIED))
-                fail_msg("%s (%d) by %s: %s", method_name(table[i].method), table[i].variant,
-                         *askers[who] ? askers[who] : "nobody", err_code(err));
-        }
+        expect_may(world, &request, table[i].may, table[i].variant ? "its variant" : "plain");
     }
     for (int method = 0; method < METHOD_COUNT; method++) {
         if (!seen[method])
             fail_msg("%s is missing in the table", method_name((enum method)method));
+    }
+    world_free(world);
+}
+
+// Each action that does not stand in the table, also one that is yet to come, is for admins of all.
+static void each_action_asks_for_its_right(void **state)
+{
+    struct world *world = world_of(1);
+    struct request request = request_of(METHOD_PLAN, 0);
+
+    (void)state;
+    people(world);
+    for (request.plan = PLAN_ADD; plan_action_names[request.plan]; request.plan++)
+        expect_may(world, &request, "-----y", plan_action_names[request.plan]);
+    for (enum access_action action = 0; access_action_names[action]; action++) {
+        request = wish_of(action, "someone");
+        request.bucket = slice_of_text("b"); // its admin gives no rights in it
+        expect_may(world, &request, "-----y", access_action_names[action]);
+    }
+    world_free(world);
+}
+
+static void no_flag_changes_who_may(void **state)
+{
+    static const size_t flags[] = {
+        offsetof(struct request, has_token), offsetof(struct request, latest),
+        offsetof(struct request, strict),    offsetof(struct request, explain),
+        offsetof(struct request, counts),    offsetof(struct request, reset)};
+    struct world *world = world_of(1);
+
+    (void)state;
+    people(world);
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+        struct request request;
+
+        for (size_t flag = 0; flag < sizeof flags / sizeof *flags; flag++) {
+            request = request_of(table[i].method, table[i].variant);
+            *((bool *)&request + flags[flag]) = true;
+            expect_may(world, &request, table[i].may, "with a flag");
+        }
+        request = request_of(table[i].method, table[i].variant);
+        while (request.condition++ < CONDITION_ANY)
+            expect_may(world, &request, table[i].may, "with a condition");
+    }
+    world_free(world);
+}
+
+// Through each node: one leads the shard, the others hand its reply on.
+static void a_refused_condition_shows_values_to_readers_only(void **state)
+{
+    struct world *world = world_of(2);
+    struct request put = query_put("k", "secret");
+
+    (void)state;
+    put.condition = CONDITION_ABSENT;
+    people(world);
+    assert_int_equal(ask(world, 0, &put, user_of("writer")).err, 0);
+    for (uint32_t node = 0; node < 3; node++) {
+        struct world_reply reply = ask(world, node, &put, user_of("writer"));
+
+        assert_int_equal(reply.err, ERR_PRECONDITION);
+        assert_int_equal(reply.reply->version_count, 0);
+        assert_int_equal(reply.reply->token.size, 0);
+        reply = ask(world, node, &put, user_of("keeper"));
+        assert_int_equal(reply.err, ERR_PRECONDITION);
+        assert_int_equal(reply.reply->version_count, 1);
     }
     world_free(world);
 }
@@ -518,6 +591,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_method_asks_for_its_right),
+        cmocka_unit_test(each_action_asks_for_its_right),
+        cmocka_unit_test(no_flag_changes_who_may),
+        cmocka_unit_test(a_refused_condition_shows_values_to_readers_only),
         cmocka_unit_test(requests_are_refused_where_they_enter),
         cmocka_unit_test(a_prefix_of_names_is_not_one_of_records),
         cmocka_unit_test(a_node_that_was_away_learns_it),
