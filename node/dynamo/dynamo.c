@@ -58,6 +58,11 @@ void dynamo_free(struct dynamo *dynamo)
     free(dynamo);
 }
 
+const char *dynamo_operation_name(size_t index)
+{
+    return index < sizeof operations / sizeof operations[0] ? operations[index].name : NULL;
+}
+
 static const struct named *operation_find(struct slice target)
 {
     size_t size = sizeof version - 1;

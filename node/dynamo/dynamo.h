@@ -26,6 +26,9 @@ enum dynamo_right {
     DYNAMO_ADMIN  // to change the table itself
 };
 
+// The names of all operations, from 0 on; then NULL.
+const char *dynamo_operation_name(size_t index);
+
 struct dynamo_request {
     struct slice target; // the header X-Amz-Target: DynamoDB_20120810.GetItem
     struct slice body;

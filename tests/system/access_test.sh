@@ -102,6 +102,20 @@ for n in 1 2 3; do
     by bob 0 -e "$endpoint" cluster status
     by bob 7 -e "$endpoint" user list
 done
+says_nothing_of() {
+    [[ $out != *"$1"* ]] || fail "'$1' is shown: $out"
+}
+
+# Who may write and not read is shown no value.
+by root 0 put -b inbox k hidden
+by root 0 user grant bob write inbox
+by bob 7 -f json put -b inbox k v --if-absent --explain
+has 'there is a value already'
+says_nothing_of hidden
+by bob 0 -f json expire -b inbox k --ttl 1h --explain
+says_nothing_of hidden
+by root 0 user revoke bob write inbox
+
 by ada 0 keys -b people
 has a:1
 by root 0 user list
@@ -179,6 +193,13 @@ asks 200 / -u "bob:${passwords[bob]}"
 asks 200 /cluster.json -u "bob:${passwords[bob]}"
 asks 200 /metrics -u "bob:${passwords[bob]}"
 
+# Nothing that a node tells of itself has a password in it, and none stands in its command line.
+by root 0 -f json cluster status
+out+=$(cat body "/proc/${node_pids[1]}/cmdline" | tr '\0' ' ')
+for user in "${!passwords[@]}"; do
+    says_nothing_of "${passwords[$user]}"
+done
+
 redis '-NOAUTH Authentication required.' 'GET k'
 redis $'+OK\n$1\nv\n+OK' 'AUTH bob builder' 'GET k' 'SET k w'
 redis "$wrong"$'\n-NOAUTH Authentication required.' 'AUTH bob wrong' 'GET k'
@@ -193,8 +214,12 @@ has '2 of 3 members have it'
 by ada 7 get -b people a:1
 by root 0 user remove bob
 by bob 7 get -b people b:1
-node_start 3 "$QUORATE_BIN/quorate-node"
+node_start 3 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --http-open metrics
 node_ready 3
+http=$(sed -n 's/^http=//p' ports3)
+asks 200 /metrics
+asks 200 /healthz
+asks 401 /cluster.json
 passwords[ada]=countess-2
 for ((i = 0; i < 200; i++)); do
     QUORATE_USER=ada QUORATE_PASSWORD=countess-2 timeout 20 "$QUORATE_BIN/quorate" \
@@ -211,8 +236,12 @@ has 'nobody would be left'
 echo 'root:found again' >admin
 chmod 600 admin
 node_stop 3
-node_start 3 "$QUORATE_BIN/quorate-node" --admin admin
+node_start 3 "$QUORATE_BIN/quorate-node" --admin admin --http 127.0.0.1:0 --http-open none
 node_ready 3
+http=$(sed -n 's/^http=//p' ports3)
+asks 401 /metrics
+asks 401 /healthz
+asks 401 /readyz
 for ((i = 0; i < 200; i++)); do
     grep -q 'root is an admin with the password in that file' n3.log && break
     sleep 0.05

@@ -32,5 +32,10 @@ roll "${files[@]}" --tls required
 grep -q 'it speaks no TLS\|is refused' n?.log && fail "somebody was refused: $(grep refused n?.log)"
 roll "${files[@]}" --tls offered
 client_end 'TLS is required, and is not'
+
+unset QUORATE_TLS_CA QUORATE_TLS_CERT
+client_begin
+roll --tls off
+client_end 'TLS goes'
 node_stop 1 2 3
 [ "$failures" = 0 ]

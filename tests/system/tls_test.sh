@@ -108,7 +108,9 @@ out=$(curl -s --cacert ca.crt "https://$http/kv/default/k")
 out=$(curl -s "http://$http/kv/default/k")
 has 'this node speaks TLS only'
 out=$(curl -s --cacert ca.crt "https://$http/metrics")
-has 'quorate_certificate_end_seconds '
+days=$(awk -v now="$(date +%s)" '$1 == "quorate_certificate_end_seconds" {
+    printf "%.0f", ($2 - now) / 86400 }' <<<"$out")
+[ "$days" = 10 ] || fail "by the metrics the certificate ends in '$days' days"
 
 # ---- the other clients ---------------------------------------------------------------------------
 

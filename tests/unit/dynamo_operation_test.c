@@ -320,54 +320,76 @@ static void test_tables_away(void **state)
     c->memory.before = NULL;
 }
 
+#define KEY "'Key':{'pk':{'S':'a'}}"
+#define ARN "{'ResourceArn':'arn:aws:dynamodb:x:0:table/plain'"
+static const struct {
+    const char *operation;
+    const char *body;
+    unsigned rights;
+} needs[] = {
+    {"GetItem", "{'TableName':'plain'," KEY "}", 1 << DYNAMO_READ},
+    {"GetItem", "{'TableName':'plain','RequestItems':{}," KEY "}", 1 << DYNAMO_READ},
+    {"GetItem", "{'TableName':'plain','ResourceArn':'x/other'," KEY "}", 1 << DYNAMO_READ},
+    {"Query",
+     "{'TableName':'plain','KeyConditionExpression':'pk=:p',"
+     "'ExpressionAttributeValues':{':p':{'S':'a'}}}",
+     1 << DYNAMO_READ},
+    {"Scan", "{'TableName':'plain'}", 1 << DYNAMO_READ},
+    {"BatchGetItem",
+     "{'RequestItems':{'ranged':{'Keys':[{'pk':{'S':'a'},'sk':{'N':'1'}}]},"
+     "'plain':{'Keys':[{'pk':{'S':'a'}}]}}}",
+     1 << DYNAMO_READ},
+    {"PutItem", "{'TableName':'plain','Item':{'pk':{'S':'a'}}}", 1 << DYNAMO_WRITE},
+    {"DeleteItem", "{'TableName':'plain','ReturnValues':'NONE'," KEY "}", 1 << DYNAMO_WRITE},
+    {"UpdateItem", "{'TableName':'plain'," KEY "}", 1 << DYNAMO_WRITE},
+    {"UpdateItem", "{'TableName':'plain','ReturnValues':'ALL_NEW'," KEY "}",
+     1 << DYNAMO_WRITE | 1 << DYNAMO_READ},
+    {"BatchWriteItem", "{'RequestItems':{'plain':[{'DeleteRequest':{" KEY "}}]}}",
+     1 << DYNAMO_WRITE},
+    {"DescribeTable", "{'TableName':'plain'}", 1 << DYNAMO_SEE},
+    {"ListTagsOfResource", ARN "}", 1 << DYNAMO_SEE},
+    {"TagResource", ARN ",'Tags':[{'Key':'a','Value':'b'}]}", 1 << DYNAMO_ADMIN},
+    {"UntagResource", ARN ",'TagKeys':['a']}", 1 << DYNAMO_ADMIN},
+    {"DescribeTimeToLive", "{'TableName':'plain'}", 1 << DYNAMO_SEE},
+    {"UpdateTimeToLive",
+     "{'TableName':'plain','TimeToLiveSpecification':{'Enabled':true,'AttributeName':'t'}}",
+     1 << DYNAMO_ADMIN},
+    {"UpdateTable", "{'TableName':'plain','BillingMode':'PAY_PER_REQUEST'}", 1 << DYNAMO_ADMIN},
+    {"DescribeLimits", "{}", 1 << DYNAMO_ANY},
+    {"ListTables", "{}", 1 << DYNAMO_ANY},
+    {"DeleteTable", "{'TableName':'plain'}", 1 << DYNAMO_ADMIN},
+    {"CreateTable",
+     "{'TableName':'plain','KeySchema':[{'AttributeName':'pk','KeyType':'HASH'}],'BillingMode':"
+     "'PAY_PER_REQUEST','AttributeDefinitions':[{'AttributeName':'pk','AttributeType':'S'}]}",
+     1 << DYNAMO_ADMIN},
+};
+
+enum { NEEDS = sizeof needs / sizeof *needs };
+
 // Each operation asks for its right to each table that it names, and for no other.
 static void test_rights(void **state)
 {
-#define KEY "'Key':{'pk':{'S':'a'}}"
-#define ARN "{'ResourceArn':'arn:aws:dynamodb:x:0:table/plain'"
-    static const struct {
-        const char *operation;
-        const char *body;
-        unsigned rights;
-    } rows[] = {
-        {"GetItem", "{'TableName':'plain'," KEY "}", 1 << DYNAMO_READ},
-        {"GetItem", "{'TableName':'plain','RequestItems':{}," KEY "}", 1 << DYNAMO_READ},
-        {"GetItem", "{'TableName':'plain','ResourceArn':'x/other'," KEY "}", 1 << DYNAMO_READ},
-        {"Query",
-         "{'TableName':'plain','KeyConditionExpression':'pk=:p',"
-         "'ExpressionAttributeValues':{':p':{'S':'a'}}}",
-         1 << DYNAMO_READ},
-        {"Scan", "{'TableName':'plain'}", 1 << DYNAMO_READ},
-        {"BatchGetItem",
-         "{'RequestItems':{'ranged':{'Keys':[{'pk':{'S':'a'},'sk':{'N':'1'}}]},"
-         "'plain':{'Keys':[{'pk':{'S':'a'}}]}}}",
-         1 << DYNAMO_READ},
-        {"PutItem", "{'TableName':'plain','Item':{'pk':{'S':'a'}}}", 1 << DYNAMO_WRITE},
-        {"DeleteItem", "{'TableName':'plain','ReturnValues':'NONE'," KEY "}", 1 << DYNAMO_WRITE},
-        {"UpdateItem", "{'TableName':'plain'," KEY "}", 1 << DYNAMO_WRITE},
-        {"UpdateItem", "{'TableName':'plain','ReturnValues':'ALL_NEW'," KEY "}",
-         1 << DYNAMO_WRITE | 1 << DYNAMO_READ},
-        {"BatchWriteItem", "{'RequestItems':{'plain':[{'DeleteRequest':{" KEY "}}]}}",
-         1 << DYNAMO_WRITE},
-        {"DescribeTable", "{'TableName':'plain'}", 1 << DYNAMO_SEE},
-        {"ListTagsOfResource", ARN "}", 1 << DYNAMO_SEE},
-        {"TagResource", ARN ",'Tags':[{'Key':'a','Value':'b'}]}", 1 << DYNAMO_ADMIN},
-        {"ListTables", "{}", 1 << DYNAMO_ANY},
-        {"DeleteTable", "{'TableName':'plain'}", 1 << DYNAMO_ADMIN},
-    };
     struct dynamo_client *c = *state;
 
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+    for (size_t i = 0; i < NEEDS; i++) {
         for (unsigned right = DYNAMO_ANY; right <= DYNAMO_ADMIN; right++) {
-            c->denied = 1U << right & rows[i].rights;
+            c->denied = 1U << right & needs[i].rights;
             if (c->denied)
-                dynamo_client_assert(c, rows[i].operation, rows[i].body,
+                dynamo_client_assert(c, needs[i].operation, needs[i].body,
                                      "com.amazon.coral.service#AccessDeniedException");
         }
-        c->denied = ~rows[i].rights;
-        dynamo_client_ask(c, rows[i].operation, rows[i].body);
+        c->denied = ~needs[i].rights;
+        dynamo_client_ask(c, needs[i].operation, needs[i].body);
         if (c->status != 200)
-            fail_msg("%s: %s", rows[i].operation, (char *)c->body.data);
+            fail_msg("%s: %s", needs[i].operation, (char *)c->body.data);
+    }
+    for (size_t i = 0; dynamo_operation_name(i); i++) {
+        size_t at = 0;
+
+        while (at < NEEDS && strcmp(needs[at].operation, dynamo_operation_name(i)) != 0)
+            at++;
+        if (at == NEEDS)
+            fail_msg("%s is missing in the table", dynamo_operation_name(i));
     }
 }
 
