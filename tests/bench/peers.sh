@@ -5,6 +5,7 @@
 # same number of copies, the same values, the same connections, and the same promise when a write is
 # answered. Each round measures all of them, every second one in the other order.
 #   make bench-peers            ROUNDS=5 DURATION=2 CONNECTIONS=64 SIZE=100 KEYS=20000
+#                               PARTS='durable conditional interval reads'
 # Redis is driven by `quorate bench --protocol redis`, and so are nodes of quorate as Redis clients see
 # them; etcd over gRPC by tests/bench/etcd_main.c.
 set -u
@@ -17,10 +18,25 @@ duration=${DURATION:-2}
 connections=${CONNECTIONS:-64}
 size=${SIZE:-100}
 keys=${KEYS:-20000}
+parts=${PARTS:-durable conditional interval reads}
 settle=${SETTLE:-2} # after writes, whose servers may tidy up yet
 shared="--connections $connections --depth 1 --value-size $size --keys $keys --warm-up 0.5"
 
+for part in $parts; do
+    [[ $part =~ ^(durable|conditional|interval|reads)$ ]] ||
+        bench_fail "PARTS: there is no $part: take durable, conditional, interval or reads"
+done
+
 has() { command -v "$1" >/dev/null; }
+
+# wants PART...: one of them is to be measured.
+wants() {
+    local part
+    for part in "$@"; do
+        [[ " $parts " == *" $part "* ]] && return
+    done
+    return 1
+}
 
 # Numbers with commas between them.
 joined() { (IFS=, && echo "$*"); }
@@ -104,6 +120,7 @@ quorate_start() {
     bench_load --endpoint "$cluster_endpoints" $shared
     # shellcheck disable=SC2086
     bench_load --protocol redis --endpoint "$resp_endpoints" $shared
+    wants interval || return 0
     cluster_start quorate-interval 3 --durability interval=1000
     # shellcheck disable=SC2086
     bench_load --endpoint "$cluster_endpoints" $shared
@@ -111,7 +128,8 @@ quorate_start() {
 
 # one GROUP ROUND WORK: a run of quorate bench, or of etcd_main.
 one() {
-    local group=$1 round=$2 work=$3 options
+    local group=$1 round=$2 work=$3 options keys=$keys
+    [[ $work != *-one-key ]] || keys=1
     progress "$group: round $round of $rounds, $work"
     case $work in
     echo | fanout | fanout-log) options="--workload write --floor $work" ;;
@@ -123,7 +141,9 @@ one() {
         options="--workload read --r ${work#quorate-r} --endpoint $sync_endpoints"
         options+=" --watch $sync_pids"
         ;;
-    quorate-if) options="--workload write --conditional --endpoint $sync_endpoints --watch $sync_pids" ;;
+    quorate-if | quorate-if-one-key) # a write that is refused fails the run
+        options="--workload write --conditional --endpoint $sync_endpoints --watch $sync_pids"
+        ;;
     quorate-resp-set | quorate-resp-get)
         options="--protocol redis --endpoint $resp_endpoints --watch $sync_pids --workload"
         options+=" $([ "$work" = quorate-resp-set ] && echo write || echo read)"
@@ -137,14 +157,15 @@ one() {
         options+=" --watch $(joined "${redis_pids[@]}")"
         ;;
     etcd-*)
-        bench_take "$group" "$work" "$round" "$bench_programs/etcd_main" "${work#etcd-}" \
+        options=${work%-one-key}
+        bench_take "$group" "$work" "$round" "$bench_programs/etcd_main" "${options#etcd-}" \
             "$etcd_leader" "$connections" "$keys" "$size" "$(printf '%.0f' "$duration")" \
             "$(joined "${etcd_pids[@]}")"
         return
         ;;
     esac
     # shellcheck disable=SC2086
-    bench_run "$group" "$work" "$round" $options $shared --duration "$duration"
+    bench_run "$group" "$work" "$round" $options $shared --keys "$keys" --duration "$duration"
 }
 
 # group TITLE FLOORS WORK...
@@ -169,12 +190,12 @@ say
 say "$connections connections x 1, values of $size B, $keys keys, three copies of each; medians of" \
     "$rounds rounds of $duration s (etcd: whole seconds). CPU is that of all servers, the replicas included."
 say '- quorate: three nodes, each request to an owner of its key; resp: by the protocol of Redis.'
-if has redis-server && has redis-cli; then
+if wants durable interval reads && has redis-server && has redis-cli; then
     say "- $(redis-server --version | awk '{ print $1, $3 }'): a primary and two replicas, all with" \
         "--appendonly yes, --appendfsync always (or everysec), no snapshots; a write is SET and WAIT 1, a read is GET at the primary." \
         'A replica with appendfsync always syncs before it acknowledges.'
     redis_start
-else
+elif wants durable interval reads; then
     say '- redis-server or redis-cli is missing and left out.'
 fi
 if has etcd && has etcdctl; then
@@ -188,13 +209,16 @@ say
 quorate_start
 # shellcheck disable=SC2046
 {
-    group 'Writes, durable on two of three disks before the answer' 'echo fanout-log quorate-sync' \
+    wants durable && group 'Writes, durable on two of three disks before the answer' \
+        'echo fanout-log quorate-sync' \
         echo fanout-log quorate-sync quorate-resp-set $(redis_works always) $(etcd_works put)
-    group 'Writes if the key is there: one winner' 'quorate-sync' quorate-sync quorate-if \
-        $(etcd_works txn)
-    group 'Writes, two of three have it before the answer; on disk within a second' \
+    wants conditional && group 'Writes if the key is there: one winner' \
+        "quorate-sync $(etcd_works txn)" \
+        quorate-sync quorate-if quorate-if-one-key $(etcd_works txn txn-one-key)
+    wants interval && group 'Writes, two of three have it before the answer; on disk within a second' \
         'echo fanout quorate-interval' echo fanout quorate-interval $(redis_works everysec)
-    group 'Reads (r1 of quorate, redis and local of etcd ask one copy)' 'echo quorate-r1 quorate-r2' \
+    wants reads && group 'Reads (r1 of quorate, redis and local of etcd ask one copy)' \
+        'echo quorate-r1 quorate-r2' \
         echo quorate-r1 quorate-r2 quorate-resp-get $(redis_works get) $(etcd_works local get)
 }
 say "The host took $(bench_stolen "$times") % of the processors' time meanwhile."

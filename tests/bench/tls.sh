@@ -3,7 +3,8 @@
 #
 # What TLS costs. Reads and writes of two clusters take turns, one with TLS everywhere and one without;
 # then reads at a fixed rate, without and with 10,000 handshakes within 30 seconds beside them.
-#   make bench-tls              ROUNDS=5, DURATION=5 seconds each, SHAPE=64x16, SIZE=100, KEYS=100000
+#   make bench-tls              ROUNDS=5, DURATION=5 seconds each, SHAPE=64x16, SIZE=100, KEYS=100000,
+#                               PARTS='read write handshakes'
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -11,7 +12,12 @@ cd "$(dirname "$0")/../.." || exit 1
 
 rounds=${ROUNDS:-5} duration=${DURATION:-5} shape=${SHAPE:-64x16}
 shared=(--keys "${KEYS:-100000}" --value-size "${SIZE:-100}" --warm-up 1)
+parts=${PARTS:-read write handshakes}
 ca=$bench_dir/ca.crt
+for part in $parts; do
+    [[ $part =~ ^(read|write|handshakes)$ ]] ||
+        bench_fail "PARTS: there is no $part: take read, write or handshakes"
+done
 
 with_tls() {
     QUORATE_TLS_CA=$ca QUORATE_TLS_CERT=$bench_dir/n.pem "$@"
@@ -38,7 +44,8 @@ compare() {
     done >"$bench_dir/$work"
     say "$work: $(median <"$bench_dir/$work") of the rate without TLS" \
         "($(cut -d ' ' -f 2 "$bench_dir/$work" | median)/s and" \
-        "$(cut -d ' ' -f 3 "$bench_dir/$work" | median)/s)"
+        "$(cut -d ' ' -f 3 "$bench_dir/$work" | median)/s); rounds:" \
+        "$(cut -d ' ' -f 1 "$bench_dir/$work" | paste -sd ' ')"
 }
 
 # How long reads take at 500 a second.
@@ -69,6 +76,6 @@ with_tls cluster_start sealed 3 --tls required --tls-ca "$ca" --tls-cert "$bench
 sealed=$cluster_endpoints
 bench_load -e "$plain" "${shared[@]}"
 with_tls bench_load -e "$sealed" "${shared[@]}"
-compare read
-compare write
-handshakes
+for part in $parts; do
+    if [ "$part" = handshakes ]; then handshakes; else compare "$part"; fi
+done
