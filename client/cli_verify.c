@@ -353,8 +353,12 @@ static void lacks_count(struct shard_copies *copies)
 
     for (uint32_t i = 0; i < copies->count; i++)
         clock_join(&all, &copies->copies[i].clock);
-    for (uint32_t i = 0; i < copies->count; i++)
-        copies->copies[i].lacks = clock_size(&all) - copies->copies[i].seen;
+    // Counted, not subtracted: a clock that is not folded yet lacks nothing for that.
+    for (uint32_t i = 0; i < copies->count; i++) {
+        uint64_t seen = copies->copies[i].seen;
+
+        copies->copies[i].lacks = clock_size(&all) > seen ? clock_size(&all) - seen : 0;
+    }
     clock_done(&all);
 }
 

@@ -106,6 +106,7 @@ static const struct command commands[] = {
      "  label NAME --zone Z --host H  where it stands\n"
      "  copies NUMBER                 of each key\n"
      "  double                        twice as many shards\n"
+     "  fold                          shorter tokens: ended runs of nodes leave them\n"
      "  show                          what is staged, and what it leads to\n"
      "  commit [--wait]               do it\n"
      "  abort                         drop it; with nothing staged, what has not\n"

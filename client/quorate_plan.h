@@ -84,8 +84,8 @@ struct quorate_plan {
 int quorate_plan_show(struct quorate_client *client, struct quorate_result **out);
 
 /* Stages one more step: "join n4", "leave n2", "replace n3 n7", "remove n3 --dead",
-   "weight n1 200", "label n1 --zone b --host h2", "copies 3", "double". QUORATE_INVALID: it cannot
-   be done, and is not staged. */
+   "weight n1 200", "label n1 --zone b --host h2", "copies 3", "double", "fold". QUORATE_INVALID: it
+   cannot be done, and is not staged. */
 int quorate_plan_add(struct quorate_client *client, const char *step, struct quorate_result **out);
 
 /* Makes it the next record of the cluster, which more than half of the members must accept;

@@ -56,6 +56,9 @@ struct quorate_status {
     uint32_t shards_waiting;
     const char *waits_for; /* names of those owners that are away; "": none is */
     uint64_t digest;       /* of the topology that it follows */
+    /* Runs of nodes that have ended make tokens longer, until the clocks are folded. */
+    uint32_t ended_runs; /* in the clock that has most */
+    uint32_t era;        /* how often that was done */
 };
 
 #endif

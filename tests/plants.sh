@@ -6,8 +6,8 @@
 #                        the plant build from seed 1 on until a seed is bad, SEEDS (10000) at most, and
 #                        writes to tests/plants.txt which seed and after how many
 #   plants.sh --names    their names
-#   plants.sh --moves NAME   the knob moves-ms of its runs: only bugs called moves-... or winner-...
-#                        need changes of the cluster
+#   plants.sh --knobs NAME   the knobs of its runs: only bugs called moves-..., winner-..., dead-...
+#                        or fold-... need changes of the cluster
 #   plants.sh --apply    copies the sources that tests/plants.patch changes to build/plant/src and
 #                        changes them there
 #   plants.sh --save     writes the patch anew: what build/plant/src differs in from the sources
@@ -24,10 +24,12 @@ names() {
     grep -hoE '^\+.*planted\("[a-z-]+"\)' "$patch" | sed 's/.*planted("\(.*\)".*/\1/' | sort -u
 }
 
-moves() {
+knobs() {
     case $1 in
-    moves-* | winner-*) echo 2000 ;;
-    *) echo 0 ;;
+    moves-* | winner-*) echo moves-ms=2000,bury=0,fold-ms=0 ;;
+    dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
+    fold-*) echo moves-ms=0,old=0,fold-ms=500 ;;
+    *) echo moves-ms=0,fold-ms=0 ;;
     esac
 }
 
@@ -53,10 +55,10 @@ save() {
 head_lines() {
     cat <<'END'
 # Planted bugs (tests/lib/plant.h) and how `quorate-sim check` finds them, from a cold start: seeds
-# 1, 2, .. with the knobs that it draws, and moves-ms=0, or 2000 for those called moves-... and
-# winner-... A dash: not found so; a story may show it (docs/stories.md), or a seed that a larger
+# 1, 2, .. with the knobs that it draws, and KNOBS as `tests/plants.sh --knobs name` says them.
+# A dash: not found so; a story may show it (docs/stories.md), or a seed that a larger
 # campaign has found. Written by `make plants`. Again: in the plant build,
-#     QUORATE_PLANT=name build/plant/bin/quorate-sim check --replay SEED --set moves-ms=0
+#     QUORATE_PLANT=name build/plant/bin/quorate-sim check --replay SEED --set KNOBS
 #
 # plant                  seed  after  finding
 END
@@ -67,7 +69,7 @@ shows() {
     local seed
     seed=$(awk -v name="$1" '$1 == name { print $2 }' "$file")
     [[ $seed == [0-9]* ]] && ! QUORATE_PLANT=$1 "$program" check --seeds "$seed..$seed" \
-        --set "moves-ms=$(moves "$1")" --no-shrink --no-progress >/dev/null
+        --set "$(knobs "$1")" --no-shrink --no-progress >/dev/null
 }
 
 # search NAME: prints its line of plants.txt.
@@ -75,7 +77,7 @@ search() {
     local output found seed why
 
     output=$(QUORATE_PLANT=$1 timeout "${LIMIT:-1200}" "$program" check --seeds "$seeds" \
-        --set "moves-ms=$(moves "$1")" --no-shrink --no-progress)
+        --set "$(knobs "$1")" --no-shrink --no-progress)
     if [ $? = 8 ]; then
         found=$(sed -n 's/^\([0-9]*\) seeds, .*/\1/p' <<<"$output")
         seed=$(sed -n 's/^seed \([0-9]*\): .*/\1/p' <<<"$output" | head -n 1)
@@ -106,7 +108,7 @@ search_all() {
 
 case ${1:-} in
 --names) names ;;
---moves) moves "$2" ;;
+--knobs) knobs "$2" ;;
 --apply) apply ;;
 --save) save ;;
 *) search_all "${1:-}" ;;

@@ -12,7 +12,7 @@ _quorate() {
         --connections --depth --threads --spread
         --rate --arrivals --warm-up --duration --operations --protocol --wait --floor --check --watch
         --histogram --r --w --pr --pw -c --strict --bucket --blind'
-    local plan='join leave replace remove weight label copies double show commit abort'
+    local plan='join leave replace remove weight label copies double fold show commit abort'
     local command='' sub='' word words
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do

@@ -194,12 +194,13 @@ progress appear on terminals only.
 *label* NAME [*--zone* ZONE] [*--host* HOST]: where it stands.++
 *copies* NUMBER: how many copies each key has, 1 to 7. Each shard gets one more, or one less, at a time.++
 *double*: twice as many shards, for a cluster that has outgrown them. Nothing moves; later steps spread them.++
+*fold*: runs of nodes that have ended leave clocks and tokens, as soon as all members are there.++
 *show*: what is staged.++
 *commit* [*--wait*]: does it. More than half of the members must accept. Copies then change hands by
 	themselves, while keys are read and written; *--wait* shows how far that is and ends when nothing moves
 	any more. Interrupting it stops nothing: *show --wait* waits on.++
 *abort*: drops what is staged. With nothing staged, copies that have not changed hands yet stay where
-	they are.
+	they are, unless their owner is dead.
 
 *verify* [*--shard*=NUMBER] [*--wait*=TIME] [*--keys*=COUNT]
 	Compares the copies of the shards: asks every member what it holds and tells which shards are not

@@ -6,6 +6,7 @@
 #include "node/core/adopt.h"
 
 #include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/leftover.h"
 #include "node/core/owners.h"
 #include "node/core/repair_state.h"
@@ -17,15 +18,6 @@ enum {
     VERSIONS_PAGE = 512
 };
 
-static bool actor_lives(const struct node *node, uint64_t actor)
-{
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        if (node->repair->reports[i].actor == actor)
-            return true;
-    }
-    return store_mint(node->store, 0).actor == actor;
-}
-
 static void dead_dots(struct node *node, uint32_t shard, const struct clock *rest,
                       struct clock *out)
 {
@@ -35,7 +27,7 @@ static void dead_dots(struct node *node, uint32_t shard, const struct clock *res
     clock_copy(&beyond, rest);
     clock_subtract(&beyond, store_clock(node->store, shard));
     for (uint32_t i = 0; i < beyond.count; i++) {
-        if (!actor_lives(node, beyond.runs[i].actor))
+        if (!era_life_goes_on(node, beyond.runs[i].actor))
             clock_add_run(out, beyond.runs[i]);
     }
     check_slow(!clock_overlaps(out, store_clock(node->store, shard)));
@@ -60,6 +52,20 @@ static void dots_limit(struct clock *dots, const struct clock *clock)
     dots->count = count;
 }
 
+// No owner has it, so all that had folded are lost, and the others lack nothing that can still
+// come. One that the record does not know was made up.
+static int fold_adopt(struct node *node, uint32_t shard, struct clock *dead)
+{
+    struct run run = dead->runs[0];
+    struct clock fold = {&run, 1, 1, NULL};
+    uint64_t position;
+
+    clock_subtract(dead, &fold);
+    return era_of(run.actor) <= node->topology->fold
+               ? store_fold(node->store, shard, run, &position)
+               : 0;
+}
+
 // The key's context has the dots already; now the clock gains them, and the dot log, so that the
 // other owners get them by sync.
 int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
@@ -67,11 +73,13 @@ int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
     struct key key = key_locate_tree(node, tree_key);
     struct delta delta = {.context = clock_in(&node->arena)};
     uint64_t position;
-    int err;
+    int err = 0;
 
+    while (!err && clock_folded(dead))
+        err = fold_adopt(node, key.shard, dead);
     dots_limit(dead, store_clock(node->store, key.shard));
-    if (!dead->count)
-        return 0;
+    if (err || !dead->count)
+        return err;
     clock_copy(&delta.context, dead);
     delta.dots = *dead;
     err = store_apply(node->store, &key, &delta, &node->arena, &position);
@@ -174,9 +182,10 @@ static void rests_adopt(struct node *node, struct own_copy *own)
         own->adopt_versions = true;
 }
 
+// While our word is out the dots of earlier eras stay as they are: a fold takes them all.
 bool adopt_wanted(const struct node *node, const struct own_copy *own)
 {
-    return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
+    return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us && !era_word(node).sum &&
            node->now_us >= own->adopt_us && !leftover_is_open(node, own->shard) &&
            node->now_us >= own->equal_us + node->settings.repair_cool_down_us;
 }

@@ -26,6 +26,7 @@
 #include "node/core/action.h"
 #include "node/core/clocks.h"
 #include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/greeted.h"
 #include "node/core/operation.h"
 #include "node/core/peers.h"
@@ -119,8 +120,10 @@ int cluster_adopt(struct node *node, struct topology *topology, struct slice rec
     bool told = before && before->member_count == topology->member_count &&
                 owned_count(node, before) == owned_count(node, topology);
     uint64_t position = 0;
-    int err = store_meta_put(node->store, "topology", record, &position);
+    int err = era_fold(node, topology); // the shards are still those that our word was about
 
+    if (!err)
+        err = store_meta_put(node->store, "topology", record, &position);
     if (!err)
         err = shards_bear(node, topology, &position);
     if (err) {
@@ -128,6 +131,7 @@ int cluster_adopt(struct node *node, struct topology *topology, struct slice rec
         return err;
     }
     topology_take(node, topology);
+    era_follow(node);
     node->topology_position = position;
     if (topology->epoch > 1) {
         node->owners_changed = true;
@@ -168,6 +172,7 @@ static int topology_load(struct node *node, struct slice bytes)
         return ERR_DAMAGED;
     topology_take(node, topology);
     greeted_begin(node);
+    era_start(node);
     return shards_bear(node, topology, &position);
 }
 

@@ -77,6 +77,15 @@ static bool follows_ours(const struct node *node, const struct member_report *re
     return (report->epoch ? report->epoch : 1) == node->topology->epoch;
 }
 
+bool repair_all_follow(const struct node *node)
+{
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if ((int)i != node->self && !follows_ours(node, &node->repair->reports[i]))
+            return false;
+    }
+    return true;
+}
+
 // All the others are here, in one life for a while, and (unless that is allowed) none of them is
 // anybody's guest.
 static bool others_there(const struct node *node, bool guests_too)
@@ -121,7 +130,7 @@ void repair_ask_all(struct node *node)
 
     if (!node_once_in(node, &node->repair->asked_us, ASK_ALL_US))
         return;
-    offers->actor = store_mint(node->store, 0).actor;
+    offers->actor = store_life(node->store);
     offers->guests = node->repair->guests;
     offers->ask = true;
     members_send(node, &message);

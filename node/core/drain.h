@@ -5,6 +5,9 @@
 
 #include "node/core/machine.h"
 
+// All members have said that they follow our record.
+bool repair_all_follow(const struct node *node);
+
 // All members have been there, alive in one life, for a while.
 bool repair_all_there(const struct node *node);
 

@@ -47,6 +47,7 @@ struct event {
     const struct message *message;
     bool up;
     uint32_t features; // link: FEATURE_* that both sides have; 0 when it is down
+    uint64_t epoch;    // link: of the record that the other had when it came up; 0: none
     // member
     const struct member_view *member; // member, state, epoch, digest
     uint64_t cluster;                 // that it says it belongs to; 0: none

@@ -5,6 +5,8 @@
 // later on.
 #include "node/core/leftover.h"
 
+#include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/first.h"
 #include "node/core/term.h"
 
@@ -17,6 +19,13 @@ bool leftover_is_open(const struct node *node, uint32_t shard)
     return store_acceptor(node->store, shard, &position)->count > 0;
 }
 
+// One of an earlier era holds up a fold, also where the first owner has never heard of it.
+static bool is_ours_to_decide(struct node *node, uint32_t shard)
+{
+    return leader_is_self(node, shard) ||
+           (era_is_closing(node) && node_serves(node, shard) && era_has_open_write(node, shard));
+}
+
 void leftover_upkeep(struct node *node)
 {
     const char *text;
@@ -26,7 +35,8 @@ void leftover_upkeep(struct node *node)
         return;
     node->leftover_due_us = node->now_us + node->settings.repair_cool_down_us / SHARE;
     for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
-        if (leftover_is_open(node, shard) && !term_find(node, shard) && leader_is_self(node, shard))
+        if (leftover_is_open(node, shard) && !term_find(node, shard) &&
+            is_ours_to_decide(node, shard))
             (void)term_begin(node, shard, &err, &text); // else later
     }
 }

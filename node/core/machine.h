@@ -220,6 +220,17 @@ struct past {
     bool set_back;   // in this life that was found out
 };
 
+// This life and the eras of the cluster (era.c, fold.c).
+struct era {
+    bool doubts;          // its record may be that of a disk that was set back
+    uint32_t closed;      // it has given its word on the eras before this one
+    struct era_word word; // as things were at the last look
+    uint64_t word_us;     // when that will have been true for long enough ..
+    bool is_steady;       // .. and it has
+    uint64_t count_us;    // when the lives in the clocks are counted
+    uint64_t warn_us;     // when it is said who holds folding up; 0: nobody does
+};
+
 // What this node has promised and accepted about the record that follows the one of `epoch`
 // (register.c).
 struct vote {
@@ -290,6 +301,7 @@ struct node {
     uint64_t heard_epoch; // the newest that another member has spoken of while we listened
     struct held held;     // which of our copies count (takeover.c)
     struct past past;
+    struct era era;
     struct buffer met; // the last lives of other members, as the disk has them (met.c)
     uint64_t met_due_us;
     struct buffer waiting; // by shard, a bit: the place is ours, and our copy does not count yet

@@ -5,6 +5,7 @@
 
 #include "node/core/clocks.h"
 #include "node/core/cluster.h"
+#include "node/core/era.h"
 #include "node/core/greeted.h"
 #include "node/core/kinds.h"
 #include "node/core/offer.h"
@@ -49,6 +50,7 @@ void peer_link(struct node *node, const struct event *event)
         peer->build = event->features;
         if (!(peer->build & FEATURE_TYPES))
             node->types = TYPES_UNKNOWN;
+        era_linked(node, peer, event->epoch);
         users_linked(node, peer);     // before a record by which it could begin to serve
         offers_greet(node, peer->id); // before anything that it could answer
         unsent_send(node, peer->id);

@@ -51,7 +51,7 @@ void met_take(struct node *node, struct member_report *report, const struct offe
         report->position = 0;
         node->met_due_us = 0;
     }
-    report->has_heard |= offers->met.actor == store_mint(node->store, 0).actor;
+    report->has_heard |= offers->met.actor == store_life(node->store);
     if (offers->position > report->position)
         report->position = offers->position;
 }

@@ -39,12 +39,16 @@ static bool lacks_little(struct node *node, uint32_t shard, const struct peer_co
     return clock_size(&missing) < DOTS_LEFT;
 }
 
+// Nobody is taking over. One that is dead never will: who follows it needs those words in its
+// place.
 static bool shard_is_quiet(const struct node *node, uint32_t shard)
 {
-    for (uint32_t rank = 0; rank < node->topology->replicas; rank++) {
-        const struct handover *handover = topology_handover(node->topology, shard, rank);
+    const struct topology *topology = node->topology;
 
-        if (handover && handover->need_count)
+    for (uint32_t rank = 0; rank < topology->replicas; rank++) {
+        const struct handover *handover = topology_handover(topology, shard, rank);
+
+        if (handover && handover->need_count && !topology_is_orphan(topology, handover->place))
             return false;
     }
     return true;

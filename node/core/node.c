@@ -8,6 +8,7 @@
 #include "node/core/confirm.h"
 #include "node/core/copies.h"
 #include "node/core/damaged.h"
+#include "node/core/fold.h"
 #include "node/core/greeted.h"
 #include "node/core/kinds.h"
 #include "node/core/leader.h"
@@ -48,6 +49,7 @@ void node_settings_init(struct node_settings *settings)
                                        .repair_keys_per_s = 50000,
                                        .repair_page_items = 512,
                                        .repair_cool_down_us = 70000000,
+                                       .fold_lives = 6,
                                        .features = FEATURES_ALL,
                                        .build = "",
                                        .durability = "sync"};
@@ -248,6 +250,7 @@ static void upkeep(struct node *node)
     met_upkeep(node);
     users_upkeep(node);
     moves_upkeep(node);
+    fold_upkeep(node);
     leftover_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);

@@ -31,6 +31,7 @@ struct node_settings {
     // How long all must have been well before dots of ended lives are adopted: longer than any
     // message or request of such a life can be under way.
     uint64_t repair_cool_down_us;
+    uint32_t fold_lives;    // so many ended lives in a clock begin a new era; 0: only people do
     uint32_t features;      // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;      // kept by reference
     const char *durability; // "sync", "interval=1000"; kept by reference

@@ -9,7 +9,9 @@
 
 #include "node/core/acceptor.h"
 #include "node/core/action.h"
+#include "node/core/cluster.h"
 #include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/greeted.h"
 #include "node/core/met.h"
 #include "node/core/owners.h"
@@ -230,8 +232,9 @@ static struct offers *offers_new(struct node *node, uint64_t to)
     if (node->topology->epoch > 1) {
         offers->epoch = node->topology->epoch;
         offers->emptied = disk_is_new(node);
+        offers->word = era_word(node);
     }
-    offers->actor = store_mint(node->store, 0).actor;
+    offers->actor = store_life(node->store);
     offers->guests = node->repair->guests;
     return offers;
 }
@@ -468,8 +471,11 @@ static void report_take(struct node *node, uint64_t from, const struct offers *o
         report->epoch = 0;
     }
     report->guests = offers->guests;
-    if (offers->epoch) // not every message says it
+    if (offers->epoch) { // not every message says it
         report->epoch = offers->epoch;
+        report->word = offers->word;
+        report->word_us = node->now_us;
+    }
     report->received_us = node->now_us;
 }
 
@@ -498,7 +504,7 @@ static void word_look(struct node *node, struct own_copy *own, uint64_t from,
 {
     uint32_t needed = own->word_count;
 
-    if ((offer->flags & OFFER_WORD) && offers->met.actor == store_mint(node->store, 0).actor &&
+    if ((offer->flags & OFFER_WORD) && offers->met.actor == store_life(node->store) &&
         (!offers->epoch || offer->flags & OFFER_ENTERED))
         word_heard(node, own, from, offers, offer);
     // It did not know enough, and others are to be heard now: they may have nothing new to say.
@@ -565,7 +571,10 @@ void offers_taken(struct node *node, uint64_t from, const struct offers *offers)
         offer.shard = shard_named(node, offer.shard);
         if (offer.shard >= repair->shards)
             continue;
-        if (offer.flags & OFFER_GUEST)
+        // With its record we shall fold too, and lack nothing.
+        if (era_of(clock_folded(&offer.clock)) > node->topology->fold)
+            cluster_differs(node, from, false);
+        else if (offer.flags & OFFER_GUEST)
             offer_of_guest(node, from, offers, &offer);
         else
             offer_of_owner(node, from, offers, &offer, &answers);

@@ -103,10 +103,8 @@ uint64_t owners_generation(const struct node *node, uint32_t shard)
 
 bool owner_is_missing(const struct node *node, uint32_t shard)
 {
-    const uint16_t *owners = topology_owners(node->topology, shard);
-
     for (uint32_t rank = 0; rank < node->topology->replicas; rank++) {
-        if (node->topology->members[owners[rank]].role == ROLE_DEAD)
+        if (topology_is_orphan(node->topology, shard * node->topology->replicas + rank))
             return true;
     }
     return false;

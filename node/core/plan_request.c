@@ -71,13 +71,27 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
 
 // ---- committing ---------------------------------------------------------------------------------
 
+static const char *eras_refusal(struct node *node, const struct topology *next)
+{
+    for (uint32_t i = 0; next->era && i < next->member_count; i++) {
+        const struct member *member = &next->members[i];
+
+        if (member->id != node->settings.self.id && node_reachable(node, member->id) &&
+            !peer_has(node, member->id, FEATURE_ERAS))
+            return arena_text(&node->arena,
+                              "%s runs a release that cannot fold clocks: upgrade it first",
+                              member->name);
+    }
+    return NULL;
+}
+
 // Who would be in the record and cannot follow it; NULL: nobody.
 static const char *members_refusal(struct node *node, const struct topology *next)
 {
     const struct member *member = member_of_first_release(node, next);
 
     if (!member)
-        return NULL;
+        return eras_refusal(node, next);
     if (!node_reachable(node, member->id))
         return arena_text(&node->arena,
                           "%s is away, and may run a release that cannot follow: start it, or if "
@@ -120,31 +134,23 @@ static void plan_commit(struct node *node, const struct origin *origin,
     record_commit(node, origin, request, next);
 }
 
-// Places that have changed hands stay as they are; those that were to follow do not.
 static void moves_abort(struct node *node, const struct origin *origin,
                         const struct request *request)
 {
     struct topology *next = topology_next(node->topology);
-    bool any = next->copies;
+    bool orphans = false;
 
-    next_set_copies(next, next->replicas);
-    for (uint32_t i = 0; i < node->topology->handover_count; i++) {
-        const struct handover *handover = &node->topology->handovers[i];
-
-        any |= handover->heir != MEMBER_NONE;
-        if (handover->heir != MEMBER_NONE)
-            next_set_heir(next, handover->place, MEMBER_NONE);
-    }
-    for (uint32_t i = 0; i < next->member_count; i++) {
-        if (next->members[i].role == ROLE_LEAVING)
-            next->members[i].role = ROLE_MEMBER;
-    }
-    if (any) {
+    if (next_abort(next)) {
         record_commit(node, origin, request, next);
         return;
     }
     topology_free(next);
-    refuse(node, origin, ERR_PRECONDITION, "nothing is staged, and nothing is moving");
+    for (uint32_t shard = 0; shard < node->topology->shards; shard++)
+        orphans |= owner_is_missing(node, shard);
+    refuse(node, origin, ERR_PRECONDITION,
+           orphans ? "nothing is staged, and a dead member cannot keep its copies: what replaces "
+                     "them goes on; another plan can say how"
+                   : "nothing is staged, and nothing is moving");
 }
 
 // ---- the request --------------------------------------------------------------------------------

@@ -124,6 +124,8 @@ struct member_report {
     uint64_t guests;
     uint64_t epoch;       // of the record that it follows; 0: not said, it is the first
     uint64_t received_us; // when it last said how many
+    struct era_word word; // given under `epoch`
+    uint64_t word_us;     // when it came
 };
 
 // A damaged key whose name is being asked for.

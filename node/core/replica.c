@@ -11,6 +11,7 @@
 #include "node/core/cluster.h"
 #include "node/core/confirm.h"
 #include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/guest.h"
 #include "node/core/owners.h"
 #include "node/core/range.h"
@@ -65,6 +66,8 @@ void replica_apply(struct node *node, uint64_t from, const struct message *messa
         answer.err = guest_refusal(node);
     if (!answer.err && node->wait_count >= WAITS_MAX)
         answer.err = ERR_OVERLOADED;
+    if (!answer.err && era_is_late(node, key.shard, delta))
+        answer.err = ERR_AGAIN; // repair may bring it
     if (!answer.err)
         answer.err = store_apply(node->store, &key, delta, &node->arena, &position);
     if (answer.err == ERR_DAMAGED)

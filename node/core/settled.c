@@ -7,6 +7,7 @@
 #include "node/core/settled.h"
 
 #include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/owners.h"
 
 // `settled` is the first dot that counted then: when the copy is erased all begins anew.
@@ -25,21 +26,12 @@ void lives_settle(struct node *node, uint32_t shard)
         own->settles = true;
 }
 
-static bool actor_lives(const struct node *node, uint64_t actor)
-{
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        if (node->repair->reports[i].actor == actor)
-            return true;
-    }
-    return store_mint(node->store, 0).actor == actor;
-}
-
 static struct clock of_ended(struct node *node, const struct clock *clock)
 {
     struct clock ended = clock_in(&node->arena);
 
     for (uint32_t i = 0; i < clock->count; i++) {
-        if (!actor_lives(node, clock->runs[i].actor))
+        if (!era_life_goes_on(node, clock->runs[i].actor))
             clock_add_run(&ended, clock->runs[i]);
     }
     return ended;

@@ -8,6 +8,7 @@
 #include "node/core/clocks.h"
 #include "node/core/copies.h"
 #include "node/core/first.h"
+#include "node/core/fold.h"
 #include "node/core/forward.h"
 #include "node/core/operation.h"
 #include "node/core/owners.h"
@@ -25,6 +26,7 @@ static void status_topology(struct node *node, struct status *status)
     status->cluster = topology->cluster;
     status->epoch = topology->epoch;
     status->digest = node->topology_digest;
+    status->era = topology->fold;
     for (uint32_t shard = 0; shard < topology->shards; shard++) {
         bool owned = owner_is_self(node, shard);
 
@@ -76,6 +78,7 @@ void status_request(struct node *node, const struct origin *origin, const struct
         status_store(node, status);
         repair_status(node, status);
         clocks_status(node, status);
+        status->ended_runs = fold_ended_lives(node);
     }
     reply_send(node, origin, reply);
 }

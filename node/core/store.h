@@ -46,7 +46,8 @@ void store_expect(const struct store *store, const struct key *keys, size_t coun
 // ERR_DISK_FULL (whatever carries a value; deletes go on, and make room), ERR_OVERLOADED (the
 // memtable is full and the checkpoint behind; or the replica is neither born nor filling, a
 // guest's, and the dot log has no room for its dots: see store_dots_room), ERR_DAMAGED and
-// ERR_COLLISION as above, ERR_TOO_LARGE (value or causal context). Nothing has changed on error.
+// ERR_COLLISION as above, ERR_TOO_LARGE (value or causal context), ERR_INVALID (it stands for a
+// fold). Nothing has changed on error.
 //
 // A key without a name (key_of_tree) is known by its tree key alone: then the delta carries no
 // versions (else ERR_INVALID). What it leaves keeps the name that is stored, or has none; a record
@@ -69,6 +70,12 @@ int store_rebuild(struct store *store, const struct key *key, const struct objec
 // stands for it has been applied here, and is then never given again; one that was refused is given
 // again, so that refusals leave no holes in clocks. The actor is fresh at every start.
 struct dot store_mint(const struct store *store, uint32_t shard);
+
+// The id of this life, and its actor in era 0.
+uint64_t store_life(const struct store *store);
+
+// The next dots are of this era (data/era.h). Counters go on.
+void store_set_era(struct store *store, uint32_t era);
 
 // The next dot will be one behind this counter (of this life): some context names that one although
 // it was never issued.
@@ -111,6 +118,10 @@ uint32_t store_shards(const struct store *store); // 0: not declared yet
 
 // Writes the birth mark of a shard.
 int store_set_born(struct store *store, uint32_t shard, uint64_t *out_position);
+
+// The clock gains this run of the first actor of an era, and with it all dots of the eras before.
+// Those leave the dot log: whoever lacks one of them needs a fill. Durable at the position.
+int store_fold(struct store *store, uint32_t shard, struct run fold, uint64_t *out_position);
 
 struct store_item {
     struct slice bucket;

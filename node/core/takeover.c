@@ -178,7 +178,7 @@ static bool has_all_words(const struct node *node, struct own_copy *own)
 // An answer counts for the place and the life for which it was asked.
 static uint64_t terms_op(const struct node *node, const struct own_copy *own)
 {
-    return store_mint(node->store, 0).actor + own->since;
+    return store_life(node->store) + own->since;
 }
 
 // Whoever had the place had a vote for it, or has seen what the one that had it voted for.

@@ -105,7 +105,7 @@ static void term_start(struct node *node, struct leading *leading)
     if (node->term_number < promised)
         node->term_number = promised;
     leading->wanted = false;
-    leading->term = (struct term){++node->term_number, store_mint(node->store, 0).actor};
+    leading->term = (struct term){++node->term_number, store_life(node->store)};
     leading->opens.size = 0;
     leading->number = leading->settled = leading->told_settled = 0;
     leading->open_bytes = 0;

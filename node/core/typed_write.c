@@ -16,7 +16,7 @@ static int add_look(struct node *node, const struct request *request, const stru
                     const struct object *stored, struct found *found)
 {
     struct typed_adder adder = {.node = node->settings.self.id,
-                                .actor = store_mint(node->store, key->shard).actor,
+                                .actor = store_life(node->store),
                                 .from = store_minted_from(node->store, key->shard),
                                 .settled = lives_settled(node, key->shard)};
     struct typed_addition addition;

@@ -13,6 +13,9 @@
 //
 // The two start apart by as many places as the other clock has runs.
 //
+// A fold stands in front, in the place of all that would: so what it has is set aside first, and
+// the rest is a matter of runs.
+//
 // Sums of counters are guarded: UINT64_MAX is a counter like any other (a stranger may send it).
 #include "node/data/clock.h"
 
@@ -99,12 +102,37 @@ static uint32_t run_seek(const struct clock *clock, uint32_t low, struct dot dot
     return run_find(clock->runs, low, at, dot);
 }
 
+// How many runs are of lesser actors.
+static inline uint32_t runs_below(const struct clock *clock, uint64_t actor)
+{
+    if (!clock->count || clock->runs[0].actor >= actor)
+        return 0;
+    return run_find(clock->runs, 0, clock->count, (struct dot){actor, 0});
+}
+
+struct clock clock_below(const struct clock *clock, uint64_t actor)
+{
+    uint32_t count = runs_below(clock, actor);
+
+    return (struct clock){.runs = clock->runs, .count = count, .capacity = count};
+}
+
+static inline void runs_drop_below(struct clock *clock, uint64_t actor)
+{
+    uint32_t count = runs_below(clock, actor);
+
+    clock->count -= count;
+    if (count)
+        memmove(clock->runs, clock->runs + count, clock->count * sizeof *clock->runs);
+}
+
 bool clock_contains(const struct clock *clock, struct dot dot)
 {
     uint32_t at = run_find(clock->runs, 0, clock->count, dot);
 
-    return at < clock->count && clock->runs[at].actor == dot.actor &&
-           clock->runs[at].first <= dot.counter;
+    if (at < clock->count && clock->runs[at].actor == dot.actor)
+        return clock->runs[at].first <= dot.counter;
+    return dot.actor < clock_folded(clock);
 }
 
 // Puts a run in place of runs[from..to).
@@ -140,6 +168,8 @@ static void run_insert(struct clock *clock, uint32_t at, struct run run)
         to += 1;
     }
     runs_replace(clock, at, to, run);
+    if (era_is_first(run.actor))
+        runs_drop_below(clock, run.actor);
     check_slow(clock_valid(clock));
 }
 
@@ -152,6 +182,8 @@ bool clock_add(struct clock *clock, struct dot dot)
     check(dot.actor && dot.counter);
     if (run && run->actor == dot.actor && run->first <= dot.counter && dot.counter <= run->last)
         return false;
+    if (dot.actor < clock_folded(clock))
+        return false;
     run_insert(clock, at, (struct run){dot.actor, dot.counter, dot.counter});
     return true;
 }
@@ -161,7 +193,8 @@ void clock_add_run(struct clock *clock, struct run run)
     struct dot front = {run.actor, run.first - 1};
 
     check(run.actor && run.first && run.first <= run.last);
-    run_insert(clock, run_find(clock->runs, 0, clock->count, front), run);
+    if (run.actor >= clock_folded(clock))
+        run_insert(clock, run_find(clock->runs, 0, clock->count, front), run);
 }
 
 // Moves the runs to the end of memory that has room for `extra` more; returns where they begin.
@@ -192,6 +225,7 @@ static inline bool run_starts_before(const struct run *a, const struct run *b)
 
 void clock_join(struct clock *into, const struct clock *from)
 {
+    uint64_t ours_folded = clock_folded(into), theirs_folded = clock_folded(from);
     uint32_t end = into->count + from->count;
     uint32_t at;
 
@@ -208,18 +242,21 @@ void clock_join(struct clock *into, const struct clock *from)
 
         run_append(into, ours ? into->runs[at++] : from->runs[i++]);
     }
+    runs_drop_below(into, ours_folded > theirs_folded ? ours_folded : theirs_folded);
     check_slow(clock_valid(into));
 }
 
 // Leaves of `into` what the other has (`inside`), or what it lacks.
 static void runs_cut(struct clock *into, const struct clock *with, bool inside)
 {
+    uint32_t folded = runs_below(into, clock_folded(with));
     uint32_t end = into->count + with->count;
     uint32_t at = runs_set_back(into, with->count);
     uint32_t i = 0;
 
-    into->count = 0;
-    while (at < end) {
+    into->count = inside ? folded : 0;
+    memmove(into->runs, into->runs + at, into->count * sizeof *into->runs);
+    for (at += folded; at < end;) {
         struct run left = into->runs[at++];
         bool whole = false;
 
@@ -255,10 +292,13 @@ void clock_subtract(struct clock *into, const struct clock *what)
 
 void clock_intersect(struct clock *into, const struct clock *with)
 {
+    struct clock folded = clock_below(with, clock_folded(into));
+
     if (into->count && with->count)
         runs_cut(into, with, true);
     else
         into->count = 0;
+    clock_join(into, &folded);
 }
 
 void clock_copy(struct clock *into, const struct clock *from)
@@ -274,7 +314,7 @@ bool clock_covers(const struct clock *a, const struct clock *b)
 {
     uint32_t at = 0;
 
-    for (uint32_t i = 0; i < b->count; i++) {
+    for (uint32_t i = runs_below(b, clock_folded(a)); i < b->count; i++) {
         const struct run *run = &b->runs[i];
 
         at = run_seek(a, at, (struct dot){run->actor, run->last});
@@ -294,6 +334,8 @@ bool clock_overlaps(const struct clock *a, const struct clock *b)
 {
     uint32_t at = 0;
 
+    if (runs_below(a, clock_folded(b)))
+        return true;
     for (uint32_t i = 0; i < b->count && at < a->count; i++) {
         const struct run *run = &b->runs[i];
 
@@ -382,7 +424,7 @@ static int actor_decode(struct reader *reader, struct clock *out)
     uint64_t above = reader_varint(reader);
 
     if (reader->failed || actor <= before || (last == 0 && above == 0) ||
-        out->count >= CLOCK_RUNS_MAX)
+        (before && era_is_first(actor)) || out->count >= CLOCK_RUNS_MAX)
         return ERR_PROTOCOL;
     if (last > 0) {
         runs_reserve(out, out->count + 1);
@@ -421,6 +463,8 @@ bool clock_valid(const struct clock *clock)
         if (run->actor == 0 || run->first == 0 || run->first > run->last)
             return false;
         if (before && (!run_starts_before(before, run) || run_reaches(before, run)))
+            return false;
+        if (before && before->actor != run->actor && era_is_first(run->actor))
             return false;
     }
     return true;

@@ -7,6 +7,9 @@
 // base 1..b and what lies above it are runs alike. Equal sets therefore have equal runs and equal
 // encodings.
 //
+// A clock may be folded: its first actor is the first of an era (era.h), and it has all dots of all
+// actors below that one, without naming any. The entry's counters say how many writes those were.
+//
 // Source: Goncalves, Almeida, Baquero, Fonte, "DottedDB: Anti-Entropy without Merkle Trees,
 // Deletes without Tombstones" (SRDS 2017), sections III and IV: node clocks and dotted causal
 // containers; here one clock per shard replica.
@@ -15,9 +18,10 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "node/data/era.h"
 
 struct dot {
-    uint64_t actor;   // random id of one life of a node's store; never 0
+    uint64_t actor;   // one life of a node's store, in one era; never 0
     uint64_t counter; // from 1
 };
 
@@ -47,15 +51,25 @@ void clock_done(struct clock *clock);
 // Less, equal or greater than 0, by actor, then counter.
 int dot_compare(struct dot a, struct dot b);
 
+// The actor below which it has all dots; 0: it is not folded.
+static inline uint64_t clock_folded(const struct clock *clock)
+{
+    return clock->count && era_is_first(clock->runs[0].actor) ? clock->runs[0].actor : 0;
+}
+
+// Its runs of lesser actors, to be looked at as long as the clock does not change.
+struct clock clock_below(const struct clock *clock, uint64_t actor);
+
 bool clock_contains(const struct clock *clock, struct dot dot);
 
 // True when the dot was new.
 bool clock_add(struct clock *clock, struct dot dot);
 
-// Adds first..last of an actor. 1 <= first <= last.
+// Adds first..last of an actor. 1 <= first <= last. A run of the first actor of an era folds.
 void clock_add_run(struct clock *clock, struct run run);
 
 // into := into + from, into - what, into * with. `into` and the other are different clocks.
+// A fold is taken off only by as late a one: single dots leave it as it is.
 void clock_join(struct clock *into, const struct clock *from);
 void clock_subtract(struct clock *into, const struct clock *what);
 void clock_intersect(struct clock *into, const struct clock *with);
@@ -67,7 +81,7 @@ void clock_copy(struct clock *into, const struct clock *from);
 bool clock_covers(const struct clock *a, const struct clock *b);
 bool clock_equal(const struct clock *a, const struct clock *b);
 
-// True when some dot is in both.
+// True when clock_subtract(a, b) would take something off.
 bool clock_overlaps(const struct clock *a, const struct clock *b);
 
 // How many dots (saturates at UINT64_MAX).
@@ -90,7 +104,8 @@ void clock_encode(const struct clock *clock, struct buffer *out);
 // that exceed CLOCK_RUNS_MAX; memory stays within a small multiple of the bytes read.
 int clock_decode(struct reader *reader, struct clock *out);
 
-// Sorted, disjoint, not touching, counters and actors >= 1: for check_slow and tests.
+// Sorted, disjoint, not touching, counters and actors >= 1, nothing in front of a fold: for
+// check_slow and tests.
 bool clock_valid(const struct clock *clock);
 
 #endif

@@ -391,7 +391,8 @@ enum {
     FEATURE_SEALS = 256, // has the cluster's key, and seals contexts once that is switched on
     FEATURE_ACKS = 512,  // takes many acknowledgements in one message
     FEATURE_CONFIRM = 1024, // compares its copies with those of who coordinates gets
-    FEATURES_ALL = 2047
+    FEATURE_ERAS = 2048,    // follows records with eras, and knows folded clocks
+    FEATURES_ALL = 4095
 };
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that

@@ -10,6 +10,7 @@
 #include "node/data/next.h"
 
 #include "base/check.h"
+#include "node/data/era.h"
 #include "node/data/key.h"
 
 #include <stdlib.h>
@@ -328,5 +329,13 @@ bool next_double(struct topology *next)
     next->shards *= 2;
     next->split = next->epoch;
     next->doublings += 1;
+    return true;
+}
+
+bool next_era(struct topology *next)
+{
+    if (next->fold == ERA_MAX)
+        return false;
+    next->era = next->fold + 1;
     return true;
 }

@@ -44,6 +44,11 @@ void next_replace(struct topology *next, uint16_t member, uint16_t by);
 // moved once more. ERR_INVALID: fewer members could own something than each shard has copies.
 int next_plan(struct topology *next, uint32_t *out_shared_hosts);
 
+// Places that have changed hands stay as they are; those that were to follow do not, and nobody
+// leaves. But what puts an end to the places of a dead member goes on. False: there is nothing
+// else.
+bool next_abort(struct topology *next);
+
 // How many copies each shard is to have. Who gets the places, or gives them up, is planned by
 // next_plan.
 void next_set_copies(struct topology *next, uint32_t copies);
@@ -52,12 +57,15 @@ void next_set_copies(struct topology *next, uint32_t copies);
 void next_ready(struct topology *next, uint32_t shard);
 
 // Each shard has one copy more, or one less. False, and nothing changed: some are not ready, other
-// places are changing hands, or the owner of one is dead.
+// places are changing hands, or the owner of one is dead and no dead one goes.
 bool next_resize(struct topology *next);
 bool next_may_resize(const struct topology *next);
 
 // Shards i and i + S have the owners, heirs and needs that shard i had. False: there are
 // SHARDS_MAX.
 bool next_double(struct topology *next);
+
+// A new era begins, unless the one before the present is still to be folded. False: the last has.
+bool next_era(struct topology *next);
 
 #endif

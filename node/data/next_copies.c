@@ -22,25 +22,44 @@ void next_ready(struct topology *next, uint32_t shard)
     next->rows[shard].ready = true;
 }
 
-// One that was declared dead may go; it cannot say so, nor can a place be added beside it.
+// One that was declared dead may go, and cannot say so. Nothing else changes beside it.
 static bool row_is_ready(const struct topology *next, uint32_t shard)
 {
     const struct row_change *row = &next->rows[shard];
-    const uint16_t *owners = topology_owners(next, shard);
+    bool ready = row->ready;
+
+    for (uint32_t place = shard * next->replicas; place < (shard + 1) * next->replicas; place++)
+        ready &= !topology_is_orphan(next, place);
+    return ready || (next->copies < next->replicas && next->members[row->member].role == ROLE_DEAD);
+}
+
+// A dead owner that had not taken over yet waits for nothing. Others need those words in its place.
+static bool handover_may_stay(const struct topology *next, const struct handover *handover)
+{
+    return handover->heir == MEMBER_NONE && topology_is_orphan(next, handover->place);
+}
+
+// How many words are needed in the shard, at most.
+static uint32_t row_needs(const struct topology *next, uint32_t shard)
+{
+    uint32_t count = 0;
 
     for (uint32_t rank = 0; rank < next->replicas; rank++) {
-        if (next->members[owners[rank]].role == ROLE_DEAD && owners[rank] != row->member)
-            return false;
+        const struct handover *handover = topology_handover(next, shard, rank);
+
+        count += handover ? handover->need_count : 0;
     }
-    return row->ready || next->members[row->member].role == ROLE_DEAD;
+    return count;
 }
 
 bool next_may_resize(const struct topology *next)
 {
-    bool ready = next->rows && !next->handover_count;
+    bool ready = next->rows;
 
+    for (uint32_t i = 0; i < next->handover_count && ready; i++)
+        ready = handover_may_stay(next, &next->handovers[i]);
     for (uint32_t shard = 0; shard < next->shards && ready; shard++)
-        ready = row_is_ready(next, shard);
+        ready = row_is_ready(next, shard) && row_needs(next, shard) + next->replicas <= NEEDS_MAX;
     return ready;
 }
 
@@ -48,6 +67,7 @@ struct table {
     uint16_t *owners;
     uint64_t *since;
     uint32_t replicas;
+    const struct topology *before;
 };
 
 static void row_lengthen(struct topology *next, const struct table *table, uint32_t shard)
@@ -64,18 +84,27 @@ static void row_lengthen(struct topology *next, const struct table *table, uint3
         next_need(next, place, before[rank]);
 }
 
-// The word of who goes; where that one is dead those of the others: they have what it had not
-// alone.
-static void row_need(struct topology *next, uint32_t place, const uint16_t *owners, uint32_t rank,
+// The word of who goes. Where that one is dead those of the others, who have what it had not alone,
+// and all that the dead still needed.
+static void row_need(struct topology *next, const struct table *table, uint32_t place,
                      uint16_t goes)
 {
+    uint32_t shard = place / table->replicas;
+    const uint16_t *owners = topology_owners(table->before, shard);
+
     if (next->members[goes].role != ROLE_DEAD) {
         next_need(next, place, goes);
         return;
     }
-    for (uint32_t other = 0; other < next->replicas; other++) {
-        if (other != rank && owners[other] != goes)
-            next_need(next, place, owners[other]);
+    for (uint32_t rank = 0; rank < table->before->replicas; rank++) {
+        const struct handover *handover = topology_handover(table->before, shard, rank);
+
+        if (owners[rank] != table->owners[place])
+            next_need(next, place, owners[rank]);
+        for (uint32_t i = 0; handover && i < handover->need_count; i++) {
+            if (handover->needs[i] != table->owners[place])
+                next_need(next, place, handover->needs[i]);
+        }
     }
 }
 
@@ -90,7 +119,7 @@ static void row_shorten(struct topology *next, const struct table *table, uint32
             continue;
         table->owners[place] = before[rank];
         table->since[place] = next->epoch;
-        row_need(next, place++, before, rank, goes);
+        row_need(next, table, place++, goes);
     }
 }
 
@@ -99,9 +128,12 @@ bool next_resize(struct topology *next)
     bool more = next->copies > next->replicas;
     struct table table = {.replicas = more ? next->replicas + 1 : next->replicas - 1};
     size_t places = (size_t)next->shards * table.replicas;
+    struct topology *before;
 
     if (!next_may_resize(next))
         return false;
+    table.before = before = topology_clone(next);
+    next->handover_count = 0;
     table.owners = memory_new(places * sizeof *table.owners);
     table.since = memory_new(places * sizeof *table.since);
     for (uint32_t shard = 0; shard < next->shards; shard++) {
@@ -110,6 +142,7 @@ bool next_resize(struct topology *next)
         else
             row_shorten(next, &table, shard);
     }
+    topology_free(before);
     free(next->owners);
     free(next->since);
     next->owners = table.owners;

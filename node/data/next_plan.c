@@ -69,7 +69,7 @@ static void shard_plan(struct topology *next, uint32_t shard, const uint16_t *wa
     }
 }
 
-// The last owner that is not wanted, and that nobody follows.
+// The last owner that is not wanted, and that nobody follows; a dead one first.
 static uint16_t owner_left(const struct topology *next, uint32_t shard, const uint16_t *wanted)
 {
     uint16_t left = MEMBER_NONE;
@@ -77,9 +77,12 @@ static uint16_t owner_left(const struct topology *next, uint32_t shard, const ui
     for (uint32_t rank = 0; rank < next->replicas; rank++) {
         uint32_t place = shard * next->replicas + rank;
 
-        if (!is_among(wanted, next->copies, next->owners[place]) &&
-            place_goal(next, place) == next->owners[place])
-            left = next->owners[place];
+        if (is_among(wanted, next->copies, next->owners[place]) ||
+            place_goal(next, place) != next->owners[place])
+            continue;
+        left = next->owners[place];
+        if (topology_is_orphan(next, place))
+            break;
     }
     return left;
 }
@@ -95,8 +98,11 @@ static bool row_stands(const struct topology *next, uint32_t shard, const uint16
     if (next->copies > next->replicas)
         return rank < 0 && topology_heir_rank(next, shard, member) < 0 &&
                is_among(wanted, next->copies, member);
-    return rank >= 0 && !is_among(wanted, next->copies, member) &&
-           place_goal(next, shard * next->replicas + (uint32_t)rank) == member;
+    if (rank < 0 || is_among(wanted, next->copies, member) ||
+        place_goal(next, shard * next->replicas + (uint32_t)rank) != member)
+        return false;
+    return next->members[member].role == ROLE_DEAD ||
+           next->members[owner_left(next, shard, wanted)].role != ROLE_DEAD;
 }
 
 static void row_plan(struct topology *next, uint32_t shard, const uint16_t *wanted)
@@ -170,4 +176,34 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts)
         rows_plan(next, wish.owners);
     arena_done(&arena);
     return err;
+}
+
+// Whether a dead member has a place that nobody is to get: then that place is to go.
+static bool orphan_is_to_go(const struct topology *next)
+{
+    for (uint32_t place = 0; next->copies && place < next->shards * next->replicas; place++) {
+        if (topology_is_orphan(next, place) && place_goal(next, place) == next->owners[place])
+            return true;
+    }
+    return false;
+}
+
+bool next_abort(struct topology *next)
+{
+    bool any = next->copies;
+
+    if (orphan_is_to_go(next))
+        return false;
+    next_set_copies(next, next->replicas);
+    for (uint32_t place = 0; place < next->shards * next->replicas; place++) {
+        if (place_goal(next, place) == next->owners[place] || topology_is_orphan(next, place))
+            continue;
+        next_set_heir(next, place, MEMBER_NONE);
+        any = true;
+    }
+    for (uint32_t i = 0; i < next->member_count; i++) {
+        if (next->members[i].role == ROLE_LEAVING)
+            next->members[i].role = ROLE_MEMBER;
+    }
+    return any;
 }

@@ -11,7 +11,8 @@ enum {
     OFFERS_EPOCH = 4,
     OFFERS_EMPTIED = 8,
     OFFERS_POSITIONS = 16,
-    OFFERS_FLAGS = 31
+    OFFERS_WORD = 32,
+    OFFERS_FLAGS = 63
 };
 
 // ---- offers -------------------------------------------------------------------------------------
@@ -31,9 +32,10 @@ void offers_encode(const struct offers *offers, struct buffer *out)
 
     buffer_add_u64(out, offers->actor);
     buffer_add_varint(out, offers->guests);
-    buffer_add_u8(out, (uint8_t)(offers->ask * OFFERS_ASK | (offers->met.actor != 0) * OFFERS_MET |
-                                 (offers->epoch != 0) * OFFERS_EPOCH |
-                                 offers->emptied * OFFERS_EMPTIED | positions * OFFERS_POSITIONS));
+    buffer_add_u8(out,
+                  (uint8_t)(offers->ask * OFFERS_ASK | (offers->met.actor != 0) * OFFERS_MET |
+                            (offers->epoch != 0) * OFFERS_EPOCH | offers->emptied * OFFERS_EMPTIED |
+                            positions * OFFERS_POSITIONS | (offers->word.sum != 0) * OFFERS_WORD));
     if (offers->met.actor)
         buffer_add_u64(out, offers->met.actor);
     if (offers->epoch)
@@ -43,6 +45,10 @@ void offers_encode(const struct offers *offers, struct buffer *out)
         buffer_add_varint(out, offers->met.position);
         buffer_add_u64(out, offers->before.actor);
         buffer_add_varint(out, offers->before.position);
+    }
+    if (offers->word.sum) {
+        buffer_add_u64(out, offers->word.sum);
+        buffer_add_u64(out, offers->word.balance);
     }
     buffer_add_varint(out, offers->count);
     for (uint32_t i = 0; i < offers->count; i++)
@@ -93,10 +99,14 @@ int offers_decode(struct reader *reader, struct arena *arena, struct offers *out
         out->before.actor = reader_u64(reader);
         out->before.position = reader_varint(reader);
     }
+    if (flags & OFFERS_WORD) {
+        out->word.sum = reader_u64(reader);
+        out->word.balance = reader_u64(reader);
+    }
     out->count = read_u32(reader, OFFERS_MAX);
     if (reader->failed || !out->actor || flags > OFFERS_FLAGS ||
         (flags & OFFERS_MET && !out->met.actor) || (flags & OFFERS_EPOCH && !out->epoch) ||
-        out->count > reader_left(reader) / SIZE_MIN)
+        (flags & OFFERS_WORD && !out->word.sum) || out->count > reader_left(reader) / SIZE_MIN)
         return ERR_PROTOCOL;
     out->items = arena_alloc(arena, out->count * sizeof *out->items);
     for (uint32_t i = 0; i < out->count; i++) {

@@ -48,6 +48,12 @@ struct life {
     uint64_t position;
 };
 
+// What a member says of its dots of earlier eras (core/era.c).
+struct era_word {
+    uint64_t sum;     // of all of them; 0: it says nothing
+    uint64_t balance; // for comparing them with the other owners'
+};
+
 // All that a node offers at one time to one peer.
 struct offers {
     uint64_t actor;     // of the life that offers: what an older one said counts no more
@@ -58,15 +64,16 @@ struct offers {
     uint64_t epoch;     // of the topology that the node follows; 0: not said, it is the first
     bool emptied;       // its disk is not the one that the topology names
     bool ask;           // send me the same about you, be there nothing to offer
+    struct era_word word;
     struct offer *items;
     uint32_t count;
 };
 
 enum { OFFERS_MAX = SHARDS_MAX }; // in one message
 
-//   u64 actor, varint guests, u8 (1 ask, 2 met, 4 epoch, 8 emptied, 16 positions), with 2: u64
-//   actor met, with 4: varint epoch, with 16: varint position, varint position met, u64 actor
-//   before, varint its position; then varint count, per offer:
+//   u64 actor, varint guests, u8 (1 ask, 2 met, 4 epoch, 8 emptied, 16 positions, 32 word), with
+//   2: u64 actor met, with 4: varint epoch, with 16: varint position, varint position met, u64
+//   actor before, varint its position, with 32: u64 sum, u64 balance; then varint count, per offer:
 //          varint shard, u8 flags, u64 digest, varint unknown, clock
 void offers_encode(const struct offers *offers, struct buffer *out);
 

@@ -21,7 +21,7 @@
     X(cluster, ID, "", NONE, "its cluster; 0: none yet")                                           \
     X(epoch, U64, "", NONE, "epoch of the topology that it follows; 0: none yet")                  \
     X(build, TEXT, "", NONE, "its release")                                                        \
-    X(actor, ID, "", NONE, "this run of the node, as dots name it")                                \
+    X(actor, ID, "", NONE, "this run of the node; its dots end in the same ten digits")            \
     X(digest, ID, "", NONE, "of the topology")                                                     \
     X(shards_owned, U32, "", NONE, "shards that it owns")                                          \
     X(shards_born, U32, "", NODE, "shards that it owns, complete and served")                      \
@@ -55,6 +55,8 @@
     X(pulled_items, TOTAL, "", REPAIR, "keys received by repair")                                  \
     X(pulled_bytes, TOTAL, "bytes", REPAIR, "received by repair")                                  \
     X(digest_alarms, TOTAL, "", REPAIR, "copies that had seen the same and held something else")   \
+    X(ended_runs, U32, "", REPAIR, "runs of nodes that have ended, in the longest clock")          \
+    X(era, U32, "", REPAIR, "how often the cluster's clocks were folded")                          \
     X(durability, TEXT, "", NONE, "when a write counts as stored: sync, or interval=MS")           \
     X(clock_by, WORD, "", CLOCK, "whose time counts: members, self or nobody")                     \
     X(clocks_known, U32, "", NONE, "members that told their clocks lately, this one included")     \

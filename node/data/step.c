@@ -208,6 +208,12 @@ static int step_double(struct applying *applying, const struct words *words)
                : refuse(applying, "there are as many shards as there can be");
 }
 
+static int step_fold(struct applying *applying, const struct words *words)
+{
+    (void)words;
+    return next_era(applying->next) ? 0 : refuse(applying, "there were as many as there can be");
+}
+
 // ---- all of them --------------------------------------------------------------------------------
 
 static const struct {
@@ -225,6 +231,7 @@ static const struct {
     {"label", 4, 6, step_label, "label NAME [--zone ZONE] [--host HOST]", true},
     {"copies", 2, 2, step_copies, "copies NUMBER", true},
     {"double", 1, 1, step_double, "double", false},
+    {"fold", 1, 1, step_fold, "fold", false},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/era.h"
 #include "node/data/hash.h"
 #include "node/data/key.h"
 
@@ -144,6 +145,11 @@ int topology_heir_rank(const struct topology *topology, uint32_t shard, int memb
             return (int)(handover->place - first);
     }
     return -1;
+}
+
+bool topology_is_orphan(const struct topology *topology, uint32_t place)
+{
+    return topology->members[topology->owners[place]].role == ROLE_DEAD;
 }
 
 uint16_t topology_newcomer(const struct topology *topology, uint32_t shard)
@@ -296,8 +302,9 @@ static bool changes_valid(const struct topology *topology)
         !topology->split != !topology->doublings || topology->doublings > DOUBLINGS_MAX ||
         !topology_first_shards(topology) ||
         (topology->epoch == 1 && (topology->since || topology->split || topology->plan ||
-                                  topology->handover_count || topology->copies)) ||
-        !rows_valid(topology))
+                                  topology->handover_count || topology->copies || topology->era)) ||
+        topology->era > ERA_MAX || topology->fold > topology->era ||
+        topology->fold + 1 < topology->era || !rows_valid(topology))
         return false;
     for (size_t i = 0; i < owners && topology->since; i++) {
         if (topology->since[i] < 1 || topology->since[i] > topology->epoch)

@@ -33,7 +33,8 @@ struct member {
     char peer_address[ADDRESS_SIZE_MAX + 1];
     uint32_t weight; // shares of load; 0: owns nothing; default 100
     enum member_role role;
-    uint64_t disk; // the id of its store; 0: the one with which it founded the cluster
+    uint64_t disk;   // the id of its store; 0: the one with which it founded the cluster
+    uint64_t folded; // its word at the last fold: a sum of the old dots that it had (core/era.c)
 };
 
 // A place of the table that changes hands. The heir receives a full copy and counts for nothing;
@@ -70,6 +71,8 @@ struct topology {
     uint32_t handover_count;
     uint32_t copies;         // that each shard is to have; 0: it has them
     struct row_change *rows; // by shard; NULL: with `copies`, they are still to be planned
+    uint32_t era;            // of the dots that are made now (era.h)
+    uint32_t fold;           // the eras before this one are folded: `era`, or the one before
 };
 
 // A copy on the heap.
@@ -102,6 +105,9 @@ const struct handover *topology_handover(const struct topology *topology, uint32
 // The rank that the member is to get, -1: it is no heir of the shard.
 int topology_heir_rank(const struct topology *topology, uint32_t shard, int member);
 
+// Whether the owner of the place was declared dead.
+bool topology_is_orphan(const struct topology *topology, uint32_t place);
+
 // Who is to get one place of the shard more; MEMBER_NONE: nobody.
 uint16_t topology_newcomer(const struct topology *topology, uint32_t shard);
 
@@ -122,8 +128,8 @@ uint32_t topology_stand_ins(const struct topology *topology, uint32_t shard, uin
 // sorted by id with printable names.
 bool topology_valid(const struct topology *topology);
 
-// Canonical encoding; the digest is XXH3-64 of it. The record is valid. Epoch 1 has layout 1, all
-// later ones have layout 2.
+// Canonical encoding; the digest is XXH3-64 of it. The record is valid. Epoch 1 has layout 1, later
+// ones have layout 2, and from the first era on layout 3.
 //
 //   u8 layout, varint epoch, u64 parent digest, u64 cluster, u64 seed, varint shards,
 //   varint replicas, 2: varint split, u8 doublings, u64 plan,
@@ -134,6 +140,7 @@ bool topology_valid(const struct topology *topology);
 //   2: since, S x N: varint; varint handovers, per handover:
 //          varint place, u16 heir, u8 needs, each: u16
 //   2: u8 copies, with these: u8 0 or 1, then with 1, per shard: u16 member, u8 ready
+//   3: all of 2, then varint era, varint fold, per member: u64 folded
 void topology_encode(const struct topology *topology, struct buffer *out);
 
 // Into the heap. ERR_PROTOCOL for anything but the canonical encoding of a valid record.

@@ -5,14 +5,15 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/era.h"
 #include "node/data/hash.h"
 #include "node/data/key.h"
 #include "node/data/topology.h"
 
 #include <assert.h>
 
-// The first record of a cluster, and what clients are sent; all that can change later.
-enum { LAYOUT_FIRST = 1, LAYOUT_FULL = 2 };
+// The first record of a cluster, and what clients are sent; all that can change later; eras too.
+enum { LAYOUT_FIRST = 1, LAYOUT_FULL = 2, LAYOUT_ERAS = 3 };
 
 enum { MEMBER_SIZE_MIN = 8 + 1 + 5 + 1, HANDOVER_SIZE_MIN = 1 + 2 + 1, ROW_SIZE = 2 + 1 };
 
@@ -71,6 +72,14 @@ static void changes_encode(const struct topology *topology, struct buffer *out)
     }
 }
 
+static void eras_encode(const struct topology *topology, struct buffer *out)
+{
+    buffer_add_varint(out, topology->era);
+    buffer_add_varint(out, topology->fold);
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        buffer_add_u64(out, topology->members[i].folded);
+}
+
 static void encode(const struct topology *topology, int layout, struct buffer *out)
 {
     check_slow(topology_valid(topology));
@@ -81,7 +90,7 @@ static void encode(const struct topology *topology, int layout, struct buffer *o
     buffer_add_u64(out, topology->seed);
     buffer_add_varint(out, topology->shards);
     buffer_add_varint(out, topology->replicas);
-    if (layout == LAYOUT_FULL) {
+    if (layout >= LAYOUT_FULL) {
         buffer_add_varint(out, topology->split);
         buffer_add_u8(out, (uint8_t)topology->doublings);
         buffer_add_u64(out, topology->plan);
@@ -91,18 +100,22 @@ static void encode(const struct topology *topology, int layout, struct buffer *o
         member_encode(&topology->members[i], layout, out);
     for (size_t i = 0; i < owners_count(topology); i++)
         buffer_add_u16(out, topology->owners[i]);
-    if (layout == LAYOUT_FULL)
+    if (layout >= LAYOUT_FULL)
         changes_encode(topology, out);
+    if (layout >= LAYOUT_ERAS)
+        eras_encode(topology, out);
 }
 
-static int layout_of(uint64_t epoch)
+static int layout_of(const struct topology *topology)
 {
-    return epoch == 1 ? LAYOUT_FIRST : LAYOUT_FULL;
+    if (topology->epoch == 1)
+        return LAYOUT_FIRST;
+    return topology->era ? LAYOUT_ERAS : LAYOUT_FULL;
 }
 
 void topology_encode(const struct topology *topology, struct buffer *out)
 {
-    encode(topology, layout_of(topology->epoch), out);
+    encode(topology, layout_of(topology), out);
 }
 
 void topology_encode_routes(const struct topology *topology, struct buffer *out)
@@ -230,6 +243,18 @@ static void changes_decode(struct reader *reader, struct topology *out)
     rows_decode(reader, out);
 }
 
+static void eras_decode(struct reader *reader, struct topology *out)
+{
+    uint64_t fold;
+
+    out->era = count_decode(reader, ERA_MAX);
+    fold = reader_varint(reader);
+    out->fold = (uint32_t)fold;
+    reader->failed |= fold > ERA_MAX;
+    for (uint32_t i = 0; i < out->member_count; i++)
+        out->members[i].folded = reader_u64(reader);
+}
+
 static void members_decode(struct reader *reader, int layout, struct topology *out)
 {
     out->member_count = count_decode(reader, MEMBERS_MAX);
@@ -252,7 +277,7 @@ static void parts_decode(struct reader *reader, int layout, struct topology *out
     out->seed = reader_u64(reader);
     out->shards = count_decode(reader, SHARDS_MAX);
     out->replicas = count_decode(reader, REPLICAS_MAX);
-    if (layout == LAYOUT_FULL) {
+    if (layout >= LAYOUT_FULL) {
         out->split = reader_varint(reader);
         out->doublings = reader_u8(reader);
         out->plan = reader_u64(reader);
@@ -266,8 +291,10 @@ static void parts_decode(struct reader *reader, int layout, struct topology *out
     out->owners = memory_new(owners * sizeof *out->owners);
     for (size_t i = 0; i < owners; i++)
         out->owners[i] = reader_u16(reader);
-    if (layout == LAYOUT_FULL)
+    if (layout >= LAYOUT_FULL)
         changes_decode(reader, out);
+    if (layout >= LAYOUT_ERAS)
+        eras_decode(reader, out);
 }
 
 static int decode(struct slice bytes, bool routes, struct topology **out)
@@ -276,11 +303,11 @@ static int decode(struct slice bytes, bool routes, struct topology **out)
     int layout = reader_u8(&reader);
     struct topology *topology;
 
-    if (layout != LAYOUT_FIRST && (layout != LAYOUT_FULL || routes))
+    if (layout < LAYOUT_FIRST || layout > (routes ? LAYOUT_FIRST : LAYOUT_ERAS))
         return ERR_PROTOCOL;
     topology = memory_new(sizeof *topology);
     parts_decode(&reader, layout, topology);
-    if (!reader_finished(&reader) || (!routes && layout != layout_of(topology->epoch)) ||
+    if (!reader_finished(&reader) || (!routes && layout != layout_of(topology)) ||
         !topology_valid(topology)) {
         topology_free(topology);
         return ERR_PROTOCOL;

@@ -116,7 +116,7 @@ void typed_view(const struct version *versions, uint32_t count, struct typed_vie
 static bool is_folded(const struct typed_adder *adder, const struct version *version,
                       const struct typed_sum *sum, struct typed_addition *addition)
 {
-    if (version->dot.actor == adder->actor)
+    if (era_actor_is_of(version->dot.actor, adder->actor))
         return version->dot.counter >= adder->from;
     if (sum->node != adder->node)
         return false;

@@ -43,7 +43,7 @@ void typed_view(const struct version *versions, uint32_t count, struct typed_vie
 // would count it twice; so would one that folded what it may get back from elsewhere.
 struct typed_adder {
     uint64_t node;
-    uint64_t actor; // of its present life, whose dots from `from` on are its own
+    uint64_t actor; // its present life, whose dots from `from` on are its own, in any era
     uint64_t from;
     bool settled; // so are all of its earlier lives: whatever they wrote is known to all owners
 };

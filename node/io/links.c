@@ -33,6 +33,7 @@ struct dial;
 struct link {
     uint64_t id;
     uint64_t actor;    // as gossip tells it
+    uint64_t epoch;    // as its hello told it
     uint64_t answered; // as the other side told in its hello, while the link is up
     uint32_t features; // that both sides have, while the link is up
     char name[META_NAME_MAX + 1];
@@ -66,7 +67,7 @@ struct dial {
 
 static void tell(struct link *link, bool up)
 {
-    struct event event = {.kind = EVENT_LINK, .from = link->id, .up = up};
+    struct event event = {.kind = EVENT_LINK, .from = link->id, .up = up, .epoch = link->epoch};
 
     event.features = up ? link->features : 0;
     loop_step(link->links->loop, &event);
@@ -116,6 +117,7 @@ static void go_up(struct link *link, const struct hello *other)
     note_redis(link, other->redis);
     link->state = LINK_UP;
     link->answered = other->actor;
+    link->epoch = other->epoch;
     link->features = other->features & link->links->self->features;
     link->up_since_ms = link->links->loop->hub.now_ms;
     log_info("link to %s (%s) is up", link->name, link->address);

@@ -500,6 +500,7 @@ static int start_machine(struct service *service)
     wanted.value_size_max = settings->value_max;
     wanted.operations_max = (uint32_t)settings->operations_max;
     wanted.memory_max = settings->memory_max;
+    wanted.fold_lives = (uint32_t)settings->fold_runs;
     wanted.siblings_max = (uint32_t)settings->siblings_max;
     wanted.repair_bytes_per_s = settings->repair_rate;
     wanted.repair_keys_per_s = settings->repair_keys;

@@ -218,6 +218,8 @@ const struct option_row settings_table[] = {
      .rare = true},
     {"siblings-max", "N", "Refuse writes without a token beside so many siblings", option_number,
      AT(siblings_max), "100", 1, 10000, .rare = true},
+    {"fold-runs", "N", "Fold the clocks when one names so many ended runs of nodes; 0: never",
+     option_number, AT(fold_runs), "6", 0, 4096, .rare = true},
     {"connections-max", "N", "Client connections at a time", option_number, AT(connections_max),
      "4096", 1, 1 << 20, .rare = true},
     {"in-flight-max", "N", "Requests in flight of one connection; then it is not read from",

@@ -112,6 +112,7 @@ struct settings {
     // Bounds. Sizes in bytes, times in milliseconds.
     uint64_t value_max;
     uint64_t siblings_max;
+    uint64_t fold_runs;
     uint64_t operations_max; // requests of all connections
     uint64_t repair_rate;    // bytes a second
     uint64_t repair_keys;    // a second

@@ -174,6 +174,11 @@ Limits, with what happens when they are reached:
 	A write without a token beside so many siblings is refused with SIBLINGS, and
 	so is one whose value and siblings have more than twice *value-max* together.
 
+*fold-runs* _N_ (6)
+	When a clock names so many runs of nodes that have ended, this node asks for a
+	fold, which takes them out of clocks and tokens. Not before people have made
+	some change of the cluster. 0: never.
+
 *connections-max* _N_ (4096)
 	Further clients are told OVERLOADED and closed. Lowered when the limit of
 	descriptors (ulimit -n) leaves less room.

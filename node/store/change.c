@@ -130,13 +130,13 @@ bool object_valid(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZ
     bool valid = true;
 
     clock_copy(&context, &replica->clock);
-    valid = !clock_overlaps(&context, &object->rest);
+    valid = !clock_overlaps(&object->rest, &context);
     replica_join_passed(replica, tree_key, &context);
     clock_join(&context, &object->rest);
     for (uint32_t i = 0; i < object->count && valid; i++)
         valid = clock_contains(&context, object->versions[i].dot);
     clock_done(&context);
-    return valid && replica->counter >= clock_last(&replica->clock, store->settings.actor);
+    return valid && replica->counter >= clock_last(&replica->clock, store->actor);
 }
 
 // Walks as much as the dot log holds of the shard: only while that is little.
@@ -193,7 +193,7 @@ void dots_enter(struct store *store, const struct change *change)
 {
     struct replica *replica = replica_of(store, change->tree_key);
     uint32_t shard = key_tree_shard(change->tree_key, store->shards);
-    uint64_t own = clock_last(&change->dots, store->settings.actor);
+    uint64_t own = clock_last(&change->dots, store->actor);
 
     if (change->dots.count == 0)
         return;

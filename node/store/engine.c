@@ -99,6 +99,7 @@ int store_open(const struct store_settings *settings, struct disk *disk, struct 
         return err;
     store = memory_new(sizeof *store);
     store->settings = *settings;
+    store->actor = settings->actor;
     store->disk = disk;
     store->tree = tree;
     store->active = memtable_new();

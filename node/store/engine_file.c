@@ -333,7 +333,7 @@ int engine_open_directory(const struct engine_place *place, const struct store_s
     uint64_t started_us = os_clock_us();
     int err;
 
-    own.actor = random_id();
+    own.actor = era_life(random_id());
     own.salt = (uint32_t)random_id();
     opening.place = memory_new(sizeof *opening.place);
     opening.place->directory = opening.place->lock = opening.place->index = -1;

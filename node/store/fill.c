@@ -255,7 +255,8 @@ static int fill_admit(const struct replica *replica, const uint8_t *tree_key,
     return clock_covers(context, &fill->start) ? 0 : ERR_INVALID;
 }
 
-// Merges an item that was admitted, in the store's arena. ERR_TOO_LARGE, ERR_COLLISION, ERR_IO.
+// Merges an item that was admitted, in the store's arena. ERR_TOO_LARGE, ERR_INVALID (it stands for
+// a fold), ERR_COLLISION, ERR_IO.
 static int item_merge(struct store *store, const struct log_record *came, struct meeting *out)
 {
     int err;
@@ -265,6 +266,8 @@ static int item_merge(struct store *store, const struct log_record *came, struct
     if (err)
         return err;
     came_merge(store, came, out);
+    if (clock_folded(&out->change.dots))
+        return ERR_INVALID;
     return clock_size(&out->change.dots) > DELTA_DOTS_MAX ||
                    context_too_large(store, &out->change, &out->context)
                ? ERR_TOO_LARGE
@@ -407,8 +410,8 @@ int fill_end_replay(struct store *store, const struct log_record *record)
     if (!fill || !fill_has_passed(fill, range.last))
         return ERR_DAMAGED;
     // Dots of this life that came back with a start clock were given out, whoever says so.
-    store_skip(store, record->number, clock_last(&fill->start, store->settings.actor));
-    replica_end_fill(replica);
+    store_skip(store, record->number, clock_last(&fill->start, store->actor));
+    replica_end_fill(replica, &store->dot_log, record->number);
     store->clock_changes += 1;
     born_apply(store, record->number);
     (void)absence_check_range(store, &range, &broken);
@@ -448,6 +451,7 @@ int store_fill_leave(struct store *store, uint32_t shard, const struct clock *co
         return err;
     store->replicas[shard].filling = false;
     store->replicas[shard].changed = true;
+    replica_drop_fills(&store->replicas[shard]);
     (void)absence_check_range(store, &range, &broken);
     return 0;
 }

@@ -128,7 +128,8 @@ static bool dot_load(struct store *store, const uint8_t key[DOT_KEY_SIZE],
     if (shard >= store->shards || key_tree_shard(tree_key, store->shards) != shard)
         return false;
     replica = &store->replicas[shard];
-    if (!clock_contains(&replica->clock, dot) || dot_log_find(&store->dot_log, shard, dot))
+    if (!clock_contains(&replica->clock, dot) || dot.actor <= clock_folded(&replica->clock) ||
+        dot_log_find(&store->dot_log, shard, dot))
         return false;
     dot_log_add(&store->dot_log, shard, dot, tree_key);
     // Until all are read `floor` holds what is in the log.
@@ -316,6 +317,8 @@ static int replay(void *data, uint64_t position, const struct log_record *record
             return ERR_DAMAGED;
         born_apply(store, record->number);
         return 0;
+    case LOG_FOLD:
+        return fold_apply(store, record);
     case LOG_FILL_BEGIN:
         return fill_begin_replay(store, record);
     case LOG_FILL_PASS:

@@ -118,6 +118,7 @@ static void body_encode(const struct log_record *record, struct buffer *out)
     case LOG_ERASE:
         buffer_add_u32(out, record->number);
         break;
+    case LOG_FOLD:
     case LOG_FILL_BEGIN:
         buffer_add_u32(out, record->number);
         clock_encode(&record->clock, out);
@@ -199,7 +200,7 @@ static int clocks_decode(struct reader *body, struct arena *arena, struct log_re
     out->dots = clock_in(arena);
     if (out->type == LOG_FILL_ITEM && keyed_decode(body, arena, out))
         return ERR_PROTOCOL;
-    if (out->type == LOG_FILL_BEGIN)
+    if (out->type == LOG_FILL_BEGIN || out->type == LOG_FOLD)
         out->number = reader_u32(body);
     if (out->type == LOG_FILL_PASS) {
         struct slice key = reader_slice(body, TREE_KEY_SIZE);
@@ -220,6 +221,7 @@ static int body_decode(struct reader *body, struct arena *arena, struct log_reco
     case LOG_APPLY:
     case LOG_REBUILD:
         return keyed_decode(body, arena, out);
+    case LOG_FOLD:
     case LOG_FILL_BEGIN:
     case LOG_FILL_ITEM:
     case LOG_FILL_PASS:

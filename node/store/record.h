@@ -48,6 +48,7 @@
 //     LOG_ACCEPTOR     u32 shard, acceptor (data/term.h): in place of what was remembered before
 //     LOG_OPEN         u32 shard, varint settled, open write: one more
 //                      (Programs of before conditional writes read neither.)
+//     LOG_FOLD         u32 shard, clock: one run of the first actor of an era
 //
 // A record of the tree:
 //
@@ -143,6 +144,7 @@ enum log_type {
     LOG_ERASE,
     LOG_ACCEPTOR,
     LOG_OPEN,
+    LOG_FOLD,
 };
 
 struct log_record {
@@ -150,7 +152,7 @@ struct log_record {
     struct key key; // apply, rebuild, fill item (shard not set); expire: low and high only
     struct delta delta;
     struct object object;            // rebuild, fill item
-    struct clock clock;              // fill begin: start; item, pass: the page's context
+    struct clock clock;              // fill begin: start; item, pass: the page's context; fold
     struct clock dots;               // fill item
     uint8_t tree_key[TREE_KEY_SIZE]; // fill pass
     uint64_t wall_ms;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the node notes about itself: the number of shards, birth marks, named records. Few and
-// small, so they live in memory as a whole and in log and tree as everything else does.
+// What the node notes about itself: the number of shards, birth marks, folds, named records. Few
+// and small, so they live in memory as a whole and in log and tree as everything else does.
 #include "node/store/registry.h"
 
 #include "base/check.h"
@@ -81,6 +81,27 @@ int store_set_born(struct store *store, uint32_t shard, uint64_t *out_position)
         return err;
     born_apply(store, shard);
     return 0;
+}
+
+int fold_apply(struct store *store, const struct log_record *record)
+{
+    if (record->number >= store->shards || record->clock.count != 1 ||
+        !clock_folded(&record->clock))
+        return ERR_DAMAGED;
+    replica_gain(&store->replicas[record->number], &store->dot_log, record->number, &record->clock);
+    replica_drop_fills(&store->replicas[record->number]);
+    store->clock_changes += 1;
+    return 0;
+}
+
+int store_fold(struct store *store, uint32_t shard, struct run fold, uint64_t *out_position)
+{
+    struct log_record record = {.type = LOG_FOLD, .number = shard, .clock = {&fold, 1, 1, NULL}};
+    int err;
+
+    check(shard < store->shards && store->replicas[shard].born && era_is_first(fold.actor));
+    err = record_append(store, &record, out_position);
+    return err ? err : fold_apply(store, &record);
 }
 
 static struct meta_value *meta_find(const struct store *store, struct slice name)

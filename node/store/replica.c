@@ -182,23 +182,30 @@ void replica_begin_fill(struct replica *replica, const struct clock *start)
     replica->changed = true;
 }
 
-void replica_end_fill(struct replica *replica)
+void replica_gain(struct replica *replica, struct dot_log *log, uint32_t shard,
+                  const struct clock *dots)
 {
-    struct fill *fill = replica_fill(replica);
+    struct clock folded = clock_below(&replica->clock, clock_folded(dots));
     struct clock gained = {0};
 
-    check(fill != NULL);
-    clock_copy(&gained, &fill->start);
+    replica_prune(replica, log, shard, &folded, UINT64_MAX);
+    clock_copy(&gained, dots);
     clock_subtract(&gained, &replica->clock);
     clock_join(&replica->clock, &gained);
     clock_join(&replica->floor, &gained);
     clock_done(&gained);
-    check_slow(clock_covers(&replica->clock, &fill->start));
+    check_slow(clock_covers(&replica->clock, dots));
     check_slow(clock_covers(&replica->clock, &replica->floor));
-    replica->filling = false;
-    replica_drop_fills(replica);
     replica->changes += 1;
     replica->changed = true;
+}
+
+void replica_end_fill(struct replica *replica, struct dot_log *log, uint32_t shard)
+{
+    check(replica->filling);
+    replica_gain(replica, log, shard, &replica_fill(replica)->start);
+    replica->filling = false;
+    replica_drop_fills(replica);
 }
 
 // ---------------------------------------------------------------- halves

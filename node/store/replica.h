@@ -76,6 +76,10 @@ void replica_log_dots(struct replica *replica, struct dot_log *log, uint32_t sha
 bool replica_prune(struct replica *replica, struct dot_log *log, uint32_t shard,
                    const struct clock *known, uint64_t dots_max);
 
+// The clock gains dots that the dot log does not get. What they fold leaves it.
+void replica_gain(struct replica *replica, struct dot_log *log, uint32_t shard,
+                  const struct clock *dots);
+
 // The dots of this replica never leave the dot log for want of room: a guest's may be the only
 // copy, and nobody can fill from it.
 static inline bool replica_keeps_dots(const struct replica *replica)
@@ -109,7 +113,7 @@ bool replica_has_fill_room(const struct replica *replica);
 void replica_begin_fill(struct replica *replica, const struct clock *start);
 
 // The fill that goes on becomes part of the clock; its dots were never in the dot log.
-void replica_end_fill(struct replica *replica);
+void replica_end_fill(struct replica *replica, struct dot_log *log, uint32_t shard);
 
 // floor + dots in the log = clock, disjoint: for check_slow and tests (walks the floor's
 // complement).

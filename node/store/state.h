@@ -41,6 +41,7 @@ struct lookup {
 
 struct store {
     struct store_settings settings;
+    uint64_t actor; // of the next dots: this life in the present era
     struct disk *disk;
     struct tree *tree;
     void (*release)(

@@ -87,6 +87,8 @@ static int apply_admit(const struct store *store, const struct change *change,
 {
     int err;
 
+    if (clock_folded(&change->dots))
+        return ERR_INVALID;
     if (clock_size(&change->dots) > DELTA_DOTS_MAX ||
         context_too_large(store, change, &delta->context))
         return ERR_TOO_LARGE;
@@ -147,7 +149,17 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
 struct dot store_mint(const struct store *store, uint32_t shard)
 {
     check(shard < store->shards);
-    return (struct dot){store->settings.actor, store->replicas[shard].counter + 1};
+    return (struct dot){store->actor, store->replicas[shard].counter + 1};
+}
+
+uint64_t store_life(const struct store *store)
+{
+    return store->settings.actor;
+}
+
+void store_set_era(struct store *store, uint32_t era)
+{
+    store->actor = era_actor(store->settings.actor, era);
 }
 
 uint64_t store_minted_from(const struct store *store, uint32_t shard)

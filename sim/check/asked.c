@@ -241,12 +241,9 @@ static void take_delete(struct users *users, uint32_t key, const struct delta *d
 static bool is_first(struct users *users, uint32_t node, uint32_t key, struct dot dot)
 {
     uint64_t id = rng_mix(rng_mix(dot.actor + key) + dot.counter);
-    struct store_totals totals;
 
-    if (!users->knobs->at[KNOB_FIGHTERS]) {
-        store_totals(host_store(users->sim, node), &totals);
-        return dot.actor == totals.actor;
-    }
+    if (!users->knobs->at[KNOB_FIGHTERS])
+        return era_actor_is_of(dot.actor, store_life(host_store(users->sim, node)));
     if (table_find(&users->taken, id))
         return false;
     table_set(&users->taken, id, users);

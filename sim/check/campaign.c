@@ -137,6 +137,8 @@ static void sum_add(struct trial_result *sum, const struct trial_result *result)
     sum->records += result->records;
     sum->places += result->places;
     sum->doublings += result->doublings;
+    sum->burials += result->burials;
+    sum->folds += result->folds;
     sum->findings += result->findings > 0;
     sum->hash ^= result->hash;
     for (int i = 0; i < PROBE_COUNT; i++)

@@ -268,19 +268,20 @@ static void print_sum(const struct campaign *campaign, double seconds)
     double hours = (double)sum->virtual_us / HOUR_US;
     const char *title = "never happened:";
 
-    printf(
-        "%" PRIu64 " seeds, %.1f simulated hours in %.1f s (%.0f times as fast), %" PRIu64
-        " faults (%.0f an hour), %" PRIu64 " messages\n"
-        "%" PRIu64 " operations, %" PRIu64 " acknowledged; judged: %" PRIu64
-        " strict reads, %" PRIu64 " acknowledged writes, %" PRIu64 " promises to sessions\n"
-        "%" PRIu64 " conditional writes in conflict; %" PRIu64 " requests put in order, %" PRIu64
-        " given up\n"
-        "%" PRIu64 " records of clusters, %" PRIu64 " places changed hands, %" PRIu64 " doublings\n"
-        "%" PRIu64 " bad seeds\n",
-        campaign->seeds, hours, seconds, hours * 3600 / seconds, sum->faults,
-        hours > 0 ? (double)sum->faults / hours : 0, sum->messages, sum->operations, sum->done,
-        sum->reads_judged, sum->writes_judged, sum->promises_tested, sum->conflicts, sum->ordered,
-        sum->not_ordered, sum->records, sum->places, sum->doublings, sum->findings);
+    printf("%" PRIu64 " seeds, %.1f simulated hours in %.1f s (%.0f times as fast), %" PRIu64
+           " faults (%.0f an hour), %" PRIu64 " messages\n"
+           "%" PRIu64 " operations, %" PRIu64 " acknowledged; judged: %" PRIu64
+           " strict reads, %" PRIu64 " acknowledged writes, %" PRIu64 " promises to sessions\n"
+           "%" PRIu64 " conditional writes in conflict; %" PRIu64 " requests put in order, %" PRIu64
+           " given up\n"
+           "%" PRIu64 " records of clusters, %" PRIu64 " places changed hands, %" PRIu64
+           " doublings, %" PRIu64 " declared dead, %" PRIu64 " folds\n"
+           "%" PRIu64 " bad seeds\n",
+           campaign->seeds, hours, seconds, hours * 3600 / seconds, sum->faults,
+           hours > 0 ? (double)sum->faults / hours : 0, sum->messages, sum->operations, sum->done,
+           sum->reads_judged, sum->writes_judged, sum->promises_tested, sum->conflicts,
+           sum->ordered, sum->not_ordered, sum->records, sum->places, sum->doublings, sum->burials,
+           sum->folds, sum->findings);
     for (int i = 0; i < PROBE_COUNT; i++) {
         if (sum->probes[i])
             continue;
@@ -331,11 +332,12 @@ static void print_json(const struct campaign *campaign, const struct trial *tria
            ",\n  \"reads_judged\": %" PRIu64 ", \"writes_judged\": %" PRIu64
            ", \"promises_tested\": %" PRIu64 ",\n  \"conflicts\": %" PRIu64
            ", \"ordered\": %" PRIu64 ", \"not_ordered\": %" PRIu64 ",\n  \"records\": %" PRIu64
-           ", \"places\": %" PRIu64 ", \"doublings\": %" PRIu64 ",\n  \"probes\": {\n",
+           ", \"places\": %" PRIu64 ", \"doublings\": %" PRIu64 ", \"declared_dead\": %" PRIu64
+           ", \"folds\": %" PRIu64 ",\n  \"probes\": {\n",
            campaign->seeds, sum->findings, (double)sum->virtual_us / HOUR_US, seconds, sum->faults,
            sum->messages, sum->operations, sum->done, sum->reads_judged, sum->writes_judged,
            sum->promises_tested, sum->conflicts, sum->ordered, sum->not_ordered, sum->records,
-           sum->places, sum->doublings);
+           sum->places, sum->doublings, sum->burials, sum->folds);
     for (int i = 0; i < PROBE_COUNT; i++) {
         printf("    ");
         json_text(probe_text((enum probe)i));

@@ -79,6 +79,9 @@ static const struct {
     [KNOB_SHARDS] = {5, {1, 1, 2, 4, 16}},
     [KNOB_VALUE_BYTES] = {4, {8, 24, 100, 400}},
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
+    [KNOB_BURY] = {3, {0, 0, 1}},
+    [KNOB_FOLD_MS] = {6, {0, 0, 0, 500, 2000, 10000}},
+    [KNOB_FOLD_RUNS] = {4, {0, 1, 2, 6}},
     // These in half of the runs; else 0.
     [KNOB_LOSS] = {4, {100, 5000, 50000, 200000}},
     [KNOB_DUPLICATE] = {4, {100, 5000, 50000, 200000}},
@@ -150,11 +153,11 @@ static uint64_t at_most(uint64_t value, uint64_t most)
     return value < most ? value : most;
 }
 
-// A destroyed disk must leave W-1 copies of what was acknowledged.
+// A destroyed disk must leave W-1 copies of what was acknowledged, and so must a dead member.
 static bool destroys(const struct knobs *knobs)
 {
     return knobs->at[KNOB_FAULT_ROT] || knobs->at[KNOB_FAULT_ROLLBACK] ||
-           knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE];
+           knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE] || knobs->at[KNOB_BURY];
 }
 
 static void reconcile(struct knobs *knobs)
@@ -166,16 +169,24 @@ static void reconcile(struct knobs *knobs)
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
     if (at[KNOB_MOVES_MS]) // the first release cannot follow
         at[KNOB_OLD] = 0;
+    else
+        at[KNOB_BURY] = 0;
+    if (at[KNOB_OLD])
+        at[KNOB_FOLD_MS] = 0;
+    if (!at[KNOB_FOLD_MS])
+        at[KNOB_FOLD_RUNS] = 0;
     majority = at[KNOB_REPLICAS] / 2 + 1;
     at[KNOB_OPEN] = at_most(at[KNOB_OPEN], at[KNOB_CLIENTS]);
     at[KNOB_W] = at_most(at[KNOB_W] ? at[KNOB_W] : majority, at[KNOB_REPLICAS]);
     if (destroys(knobs) && (at[KNOB_REPLICAS] == 1 || majority < 2)) {
         at[KNOB_FAULT_ROT] = at[KNOB_FAULT_ROLLBACK] = 0;
-        at[KNOB_FAULT_EMPTY] = at[KNOB_FAULT_HIDE] = 0;
+        at[KNOB_FAULT_EMPTY] = at[KNOB_FAULT_HIDE] = at[KNOB_BURY] = 0;
     } else if (destroys(knobs)) {
         at[KNOB_W] = at[KNOB_W] < majority ? majority : at[KNOB_W];
         at[KNOB_WEAK] = 0;
     }
+    if (at[KNOB_BURY]) // else it might be the only owner that has a write
+        at[KNOB_SLOPPY] = 0;
     at[KNOB_R] = at[KNOB_REPLICAS] + 1 - at[KNOB_W];
     // In the end all must be served, also when they ask one node.
     while (at[KNOB_FIGHTERS] && at[KNOB_OPERATIONS] < 2 * (at[KNOB_CLIENTS] + at[KNOB_FIGHTERS]))

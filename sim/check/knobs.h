@@ -55,6 +55,9 @@
     X(FAULT_MS, "fault-ms", 10, 3600000, "between two faults, on average")                         \
     X(FAULT_LENGTH_MS, "fault-length-ms", 1, 3600000, "that a fault lasts, on average")            \
     X(MOVES_MS, "moves-ms", 0, 3600000, "between two changes of members, on average; 0: none")     \
+    X(BURY, "bury", 0, 1, "1: among those changes one node is declared dead, though it is not")    \
+    X(FOLD_MS, "fold-ms", 0, 3600000, "between two folds that people ask for; 0: none at all")     \
+    X(FOLD_RUNS, "fold-runs", 0, 64, "ended runs in a clock at which nodes fold by themselves")    \
     X(LOSS, "loss", 0, 500000, "of a million messages, lost")                                      \
     X(DUPLICATE, "duplicate", 0, 500000, "of a million messages, twice")                           \
     X(REORDER, "reorder", 0, 1000000, "of a million messages, out of order")                       \

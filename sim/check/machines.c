@@ -10,6 +10,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->memtable_keys = (uint32_t)at[KNOB_MEMTABLE_KEYS];
     out->dot_log_bytes = at[KNOB_DOT_LOG_KIB] << 10;
     out->siblings_max = (uint32_t)at[KNOB_SIBLINGS];
+    out->fold_lives = (uint32_t)at[KNOB_FOLD_RUNS];
     out->calm_us = 1000 * (4 * at[KNOB_FAULT_LENGTH_MS] + 2 * at[KNOB_BREAK_MS] +
                            2 * at[KNOB_TIMEOUT_MS] + 2000) +
                    4 * at[KNOB_TAIL_US];

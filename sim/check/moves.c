@@ -45,6 +45,15 @@ static uint64_t places_changed(const struct topology *topology, uint64_t before)
     return changed;
 }
 
+static bool has_dead(const struct topology *topology)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        any |= topology->members[i].role == ROLE_DEAD;
+    return any;
+}
+
 const struct topology *moves_look(struct moves *moves)
 {
     for (uint32_t i = 0; i < sim_nodes(moves->sim); i++) {
@@ -53,8 +62,10 @@ const struct topology *moves_look(struct moves *moves)
 
         if (!topology || (moves->newest && topology->epoch <= moves->newest->epoch))
             continue;
-        if (moves->newest)
+        if (moves->newest) {
             moves->places += places_changed(topology, moves->newest->epoch);
+            moves->burials += has_dead(topology) && !has_dead(moves->newest);
+        }
         topology_free(moves->newest);
         moves->newest = topology_clone(topology);
     }
@@ -78,6 +89,11 @@ bool moves_settled(struct moves *moves, char *why, size_t size)
     if (newest->copies) {
         snprintf(why, size, "epoch %" PRIu64 ": %" PRIu32 " copies, and %" PRIu32 " are wanted",
                  newest->epoch, newest->replicas, newest->copies);
+        return false;
+    }
+    if (newest->fold < newest->era) {
+        snprintf(why, size, "epoch %" PRIu64 ": the eras before %" PRIu32 " are not folded",
+                 newest->epoch, newest->era);
         return false;
     }
     for (uint32_t i = 0; i < newest->member_count; i++) {
@@ -140,7 +156,9 @@ static size_t step_draw(struct moves *moves, char *out, size_t size)
     const char *other = name_of(moves, node_draw(moves, false));
     int written;
 
-    if (draw < 8 && moves->newest->shards < SHARDS_ENOUGH)
+    if (moves->knobs->at[KNOB_BURY] && rng_below(&moves->rng, 6) == 0)
+        written = snprintf(out, size, "remove %s --dead\n", name_of(moves, moves->victim));
+    else if (draw < 8 && moves->newest->shards < SHARDS_ENOUGH)
         written = snprintf(out, size, "double\n");
     else if (draw < 15)
         written = snprintf(out, size, "copies %u\n", copies_draw(moves));
@@ -155,12 +173,31 @@ static size_t step_draw(struct moves *moves, char *out, size_t size)
     return written < 0 ? 0 : (size_t)written;
 }
 
+// Without steps what is under way is given up.
+static void commit(struct moves *moves, struct slice steps)
+{
+    struct request request;
+
+    request_init(&request, METHOD_PLAN);
+    request.plan = steps.size ? PLAN_COMMIT : PLAN_ABORT;
+    request.steps = steps;
+    request.timeout_ms = TIMEOUT_MS;
+    sim_tell(moves->sim, -1, "plan: %.*s", (int)steps.size, (const char *)steps.data);
+    sim_ask(moves->sim, (uint32_t)rng_below(&moves->rng, sim_nodes(moves->sim)),
+            sim_ticket(MOVES_TICKETS + ++moves->tickets, METHOD_PLAN), &request);
+}
+
+static void later(struct moves *moves, enum knob gap_ms, void (*call)(void *data, uint64_t number))
+{
+    uint64_t gap_us = rng_below(&moves->rng, 2000 * moves->knobs->at[gap_ms]);
+
+    sim_call(moves->sim, sim_now_us(moves->sim) + 1 + gap_us, call, moves, 0);
+}
+
 static void change(void *data, uint64_t number)
 {
     struct moves *moves = data;
-    uint64_t gap_us = 2000 * moves->knobs->at[KNOB_MOVES_MS];
     char steps[STEPS_BYTES];
-    struct request request;
     size_t size;
 
     (void)number;
@@ -170,23 +207,30 @@ static void change(void *data, uint64_t number)
     size = step_draw(moves, steps, sizeof steps);
     if (rng_below(&moves->rng, 4) == 0)
         size += step_draw(moves, steps + size, sizeof steps - size);
-    request_init(&request, METHOD_PLAN);
-    request.plan = rng_below(&moves->rng, 12) ? PLAN_COMMIT : PLAN_ABORT;
-    request.steps = request.plan == PLAN_COMMIT ? slice_of(steps, size) : (struct slice){0};
-    request.timeout_ms = TIMEOUT_MS;
-    sim_tell(moves->sim, -1, "plan: %.*s", (int)request.steps.size, steps);
-    sim_ask(moves->sim, (uint32_t)rng_below(&moves->rng, sim_nodes(moves->sim)),
-            sim_ticket(MOVES_TICKETS + ++moves->tickets, METHOD_PLAN), &request);
-    sim_call(moves->sim, sim_now_us(moves->sim) + 1 + rng_below(&moves->rng, gap_us), change, moves,
-             0);
+    commit(moves, slice_of(steps, rng_below(&moves->rng, 12) ? size : 0));
+    later(moves, KNOB_MOVES_MS, change);
 }
 
-void moves_begin(struct moves *moves)
+static void fold(void *data, uint64_t number)
 {
-    if (!moves->knobs->at[KNOB_MOVES_MS])
+    struct moves *moves = data;
+
+    (void)number;
+    if (moves->ended)
         return;
+    if (moves_look(moves)->fold == moves->newest->era)
+        commit(moves, slice_of_text("fold\n"));
+    later(moves, KNOB_FOLD_MS, fold);
+}
+
+void moves_begin(struct moves *moves, uint32_t victim)
+{
+    moves->victim = victim;
     moves->ended = false;
-    sim_call(moves->sim, sim_now_us(moves->sim) + 1, change, moves, 0);
+    if (moves->knobs->at[KNOB_MOVES_MS])
+        sim_call(moves->sim, sim_now_us(moves->sim) + 1, change, moves, 0);
+    if (moves->knobs->at[KNOB_FOLD_MS])
+        later(moves, KNOB_FOLD_MS, fold);
 }
 
 void moves_end(struct moves *moves)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The operator who changes the cluster while it runs: members join, leave, are replaced, weigh
-// something else; often before the last change has come to its end.
+// something else, are declared dead; often before the last change has come to its end. Clocks are
+// folded.
 #ifndef SIM_CHECK_MOVES_H
 #define SIM_CHECK_MOVES_H
 
@@ -16,10 +17,12 @@ struct moves {
     const struct knobs *knobs;
     struct rng rng;
     uint32_t founders;
+    uint32_t victim; // the only one that may be declared dead
     uint64_t tickets;
     bool ended;
     struct topology *newest; // that any node follows
     uint64_t places;         // that changed hands, each counted once between two looks
+    uint64_t burials;        // how often a member was seen to be dead that was not before
 };
 
 // How many nodes the cluster begins with; the others join later.
@@ -29,7 +32,7 @@ void moves_init(struct moves *moves, struct sim *sim, const struct knobs *knobs,
 void moves_done(struct moves *moves);
 
 // From now on the cluster is changed; until moves_end.
-void moves_begin(struct moves *moves);
+void moves_begin(struct moves *moves, uint32_t victim);
 void moves_end(struct moves *moves);
 
 // The newest record of all nodes that are up.

@@ -3,14 +3,9 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "sim/check/counting.h"
-#include "sim/check/inspect.h"
 #include "sim/check/machines.h"
-#include "sim/check/moves.h"
-#include "sim/check/promises.h"
-#include "sim/check/users.h"
+#include "sim/check/running.h"
 #include "sim/checker/gauge.h"
-#include "sim/checker/issued.h"
 #include "sim/checker/judge.h"
 #include "sim/checker/placed.h"
 #include "sim/world/host.h"
@@ -29,194 +24,9 @@ enum {
 };
 
 enum {
-    ASKED_KEPT = 1024,        // questions remembered
     MEMORY_PER_KIB = 3 << 10, // of two memtables, by the size that starts a checkpoint
     MEMORY_LEAST = 256 << 10  // of tables that are empty
 };
-
-struct running {
-    const struct trial *trial;
-    struct knobs knobs;
-    struct sim *sim;
-    struct users *users;
-    struct counting *counting;
-    struct faults *faults;
-    struct history history;
-    struct verdict verdict;
-    struct inspect inspect;
-    struct moves moves;
-    struct issued issued;
-    struct early early;
-    struct acks acks;
-    struct contexts contexts;
-    bool whole;                            // all nodes are up at the end
-    uint64_t asked_for_little[ASKED_KEPT]; // by the last bits: ops of reads that take what there is
-};
-
-// ---- what the world tells -----------------------------------------------------------------------
-
-static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
-{
-    struct running *run = data;
-    struct acks_told told = {.reply = reply};
-
-    if (counting_reply(run->counting, ticket, reply))
-        return;
-    told.level = users_asked(run->users, ticket, &told.key);
-    if (told.level)
-        acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict);
-    users_reply(run->users, ticket, reply);
-}
-
-static void on_refused(void *data, uint64_t ticket)
-{
-    struct running *run = data;
-
-    if (!counting_refused(run->counting, ticket))
-        users_refused(run->users, ticket);
-}
-
-static void on_started(void *data, uint32_t node, uint64_t actor)
-{
-    struct running *run = data;
-    uint64_t now_us = run->sim ? sim_now_us(run->sim) : 0; // the first ones are in sim_new
-
-    issued_life(&run->issued, actor, node, now_us, &run->verdict);
-}
-
-static void on_closed(void *data, uint32_t node)
-{
-    struct running *run = data;
-
-    early_closed(&run->early, node);
-    contexts_closed(&run->contexts, node);
-    if (run->users)
-        users_closed(run->users, node);
-    if (run->counting)
-        counting_closed(run->counting, node);
-    if (run->faults)
-        faults_closed(run->faults, node);
-}
-
-static void on_set_back(void *data, uint32_t node)
-{
-    faults_set_back(((struct running *)data)->faults, node);
-}
-
-// S4, in every log.
-static void see_dots(struct running *run, uint32_t node, const struct key *key,
-                     const struct delta *delta)
-{
-    for (uint32_t i = 0; i < delta->count; i++) {
-        struct issued_sight sight = {.dot = delta->versions[i].dot,
-                                     .shard = key->shard,
-                                     .key = key->low ^ key->high,
-                                     .what = ISSUED_VALUE,
-                                     .node = node,
-                                     .time = sim_now_us(run->sim)};
-
-        sight.value_hash = users_value_number(delta->versions[i].value);
-        issued_see(&run->issued, &sight, &run->verdict);
-        if (sight.dot.actor == store_mint(host_store(run->sim, node), key->shard).actor)
-            issued_stamp(&run->issued, &sight, delta->versions[i].stamp, &run->verdict);
-    }
-}
-
-// Once owners change, what a node is to a key changes with them.
-static bool owners_stay(const struct running *run)
-{
-    return !run->knobs.at[KNOB_MOVES_MS];
-}
-
-static void on_applied(void *data, uint32_t node, const struct key *key, const struct delta *delta)
-{
-    struct running *run = data;
-
-    if (run->moves.newest) {
-        users_applied(run->users, node, key, delta);
-        see_dots(run, node, key, delta);
-        // Dots without a key's name are adopted: the node knew them, and nobody waits for them.
-        if (key_is_named(key))
-            early_applied(&run->early, run->sim, node, key, delta);
-    }
-}
-
-static bool is_owner(struct running *run, uint32_t node, uint32_t shard)
-{
-    int member = topology_member(run->moves.newest, host_member(run->sim, node)->id);
-
-    return topology_rank(run->moves.newest, shard, member) >= 0;
-}
-
-// A rebuild asks owners without a complete copy for what little they have, as it asks guests.
-static void see_asked(struct running *run, const struct message *message)
-{
-    if (message->kind == MESSAGE_READ && message->guest)
-        run->asked_for_little[message->op % ASKED_KEPT] = message->op;
-}
-
-// What an owner whose copy is not complete says of a key is worth nothing to a reader. An answer
-// does not say which shard it is about, so this is seen where there is one.
-static void see_unborn(struct running *run, uint32_t node, const struct message *message)
-{
-    struct store_shard shard;
-
-    if (!owners_stay(run) || message->kind != MESSAGE_OBJECT || message->err ||
-        run->moves.newest->shards != 1 ||
-        run->asked_for_little[message->op % ASKED_KEPT] == message->op || !is_owner(run, node, 0))
-        return;
-    store_shard(host_store(run->sim, node), 0, &shard);
-    if (!shard.born)
-        verdict_add(&run->verdict, VERDICT_STATE,
-                    "n%" PRIu32 " answers a read from a copy that is not complete", node + 1);
-}
-
-// Of one node only the disk may be destroyed, or damaged.
-static void see_context(struct running *run, uint32_t node, const struct key *key)
-{
-    bool victim = run->faults && faults_victim(run->faults) == (int)node;
-
-    if (!owners_stay(run) || !is_owner(run, node, key->shard) ||
-        (victim && (run->knobs.at[KNOB_FAULT_ROT] || run->knobs.at[KNOB_FAULT_HIDE])))
-        return;
-    if (victim)
-        contexts_lost(&run->contexts, node);
-    contexts_look(&run->contexts, run->sim, node, key, &run->verdict);
-}
-
-// Reads and writes name their key.
-static void see_key(struct running *run, uint32_t from, uint32_t to, const struct message *message)
-{
-    struct acks_sight sight = {run->sim, &run->early, from, to, message};
-    bool named = users_key_number(message->bucket, message->key) != UINT32_MAX;
-    struct key key;
-
-    if (named)
-        check(key_make(run->moves.newest->seed, run->moves.newest->shards, message->bucket,
-                       message->key, &key) == 0);
-    acks_message(&run->acks, &sight, named ? &key : NULL, &run->verdict);
-    if (named && message->kind == MESSAGE_READ && to < sim_nodes(run->sim))
-        see_context(run, to, &key);
-}
-
-static void on_message(void *data, uint32_t from, uint32_t to, const struct message *message)
-{
-    struct running *run = data;
-
-    if (!run->moves.newest)
-        return;
-    early_message(&run->early, run->sim, from, message, &run->verdict);
-    see_key(run, from, to, message);
-    see_asked(run, message);
-    see_unborn(run, from, message);
-}
-
-static void on_line(void *data, uint64_t now_us, int node, const char *text)
-{
-    struct running *run = data;
-
-    run->trial->line(run->trial->data, now_us, node, text);
-}
 
 // ---- making it ----------------------------------------------------------------------------------
 
@@ -230,14 +40,7 @@ static void settings_make(struct running *run, struct sim_settings *out)
     out->seed = run->trial->seed;
     out->data = run;
     out->old_nodes = at[KNOB_OLD];
-    out->calls = (struct sim_calls){.reply = on_reply,
-                                    .refused = on_refused,
-                                    .started = on_started,
-                                    .closed = on_closed,
-                                    .set_back = on_set_back,
-                                    .applied = on_applied,
-                                    .message = on_message,
-                                    .line = run->trial->line ? on_line : NULL};
+    out->calls = running_calls(run);
     machines_make(&run->knobs, out);
 }
 
@@ -286,7 +89,7 @@ static void phase_faults(struct running *run)
     faults_begin(run->faults);
     users_start(run->users);
     counting_begin(run->counting);
-    moves_begin(&run->moves);
+    moves_begin(&run->moves, run->faults->victim);
     pass(run, run->knobs.at[KNOB_SECONDS] * SECOND_US);
     counting_end(run->counting);
     moves_end(&run->moves);
@@ -458,6 +261,7 @@ static void phase_restart(struct running *run)
 {
     struct buffer before = {0}, after = {0};
     bool waits = states_waiting(&run->inspect.states) > 0;
+    uint32_t fold = run->moves.newest->fold;
 
     sim_tell(run->sim, -1, "---- everything starts again from its disks");
     inspect_digest(&run->inspect, &before);
@@ -471,7 +275,8 @@ static void phase_restart(struct running *run)
         become_equal(run); // a record that rotted may be met only now
         judge_states(run);
         inspect_digest(&run->inspect, &after);
-        if (!waits && !slice_equal(buffer_slice(&before), buffer_slice(&after)))
+        if (!waits && fold == run->moves.newest->fold &&
+            !slice_equal(buffer_slice(&before), buffer_slice(&after)))
             verdict_add(&run->verdict, VERDICT_STATE,
                         "clocks or digests are others after a restart from disk");
     }
@@ -544,6 +349,8 @@ static void result_fill(struct running *run, struct trial_result *out)
         out->records = run->moves.newest->epoch - 1;
         out->places = run->moves.places;
         out->doublings = run->moves.newest->doublings;
+        out->burials = run->moves.burials;
+        out->folds = run->moves.newest->fold;
     }
     if (run->faults) {
         out->faults = run->faults->happened;

@@ -34,6 +34,7 @@ struct trial_result {
     uint64_t conflicts, ordered, not_ordered; // see struct verdict
     uint64_t records, places, doublings; // changes of the cluster: records after the first, places
                                          // that changed hands, doublings of the shards
+    uint64_t burials, folds;             // members declared dead; folds of the clocks
     uint64_t probes[PROBE_COUNT];
     char text[TRIAL_TEXT_SIZE]; // the findings, lines
 };

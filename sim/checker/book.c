@@ -216,7 +216,8 @@ void book_range(const struct book *book, const struct run *run, uint32_t *out_lo
     struct dot last = {run->actor, run->last};
     uint32_t high;
 
-    *out_low = place_from(book, (struct dot){run->actor, run->first});
+    *out_low =
+        era_is_first(run->actor) ? 0 : place_from(book, (struct dot){run->actor, run->first});
     high = place_from(book, last);
     if (high < book->named_count && dot_compare(book->named[high].dot, last) == 0)
         high++;

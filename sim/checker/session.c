@@ -202,8 +202,10 @@ static void contexts_judge(struct sessions *sessions, const struct step *step)
         uint32_t high;
 
         book_range(book, &gone.runs[i], &low, &high);
-        for (; low < high; low++)
-            backward |= !gone_dot_judge(sessions, step, low);
+        for (; low < high; low++) { // of a fold that is gone the single dots may be there
+            if (!clock_contains(have, book->named[low].dot))
+                backward |= !gone_dot_judge(sessions, step, low);
+        }
     }
     book->verdict->promises_tested++;
     book->verdict->rates[GUARANTEE_MONOTONIC_CONTEXT].tested++;

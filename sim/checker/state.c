@@ -108,12 +108,23 @@ static uint32_t shard_count(const struct replica_state *const *sorted, uint32_t 
     return count;
 }
 
+static uint64_t last_of_life(const struct clock *clock, uint64_t life)
+{
+    uint64_t last = 0;
+
+    for (uint32_t i = 0; i < clock->count; i++) {
+        if (era_actor_is_of(clock->runs[i].actor, life) && clock->runs[i].last > last)
+            last = clock->runs[i].last;
+    }
+    return last;
+}
+
 static uint64_t last_known(const struct replica_state *state, uint64_t actor)
 {
-    uint64_t last = clock_last(state->clock, actor);
+    uint64_t last = last_of_life(state->clock, actor);
 
     for (uint32_t i = 0; i < state->object_count; i++) {
-        uint64_t in_rest = clock_last(&state->objects[i].object->rest, actor);
+        uint64_t in_rest = last_of_life(&state->objects[i].object->rest, actor);
 
         if (in_rest > last)
             last = in_rest;
@@ -278,7 +289,7 @@ bool states_same(const struct replica_state *before, const struct replica_state 
 static bool life_goes_on(const struct replica_states *states, uint64_t actor)
 {
     for (uint32_t i = 0; i < states->count; i++) {
-        if (states->list[i].actor == actor)
+        if (era_actor_is_of(actor, states->list[i].actor))
             return true;
     }
     return false;

@@ -155,7 +155,8 @@ void stage_show_record(struct stage *stage)
 
 // ---- until settled ------------------------------------------------------------------------------
 
-// NULL when nothing changes hands, nobody is to leave, and all that run follow the newest record.
+// NULL when nothing changes hands or is to be folded, nobody is to leave, and all that run follow
+// the newest record.
 static const char *stage_unsettled(struct stage *stage)
 {
     const struct topology *topology = stage->topology;
@@ -165,6 +166,8 @@ static const char *stage_unsettled(struct stage *stage)
                           topology->handover_count);
     if (topology->copies)
         return "each shard is to have another number of copies";
+    if (topology->fold < topology->era)
+        return "the clocks are not folded";
     for (uint32_t i = 0; i < sim_nodes(stage->sim); i++) {
         const struct node *node = host_node(stage->sim, i);
         int at = topology_member(topology, host_member(stage->sim, i)->id);

@@ -70,12 +70,18 @@ static struct run forge_run(struct stage *stage, uint64_t actor, char *numbers)
     return run;
 }
 
-// A token that nobody gave out: forge t9 key=k dots=n1a:99,n2a:1-7
+// A token that nobody gave out: forge t9 key=k dots=n1a:99,n2a:1-7,fold:2
 static void forge_dot(struct stage *stage, char *word, struct clock *clock)
 {
     char *colon = strchr(word, ':');
     size_t size = colon ? (size_t)(colon - word) : 0;
 
+    if (strncmp(word, "fold:", size + 1) == 0 && colon) {
+        uint32_t era = (uint32_t)stage_number(stage, colon + 1, ERA_MAX - 1);
+
+        clock_add(clock, (struct dot){era_first(era ? era : 1), 1});
+        return;
+    }
     for (uint32_t i = 0; size > 2 && i < stage->life_count; i++) {
         const struct named_life *life = &stage->lives[i];
         char name[8];

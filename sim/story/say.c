@@ -12,7 +12,7 @@ static const struct named_life *life_of(const struct stage *stage, uint64_t acto
     static const struct named_life nobody = {.letter = '?'};
 
     for (uint32_t i = 0; i < stage->life_count; i++) {
-        if (stage->lives[i].actor == actor)
+        if (era_actor_is_of(actor, stage->lives[i].actor))
             return &stage->lives[i];
     }
     return &nobody;
@@ -39,6 +39,8 @@ static uint32_t life_order(const struct stage *stage, uint64_t actor)
 {
     const struct named_life *life = life_of(stage, actor);
 
+    if (era_is_first(actor))
+        return 0;
     return life->actor ? life->node << 8 | (uint32_t)(uint8_t)life->letter : UINT32_MAX;
 }
 
@@ -80,8 +82,11 @@ void say_clock(const struct stage *stage, const struct clock *clock, struct buff
     buffer_add_format(out, "{");
     while ((run = run_next(stage, clock, run))) {
         buffer_add_format(out, "%s", between);
-        say_dot(stage, run_dot(run), out);
-        if (run->last > run->first)
+        if (era_is_first(run->actor))
+            buffer_add_format(out, "%" PRIu64 " folded", run->last);
+        else
+            say_dot(stage, run_dot(run), out);
+        if (run->last > run->first && !era_is_first(run->actor))
             buffer_add_format(out, "-%" PRIu64, run->last);
         between = ", ";
     }

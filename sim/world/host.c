@@ -278,6 +278,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.repair_bytes_per_s = sim->settings.repair_bytes_per_s;
     settings.repair_keys_per_s = sim->settings.repair_keys_per_s;
     settings.repair_cool_down_us = sim->settings.calm_us;
+    settings.fold_lives = sim->settings.fold_lives;
     settings.siblings_max = sim->settings.siblings_max;
     settings.operations_max = sim->settings.operations_max;
     if (sim->settings.hedge_us_min)

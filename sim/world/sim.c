@@ -51,6 +51,7 @@ void sim_settings_init(struct sim_settings *settings)
                                       .repair_bytes_per_s = 64 << 20,
                                       .repair_keys_per_s = 50000,
                                       .calm_us = 60000000,
+                                      .fold_lives = 6,
                                       .disk_us = 200,
                                       .tree_us = 5000,
                                       .delay_us = 200,

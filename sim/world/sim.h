@@ -65,6 +65,7 @@ struct sim_settings {
     uint64_t repair_bytes_per_s;
     uint64_t repair_keys_per_s;
     uint64_t calm_us; // node_settings.repair_cool_down_us
+    uint32_t fold_lives;
     // disks
     uint32_t disk_us; // a job takes this to twice this
     uint32_t tree_us; // a checkpoint

@@ -13,13 +13,13 @@ file=$root/tests/plants.txt
 
 # one NAME SEED: prints how it went; anything that begins with FAIL is bad.
 one() {
-    local moves
+    local knobs
     if [ "$2" = - ]; then
         echo "open $1"
         return
     fi
-    moves=moves-ms=$("$root/tests/plants.sh" --moves "$1")
-    QUORATE_PLANT=$1 "$program" check --seeds "$2..$2" --set "$moves" --jobs 1 --no-shrink \
+    knobs=$("$root/tests/plants.sh" --knobs "$1")
+    QUORATE_PLANT=$1 "$program" check --seeds "$2..$2" --set "$knobs" --jobs 1 --no-shrink \
         --no-progress >/dev/null
     case $? in
     8) echo "ok $1" ;;
@@ -27,7 +27,7 @@ one() {
     *) echo "FAIL $1: the check cannot be run" ;;
     esac
     [ "${THOROUGH:-}" = yes ] || return
-    "$program" check --seeds "$2..$2" --set "$moves" --jobs 1 --no-shrink --no-progress \
+    "$program" check --seeds "$2..$2" --set "$knobs" --jobs 1 --no-shrink --no-progress \
         >"clean.$1" ||
         echo "FAIL seed $2 ($1) without the plant: $(head -n 3 "clean.$1")"
 }

@@ -426,12 +426,12 @@ static const struct offers *some_offers(struct saying *saying)
     offers->actor = number(saying) | 1;
     offers->guests = below(saying, SHARDS_MAX);
     offers->ask = coin(saying);
-    offers->met.actor = coin(saying) ? number(saying) : 0;
-    offers->met.position = coin(saying) ? number(saying) : 0;
+    offers->met = (struct life){coin(saying) * number(saying), coin(saying) * number(saying)};
     offers->before = (struct life){number(saying), number(saying)};
     offers->position = number(saying);
     offers->epoch = coin(saying) ? number(saying) : 0;
     offers->emptied = coin(saying);
+    offers->word = (struct era_word){coin(saying) ? number(saying) : 0, number(saying)};
     offers->count = below(saying, 5);
     offers->items = arena_new(&saying->arena, offers->count * sizeof *offers->items);
     for (uint32_t i = 0; i < offers->count; i++)

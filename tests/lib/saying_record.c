@@ -57,6 +57,12 @@ static struct topology *record_follow(struct saying *saying, struct topology *pr
     places_change(saying, next);
     if (below(saying, 4) == 0)
         check(next_double(next));
+    if (below(saying, 2))
+        check(next_era(next));
+    if (next->era && below(saying, 2)) {
+        next->fold = next->era;
+        next->members[0].folded = rng_u64(&saying->rng);
+    }
     topology_free(present);
     return next;
 }

@@ -146,7 +146,8 @@ static void tell_link(struct world *world, uint32_t a, uint32_t b, bool up)
     struct event event = {.kind = EVENT_LINK, .from = world->nodes[b].member.id, .up = up};
 
     event.features = up ? FEATURES_ALL : 0;
-
+    if (world->nodes[b].turn.node && node_topology(world->nodes[b].turn.node))
+        event.epoch = node_topology(world->nodes[b].turn.node)->epoch;
     if (world->nodes[a].turn.node)
         node_event(world, a, &event);
 }

@@ -80,7 +80,8 @@ static const char member_1[] =
     "\"put_p99_us\":0,\"clock_by\":\"\",\"clock_ahead_ms\":0,\"clock_behind_ms\":0,\"repair\":{"
     "\"state\":\"\",\"age_ms\":0,\"missing\":0,\"owed\":0,\"bytes\":0,\"shards_filling\":0,"
     "\"shards_waiting\":0,\"waits_for\":\"\",\"guest_shards\":0,\"guest_keys\":0,\"dots\":0,"
-    "\"dots_max\":0,\"pulled_items\":0,\"pulled_bytes\":0,\"digest_alarms\":0},\"trouble\":\"\"}";
+    "\"dots_max\":0,\"pulled_items\":0,\"pulled_bytes\":0,\"digest_alarms\":0,"
+    "\"ended_runs\":0,\"era\":0},\"trouble\":\"\"}";
 
 static void all_is_well(void **state)
 {

@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/rng.h"
+#include "node/data/era.h"
+#include "node/data/next.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -255,13 +257,40 @@ static void validity(void **state)
     }
 }
 
+static void eras(void **state)
+{
+    struct topology *topology = record(4, 2, 3);
+    struct topology *read = NULL;
+    struct buffer bytes = {0};
+
+    (void)state;
+    assert_true(next_era(topology) && next_era(topology)); // the first is still to be folded
+    assert_int_equal(topology->era, 1);
+    topology->fold = 1;
+    topology->members[2].folded = 77;
+    assert_true(next_era(topology));
+    topology_encode(topology, &bytes);
+    assert_int_equal(topology_decode(buffer_slice(&bytes), &read), 0);
+    assert_true(read->era == 2 && read->fold == 1 && read->members[2].folded == 77);
+    topology->fold = 0;
+    assert_false(topology_valid(topology));
+    topology->fold = 3;
+    assert_false(topology_valid(topology));
+    topology->era = topology->fold = ERA_MAX;
+    assert_false(next_era(topology));
+    assert_true(topology_valid(topology));
+    topology_free(read);
+    topology_free(topology);
+    buffer_done(&bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(look_ups),          cmocka_unit_test(stand_ins),
         cmocka_unit_test(stand_ins_of_many), cmocka_unit_test(clone_and_encode),
         cmocka_unit_test(decode_cut),        cmocka_unit_test(decode_mutated),
-        cmocka_unit_test(validity),
+        cmocka_unit_test(validity),          cmocka_unit_test(eras),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the world tells of a run goes to the clients, the supervisor, and those who judge it as it
+// happens.
+#include "sim/check/running.h"
+
+#include "base/check.h"
+#include "sim/world/host.h"
+
+#include <inttypes.h>
+
+static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
+{
+    struct running *run = data;
+    struct acks_told told = {.reply = reply};
+
+    if (counting_reply(run->counting, ticket, reply))
+        return;
+    told.level = users_asked(run->users, ticket, &told.key);
+    if (told.level)
+        acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict);
+    users_reply(run->users, ticket, reply);
+}
+
+static void on_refused(void *data, uint64_t ticket)
+{
+    struct running *run = data;
+
+    if (!counting_refused(run->counting, ticket))
+        users_refused(run->users, ticket);
+}
+
+static void on_started(void *data, uint32_t node, uint64_t actor)
+{
+    struct running *run = data;
+    uint64_t now_us = run->sim ? sim_now_us(run->sim) : 0; // the first ones are in sim_new
+
+    issued_life(&run->issued, actor, node, now_us, &run->verdict);
+}
+
+static void on_closed(void *data, uint32_t node)
+{
+    struct running *run = data;
+
+    early_closed(&run->early, node);
+    contexts_closed(&run->contexts, node);
+    if (run->users)
+        users_closed(run->users, node);
+    if (run->counting)
+        counting_closed(run->counting, node);
+    if (run->faults)
+        faults_closed(run->faults, node);
+}
+
+static void on_set_back(void *data, uint32_t node)
+{
+    faults_set_back(((struct running *)data)->faults, node);
+}
+
+// S4, in every log.
+static void see_dots(struct running *run, uint32_t node, const struct key *key,
+                     const struct delta *delta)
+{
+    for (uint32_t i = 0; i < delta->count; i++) {
+        struct issued_sight sight = {.dot = delta->versions[i].dot,
+                                     .shard = key->shard,
+                                     .key = key->low ^ key->high,
+                                     .what = ISSUED_VALUE,
+                                     .node = node,
+                                     .time = sim_now_us(run->sim)};
+
+        sight.value_hash = users_value_number(delta->versions[i].value);
+        issued_see(&run->issued, &sight, &run->verdict);
+        if (sight.dot.actor == store_mint(host_store(run->sim, node), key->shard).actor)
+            issued_stamp(&run->issued, &sight, delta->versions[i].stamp, &run->verdict);
+    }
+}
+
+static void on_applied(void *data, uint32_t node, const struct key *key, const struct delta *delta)
+{
+    struct running *run = data;
+
+    if (run->moves.newest) {
+        users_applied(run->users, node, key, delta);
+        see_dots(run, node, key, delta);
+        // Dots without a key's name are adopted: the node knew them, and nobody waits for them.
+        if (key_is_named(key))
+            early_applied(&run->early, run->sim, node, key, delta);
+    }
+}
+
+static bool is_owner(struct running *run, uint32_t node, uint32_t shard)
+{
+    int member = topology_member(run->moves.newest, host_member(run->sim, node)->id);
+
+    return topology_rank(run->moves.newest, shard, member) >= 0;
+}
+
+// A rebuild asks owners without a complete copy for what little they have, as it asks guests.
+static void see_asked(struct running *run, const struct message *message)
+{
+    if (message->kind == MESSAGE_READ && message->guest)
+        run->asked_for_little[message->op % ASKED_KEPT] = message->op;
+}
+
+// What an owner whose copy is not complete says of a key is worth nothing to a reader. An answer
+// does not say which shard it is about, so this is seen where there is one.
+static void see_unborn(struct running *run, uint32_t node, const struct message *message)
+{
+    struct store_shard shard;
+
+    if (!owners_stay(run) || message->kind != MESSAGE_OBJECT || message->err ||
+        run->moves.newest->shards != 1 ||
+        run->asked_for_little[message->op % ASKED_KEPT] == message->op || !is_owner(run, node, 0))
+        return;
+    store_shard(host_store(run->sim, node), 0, &shard);
+    if (!shard.born)
+        verdict_add(&run->verdict, VERDICT_STATE,
+                    "n%" PRIu32 " answers a read from a copy that is not complete", node + 1);
+}
+
+// Of one node only the disk may be destroyed, or damaged.
+static void see_context(struct running *run, uint32_t node, const struct key *key)
+{
+    bool victim = run->faults && faults_victim(run->faults) == (int)node;
+
+    if (!owners_stay(run) || !is_owner(run, node, key->shard) ||
+        (victim && (run->knobs.at[KNOB_FAULT_ROT] || run->knobs.at[KNOB_FAULT_HIDE])))
+        return;
+    if (victim)
+        contexts_lost(&run->contexts, node);
+    contexts_look(&run->contexts, run->sim, node, key, &run->verdict);
+}
+
+// Reads and writes name their key.
+static void see_key(struct running *run, uint32_t from, uint32_t to, const struct message *message)
+{
+    struct acks_sight sight = {run->sim, &run->early, from, to, message};
+    bool named = users_key_number(message->bucket, message->key) != UINT32_MAX;
+    struct key key;
+
+    if (named)
+        check(key_make(run->moves.newest->seed, run->moves.newest->shards, message->bucket,
+                       message->key, &key) == 0);
+    acks_message(&run->acks, &sight, named ? &key : NULL, &run->verdict);
+    if (named && message->kind == MESSAGE_READ && to < sim_nodes(run->sim))
+        see_context(run, to, &key);
+}
+
+static void on_message(void *data, uint32_t from, uint32_t to, const struct message *message)
+{
+    struct running *run = data;
+
+    if (!run->moves.newest)
+        return;
+    early_message(&run->early, run->sim, from, message, &run->verdict);
+    see_key(run, from, to, message);
+    see_asked(run, message);
+    see_unborn(run, from, message);
+}
+
+static void on_line(void *data, uint64_t now_us, int node, const char *text)
+{
+    struct running *run = data;
+
+    run->trial->line(run->trial->data, now_us, node, text);
+}
+
+struct sim_calls running_calls(const struct running *run)
+{
+    return (struct sim_calls){.reply = on_reply,
+                              .refused = on_refused,
+                              .started = on_started,
+                              .closed = on_closed,
+                              .set_back = on_set_back,
+                              .applied = on_applied,
+                              .message = on_message,
+                              .line = run->trial->line ? on_line : NULL};
+}

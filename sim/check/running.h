@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// A run under way (trial.c), and what is looked at while it goes.
+#ifndef SIM_CHECK_RUNNING_H
+#define SIM_CHECK_RUNNING_H
+
+#include "sim/check/counting.h"
+#include "sim/check/inspect.h"
+#include "sim/check/moves.h"
+#include "sim/check/promises.h"
+#include "sim/check/trial.h"
+#include "sim/check/users.h"
+#include "sim/checker/issued.h"
+
+enum { ASKED_KEPT = 1024 }; // questions remembered
+
+struct running {
+    const struct trial *trial;
+    struct knobs knobs;
+    struct sim *sim;
+    struct users *users;
+    struct counting *counting;
+    struct faults *faults;
+    struct history history;
+    struct verdict verdict;
+    struct inspect inspect;
+    struct moves moves;
+    struct issued issued;
+    struct early early;
+    struct acks acks;
+    struct contexts contexts;
+    bool whole;                            // all nodes are up at the end
+    uint64_t asked_for_little[ASKED_KEPT]; // by the last bits: ops of reads that take what there is
+};
+
+// Once owners change, what a node is to a key changes with them.
+static inline bool owners_stay(const struct running *run)
+{
+    return !run->knobs.at[KNOB_MOVES_MS];
+}
+
+// What the world is to call, with the run as their data.
+struct sim_calls running_calls(const struct running *run);
+
+#endif
