@@ -93,6 +93,7 @@ void views_end(struct store *store)
 {
     store->last_valid = false;
     store->has_proven = false;
+    memtable_turn_end(store->active);
     store->tree->calls->turn_end(store->tree);
 }
 

@@ -23,8 +23,23 @@ enum { MEMTABLE_SLOTS_MIN = 256, MEMTABLE_RADIX_MIN = 512, MEMTABLE_TAIL_MAX = 2
 
 enum { CACHE_LINE = 64, EXPECT_BYTES = 4 * CACHE_LINE }; // of a record: the rest follows by itself
 
+// Memory of records is counted in grains, and used again up to so many of them.
+enum { GRAIN = 16, SPARE_GRAINS_MAX = 128 };
+
+// Where a record was that has been replaced.
+struct spare {
+    struct spare *next; // of the same size
+};
+
+struct replaced {
+    void *record;
+    uint32_t grains;
+};
+
 struct memtable {
     struct arena arena;
+    struct buffer replaced;                     // in this turn: struct replaced
+    struct spare *spares[SPARE_GRAINS_MAX + 1]; // by their grains
     struct memtable_entry **slots;
     size_t slot_count; // a power of two
     size_t keys;       // entries ever added
@@ -50,6 +65,7 @@ void memtable_free(struct memtable *table)
     if (!table)
         return;
     arena_done(&table->arena);
+    buffer_done(&table->replaced);
     free(table->slots);
     free(table->order);
     free(table);
@@ -129,6 +145,43 @@ static void order_add(struct memtable *table, struct memtable_entry *entry)
     table->order[table->count++] = (struct memtable_order){bytes_u64_big(entry->tree_key), entry};
 }
 
+static void *grains_take(struct memtable *table, uint32_t grains)
+{
+    struct spare *spare = grains <= SPARE_GRAINS_MAX ? table->spares[grains] : NULL;
+
+    if (!spare)
+        return arena_alloc(&table->arena, (size_t)grains * GRAIN);
+    table->spares[grains] = spare->next;
+    return spare;
+}
+
+static void record_replace(struct memtable *table, struct memtable_entry *entry,
+                           struct slice record)
+{
+    struct replaced old = {entry->record, entry->grains};
+
+    if (old.record && old.grains <= SPARE_GRAINS_MAX)
+        buffer_add(&table->replaced, &old, sizeof old);
+    entry->size = (uint32_t)record.size;
+    entry->grains = (uint32_t)((record.size + GRAIN - 1) / GRAIN);
+    entry->record = NULL;
+    if (record.size)
+        entry->record = memcpy(grains_take(table, entry->grains), record.data, record.size);
+}
+
+void memtable_turn_end(struct memtable *table)
+{
+    const struct replaced *replaced = (const void *)table->replaced.data;
+
+    for (size_t i = 0; i < table->replaced.size / sizeof *replaced; i++) {
+        struct spare *spare = replaced[i].record;
+
+        spare->next = table->spares[replaced[i].grains];
+        table->spares[replaced[i].grains] = spare;
+    }
+    table->replaced.size = 0;
+}
+
 struct memtable_entry *memtable_set(struct memtable *table, const uint8_t tree_key[TREE_KEY_SIZE],
                                     uint32_t erasures, struct slice record, uint64_t position)
 {
@@ -141,8 +194,7 @@ struct memtable_entry *memtable_set(struct memtable *table, const uint8_t tree_k
     if (!in_order)
         order_add(table, entry);
     entry->erasures = erasures;
-    entry->record = record.size ? (uint8_t *)arena_copy(&table->arena, record).data : NULL;
-    entry->size = (uint32_t)record.size;
+    record_replace(table, entry, record);
     if (position > entry->position)
         entry->position = position;
     return entry;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A memtable: the newest object records by tree key, until a checkpoint has put them into the
-// tree. Memory is only ever added, so that a record read in a turn stays where it is although a
-// later apply of the turn replaces it; what was replaced counts in the budget until the whole
-// table goes.
+// tree. A record read in a turn stays where it is although a later apply of the turn replaces it.
+// After the turn its memory serves another one of about its size, so keys that are written again
+// and again do not fill the table. Large ones count in the budget until the whole table goes.
 #ifndef NODE_STORE_MEMTABLE_H
 #define NODE_STORE_MEMTABLE_H
 
@@ -22,6 +22,7 @@ struct memtable_entry {
     // The rest.
     uint64_t tried;                         // when it was last looked at (replica changes)
     STAILQ_ENTRY(memtable_entry) rest_next; // see memtable_rest_pop
+    uint32_t grains;                        // of memory that the record lies in
     bool in_rest;                           // is in the list of records with a rest
     bool has_rest;
     bool noted;   // see index_notes.h
@@ -47,6 +48,9 @@ void memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY
 struct memtable_entry *memtable_set(struct memtable *table, const uint8_t tree_key[TREE_KEY_SIZE],
                                     uint32_t erasures, struct slice record, uint64_t position);
 
+// Nobody looks at the records that were replaced until now any more.
+void memtable_turn_end(struct memtable *table);
+
 // A shard is erased, whose number has been another one until now: what is here of it is void, and
 // no longer among the entries in order. memtable_find still gives it.
 void memtable_void(struct memtable *table, const struct key_range *shard);
@@ -60,7 +64,7 @@ struct memtable_entry *memtable_rest_pop(struct memtable *table);
 // Void ones included.
 uint32_t memtable_keys(const struct memtable *table);
 
-// Bytes of memory, replaced records included.
+// Bytes of memory, with what replaced records have left.
 uint64_t memtable_bytes(const struct memtable *table);
 
 // The entry with the smallest tree key of a range. Sorts what was added since the last call. NULL

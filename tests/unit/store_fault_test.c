@@ -210,7 +210,10 @@ static void test_full_memtables_refuse_until_the_checkpoint_ends(void **state)
     assert_int_equal(kit_open(&kit), 0);
     tree_memory_eager(kit.tree, false);
     for (; puts < 1000 && !err; puts++) {
-        err = kit_put(&kit, "k", slice_of(value, sizeof value));
+        char name[16];
+
+        snprintf(name, sizeof name, "key %d", puts);
+        err = kit_put(&kit, name, slice_of(value, sizeof value));
         kit_turn(&kit);
     }
     assert_int_equal(err, ERR_OVERLOADED);
