@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/expect.h"
 #include "node/store/lookup.h"
 #include "node/store/split.h"
 #include "node/store/state.h"
@@ -226,6 +227,23 @@ static int object_write(struct tree *tree, struct memtable_entry *entry)
     return tree->calls->remove(tree, TREE_RESTS, key);
 }
 
+// In the order of their keys entries lie far apart: those that come next are fetched meanwhile, and
+// the records of the nearer ones.
+static int objects_write(struct tree *tree, const struct memtable_order *objects, size_t count)
+{
+    enum { AHEAD = 4 };
+    int err = 0;
+
+    for (size_t i = 0; i < count && !err; i++) {
+        if (i + 2 * AHEAD < count) {
+            expect_bytes(objects[i + 2 * AHEAD].entry, sizeof(struct memtable_entry));
+            memtable_expect_record(objects[i + AHEAD].entry);
+        }
+        err = object_write(tree, objects[i].entry);
+    }
+    return err;
+}
+
 // Of dots, with or without what stands behind their keys.
 static int dot_compare_keys(const void *left, const void *right)
 {
@@ -341,8 +359,7 @@ static int checkpoint_work(struct tree_job *job)
     if (err)
         return err;
     memtable_sort(load->objects, load->object_count);
-    for (size_t i = 0; i < load->object_count && !err; i++)
-        err = object_write(tree, load->objects[i].entry);
+    err = objects_write(tree, load->objects, load->object_count);
     if (!err)
         err = dots_write(tree, load);
     if (!err)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Point reads go through a hash table (chained, at most one entry a slot on average), ordered ones
+// Point reads go through a hash table (open, so that only the entry sought is touched), ordered ones
 // through an array that is sorted when somebody asks: a sorted front and a tail of what came since.
 //
 //     order: | sorted ............ | newer, in order of arrival |
@@ -15,13 +15,20 @@
 
 #include "base/buffer.h"
 #include "base/check.h"
+#include "base/expect.h"
+#include "base/rng.h"
+#include "node/core/store.h"
 
-#include <stddef.h>
 #include <stdlib.h>
 
-enum { MEMTABLE_SLOTS_MIN = 256, MEMTABLE_RADIX_MIN = 512, MEMTABLE_TAIL_MAX = 256 };
+enum {
+    MEMTABLE_SLOTS_MIN = 128,
+    MEMTABLE_ORDER_MIN = 256,
+    MEMTABLE_RADIX_MIN = 512,
+    MEMTABLE_TAIL_MAX = 256
+};
 
-enum { CACHE_LINE = 64, EXPECT_BYTES = 4 * CACHE_LINE }; // of a record: the rest follows by itself
+enum { EXPECT_BYTES = 4 * CACHE_LINE }; // of a record: the rest follows by itself
 
 // Memory of records is counted in grains, and used again up to so many of them.
 enum { GRAIN = 16, SPARE_GRAINS_MAX = 128 };
@@ -36,12 +43,17 @@ struct replaced {
     uint32_t grains;
 };
 
+struct slot {
+    uint64_t hash;
+    struct memtable_entry *entry; // NULL: free
+};
+
 struct memtable {
     struct arena arena;
     struct buffer replaced;                     // in this turn: struct replaced
     struct spare *spares[SPARE_GRAINS_MAX + 1]; // by their grains
-    struct memtable_entry **slots;
-    size_t slot_count; // a power of two
+    struct slot *slots;
+    size_t slot_count; // a power of two; a quarter at least are free
     size_t keys;       // entries ever added
     struct memtable_order *order;
     size_t count;
@@ -71,57 +83,80 @@ void memtable_free(struct memtable *table)
     free(table);
 }
 
-// The tree key is a seeded hash already: no mixing is needed.
-static size_t slot_of(const struct memtable *table, const uint8_t *tree_key)
+// Keys of one group differ in their second half, those of others in the first.
+static uint64_t hash_of(const uint8_t *tree_key)
 {
-    return (size_t)(bytes_u64(tree_key) ^ bytes_u64(tree_key + 8)) & (table->slot_count - 1);
+    return rng_mix(bytes_u64(tree_key) ^ bytes_u64(tree_key + 8));
+}
+
+static struct slot *slot_at(const struct memtable *table, uint64_t place)
+{
+    return &table->slots[place & (table->slot_count - 1)];
+}
+
+// The first slot that is free, or has the hash and the key; without a key the hash is enough.
+static struct slot *slot_find(const struct memtable *table, uint64_t hash, const uint8_t *tree_key)
+{
+    for (uint64_t place = hash;; place++) {
+        struct slot *slot = slot_at(table, place);
+
+        if (!slot->entry ||
+            (slot->hash == hash &&
+             (!tree_key || memcmp(slot->entry->tree_key, tree_key, TREE_KEY_SIZE) == 0)))
+            return slot;
+    }
 }
 
 struct memtable_entry *memtable_find(const struct memtable *table,
                                      const uint8_t tree_key[TREE_KEY_SIZE])
 {
-    struct memtable_entry *entry = table->slots[slot_of(table, tree_key)];
+    return slot_find(table, hash_of(tree_key), tree_key)->entry;
+}
 
-    while (entry && memcmp(entry->tree_key, tree_key, TREE_KEY_SIZE) != 0)
-        entry = entry->chain;
-    return entry;
+void memtable_expect_record(const struct memtable_entry *entry)
+{
+    expect_bytes(entry->record, entry->size < EXPECT_BYTES ? entry->size : EXPECT_BYTES);
 }
 
 void memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
                      size_t count)
 {
+    const struct memtable_entry *entries[STORE_EXPECT_MAX];
+    size_t found = 0;
+
+    check(count <= STORE_EXPECT_MAX);
     for (size_t i = 0; i < count; i++)
-        __builtin_prefetch(&table->slots[slot_of(table, tree_keys[i])]);
+        expect_bytes(slot_at(table, hash_of(tree_keys[i])), 3 * sizeof(struct slot));
     for (size_t i = 0; i < count; i++) {
-        const struct memtable_entry *entry = table->slots[slot_of(table, tree_keys[i])];
-
-        __builtin_prefetch(entry);
-        __builtin_prefetch((const char *)entry + offsetof(struct memtable_entry, position));
+        entries[found] = slot_find(table, hash_of(tree_keys[i]), NULL)->entry;
+        if (entries[found])
+            expect_bytes(entries[found++], sizeof **entries);
     }
-    for (size_t i = 0; i < count; i++) {
-        const struct memtable_entry *entry = table->slots[slot_of(table, tree_keys[i])];
-
-        for (size_t at = 0; entry && at < entry->size && at < EXPECT_BYTES; at += CACHE_LINE)
-            __builtin_prefetch(entry->record + at);
-    }
+    for (size_t i = 0; i < found; i++)
+        memtable_expect_record(entries[i]);
 }
 
-static void slot_add(struct memtable *table, struct memtable_entry *entry)
+static void slot_add(struct memtable *table, struct slot slot)
 {
-    struct memtable_entry **slot = &table->slots[slot_of(table, entry->tree_key)];
+    uint64_t place = slot.hash;
 
-    entry->chain = *slot;
-    *slot = entry;
+    while (slot_at(table, place)->entry)
+        place += 1;
+    *slot_at(table, place) = slot;
 }
 
-// Those that are void are left out.
 static void slots_grow(struct memtable *table)
 {
+    struct slot *old = table->slots;
+    size_t old_count = table->slot_count;
+
     table->slot_count *= 2;
-    free(table->slots);
     table->slots = memory_new(table->slot_count * sizeof *table->slots);
-    for (size_t i = 0; i < table->count; i++)
-        slot_add(table, table->order[i].entry);
+    for (size_t i = 0; i < old_count; i++) {
+        if (old[i].entry)
+            slot_add(table, old[i]);
+    }
+    free(old);
 }
 
 static struct memtable_entry *entry_add(struct memtable *table, const uint8_t *tree_key)
@@ -130,16 +165,16 @@ static struct memtable_entry *entry_add(struct memtable *table, const uint8_t *t
 
     memcpy(entry->tree_key, tree_key, TREE_KEY_SIZE);
     table->keys += 1;
-    if (table->keys > table->slot_count)
+    if (4 * table->keys > 3 * table->slot_count)
         slots_grow(table);
-    slot_add(table, entry);
+    slot_add(table, (struct slot){hash_of(tree_key), entry});
     return entry;
 }
 
 static void order_add(struct memtable *table, struct memtable_entry *entry)
 {
     if (table->count == table->capacity) {
-        table->capacity = table->capacity ? table->capacity * 2 : MEMTABLE_SLOTS_MIN;
+        table->capacity = table->capacity ? table->capacity * 2 : MEMTABLE_ORDER_MIN;
         table->order = memory_grow(table->order, table->capacity * sizeof *table->order);
     }
     table->order[table->count++] = (struct memtable_order){bytes_u64_big(entry->tree_key), entry};
@@ -152,6 +187,7 @@ static void *grains_take(struct memtable *table, uint32_t grains)
     if (!spare)
         return arena_alloc(&table->arena, (size_t)grains * GRAIN);
     table->spares[grains] = spare->next;
+    expect_bytes(spare->next, EXPECT_BYTES);
     return spare;
 }
 

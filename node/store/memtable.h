@@ -12,14 +12,11 @@
 #include <sys/queue.h>
 
 struct memtable_entry {
-    // What a search looks at.
-    struct memtable_entry *chain; // of the hash table
     uint8_t tree_key[TREE_KEY_SIZE];
-    uint8_t *record;   // a tree record, not yet sealed; NULL: erased
-    uint32_t size;     // bytes of the record
-    uint32_t erasures; // of its shard when it was written (struct replica)
-    uint64_t position; // newest log position that it depends on
-    // The rest.
+    uint8_t *record;                        // a tree record, not yet sealed; NULL: erased
+    uint32_t size;                          // bytes of the record
+    uint32_t erasures;                      // of its shard when it was written (struct replica)
+    uint64_t position;                      // newest log position that it depends on
     uint64_t tried;                         // when it was last looked at (replica changes)
     STAILQ_ENTRY(memtable_entry) rest_next; // see memtable_rest_pop
     uint32_t grains;                        // of memory that the record lies in
@@ -39,9 +36,12 @@ struct memtable_entry *memtable_find(const struct memtable *table,
                                      const uint8_t tree_key[TREE_KEY_SIZE]);
 
 // These keys will be looked up: what there is of them comes into the processor's cache at one time,
-// where one search after the other would wait for each.
+// where one search after the other would wait for each. At most STORE_EXPECT_MAX.
 void memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
                      size_t count);
+
+// The same of an entry's record; the entry itself is read.
+void memtable_expect_record(const struct memtable_entry *entry);
 
 // Adds or replaces; the record is copied (an empty slice: erased). `erasures` is the shard's number
 // of now. The entry's position never falls.
