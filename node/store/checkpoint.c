@@ -134,6 +134,7 @@ static void dots_gather(struct store *store, struct checkpoint_load *load)
     const struct dot_entry *entry = NULL;
     size_t old = dots_grown_old(&store->dot_log);
 
+    dot_log_index_all(&store->dot_log);
     load->dots = memory_new(old * sizeof *load->dots);
     load_begin(load, TREE_DOTS, slice_of_text(DOT_TAIL_NAME));
     while ((entry = dot_log_unsaved(&store->dot_log, entry))) {

@@ -8,9 +8,13 @@
 // In a healthy cluster entries go within a second or so, when all owners have them. So those that
 // a checkpoint meets are mostly about to go: it writes the newest into one record, the tail, which
 // the next checkpoint replaces, and only what has grown old gets a record of its own.
+//
+// Notes enter the list shard by shard, so among them age is kept within a shard only. They are an
+// eighth of the budget at most: a log that has to evict has none.
 #include "node/store/dot_log.h"
 
 #include "base/check.h"
+#include "base/expect.h"
 #include "base/rng.h"
 
 #include <assert.h>
@@ -21,6 +25,13 @@ enum {
     DOT_LOG_GROWTH = 8,
     DOT_LOG_COUNT_MAX = 1 << 28,
     DOT_ENTRY_COST = sizeof(struct dot_entry) + 2 * sizeof(uint32_t),
+    NOTES_SHARE = 8,  // of the budget, up to which dots are noted
+    NOTES_MAX = 1024, // of one shard: they are looked through whenever some go
+};
+
+struct note {
+    struct dot dot;
+    uint8_t tree_key[TREE_KEY_SIZE];
 };
 
 static struct dot_log log_empty(uint32_t slots)
@@ -40,6 +51,9 @@ void dot_log_init(struct dot_log *log, uint64_t budget_bytes)
 
 void dot_log_done(struct dot_log *log)
 {
+    for (uint32_t shard = 0; shard < log->shards; shard++)
+        buffer_done(&log->notes[shard]);
+    free(log->notes);
     free(log->entries);
     free(log->dots);
     free(log->keys);
@@ -47,6 +61,8 @@ void dot_log_done(struct dot_log *log)
     clock_done(&log->scratch);
     *log = (struct dot_log){0};
 }
+
+// ---- the index ----------------------------------------------------------------------------------
 
 // Dots of one life in one shard come one after the other, and so they stand in the table: most are
 // met in the line of memory that the one before was in.
@@ -68,14 +84,6 @@ static struct dot_entry *entry_at(const struct dot_log *log, uint32_t index)
 static uint32_t index_of(const struct dot_log *log, const struct dot_entry *entry)
 {
     return (uint32_t)(entry - log->entries) + 1;
-}
-
-void dot_log_expect(const struct dot_log *log, uint8_t (*tree_keys)[TREE_KEY_SIZE], size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        __builtin_prefetch(&log->keys[key_slot(log, tree_keys[i])]);
-    for (size_t i = 0; i < count; i++)
-        __builtin_prefetch(entry_at(log, log->keys[key_slot(log, tree_keys[i])]));
 }
 
 static void chains_link(struct dot_log *log, struct dot_entry *entry)
@@ -110,6 +118,7 @@ static struct dot_entry *entry_take(struct dot_log *log)
 
     if (entry) {
         log->free = entry->by_dot;
+        expect_bytes(entry_at(log, log->free), sizeof *entry);
         return entry;
     }
     if (log->used == log->capacity) {
@@ -119,7 +128,7 @@ static struct dot_entry *entry_take(struct dot_log *log)
     return &log->entries[log->used++];
 }
 
-const struct dot_entry *dot_log_find(const struct dot_log *log, uint32_t shard, struct dot dot)
+static const struct dot_entry *entry_find(const struct dot_log *log, uint32_t shard, struct dot dot)
 {
     const struct dot_entry *entry = entry_at(log, log->dots[dot_slot(log, shard, dot)]);
 
@@ -128,14 +137,13 @@ const struct dot_entry *dot_log_find(const struct dot_log *log, uint32_t shard, 
     return entry;
 }
 
-void dot_log_add(struct dot_log *log, uint32_t shard, struct dot dot,
-                 const uint8_t tree_key[TREE_KEY_SIZE])
+static void entry_add(struct dot_log *log, uint32_t shard, struct dot dot,
+                      const uint8_t tree_key[TREE_KEY_SIZE])
 {
     struct dot_entry *entry;
     uint32_t index;
 
-    check_slow(!dot_log_find(log, shard, dot));
-    if (log->count >= 2 * (uint64_t)log->slots)
+    if (log->count - log->noted >= 2 * (uint64_t)log->slots)
         chains_grow(log);
     entry = entry_take(log);
     index = index_of(log, entry);
@@ -205,7 +213,7 @@ static void gone_note(struct dot_log *log, const struct dot_entry *entry)
 
 bool dot_log_remove(struct dot_log *log, uint32_t shard, struct dot dot)
 {
-    const struct dot_entry *found = dot_log_find(log, shard, dot);
+    const struct dot_entry *found = entry_find(log, shard, dot);
     struct dot_entry *entry;
 
     if (!found)
@@ -230,24 +238,144 @@ static void entries_expect(const struct dot_log *log, uint32_t shard, struct dot
     for (uint64_t i = 0; i < count; i++) {
         struct dot dot = {first.actor, first.counter + i};
 
-        __builtin_prefetch(entry_at(log, log->dots[dot_slot(log, shard, dot)]));
+        expect_bytes(entry_at(log, log->dots[dot_slot(log, shard, dot)]), sizeof(struct dot_entry));
     }
 }
 
-void dot_log_remove_run(struct dot_log *log, uint32_t shard, const struct run *run)
+// Returns how many of them the index had.
+static uint64_t run_remove(struct dot_log *log, uint32_t shard, const struct run *run)
 {
     enum { SOME = 16 };
     uint64_t count = run->last - run->first + 1;
+    uint64_t removed = 0;
 
     for (uint64_t i = 0; i < count; i++) {
         struct dot dot = {run->actor, run->first + i};
-        bool removed;
 
         if (i % SOME == 0)
             entries_expect(log, shard, dot, count - i < SOME ? count - i : SOME);
-        removed = dot_log_remove(log, shard, dot);
-        check(removed);
+        removed += dot_log_remove(log, shard, dot);
     }
+    return removed;
+}
+
+// ---- notes, and both ----------------------------------------------------------------------------
+
+static uint32_t notes_count(const struct dot_log *log, uint32_t shard)
+{
+    return shard < log->shards ? (uint32_t)(log->notes[shard].size / sizeof(struct note)) : 0;
+}
+
+static struct note *note_at(const struct dot_log *log, uint32_t shard, uint32_t index)
+{
+    return (struct note *)(void *)log->notes[shard].data + index;
+}
+
+// Only so many of the first ones stay.
+static void notes_cut(struct dot_log *log, uint32_t shard, uint32_t count)
+{
+    uint32_t gone = notes_count(log, shard) - count;
+
+    if (!gone)
+        return;
+    log->count -= gone;
+    log->noted -= gone;
+    log->notes[shard].size = count * sizeof(struct note);
+    if (!count)
+        buffer_done(&log->notes[shard]);
+}
+
+void dot_log_index(struct dot_log *log, uint32_t shard)
+{
+    uint32_t count = notes_count(log, shard);
+
+    for (uint32_t i = 0; i < count; i++)
+        entry_add(log, shard, note_at(log, shard, i)->dot, note_at(log, shard, i)->tree_key);
+    notes_cut(log, shard, 0);
+}
+
+void dot_log_index_all(struct dot_log *log)
+{
+    for (uint32_t shard = 0; log->noted; shard++)
+        dot_log_index(log, shard);
+}
+
+void dot_log_expect(const struct dot_log *log, uint32_t shard)
+{
+    if (notes_count(log, shard))
+        expect_bytes(note_at(log, shard, notes_count(log, shard)), sizeof(struct note));
+}
+
+const uint8_t *dot_log_find(const struct dot_log *log, uint32_t shard, struct dot dot)
+{
+    const struct dot_entry *entry = entry_find(log, shard, dot);
+
+    for (uint32_t i = 0; !entry && i < notes_count(log, shard); i++) {
+        if (dot_compare(note_at(log, shard, i)->dot, dot) == 0)
+            return note_at(log, shard, i)->tree_key;
+    }
+    return entry ? entry->tree_key : NULL;
+}
+
+void dot_log_add(struct dot_log *log, uint32_t shard, struct dot dot,
+                 const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    check_slow(!dot_log_find(log, shard, dot));
+    dot_log_index_all(log);
+    entry_add(log, shard, dot, tree_key);
+}
+
+static struct buffer *notes_of(struct dot_log *log, uint32_t shard)
+{
+    if (shard >= log->shards) {
+        log->notes = memory_grow(log->notes, (2 * shard + 1) * sizeof *log->notes);
+        while (log->shards < 2 * shard + 1)
+            log->notes[log->shards++] = (struct buffer){0};
+    }
+    return &log->notes[shard];
+}
+
+void dot_log_note(struct dot_log *log, uint32_t shard, struct dot dot,
+                  const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    struct note note = {.dot = dot};
+
+    if (log->count >= log->count_max / NOTES_SHARE) {
+        dot_log_add(log, shard, dot, tree_key);
+        return;
+    }
+    check_slow(!dot_log_find(log, shard, dot));
+    if (notes_count(log, shard) == NOTES_MAX)
+        dot_log_index(log, shard);
+    memcpy(note.tree_key, tree_key, TREE_KEY_SIZE);
+    buffer_add(notes_of(log, shard), &note, sizeof note);
+    log->noted += 1;
+    log->count += 1;
+}
+
+// Returns how many of them were noted.
+static uint32_t notes_remove(struct dot_log *log, uint32_t shard, const struct clock *dots)
+{
+    uint32_t count = notes_count(log, shard);
+    uint32_t left = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (!clock_contains(dots, note_at(log, shard, i)->dot))
+            *note_at(log, shard, left++) = *note_at(log, shard, i);
+    }
+    notes_cut(log, shard, left);
+    return count - left;
+}
+
+void dot_log_remove_all(struct dot_log *log, uint32_t shard, const struct clock *dots)
+{
+    uint64_t left = clock_size(dots);
+
+    if (left)
+        left -= notes_remove(log, shard, dots);
+    for (uint32_t i = 0; i < dots->count && left; i++)
+        left -= run_remove(log, shard, &dots->runs[i]);
+    check(left == 0);
 }
 
 // ---- doubling -----------------------------------------------------------------------------------
@@ -287,8 +415,10 @@ static void entry_double(struct dot_log *log, const struct dot_entry *entry, uin
 // All is put in anew, in the same order, and saved anew.
 void dot_log_double(struct dot_log *log, uint32_t shards)
 {
-    struct dot_log old = *log;
+    struct dot_log old;
 
+    dot_log_index_all(log);
+    old = *log;
     *log = log_empty(old.slots);
     log->count_max = old.count_max;
     log->gone = old.gone;
@@ -300,6 +430,7 @@ void dot_log_double(struct dot_log *log, uint32_t shards)
             gone_note(log, entry);
         entry_double(log, entry, shards);
     }
+    free(old.notes);
     free(old.entries);
     free(old.dots);
     free(old.keys);
@@ -311,6 +442,7 @@ const struct dot_entry *dot_log_over(const struct dot_log *log)
 {
     const struct dot_entry *kept = entry_at(log, log->kept);
 
+    check(log->count <= log->count_max || !log->noted);
     return log->count > log->count_max ? entry_at(log, kept ? kept->newer : log->oldest) : NULL;
 }
 

@@ -2,6 +2,9 @@
 // The dot log: which key each recent dot of each shard belongs to, so that a sync can send exactly
 // what another replica lacks. One for all shards of the node, under one budget: when it is spent
 // the oldest dots go, and the shard's floor says so.
+//
+// In a healthy cluster nobody asks for a dot before it goes again. So new ones are only written
+// down, by shard, and entered in the index when somebody asks or they stay.
 #ifndef NODE_STORE_DOT_LOG_H
 #define NODE_STORE_DOT_LOG_H
 
@@ -22,11 +25,15 @@ struct dot_entry {
 };
 
 struct dot_log {
+    struct buffer *notes; // by shard: its newest dots, which are not in the index
+    uint32_t shards;      // that `notes` has room for
+    uint32_t noted;       // dots in all of them
+    // The index.
     struct dot_entry *entries;
     uint32_t used; // entries ever taken
     uint32_t free; // first of the list of free ones (by_dot)
     uint32_t capacity;
-    uint32_t count;
+    uint32_t count;     // those that are noted included
     uint32_t count_max; // the budget
     uint32_t *dots;     // hash tables of `slots` chains
     uint32_t *keys;
@@ -43,26 +50,35 @@ struct dot_log {
 void dot_log_init(struct dot_log *log, uint64_t budget_bytes);
 void dot_log_done(struct dot_log *log);
 
-// Dots of these keys may be added: what that touches comes into the processor's cache at one time.
-void dot_log_expect(const struct dot_log *log, uint8_t (*tree_keys)[TREE_KEY_SIZE], size_t count);
+// A dot of this shard may be added: what that touches comes into the processor's cache.
+void dot_log_expect(const struct dot_log *log, uint32_t shard);
 
 // Adds a dot, which is not in the log, as the newest. The caller empties dot_log_over.
 void dot_log_add(struct dot_log *log, uint32_t shard, struct dot dot,
                  const uint8_t tree_key[TREE_KEY_SIZE]);
 
-// NULL when it is not in the log.
-const struct dot_entry *dot_log_find(const struct dot_log *log, uint32_t shard, struct dot dot);
+// The same for one that will probably go before anybody asks for it.
+void dot_log_note(struct dot_log *log, uint32_t shard, struct dot dot,
+                  const uint8_t tree_key[TREE_KEY_SIZE]);
 
-// The first dot of a key when `after` is NULL, else the next one; NULL at the end.
+// Enters what is noted of a shard in the index.
+void dot_log_index(struct dot_log *log, uint32_t shard);
+
+// The key of a dot, valid until the log changes; NULL when it is not in the log. Slow for a shard
+// that is not indexed.
+const uint8_t *dot_log_find(const struct dot_log *log, uint32_t shard, struct dot dot);
+
+// The first dot of a key when `after` is NULL, else the next one; NULL at the end. Its shard has
+// been indexed.
 const struct dot_entry *dot_log_of_key(const struct dot_log *log,
                                        const uint8_t tree_key[TREE_KEY_SIZE],
                                        const struct dot_entry *after);
 
-// False when it is not in the log.
+// Removes a dot of the index. False when it is not in that.
 bool dot_log_remove(struct dot_log *log, uint32_t shard, struct dot dot);
 
-// Removes dots that are all in it.
-void dot_log_remove_run(struct dot_log *log, uint32_t shard, const struct run *run);
+// Removes dots that are all in the log.
+void dot_log_remove_all(struct dot_log *log, uint32_t shard, const struct clock *dots);
 
 // The oldest entry while the budget is exceeded, else NULL: the caller removes it and moves the
 // floor, or keeps it (dot_log_keep) and is given the next one. Kept ones are not offered again,
@@ -71,8 +87,9 @@ const struct dot_entry *dot_log_over(const struct dot_log *log);
 void dot_log_keep(struct dot_log *log, const struct dot_entry *entry);
 void dot_log_keep_none(struct dot_log *log);
 
-// For a checkpoint: the entries without a record of their own in the tree, oldest first, from NULL
-// on; and afterwards the `count` oldest of them count as saved.
+// For a checkpoint: all is indexed; then the entries without a record of their own in the tree,
+// oldest first, from NULL on; and afterwards the `count` oldest of them count as saved.
+void dot_log_index_all(struct dot_log *log);
 const struct dot_entry *dot_log_unsaved(const struct dot_log *log, const struct dot_entry *after);
 void dot_log_saved(struct dot_log *log, uint32_t count);
 

@@ -229,6 +229,7 @@ static void guests_relog(struct store *store, bool lost)
             continue;
         if (lost && replica->floor.count)
             dots_relog(store, shard);
+        dot_log_index(&store->dot_log, shard);
         if (dot_log_of_key(&store->dot_log, all.last, NULL))
             damage_note(store, all.last);
     }

@@ -109,11 +109,12 @@ static int dots_gather(struct gathering *gathering, const struct clock *missing)
     struct store *store = gathering->store;
     struct clock done = clock_in(gathering->arena); // their keys were looked at
 
+    dot_log_index(&store->dot_log, gathering->ask->shard);
     for (uint32_t i = 0; i < missing->count; i++) {
         struct dot dot = {missing->runs[i].actor, missing->runs[i].first};
 
         for (; dot.counter <= missing->runs[i].last; dot.counter++) {
-            const struct dot_entry *entry;
+            const uint8_t *tree_key;
             int err;
 
             if (clock_contains(&done, dot))
@@ -121,9 +122,9 @@ static int dots_gather(struct gathering *gathering, const struct clock *missing)
             gathering->out.more = page_is_full(gathering);
             if (gathering->out.more)
                 return 0;
-            entry = dot_log_find(&store->dot_log, gathering->ask->shard, dot);
-            check(entry != NULL);
-            err = key_gather(gathering, entry->tree_key, NULL);
+            tree_key = dot_log_find(&store->dot_log, gathering->ask->shard, dot);
+            check(tree_key != NULL);
+            err = key_gather(gathering, tree_key, NULL);
             if (err || gathering->out.below_floor)
                 return err;
             clock_join(&done, &gathering->dots);
@@ -181,12 +182,12 @@ static struct key_set fresh_gather(const struct store *store, const struct store
         struct dot dot = {dots.runs[i].actor, dots.runs[i].first};
 
         for (; dot.counter <= dots.runs[i].last; dot.counter++) {
-            const struct dot_entry *entry = dot_log_find(&store->dot_log, ask->shard, dot);
+            const uint8_t *tree_key = dot_log_find(&store->dot_log, ask->shard, dot);
 
-            check(entry != NULL);
-            if (!range_has(range, entry->tree_key))
+            check(tree_key != NULL);
+            if (!range_has(range, tree_key))
                 continue;
-            memcpy(fresh.keys.data + fresh.keys.size, entry->tree_key, TREE_KEY_SIZE);
+            memcpy(fresh.keys.data + fresh.keys.size, tree_key, TREE_KEY_SIZE);
             fresh.keys.size += TREE_KEY_SIZE;
         }
     }
@@ -230,6 +231,7 @@ int store_fill_page(struct store *store, const struct store_ask *ask, struct are
     range_pass(&range, ask->after);
     left = range;
     page->items = arena_alloc(arena, ask->items_max * sizeof *page->items);
+    dot_log_index(&store->dot_log, ask->shard);
     fresh = fresh_gather(store, ask, &range, arena);
     while (!(err = page_key(store, &left, &fresh, next)) && !page_is_full(&gathering)) {
         err = key_gather(&gathering, next, ask->clock);

@@ -318,7 +318,7 @@ void replica_log_dots(struct replica *replica, struct dot_log *log, uint32_t sha
         const struct run *run = &dots->runs[i];
 
         for (uint64_t n = 0; n <= run->last - run->first; n++)
-            dot_log_add(log, shard, (struct dot){run->actor, run->first + n}, tree_key);
+            dot_log_note(log, shard, (struct dot){run->actor, run->first + n}, tree_key);
         replica->dots += run->last - run->first + 1;
     }
 }
@@ -356,12 +356,8 @@ bool replica_prune(struct replica *replica, struct dot_log *log, uint32_t shard,
     if (known)
         clock_intersect(gone, known);
     more = clock_cut(gone, dots_max);
-    for (uint32_t i = 0; i < gone->count; i++) {
-        const struct run *run = &gone->runs[i];
-
-        dot_log_remove_run(log, shard, run);
-        replica->dots -= run->last - run->first + 1;
-    }
+    dot_log_remove_all(log, shard, gone);
+    replica->dots -= clock_size(gone);
     clock_join(&replica->floor, gone);
     check(replica->dots <= log->count);
     return more;

@@ -3,6 +3,7 @@
 // counts and memtable, in this order: the append is the last step that can fail.
 #include "base/check.h"
 #include "base/err.h"
+#include "base/expect.h"
 #include "node/store/change.h"
 #include "node/store/lookup.h"
 
@@ -38,15 +39,21 @@ static size_t keys_of_tree(const struct store *store, uint8_t (*tree_keys)[TREE_
 
 void store_expect(const struct store *store, const struct key *keys, size_t count)
 {
+    enum { EXPECT_RUNS = 4 }; // of a shard's clock
     uint8_t tree_keys[STORE_EXPECT_MAX][TREE_KEY_SIZE];
 
     check(count <= STORE_EXPECT_MAX);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         key_tree(&keys[i], tree_keys[i]);
+        expect_bytes(&store->replicas[keys[i].shard], sizeof(struct replica));
+    }
     memtable_expect(store->active, tree_keys, count);
     if (store->frozen)
         memtable_expect(store->frozen, tree_keys, count);
-    dot_log_expect(&store->dot_log, tree_keys, count);
+    for (size_t i = 0; i < count; i++) {
+        expect_bytes(store->replicas[keys[i].shard].clock.runs, EXPECT_RUNS * sizeof(struct run));
+        dot_log_expect(&store->dot_log, keys[i].shard);
+    }
     store->tree->calls->expect(store->tree, tree_keys, keys_of_tree(store, tree_keys, count));
 }
 

@@ -358,8 +358,8 @@ static void effect_check(struct world *world, uint32_t shard, const struct store
         random_compare_object(world, key, &effect->item.object);
     assert_true(effect->item.object.count == 0 || slice_is(effect->item.key, world->names[key]));
     for (uint32_t i = 0; i < clock->count; i++) {
-        const struct dot_entry *entry = dot_log_find(&world->store->dot_log, shard, clock->dots[i]);
-        bool of_key = entry && memcmp(entry->tree_key, effect->item.tree_key, TREE_KEY_SIZE) == 0;
+        const uint8_t *logged = dot_log_find(&world->store->dot_log, shard, clock->dots[i]);
+        bool of_key = logged && memcmp(logged, effect->item.tree_key, TREE_KEY_SIZE) == 0;
 
         if (!of_key || (known && clock_contains(known, clock->dots[i])))
             continue;
@@ -409,10 +409,10 @@ static bool page_wants(const struct world *world, uint32_t key, const struct clo
 
     tree_key_of(world, key, tree_key);
     for (uint32_t i = 0; i < clock->count && !wants; i++) {
-        const struct dot_entry *entry =
+        const uint8_t *logged =
             dot_log_find(&world->store->dot_log, world->model->keys[key].shard, clock->dots[i]);
 
-        wants = entry && memcmp(entry->tree_key, tree_key, TREE_KEY_SIZE) == 0 &&
+        wants = logged && memcmp(logged, tree_key, TREE_KEY_SIZE) == 0 &&
                 !clock_contains(start, clock->dots[i]);
     }
     return wants;
