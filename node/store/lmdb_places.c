@@ -2,12 +2,9 @@
 #include "node/store/lmdb_places.h"
 
 #include "base/bytes.h"
-#include "base/check.h"
+#include "node/store/huge.h"
 #include "node/store/lmdb_page.h"
 #include "node/store/tree.h"
-
-#include <stdlib.h>
-#include <sys/mman.h>
 
 enum {
     LINES = 1 << 15, // 2 MiB
@@ -28,17 +25,12 @@ struct lmdb_places {
 
 struct lmdb_places *lmdb_places_new(void)
 {
-    struct lmdb_places *places = aligned_alloc(sizeof *places, sizeof *places);
-
-    check(places != NULL);
-    (void)madvise(places, sizeof *places, MADV_HUGEPAGE); // as large as one: lines have one address
-    lmdb_places_clear(places);
-    return places;
+    return huge_new(sizeof(struct lmdb_places));
 }
 
 void lmdb_places_free(struct lmdb_places *places)
 {
-    free(places);
+    huge_free(places, sizeof *places);
 }
 
 void lmdb_places_clear(struct lmdb_places *places)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Point reads go through a hash table (open, so that only the entry sought is touched), ordered ones
+// Point reads go through a hash table (open: only the entry sought is touched), ordered ones
 // through an array that is sorted when somebody asks: a sorted front and a tail of what came since.
 //
 //     order: | sorted ............ | newer, in order of arrival |
@@ -18,6 +18,7 @@
 #include "base/expect.h"
 #include "base/rng.h"
 #include "node/core/store.h"
+#include "node/store/huge.h"
 
 #include <stdlib.h>
 
@@ -49,7 +50,9 @@ struct slot {
 };
 
 struct memtable {
-    struct arena arena;
+    struct arena arena;                         // the first entries and records, and large ones
+    struct buffer pages;                        // of the others: pointers to huge pages
+    size_t page_used;                           // bytes of the last one
     struct buffer replaced;                     // in this turn: struct replaced
     struct spare *spares[SPARE_GRAINS_MAX + 1]; // by their grains
     struct slot *slots;
@@ -62,12 +65,22 @@ struct memtable {
     STAILQ_HEAD(, memtable_entry) rests;
 };
 
+static size_t pages_count(const struct memtable *table)
+{
+    return table->pages.size / sizeof(void *);
+}
+
+static uint8_t *page_at(const struct memtable *table, size_t index)
+{
+    return ((uint8_t **)(void *)table->pages.data)[index];
+}
+
 struct memtable *memtable_new(void)
 {
     struct memtable *table = memory_new(sizeof *table);
 
     table->slot_count = MEMTABLE_SLOTS_MIN;
-    table->slots = memory_new(table->slot_count * sizeof *table->slots);
+    table->slots = huge_new(table->slot_count * sizeof *table->slots);
     STAILQ_INIT(&table->rests);
     return table;
 }
@@ -78,10 +91,51 @@ void memtable_free(struct memtable *table)
         return;
     arena_done(&table->arena);
     buffer_done(&table->replaced);
-    free(table->slots);
+    for (size_t i = 0; i < pages_count(table); i++)
+        huge_free(page_at(table, i), HUGE_PAGE);
+    buffer_done(&table->pages);
+    huge_free(table->slots, table->slot_count * sizeof *table->slots);
     free(table->order);
     free(table);
 }
+
+// ---- memory -------------------------------------------------------------------------------------
+
+static void *grains_new(struct memtable *table, uint32_t grains)
+{
+    size_t size = (size_t)grains * GRAIN;
+
+    if (table->arena.total < HUGE_PAGE || grains > SPARE_GRAINS_MAX)
+        return arena_alloc(&table->arena, size);
+    if (!pages_count(table) || table->page_used + size > HUGE_PAGE) {
+        void *page = huge_new(HUGE_PAGE);
+
+        buffer_add(&table->pages, &page, sizeof page);
+        table->page_used = 0;
+    }
+    table->page_used += size;
+    return page_at(table, pages_count(table) - 1) + table->page_used - size;
+}
+
+// Not zeroed.
+static void *grains_take(struct memtable *table, uint32_t grains)
+{
+    struct spare *spare = grains <= SPARE_GRAINS_MAX ? table->spares[grains] : NULL;
+
+    if (!spare)
+        return grains_new(table, grains);
+    table->spares[grains] = spare->next;
+    if (spare->next)
+        expect_bytes(spare->next, grains * GRAIN < EXPECT_BYTES ? grains * GRAIN : EXPECT_BYTES);
+    return spare;
+}
+
+static uint32_t grains_of(size_t size)
+{
+    return (uint32_t)((size + GRAIN - 1) / GRAIN);
+}
+
+// ---- by key -------------------------------------------------------------------------------------
 
 // Keys of one group differ in their second half, those of others in the first.
 static uint64_t hash_of(const uint8_t *tree_key)
@@ -151,18 +205,19 @@ static void slots_grow(struct memtable *table)
     size_t old_count = table->slot_count;
 
     table->slot_count *= 2;
-    table->slots = memory_new(table->slot_count * sizeof *table->slots);
+    table->slots = huge_new(table->slot_count * sizeof *table->slots);
     for (size_t i = 0; i < old_count; i++) {
         if (old[i].entry)
             slot_add(table, old[i]);
     }
-    free(old);
+    huge_free(old, old_count * sizeof *old);
 }
 
 static struct memtable_entry *entry_add(struct memtable *table, const uint8_t *tree_key)
 {
-    struct memtable_entry *entry = arena_new(&table->arena, sizeof *entry);
+    struct memtable_entry *entry = grains_take(table, grains_of(sizeof *entry));
 
+    *entry = (struct memtable_entry){0};
     memcpy(entry->tree_key, tree_key, TREE_KEY_SIZE);
     table->keys += 1;
     if (4 * table->keys > 3 * table->slot_count)
@@ -180,17 +235,6 @@ static void order_add(struct memtable *table, struct memtable_entry *entry)
     table->order[table->count++] = (struct memtable_order){bytes_u64_big(entry->tree_key), entry};
 }
 
-static void *grains_take(struct memtable *table, uint32_t grains)
-{
-    struct spare *spare = grains <= SPARE_GRAINS_MAX ? table->spares[grains] : NULL;
-
-    if (!spare)
-        return arena_alloc(&table->arena, (size_t)grains * GRAIN);
-    table->spares[grains] = spare->next;
-    expect_bytes(spare->next, EXPECT_BYTES);
-    return spare;
-}
-
 static void record_replace(struct memtable *table, struct memtable_entry *entry,
                            struct slice record)
 {
@@ -199,7 +243,7 @@ static void record_replace(struct memtable *table, struct memtable_entry *entry,
     if (old.record && old.grains <= SPARE_GRAINS_MAX)
         buffer_add(&table->replaced, &old, sizeof old);
     entry->size = (uint32_t)record.size;
-    entry->grains = (uint32_t)((record.size + GRAIN - 1) / GRAIN);
+    entry->grains = grains_of(record.size);
     entry->record = NULL;
     if (record.size)
         entry->record = memcpy(grains_take(table, entry->grains), record.data, record.size);
@@ -283,9 +327,13 @@ uint32_t memtable_keys(const struct memtable *table)
 
 uint64_t memtable_bytes(const struct memtable *table)
 {
-    return table->arena.total + table->capacity * sizeof *table->order +
+    size_t paged = pages_count(table) ? (pages_count(table) - 1) * HUGE_PAGE + table->page_used : 0;
+
+    return table->arena.total + paged + table->capacity * sizeof *table->order +
            table->slot_count * sizeof *table->slots;
 }
+
+// ---- in order -----------------------------------------------------------------------------------
 
 static int order_compare(const void *left, const void *right)
 {
