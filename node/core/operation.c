@@ -3,6 +3,8 @@
 // with the buffers that they have grown, so that the steady path allocates nothing.
 #include "node/core/operation.h"
 
+#include "base/expect.h"
+
 #include <stdlib.h>
 
 enum {
@@ -68,6 +70,28 @@ static void poll_clear(struct poll *poll)
         *buffers[i] = kept[i];
 }
 
+// Operations are many and large, and other work comes between two steps of one: so the one that
+// will be next is fetched into the processor's cache. Of a poll's answers few are used.
+static void op_expect(const struct op *op, const struct op_form *form)
+{
+    enum { ANSWERS = 3 };
+
+    if (!op || form->kind >= OP_POLLS)
+        return;
+    expect_bytes(op, offsetof(struct poll, answers) + ANSWERS * sizeof(struct answer));
+    expect_bytes((const char *)op + sizeof(struct poll), form->size - sizeof(struct poll));
+}
+
+static void buffers_expect(struct op *op)
+{
+    enum { BYTES = 4 * CACHE_LINE }; // of each at most
+    struct buffer *buffers[4];
+    size_t count = buffers_list(op, buffers);
+
+    for (size_t i = 0; i < count; i++)
+        expect_bytes(buffers[i]->data, buffers[i]->capacity < BYTES ? buffers[i]->capacity : BYTES);
+}
+
 static struct op *op_take(struct node *node, const struct op_form *form)
 {
     struct op *op = form->kind < OP_POLLS ? node->free_ops[form->kind] : NULL;
@@ -75,6 +99,8 @@ static struct op *op_take(struct node *node, const struct op_form *form)
     if (op) {
         node->free_ops[form->kind] = op->next_free;
         node->free_op_counts[form->kind] -= 1;
+        buffers_expect(op);
+        op_expect(op->next_free, form);
     } else {
         op = memory_new(form->size);
     }
@@ -189,7 +215,10 @@ struct op *op_asked(const struct node *node, uint64_t asking)
 {
     struct op *op = op_find(node, asking & (((uint64_t)1 << OP_ROUND_SHIFT) - 1));
 
-    return op && op_asking(op) == asking ? op : NULL;
+    if (!op || op_asking(op) != asking)
+        return NULL;
+    op_expect(op_find(node, op->id + 1), op->form); // answers come in the order of questions
+    return op;
 }
 
 void op_origin_done(struct node *node, struct op *op)

@@ -4,6 +4,7 @@
 // position.
 #include "node/core/wait.h"
 
+#include "base/expect.h"
 #include "node/core/send.h"
 
 #include <stddef.h>
@@ -23,6 +24,7 @@ struct wait *wait_new(struct node *node, enum wait_kind kind, uint64_t position)
     if (wait) {
         node->free_waits = wait->next_free;
         node->free_wait_count -= 1;
+        expect_bytes(wait->next_free, sizeof *wait);
     } else {
         wait = memory_new(sizeof *wait);
     }
@@ -67,6 +69,7 @@ struct wait *wait_next(struct node *node)
     if (!item || item->key > store_durable(node->store))
         return NULL;
     heap_remove(&node->waits, item);
+    expect_bytes(heap_first(&node->waits), sizeof(struct wait));
     return wait_of_item(item);
 }
 

@@ -24,7 +24,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-enum { NAME_MAX_SIZE = 32, SPARES_MAX = 2 };
+enum {
+    NAME_MAX_SIZE = 32,
+    SPARES_MAX = 4 // what one checkpoint drops at most, by default: none is filled with zeros anew
+};
 
 #define BALLAST "ballast"
 
