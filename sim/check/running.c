@@ -156,6 +156,8 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     see_key(run, from, to, message);
     see_asked(run, message);
     see_unborn(run, from, message);
+    if (run->faults && faults_victim(run->faults) < 0) // an old disk may bring anything
+        folds_message(&run->folds, run->sim, from, message, &run->verdict);
 }
 
 static void on_line(void *data, uint64_t now_us, int node, const char *text)

@@ -4,6 +4,7 @@
 #define SIM_CHECK_RUNNING_H
 
 #include "sim/check/counting.h"
+#include "sim/check/folds.h"
 #include "sim/check/inspect.h"
 #include "sim/check/moves.h"
 #include "sim/check/promises.h"
@@ -24,6 +25,7 @@ struct running {
     struct verdict verdict;
     struct inspect inspect;
     struct moves moves;
+    struct folds folds;
     struct issued issued;
     struct early early;
     struct acks acks;
