@@ -58,7 +58,7 @@ struct quorate_status {
     uint64_t digest;       /* of the topology that it follows */
     /* Runs of nodes that have ended make tokens longer, until the clocks are folded. */
     uint32_t ended_runs; /* in the clock that has most */
-    uint32_t era;        /* how often that was done */
+    uint32_t folds;      /* how often that was done */
 };
 
 #endif

@@ -52,18 +52,26 @@ static void dots_limit(struct clock *dots, const struct clock *clock)
     dots->count = count;
 }
 
+// Takes the fold off, and all that it stands for.
+static void fold_drop(struct clock *dots, uint64_t actor)
+{
+    struct run all = {actor, 1, UINT64_MAX};
+
+    clock_subtract(dots, &(struct clock){&all, 1, 1, NULL});
+}
+
 // No owner has it, so all that had folded are lost, and the others lack nothing that can still
-// come. One that the record does not know was made up.
+// come. One that the record does not know was made up, and so were other counters of ours.
 static int fold_adopt(struct node *node, uint32_t shard, struct clock *dead)
 {
-    struct run run = dead->runs[0];
-    struct clock fold = {&run, 1, 1, NULL};
+    struct run fold = dead->runs[0];
     uint64_t position;
 
-    clock_subtract(dead, &fold);
-    return era_of(run.actor) <= node->topology->fold
-               ? store_fold(node->store, shard, run, &position)
-               : 0;
+    fold_drop(dead, fold.actor);
+    if (era_of(fold.actor) > node->topology->fold ||
+        fold.actor == clock_folded(store_clock(node->store, shard)))
+        return 0;
+    return store_fold(node->store, shard, fold, &position);
 }
 
 // The key's context has the dots already; now the clock gains them, and the dot log, so that the
@@ -75,7 +83,10 @@ int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
     uint64_t position;
     int err = 0;
 
-    while (!err && clock_folded(dead))
+    if (era_word(node)
+            .sum) // our old dots are to stay as we have told them: the fold takes these too
+        fold_drop(dead, era_first(node->topology->era));
+    if (clock_folded(dead))
         err = fold_adopt(node, key.shard, dead);
     dots_limit(dead, store_clock(node->store, key.shard));
     if (err || !dead->count)
@@ -182,10 +193,9 @@ static void rests_adopt(struct node *node, struct own_copy *own)
         own->adopt_versions = true;
 }
 
-// While our word is out the dots of earlier eras stay as they are: a fold takes them all.
 bool adopt_wanted(const struct node *node, const struct own_copy *own)
 {
-    return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us && !era_word(node).sum &&
+    return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
            node->now_us >= own->adopt_us && !leftover_is_open(node, own->shard) &&
            node->now_us >= own->equal_us + node->settings.repair_cool_down_us;
 }

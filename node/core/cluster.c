@@ -131,7 +131,7 @@ int cluster_adopt(struct node *node, struct topology *topology, struct slice rec
         return err;
     }
     topology_take(node, topology);
-    era_follow(node);
+    era_follow(node, record_accepted(node, node->topology_digest));
     node->topology_position = position;
     if (topology->epoch > 1) {
         node->owners_changed = true;
@@ -172,7 +172,7 @@ static int topology_load(struct node *node, struct slice bytes)
         return ERR_DAMAGED;
     topology_take(node, topology);
     greeted_begin(node);
-    era_start(node);
+    era_follow(node, false);
     return shards_bear(node, topology, &position);
 }
 

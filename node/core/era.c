@@ -17,41 +17,64 @@
 //     these folds. One that was emptied or set back since receives a full copy instead.
 //
 // A disk that was set back has an old record, and dots of that era would count as seen. So a life
-// goes by its record only when some member has none that is newer.
+// goes by its record only when more than half of the members have none that is newer.
 #include "node/core/era.h"
 
+#include "node/core/action.h"
+#include "node/core/copies.h"
 #include "node/core/operation.h"
 #include "node/core/owners.h"
+#include "node/core/peers.h"
 #include "node/core/repair_state.h"
 #include "node/core/task.h"
 #include "node/core/wait.h"
 #include "node/data/confirm.h"
 
-// For so long a word must have been true. What it then fails to be costs a full copy, not a write.
+// A word is given when it has not changed for so long. One that changes afterwards is safe too, but
+// its member does not fold, and receives full copies.
 enum { STEADY_US = 1000000 };
 
 // ---- the name of our dots -----------------------------------------------------------------------
 
-void era_start(struct node *node)
+// It has had a record in our life, and none that we lack.
+static bool peer_vouches(const struct node *node, const struct peer *peer)
 {
-    for (uint32_t i = 0; i < members_count(node); i++)
-        node->era.doubts |= (int)i != node->self && !member_is_dead(node, member_at(node, i));
-    store_set_era(node->store, node->era.doubts ? ERA_UNKNOWN : node->topology->era);
+    uint64_t epoch = peer->linked_epoch > peer->view.epoch ? peer->linked_epoch : peer->view.epoch;
+
+    return peer->linked && epoch && epoch <= node->topology->epoch;
 }
 
-void era_follow(struct node *node)
+static bool record_is_new_enough(const struct node *node)
 {
-    node->era.doubts = false;
-    node->era.word = (struct era_word){0};
-    store_set_era(node->store, node->topology->era);
+    uint32_t voters = 0, vouch = 0;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        const struct peer *peer = peer_find(node, member_at(node, i));
+
+        if (member_is_dead(node, member_at(node, i)))
+            continue;
+        if (peer && peer->linked && !(peer->features & FEATURE_ERAS))
+            return true; // no era has begun
+        voters += 1;
+        vouch += (int)i == node->self || (peer && peer_vouches(node, peer));
+    }
+    return vouch > voters / 2;
 }
 
-// Where a member does not know of eras none has begun.
-void era_linked(struct node *node, const struct peer *peer, uint64_t epoch)
+void era_look(struct node *node)
 {
-    if (node->era.doubts && member_is(node, peer->id) &&
-        (!(peer->features & FEATURE_ERAS) || (epoch && epoch <= node->topology->epoch)))
-        era_follow(node);
+    if (!node->topology)
+        return;
+    node->era.is_known = node->era.is_known || record_is_new_enough(node);
+    store_set_era(node->store, node->era.is_known ? node->topology->era : ERA_UNKNOWN);
+}
+
+void era_follow(struct node *node, bool founds)
+{
+    node->era.is_known |= founds;
+    node->era.warn_us = 0;
+    era_word_drop(node);
+    era_look(node);
 }
 
 bool era_life_goes_on(const struct node *node, uint64_t actor)
@@ -67,16 +90,19 @@ bool era_life_goes_on(const struct node *node, uint64_t actor)
 
 // ---- old dots -----------------------------------------------------------------------------------
 
-// Of the dots before the era; 0: there are none.
+// What a complete copy has of the eras before this one; nothing of a stand-in's.
+static struct clock copy_old(const struct node *node, uint32_t shard, uint32_t era)
+{
+    uint64_t below = replica_born(node, shard) ? era_first(era) : 0;
+
+    return clock_below(store_clock(node->store, shard), below);
+}
+
 static uint64_t copy_sum(const struct node *node, uint32_t shard, uint32_t era)
 {
-    struct clock old = clock_below(store_clock(node->store, shard), era_first(era));
-    struct store_shard copy;
+    struct clock old = copy_old(node, shard, era);
 
-    if (!old.count)
-        return 0;
-    store_shard(node->store, shard, &copy);
-    return rng_mix(clock_sum(&old) + rng_mix(2 * (uint64_t)shard + copy.born));
+    return old.count ? rng_mix(clock_sum(&old) + rng_mix(shard)) : 0;
 }
 
 // Never 0.
@@ -94,19 +120,22 @@ static bool is_old(const struct clock *dots, uint32_t era)
     return clock_below(dots, era_first(era)).count > 0;
 }
 
+static bool is_old_write(struct node *node, struct slice bytes, uint32_t era)
+{
+    struct written written;
+
+    return written_decode(bytes, &node->arena, &written) == 0 && is_old(&written.delta.dots, era);
+}
+
 bool era_has_open_write(struct node *node, uint32_t shard)
 {
     uint64_t position;
     const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+    bool any = false;
 
-    for (uint32_t i = 0; i < acceptor->count; i++) {
-        struct written written;
-
-        if (written_decode(acceptor->opens[i].bytes, &node->arena, &written) == 0 &&
-            is_old(&written.delta.dots, node->topology->era))
-            return true;
-    }
-    return false;
+    for (uint32_t i = 0; i < acceptor->count && !any; i++)
+        any = is_old_write(node, acceptor->opens[i].bytes, node->topology->era);
+    return any;
 }
 
 // A leader's dot is in no clock before its write is decided.
@@ -122,6 +151,11 @@ static bool leads_old_write(struct node *node)
             return true;
     }
     return false;
+}
+
+bool era_has_folded(struct node *node, const struct task *task)
+{
+    return is_old_write(node, buffer_slice(&task->write), node->topology->fold);
 }
 
 // What was decided is applied whenever that may be. Of a dot that was folded nobody can say whether
@@ -160,17 +194,31 @@ static uint64_t lives_sum(const struct node *node)
     return sum | 1;
 }
 
-// A fill knows of dots that the clock lacks, and a stand-in of some that the owners may lack.
-static bool copy_is_ready(struct node *node, uint32_t shard)
+// Of a hot shard a stand-in may always have something: only what is old must have reached the
+// owners.
+static bool owners_have_ours(const struct node *node, uint32_t shard)
+{
+    struct clock old = clock_below(store_clock(node->store, shard), era_first(node->topology->era));
+    const struct own_copy *own = own_copy_find(node, shard);
+    bool all = own || !old.count;
+
+    for (uint32_t i = 0; own && i < own->other_count; i++)
+        all &= !own->others[i]->owner || clock_covers(&own->others[i]->offer.clock, &old);
+    return all;
+}
+
+const char *era_hindrance(struct node *node, uint32_t shard)
 {
     struct store_shard copy;
 
     store_shard(node->store, shard, &copy);
-    if (copy.fills || era_has_open_write(node, shard))
-        return false;
-    return owner_is_self(node, shard)
-               ? copy.born
-               : !is_old(store_clock(node->store, shard), node->topology->era);
+    if (copy.fills) // it knows of dots that the clock lacks
+        return "a full copy is under way, or was given up and waits for a minute without writes";
+    if (copy.born != owner_is_self(node, shard))
+        return copy.born ? "a former owner's copy is still here" : "the copy is not complete";
+    if (!copy.born && !owners_have_ours(node, shard))
+        return "writes are held for its owners";
+    return era_has_open_write(node, shard) ? "a conditional write is open" : NULL;
 }
 
 // The first owner of a shard adds its sum once for each other one, and these take theirs off. Where
@@ -186,7 +234,7 @@ static struct era_word word_now(struct node *node)
     for (uint32_t shard = 0; shard < topology->shards; shard++) {
         uint64_t sum = copy_sum(node, shard, topology->era);
 
-        if (!copy_is_ready(node, shard))
+        if (era_hindrance(node, shard))
             return (struct era_word){0};
         if (topology_rank(topology, shard, node->self) == 0)
             word.balance += (topology->replicas - 1) * sum;
@@ -209,6 +257,11 @@ void era_word_look(struct node *node)
     era->is_steady = word.sum && node->now_us >= era->word_us;
     if (era->is_steady)
         era->closed = node->topology->era;
+}
+
+void era_word_drop(struct node *node)
+{
+    node->era.word = (struct era_word){0};
 }
 
 struct era_word era_word(const struct node *node)
@@ -234,7 +287,7 @@ bool era_words_agree(const struct node *node, const struct era_word *words)
 // The entry counts the dots that it stands for, so that a clock has seen as many as before.
 static int copy_fold(struct node *node, uint32_t shard, uint32_t era)
 {
-    struct clock old = clock_below(store_clock(node->store, shard), era_first(era));
+    struct clock old = copy_old(node, shard, era);
     struct run fold = {era_first(era), 1, clock_size(&old)};
     uint64_t position;
 
@@ -243,14 +296,31 @@ static int copy_fold(struct node *node, uint32_t shard, uint32_t era)
     return store_fold(node->store, shard, fold, &position);
 }
 
+// A disk was set back to when its node was the only member, or more than half of all were.
+static void losses_alarm(struct node *node)
+{
+    uint64_t actor = store_mint(node->store, 0).actor;
+    bool any = false;
+
+    for (uint32_t shard = 0; shard < store_shards(node->store); shard++)
+        any |= clock_last(store_clock(node->store, shard), actor) > 0;
+    if (any)
+        node_log(node, LOG_ALARM,
+                 "this disk is a copy from before a fold, and has taken writes before it could "
+                 "know: the other members take those for deleted; write them again");
+}
+
 // A crash or a full disk in the middle leaves some unfolded, and these receive full copies.
 int era_fold(struct node *node, const struct topology *record)
 {
     int self = topology_member(record, node->settings.self.id);
     int err = 0;
 
-    if (!node->topology || record->fold <= node->topology->fold || self < 0 ||
-        record->members[self].folded != disk_sum(node, record->fold))
+    if (!node->topology || record->fold <= node->topology->fold)
+        return 0;
+    if (node->era.is_known && record->fold > node->topology->era)
+        losses_alarm(node);
+    if (self < 0 || record->members[self].folded != disk_sum(node, record->fold))
         return 0;
     for (uint32_t shard = 0; shard < store_shards(node->store) && !err; shard++)
         err = copy_fold(node, shard, record->fold);

@@ -38,6 +38,26 @@ static const struct member *member_missing(const struct node *node)
     return NULL;
 }
 
+// When something has lasted for a while, then once an hour.
+static bool warning_is_due(struct node *node)
+{
+    if (!node->era.warn_us)
+        node->era.warn_us = node->now_us + node->settings.repair_cool_down_us;
+    if (node->now_us < node->era.warn_us)
+        return false;
+    node->era.warn_us = node->now_us + WARN_US;
+    return true;
+}
+
+static void missing_warn(struct node *node, const struct member *missing)
+{
+    if (warning_is_due(node))
+        node_log(node, LOG_WARNING,
+                 "runs that have ended stay in clocks and tokens until %s is back, or has left the "
+                 "cluster",
+                 missing->name);
+}
+
 // ---- an era begins ------------------------------------------------------------------------------
 
 static uint32_t clock_ended_lives(const struct node *node, const struct clock *clock)
@@ -67,35 +87,43 @@ uint32_t fold_ended_lives(const struct node *node)
     return most;
 }
 
-static void era_begin(struct node *node)
+static void era_propose(struct node *node)
 {
-    struct topology *next;
-    uint32_t lives;
+    struct topology *next = topology_next(node->topology);
 
-    if (!node->settings.fold_lives || node->now_us < node->era.count_us || member_missing(node))
-        return;
-    node->era.count_us = node->now_us + COUNT_US;
-    lives = fold_ended_lives(node);
-    if (lives < node->settings.fold_lives || register_running(node))
-        return;
-    if (node->topology->epoch == 1) {
-        node->era.count_us = node->now_us + 24 * WARN_US;
-        node_log(node, LOG_INFO,
-                 "tokens name up to %" PRIu32 " runs of nodes that have ended; `quorate cluster "
-                 "plan fold` takes them out, from then on by itself, and ends the way back to the "
-                 "first release",
-                 lives);
-        return;
-    }
-    if (!repair_all_follow(node)) { // a life that we have not heard of would count as ended
-        repair_ask_all(node);
-        return;
-    }
-    next = topology_next(node->topology);
     if (next_era(next))
         register_propose(node, next, NULL, NULL);
     else
         topology_free(next);
+}
+
+static void era_begin(struct node *node)
+{
+    const struct member *missing;
+    uint32_t lives;
+
+    if (!node->settings.fold_lives || node->now_us < node->era.count_us)
+        return;
+    node->era.count_us = node->now_us + COUNT_US;
+    lives = fold_ended_lives(node);
+    missing = member_missing(node);
+    if (lives < node->settings.fold_lives) {
+        node->era.warn_us = 0;
+    } else if (missing) {
+        missing_warn(node, missing);
+    } else if (node->topology->epoch == 1) {
+        if (node_once_in(node, &node->era.advice_us, 24 * WARN_US))
+            node_log(
+                node, LOG_INFO,
+                "tokens name up to %" PRIu32 " runs of nodes that have ended; `quorate cluster "
+                "plan fold` takes them out, from then on by itself, and ends the way back to the "
+                "first release",
+                lives);
+    } else if (!repair_all_follow(node)) {
+        repair_ask_all(node); // a life that we have not heard of counts as ended
+    } else if (!register_running(node)) {
+        era_propose(node);
+    }
 }
 
 // ---- those before it are folded -----------------------------------------------------------------
@@ -125,17 +153,17 @@ static void words_collect(struct node *node)
     register_propose(node, next, NULL, NULL);
 }
 
-static void missing_warn(struct node *node, const struct member *missing)
+static void hindrance_warn(struct node *node)
 {
-    if (!node->era.warn_us)
-        node->era.warn_us = node->now_us + node->settings.repair_cool_down_us;
-    if (node->now_us < node->era.warn_us)
+    for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
+        const char *why = era_hindrance(node, shard);
+
+        if (!why)
+            continue;
+        node_log(node, LOG_WARNING, "the fold of the clocks waits for shard %" PRIu32 " here: %s",
+                 shard, why);
         return;
-    node->era.warn_us = node->now_us + WARN_US;
-    node_log(node, LOG_WARNING,
-             "runs that have ended stay in clocks and tokens until %s is back, or has left the "
-             "cluster",
-             missing->name);
+    }
 }
 
 static void era_close(struct node *node)
@@ -144,12 +172,14 @@ static void era_close(struct node *node)
 
     // However often nodes start, records do not follow each other closely.
     node->era.count_us = node->now_us + node->settings.repair_cool_down_us;
-    era_word_look(node);
     if (missing) {
+        era_word_drop(node);
         missing_warn(node, missing);
         return;
     }
-    node->era.warn_us = 0;
+    era_word_look(node);
+    if (warning_is_due(node))
+        hindrance_warn(node);
     if (node->self == 0)
         words_collect(node);
     // Each for itself: a word is about all lives, also of members that it shares no shard with.

@@ -18,6 +18,7 @@
 #include "node/core/answer.h"
 #include "node/core/clocks.h"
 #include "node/core/copies.h"
+#include "node/core/era.h"
 #include "node/core/first.h"
 #include "node/core/operation.h"
 #include "node/core/owners.h"
@@ -298,6 +299,8 @@ static enum quorum_verdict task_verdict(struct node *node, struct task *task)
 {
     if (!is_under_way(node, task))
         return QUORUM_WAIT;
+    if (task->found && era_has_folded(node, task))
+        return QUORUM_MET; // a crash has opened it again; owners may refuse it by now
     return task->state == TASK_READS ? round_verdict(node, &task->poll)
                                      : round_verdict_kept(node, &task->poll);
 }
@@ -538,47 +541,11 @@ void leader_step(struct node *node)
 
 // ---- starting -----------------------------------------------------------------------------------
 
-// A majority of the owners is asked, whatever the bucket says. Who wants more must not believe that
-// he has it.
-static bool wants_more(const struct node *node, const struct request *request, uint32_t shard)
-{
-    const int levels[] = {request->r, request->pr, request->w, request->pw};
-    uint64_t owners[REPLICAS_MAX];
-    uint32_t count = owners_list(node, shard, owners);
-    bool more = false;
-
-    for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
-        int level = levels[i] == LEVEL_DEFAULT ? 0 : level_resolve(levels[i], count);
-
-        more |= level < 0 || level > level_resolve(LEVEL_QUORUM, count);
-    }
-    return more;
-}
-
-// 0, or what is wrong with the request.
-static int wish_refusal(struct node *node, const struct request *request, uint32_t shard,
-                        const char **out_text)
-{
-    struct clock seen = clock_in(&node->arena);
-
-    *out_text = "a majority of the owners decides, and no more: leave r, w, pr and pw out";
-    if (wants_more(node, request, shard))
-        return ERR_INVALID;
-    if (request->condition != CONDITION_UNCHANGED)
-        return 0;
-    *out_text = "unchanged since when? The token of a get or of a write is missing";
-    if (!request->has_token)
-        return ERR_INVALID;
-    *out_text = "the token is malformed or belongs to another key: get the key again and use the "
-                "token that comes with it";
-    return token_decode(request->token, request->bucket, request->key, &seen);
-}
-
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties)
 {
     const char *text = NULL;
-    int err = wish_refusal(node, request, key->shard, &text);
+    int err = task_wish_refusal(node, request, key->shard, &text);
     struct task *task, *front;
 
     if (err) {

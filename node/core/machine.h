@@ -37,6 +37,7 @@ struct peer {
     bool linked;
     uint32_t features;          // FEATURE_* that both sides have; 0: no link stands
     uint32_t build;             // the same, when a link last stood
+    uint64_t linked_epoch;      // of its record when the link came up
     uint64_t forwarded_us;      // since when it owes an answer to a forwarded request
     uint64_t received_us;       // when it last said something, or its link came up
     uint64_t topology_asked_us; // when we last asked it for its record
@@ -222,13 +223,14 @@ struct past {
 
 // This life and the eras of the cluster (era.c, fold.c).
 struct era {
-    bool doubts;          // its record may be that of a disk that was set back
+    bool is_known;        // our record is not that of a disk that was set back
     uint32_t closed;      // it has given its word on the eras before this one
     struct era_word word; // as things were at the last look
     uint64_t word_us;     // when that will have been true for long enough ..
     bool is_steady;       // .. and it has
     uint64_t count_us;    // when the lives in the clocks are counted
     uint64_t warn_us;     // when it is said who holds folding up; 0: nobody does
+    uint64_t advice_us;   // when people were last told to ask for a fold
 };
 
 // What this node has promised and accepted about the record that follows the one of `epoch`
@@ -380,7 +382,7 @@ enum {
     LINGER_US = 200000,        // how long a read stays after its reply for late answers
     ACCEPTED_MAX = 64,         // undecided records that a disk will accept
     TOKEN_RUNS_MAX = 4096,     // in a client's token
-    TOKEN_AHEAD_MAX = 1 << 30, // dots of one life that we may not have heard of
+    TOKEN_AHEAD_MAX = 1 << 30, // dots of a shard that we may not have heard of
     SIBLINGS_WARN = 25,
     SIBLINGS_VALUES = 2 // together at most so many of the largest values
 };

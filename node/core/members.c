@@ -34,6 +34,7 @@ void peer_member(struct node *node, const struct event *event)
     if (peer->view.epoch < epoch && node->topology && peer->view.epoch < node->topology->epoch)
         cluster_differs(node, peer->id, true);
     cluster_learn(node, peer);
+    era_look(node);
 }
 
 void peer_link(struct node *node, const struct event *event)
@@ -50,7 +51,8 @@ void peer_link(struct node *node, const struct event *event)
         peer->build = event->features;
         if (!(peer->build & FEATURE_TYPES))
             node->types = TYPES_UNKNOWN;
-        era_linked(node, peer, event->epoch);
+        peer->linked_epoch = event->epoch;
+        era_look(node);
         users_linked(node, peer);     // before a record by which it could begin to serve
         offers_greet(node, peer->id); // before anything that it could answer
         unsent_send(node, peer->id);

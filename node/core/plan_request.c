@@ -71,16 +71,19 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
 
 // ---- committing ---------------------------------------------------------------------------------
 
+// Before the first era also of those that are away: they could read no record any more.
 static const char *eras_refusal(struct node *node, const struct topology *next)
 {
     for (uint32_t i = 0; next->era && i < next->member_count; i++) {
         const struct member *member = &next->members[i];
+        bool is_there = node_reachable(node, member->id);
 
-        if (member->id != node->settings.self.id && node_reachable(node, member->id) &&
-            !peer_has(node, member->id, FEATURE_ERAS))
-            return arena_text(&node->arena,
-                              "%s runs a release that cannot fold clocks: upgrade it first",
-                              member->name);
+        if (member->id == node->settings.self.id || member->role == ROLE_DEAD)
+            continue;
+        if (is_there ? !peer_has(node, member->id, FEATURE_ERAS) : !node->topology->era)
+            return arena_text(&node->arena, "%s %s a release that cannot fold clocks: %s",
+                              member->name, is_there ? "runs" : "is away, and may run",
+                              is_there ? "upgrade it first" : "start it");
     }
     return NULL;
 }

@@ -79,21 +79,23 @@ static bool write_overwrites(const struct write *write)
 }
 
 // A token that somebody can have been given names no dot of ours that was never issued, none that
-// is further ahead of what we know than anybody could be, no fold that is still to come, and is no
+// is further ahead of what we know than anybody could be, no fold of an era that goes on, and is no
 // flood. Without seals (event.h) nobody can tell a token that was made up from one of another node,
 // so see dot_skip.
 static bool token_plausible(const struct node *node, const struct write *write)
 {
     const struct clock *context = &write->delta.context;
-    uint64_t known = clock_size(store_clock(node->store, write->key->shard));
+    const struct clock *known = store_clock(node->store, write->key->shard);
     struct dot next = store_mint(node->store, write->key->shard);
 
-    if (context->count > TOKEN_RUNS_MAX || clock_last(context, next.actor) >= next.counter)
-        return false;
-    if (era_of(clock_folded(context)) > node->topology->era)
+    if (context->count > TOKEN_RUNS_MAX || clock_last(context, next.actor) >= next.counter ||
+        era_of(clock_folded(context)) > node->topology->era)
         return false;
     for (uint32_t i = 0; i < context->count; i++) {
-        if (context->runs[i].last > known + TOKEN_AHEAD_MAX)
+        const struct run *run = &context->runs[i];
+
+        if (run->last > TOKEN_AHEAD_MAX && !era_is_first(run->actor) &&
+            run->last - TOKEN_AHEAD_MAX > clock_size(known))
             return false;
     }
     return true;

@@ -26,7 +26,7 @@ static void status_topology(struct node *node, struct status *status)
     status->cluster = topology->cluster;
     status->epoch = topology->epoch;
     status->digest = node->topology_digest;
-    status->era = topology->fold;
+    status->folds = topology->fold;
     for (uint32_t shard = 0; shard < topology->shards; shard++) {
         bool owned = owner_is_self(node, shard);
 

@@ -23,6 +23,41 @@ static const struct op_form task_form = {
 
 // ---- life ---------------------------------------------------------------------------------------
 
+// A majority of the owners is asked, whatever the bucket says. Who wants more must not believe that
+// he has it.
+static bool wants_more(const struct node *node, const struct request *request, uint32_t shard)
+{
+    const int levels[] = {request->r, request->pr, request->w, request->pw};
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners);
+    bool more = false;
+
+    for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
+        int level = levels[i] == LEVEL_DEFAULT ? 0 : level_resolve(levels[i], count);
+
+        more |= level < 0 || level > level_resolve(LEVEL_QUORUM, count);
+    }
+    return more;
+}
+
+int task_wish_refusal(struct node *node, const struct request *request, uint32_t shard,
+                      const char **out_text)
+{
+    struct clock seen = clock_in(&node->arena);
+
+    *out_text = "a majority of the owners decides, and no more: leave r, w, pr and pw out";
+    if (wants_more(node, request, shard))
+        return ERR_INVALID;
+    if (request->condition != CONDITION_UNCHANGED)
+        return 0;
+    *out_text = "unchanged since when? The token of a get or of a write is missing";
+    if (!request->has_token)
+        return ERR_INVALID;
+    *out_text = "the token is malformed or belongs to another key: get the key again and use the "
+                "token that comes with it";
+    return token_decode(request->token, request->bucket, request->key, &seen);
+}
+
 struct task *task_new(struct node *node, const struct origin *origin, const struct request *request,
                       const struct key *key)
 {

@@ -35,6 +35,10 @@ struct task {
     bool handed;          // .. and that is done: `write` has it
 };
 
+// 0, or what is wrong with the request.
+int task_wish_refusal(struct node *node, const struct request *request, uint32_t shard,
+                      const char **out_text);
+
 struct task *task_new(struct node *node, const struct origin *origin, const struct request *request,
                       const struct key *key);
 

@@ -34,8 +34,8 @@ static inline bool era_is_first(uint64_t actor)
     return actor > ERA_TAG && !(actor & ERA_LIFE_BITS);
 }
 
-// One life in 256 of the first release passes for one of a later era, and is folded that much
-// later.
+// One life in 256 of the first release passes for one of a later era, and is as good as never
+// folded.
 static inline uint32_t era_of(uint64_t actor)
 {
     return actor > ERA_TAG ? (uint32_t)(actor >> 40 & 0xffff) : 0;

@@ -46,7 +46,7 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts);
 
 // Places that have changed hands stay as they are; those that were to follow do not, and nobody
 // leaves. But what puts an end to the places of a dead member goes on. False: there is nothing
-// else.
+// else; or one copy less does that, which is planned together with all else.
 bool next_abort(struct topology *next);
 
 // How many copies each shard is to have. Who gets the places, or gives them up, is planned by

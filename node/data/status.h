@@ -56,7 +56,7 @@
     X(pulled_bytes, TOTAL, "bytes", REPAIR, "received by repair")                                  \
     X(digest_alarms, TOTAL, "", REPAIR, "copies that had seen the same and held something else")   \
     X(ended_runs, U32, "", REPAIR, "runs of nodes that have ended, in the longest clock")          \
-    X(era, U32, "", REPAIR, "how often the cluster's clocks were folded")                          \
+    X(folds, U32, "", REPAIR, "how often the cluster's clocks were folded")                        \
     X(durability, TEXT, "", NONE, "when a write counts as stored: sync, or interval=MS")           \
     X(clock_by, WORD, "", CLOCK, "whose time counts: members, self or nobody")                     \
     X(clocks_known, U32, "", NONE, "members that told their clocks lately, this one included")     \

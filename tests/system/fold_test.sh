@@ -30,11 +30,11 @@ restarts() {
     done
 }
 
-# folded ERA: all nodes have.
+# folded COUNT: all nodes have, so often.
 folded() {
     local i
     for ((i = 0; i < 300; i++)); do
-        [ "$("$quorate" cluster status --format json | grep -o "\"era\": *$1\b" | wc -l)" = 3 ] && return
+        [ "$("$quorate" cluster status --format json | grep -o "\"folds\": *$1\b" | wc -l)" = 3 ] && return
         sleep 0.1
     done
     fail "no fold $1: $(tail -n 3 "$TMPDIR"/n?.log)"
