@@ -93,10 +93,11 @@ bool answer_is_soon(const struct node *node, uint64_t from, int err)
 
 uint64_t answer_soon_us(const struct node *node, const struct poll *poll)
 {
-    enum { SOON_US_MIN = 2000, SOON_US_MAX = 20000 };
-    uint64_t age_us = node->now_us - poll->op.started_us;
+    // A share of its age: so a request waits little longer than the change takes.
+    enum { SOON_SHARE = 8, SOON_US_MIN = 1000, SOON_US_MAX = 20000 };
+    uint64_t us = (node->now_us - poll->op.started_us) / SOON_SHARE;
 
-    return age_us < SOON_US_MIN ? SOON_US_MIN : age_us > SOON_US_MAX ? SOON_US_MAX : age_us;
+    return us < SOON_US_MIN ? SOON_US_MIN : us > SOON_US_MAX ? SOON_US_MAX : us;
 }
 
 void answer_ok(struct node *node, struct poll *poll, uint32_t rank)
