@@ -1,19 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pulls: which shard is asked for next, from whom, in which way; when an answer is late; and to
-// whom it goes. At most one question a shard and PULLS_MAX in all, within the budget.
+// whom it goes. At most one question a shard and PULLS_PLAIN in all, within the budget.
+//
+// Where we have just got a place, requests wait until we have what its last owner had. That is
+// little (moves.c), and must not stand behind the fills of other shards: it is asked for at once,
+// whatever the budget says.
 #include "node/core/catch_up.h"
 
 #include "node/core/compare.h"
 #include "node/core/copies.h"
 #include "node/core/fill.h"
+#include "node/core/owners.h"
 #include "node/core/peers.h"
 #include "node/core/pull.h"
 #include "node/core/repair_state.h"
 #include "node/core/sync.h"
+#include "node/core/words.h"
 
 // As soon as a shard is done, so many are looked at for the next one. With more the many shards of
 // which nobody has anything new would cost each of the few that are pulled.
 enum { LOOKS_MAX = 256 };
+
+static bool requests_wait(const struct node *node, uint32_t shard)
+{
+    return takeover_waits(node, shard) && owner_takes_over(node, shard, node->settings.self.id) &&
+           replica_born(node, shard);
+}
 
 // The question goes out, or waits for the budget (repair_tick asks then).
 static void pull_ask(struct node *node, struct pull *pull)
@@ -26,7 +38,8 @@ static void pull_ask(struct node *node, struct pull *pull)
         pull_over(node, pull, ERR_CLOSED);
         return;
     }
-    if (!budget_allows(&node->repair->budget))
+    if (!budget_allows(&node->repair->budget) &&
+        !(pull->kind == PULL_SYNC && requests_wait(node, pull->shard)))
         return;
     wait_us = other->pull_wait_us > AGAIN_US_MIN ? other->pull_wait_us : AGAIN_US_MIN;
     pull->op = node->next_op++;
@@ -79,6 +92,14 @@ static bool has_more(const struct node *node, const struct own_copy *own,
 
     return (other->offer.flags & (OFFER_SERVES | OFFER_GUEST)) && !other->below &&
            !clock_covers(ours, &other->offer.clock);
+}
+
+static bool word_has_more(const struct node *node, const struct own_copy *own,
+                          const struct peer_copy *other)
+{
+    const struct word *word = word_find(own, other->node);
+
+    return word && word->said && !word->covered && has_more(node, own, other);
 }
 
 static bool can_feed(const struct node *node, const struct own_copy *own,
@@ -195,9 +216,9 @@ static void work_begin(struct node *node, struct own_copy *own, struct pull *pul
     pull_ask(node, pull);
 }
 
-static struct pull *pull_free(struct repair *repair)
+static struct pull *pull_free(struct repair *repair, uint32_t from, uint32_t to)
 {
-    for (uint32_t i = 0; i < PULLS_MAX; i++) {
+    for (uint32_t i = from; i < to; i++) {
         if (!repair->pulls[i].kind)
             return &repair->pulls[i];
     }
@@ -219,7 +240,7 @@ static bool may_want(const struct node *node, const struct own_copy *own)
 static void work_look(struct node *node, uint32_t shards_max, uint32_t but)
 {
     struct repair *repair = node->repair;
-    struct pull *pull = pull_free(repair);
+    struct pull *pull = pull_free(repair, 0, PULLS_PLAIN);
 
     for (uint32_t i = 0; i < repair->shards && i < shards_max && pull; i++) {
         struct own_copy *own = repair->copies[repair->cursor];
@@ -230,12 +251,34 @@ static void work_look(struct node *node, uint32_t shards_max, uint32_t but)
             continue;
         sources_renew(node, own);
         work_begin(node, own, pull);
-        pull = pull_free(repair);
+        pull = pull_free(repair, 0, PULLS_PLAIN);
+    }
+}
+
+static void words_pull(struct node *node)
+{
+    struct repair *repair = node->repair;
+
+    for (uint32_t shard = 0; shard < repair->shards; shard++) {
+        const struct own_copy *own = repair->copies[shard];
+        const struct peer_copy *other =
+            own && requests_wait(node, shard) ? source_of(node, own, word_has_more) : NULL;
+        struct pull *pull;
+
+        if (!other || pull_of_shard(repair, shard))
+            continue;
+        pull = pull_free(repair, PULLS_PLAIN, PULLS_MAX);
+        if (!pull)
+            return;
+        *pull = (struct pull){.kind = PULL_SYNC, .shard = shard, .node = other->node};
+        pull_ask(node, pull);
     }
 }
 
 void work_turn(struct node *node)
 {
+    if (node->topology->handover_count)
+        words_pull(node);
     work_look(node, node->repair->shards, UINT32_MAX);
 }
 

@@ -96,6 +96,15 @@ uint64_t owner_since(const struct node *node, uint32_t shard)
     return rank < 0 ? 0 : topology_since(node->topology, shard, (uint32_t)rank);
 }
 
+bool owner_takes_over(const struct node *node, uint32_t shard, uint64_t id)
+{
+    int rank = owner_rank(node, shard, id);
+    const struct handover *handover =
+        rank < 0 ? NULL : topology_handover(node->topology, shard, (uint32_t)rank);
+
+    return handover && handover->need_count;
+}
+
 uint64_t owners_generation(const struct node *node, uint32_t shard)
 {
     return topology_generation(node->topology, shard);

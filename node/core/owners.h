@@ -43,6 +43,9 @@ bool heir_is_self(const struct node *node, uint32_t shard);
 // The epoch that gave this node its place among the owners; 0: it owns none of the shard.
 uint64_t owner_since(const struct node *node, uint32_t shard);
 
+// That node has got a place of the shard, and the record still names whose word it needs.
+bool owner_takes_over(const struct node *node, uint32_t shard, uint64_t id);
+
 // The epoch in which the shard last got another owner: both sides of a request must agree about it.
 uint64_t owners_generation(const struct node *node, uint32_t shard);
 

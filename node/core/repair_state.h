@@ -17,7 +17,8 @@ enum {
     AGAIN_US_MAX = 8000000,     // up to this
     REFUSED_US_MIN = 250000,    // after a refusal, doubling up to AGAIN_US_MAX
     OFFER_BYTES_MAX = 48 << 10, // of one message
-    PULLS_MAX = 4,              // shards that are being pulled at one time
+    PULLS_PLAIN = 4,            // shards that are being pulled at one time,
+    PULLS_MAX = 64,             // and with those for which requests wait
     PAGE_BYTES = 256 << 10,
     PRUNE_DOTS = 65536,  // in one go
     ALARM_US = 60000000, // at most one alarm of a kind in this time

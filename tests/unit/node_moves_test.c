@@ -50,7 +50,9 @@ static void on_line(void *data, uint64_t now_us, int node, const char *text)
     fprintf(stderr, "%10.6f n%d %s\n", (double)now_us / SECOND, node + 1, text);
 }
 
-static void begin(struct play *play, uint32_t founders, uint32_t shards, uint32_t replicas)
+// With a budget of repair, in keys a second; 0: the default.
+static void begin_within(struct play *play, uint32_t founders, uint32_t shards, uint32_t replicas,
+                         uint64_t budget)
 {
     struct sim_settings settings;
 
@@ -59,12 +61,19 @@ static void begin(struct play *play, uint32_t founders, uint32_t shards, uint32_
     settings.founders = founders;
     settings.seed = 7;
     settings.calm_us = 3 * SECOND;
+    if (budget)
+        settings.repair_keys_per_s = budget;
     settings.data = play;
     settings.calls.reply = on_reply;
     if (getenv("TRACE"))
         settings.calls.line = on_line;
     *play = (struct play){.sim = sim_new(&settings)};
     assert_int_equal(sim_init(play->sim, shards, replicas), 0);
+}
+
+static void begin(struct play *play, uint32_t founders, uint32_t shards, uint32_t replicas)
+{
+    begin_within(play, founders, shards, replicas, 0);
 }
 
 static void end(struct play *play)
@@ -200,6 +209,47 @@ static void joins_and_leaves(void **state)
     end(&play);
 }
 
+// Virtual microseconds that a write of a new key and a read of all its copies take.
+static uint64_t all_copies_us(struct play *play, uint32_t key)
+{
+    uint64_t from_us = sim_now_us(play->sim);
+    char name[16];
+
+    snprintf(name, sizeof name, "new%u", key);
+    for (int writes = 1; writes >= 0; writes--) {
+        struct request request;
+
+        request_init(&request, writes ? METHOD_PUT : METHOD_GET);
+        request.bucket = slice_of_text("b");
+        request.key = request.value = slice_of_text(name);
+        request.r = request.w = request.pr = request.pw = LEVEL_ALL;
+        if (ask(play, key % 3, &request))
+            fail_msg("%s: %s %s", name, err_code(play->err), play->text);
+    }
+    return sim_now_us(play->sim) - from_us;
+}
+
+// Fills of other shards use up the budget, and more wait than are pulled at one time.
+static void taking_over_waits_for_no_fill(void **state)
+{
+    struct play play;
+    uint32_t key = 0;
+
+    (void)state;
+    begin_within(&play, 3, 32, 3, 300);
+    while (key < 2000)
+        (void)all_copies_us(&play, key++);
+    assert_int_equal(host_start(play.sim, 3), 0);
+    sim_run(play.sim, sim_now_us(play.sim) + 3 * SECOND);
+    commit(&play, 0, "join n4");
+    while (newest(&play)->handover_count) {
+        assert_in_range(all_copies_us(&play, key++), 0, SECOND / 20);
+        assert_in_range(key, 0, 5000);
+        sim_run(play.sim, sim_now_us(play.sim) + SECOND / 50);
+    }
+    end(&play);
+}
+
 // What a node owns no more it does not keep.
 static void only_owners_hold(const struct play *play)
 {
@@ -273,9 +323,9 @@ static void dead_member_comes_back(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(joins_and_leaves),
-                                       cmocka_unit_test(one_node_becomes_three),
-                                       cmocka_unit_test(dead_member_comes_back)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(joins_and_leaves), cmocka_unit_test(taking_over_waits_for_no_fill),
+        cmocka_unit_test(one_node_becomes_three), cmocka_unit_test(dead_member_comes_back)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
