@@ -222,8 +222,10 @@ static void sync_submit(struct log *log, uint64_t now_ms)
 {
     bool due = log->want_sync || (log->sync_at_ms && now_ms >= log->sync_at_ms);
 
-    if (!log->settings.interval_ms || log->synced == log->written)
+    if (!log->settings.interval_ms || log->synced == log->written) {
+        log->sync_at_ms = 0; // it may have been set while the last sync was under way
         return;
+    }
     if (!log->sync_at_ms)
         log->sync_at_ms = now_ms + log->settings.interval_ms;
     if (!due || log->syncing > log->synced)
@@ -386,7 +388,7 @@ uint64_t log_deadline(const struct log *log)
 {
     uint64_t deadline = UINT64_MAX;
 
-    if (log->settings.interval_ms && log->sync_at_ms)
+    if (log->sync_at_ms && log->syncing <= log->synced) // else the disk ends the wait
         deadline = log->sync_at_ms;
     if (log->segment_ms && wants_segment(log) && log->segment_ms < deadline)
         deadline = log->segment_ms;

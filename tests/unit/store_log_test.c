@@ -151,6 +151,32 @@ static void test_unsynced_bytes_that_were_read_are_synced(void **state)
     kit_done(&kit);
 }
 
+// A deadline that has passed, and stays, keeps the loop turning.
+static void test_slow_sync_leaves_no_deadline(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_init(&kit, SEGMENT);
+    kit.settings.interval_ms = 10;
+    assert_int_equal(store_close(kit.store), 0);
+    assert_int_equal(kit_open(&kit), 0);
+    assert_int_equal(kit_put(&kit, "even", slice_of_text("written")), 0);
+    for (int i = 0; i < 5; i++)
+        kit_turn(&kit);
+    for (int eager = 0; eager <= 1; eager++) {
+        disk_memory_eager(kit.disk, eager);
+        for (int i = 0; i < 30; i++) {
+            kit_turn(&kit);
+            assert_true(log_deadline(&kit.store->log) > kit.now_ms);
+        }
+        assert_int_equal(disk_memory_complete(kit.disk, 10), !eager);
+        assert_int_equal(store_poll(kit.store), 0);
+    }
+    assert_true(kit.store->log.synced == kit.store->log.written);
+    kit_done(&kit);
+}
+
 static void test_missing_and_foreign_parts_are_refused(void **state)
 {
     struct tree *fresh = tree_memory_new();
@@ -343,6 +369,7 @@ int main(void)
         cmocka_unit_test(test_next_segment_vouches_for_the_one_before),
         cmocka_unit_test(test_torn_group_is_cut_at_every_byte),
         cmocka_unit_test(test_unsynced_bytes_that_were_read_are_synced),
+        cmocka_unit_test(test_slow_sync_leaves_no_deadline),
         cmocka_unit_test(test_missing_and_foreign_parts_are_refused),
         cmocka_unit_test(test_tree_vouches_for_the_log),
         cmocka_unit_test(test_short_lives_leave_few_segments),
