@@ -31,10 +31,14 @@ void budget_init(struct budget *budget, uint64_t bytes_per_s, uint64_t keys_per_
     budget->judged_us = now_us;
 }
 
+bool budget_is_shared(const struct budget *budget)
+{
+    return budget->idle_windows < BUDGET_IDLE_WINDOWS;
+}
+
 static uint64_t keys_rate(const struct budget *budget)
 {
-    return budget->idle_windows < BUDGET_IDLE_WINDOWS ? budget->keys_per_s
-                                                      : budget->keys_idle_per_s;
+    return budget_is_shared(budget) ? budget->keys_per_s : budget->keys_idle_per_s;
 }
 
 static uint64_t less(uint64_t spent, uint64_t back)

@@ -47,6 +47,9 @@ void budget_turn(struct budget *budget, uint64_t now_us, const struct histogram 
 void budget_fill(struct budget *budget, uint64_t now_us);
 bool budget_window_over(const struct budget *budget, uint64_t now_us);
 
+// Whether there were requests lately.
+bool budget_is_shared(const struct budget *budget);
+
 // Whether another piece of work may begin.
 bool budget_allows(const struct budget *budget);
 

@@ -21,6 +21,10 @@
 // which nobody has anything new would cost each of the few that are pulled.
 enum { LOOKS_MAX = 256 };
 
+// A giver that has used up its budget has more in a moment, and is asked again in so many turns.
+// Going on to the next shard at once would begin all fills and end none, with ever longer pauses.
+enum { REFUSALS_MAX = 10 };
+
 static bool requests_wait(const struct node *node, uint32_t shard)
 {
     return takeover_waits(node, shard) && owner_takes_over(node, shard, node->settings.self.id) &&
@@ -311,10 +315,16 @@ void pull_answered(struct node *node, uint64_t from, const struct message *messa
         return;
     if (!message->err && message->page->shard != pull->shard)
         return;
+    if (message->err == ERR_OVERLOADED && pull->kind == PULL_FILL &&
+        ++pull->refusals < REFUSALS_MAX) {
+        pull->op = 0;
+        return;
+    }
     if (message->err) {
         pull_refused(node, pull, message->err);
         return;
     }
+    pull->refusals = 0;
     budget_spend(&repair->budget, message->encoded.size, message->page->count);
     repair->pulled_bytes += message->encoded.size;
     repair->pulled_items += message->page->count;

@@ -61,7 +61,11 @@ void fill_ask(struct node *node, struct pull *pull)
 static uint32_t items_max(const struct node *node, const struct clock *context)
 {
     uint32_t fit = PAGE_LOG_BYTES / ((context->count + 1) * RUN_BYTES);
+    uint32_t shared = node->settings.fill_page_items_shared;
 
+    // Requests wait while a page is read, and while it is taken.
+    if (shared && fit > shared && budget_is_shared(&node->repair->budget))
+        fit = shared;
     if (fit > node->settings.repair_page_items)
         return node->settings.repair_page_items;
     return fit > ITEMS_MIN ? fit : ITEMS_MIN;

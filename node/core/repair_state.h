@@ -107,9 +107,10 @@ struct pull {
     enum pull_kind kind;
     uint32_t shard;
     uint64_t node;
-    uint64_t op;     // of the question under way; 0: the next one waits for the budget
-    uint64_t due_us; // when the answer is late
-    bool has_after;  // compare
+    uint64_t op;       // of the question under way; 0: the next one waits for the budget
+    uint64_t due_us;   // when the answer is late
+    uint32_t refusals; // for want of budget, since the last page
+    bool has_after;    // compare
     uint8_t after[TREE_KEY_SIZE];
 };
 

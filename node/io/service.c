@@ -36,9 +36,8 @@ enum {
     QUIET_MS = 100, // without a request, before connections are closed
     QUIET_MS_MAX = 1000,
     KNOWN_SAVE_MS = 1000,
-    STRANGERS_MAX = 1024,      // members of other clusters that the log has named
-    REPAIR_KEYS_IDLE = 500000, // a second, while no client asks
-    TICKETS_EXTRA = 1024,      // requests that need no operation: ping, status
+    STRANGERS_MAX = 1024, // members of other clusters that the log has named
+    TICKETS_EXTRA = 1024, // requests that need no operation: ping, status
     EXIT_FAILURE_CODE = 8
 };
 
@@ -506,6 +505,7 @@ static int start_machine(struct service *service)
     wanted.repair_keys_per_s = settings->repair_keys;
     if (settings->repair_keys == REPAIR_KEYS_DEFAULT)
         wanted.repair_keys_idle_per_s = REPAIR_KEYS_IDLE;
+    wanted.fill_page_items_shared = FILL_PAGE_ITEMS_SHARED;
     wanted.hedge_us_min = settings->hedge_min_ms * 1000;
     wanted.features = service->hello.features;
     wanted.build = QUORATE_VERSION;

@@ -19,6 +19,11 @@ enum {
 // Keys a second of repair. It holds only while clients ask; any other number holds always.
 #define REPAIR_KEYS_DEFAULT 50000
 
+enum {
+    REPAIR_KEYS_IDLE = 500000,  // a second, while no client asks
+    FILL_PAGE_ITEMS_SHARED = 64 // keys in a page of a fill, while some do
+};
+
 // How far keys of gossip are in use: so they come into a ring that runs without them.
 enum verify {
     VERIFY_BOTH,     // everything is encrypted, and nothing else is read
