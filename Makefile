@@ -138,9 +138,9 @@ bench-members: deps ## measure writes to large sets and hashes beside those to s
 	$(Q)$(MAKE) CFG=release cfg-programs
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/members.sh
 
-bench-grow: deps ## measure a node that joins, and shards that double, beside requests; KEYS=..., RATE=...
+bench-grow: deps ## measure nodes that join and leave, and shards that double; PARTS=..., WRITE=1
 	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/grow.sh
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/grow.sh $(if $(WRITE),--write)
 
 profile: deps ## where a node spends its time, and what it allocates, under PUT and GET
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-malloc-count

@@ -1,54 +1,106 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster that grows: how fast keys reach a node that joins, how many more than must, and what requests
-# notice of that, and of shards that double.
-#   make bench-grow             KEYS=300000 of 100 bytes, RATE=2000 reads and writes a second
-# QUIET=10 seconds are measured before, and AFTER=10 more when the shards have doubled, for their keys are
-# counted then; BENCH_DIR is where data goes.
+# A cluster that grows, and what requests notice of it.
+#   make bench-grow             PARTS='join switch double nine'; WRITE=1 puts each into the page
+#
+#   join     KEYS=1000000 on three nodes: a fourth joins while nobody asks, a fifth beside requests
+#   switch   places change hands SWITCHES=7 times, while all requests want all copies
+#   double   DOUBLE_KEYS=10000000 on three nodes: the shards double, and AFTER=15 seconds of counting
+#   nine     NINE_KEYS=100000 on one node, on nine with three copies of 1,024 shards, on three
+#
+# RATE=2000 reads and writes a second; QUIET=5 seconds of them are measured before. BENCH_DIR is where
+# data goes. Loading takes longest: what is loaded stays in the folder LOADED, for the next run.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
-keys=${KEYS:-300000} rate=${RATE:-2000}
+rate=${RATE:-2000}
 
 quorate() { "$bench_bin/quorate" "$@"; }
 
-# Keys that repair has brought to all nodes so far.
-copied() {
-    quorate cluster status --format json | awk -f tests/bench/flat.awk |
-        awk '$1 ~ /repair\.pulled_items$/ { sum += $2 } END { print sum + 0 }'
+# ---- clusters -------------------------------------------------------------------------------------
+
+all_equal() {
+    quorate verify --wait 60s >"$bench_dir/verify" 2>&1 || bench_fail 'copies differ' "$bench_dir/verify"
 }
 
-# change STEP...: carries it out; sets seconds and brought.
+# load_into FOLDER: the directories of three nodes that hold the keys. Their settings are for haste.
+load_into() {
+    progress "loading $keys keys"
+    cluster_start load 3 --durability interval=1000 --memtable 256M
+    export QUORATE_ENDPOINTS=$cluster_endpoints
+    bench_load --keys "$keys" --depth 16 --w all --timeout 1m
+    all_equal
+    bench_stop "${cluster_pids[@]}"
+    rm -f "$cluster_dir"/n?.* "$cluster_dir"/n?/ring # they will have other ports
+    mv "$cluster_dir" "$1"
+}
+
+# Three nodes with default settings that hold the keys.
+cluster_loaded() {
+    local folder=$bench_dir/loaded
+    if [ -z "${LOADED:-}" ]; then
+        load_into "$folder"
+    else
+        mkdir -p "$LOADED"
+        [ -d "$LOADED/$keys" ] || load_into "$LOADED/$keys"
+        cp -a "$LOADED/$keys" "$folder" || bench_fail "$LOADED/$keys cannot be copied"
+    fi
+    sync -f "$folder"
+    cluster_dir=$folder cluster_pids=() cluster_endpoints=''
+    for _ in 1 2 3; do
+        cluster_add
+    done
+    export QUORATE_ENDPOINTS=$cluster_endpoints
+    bench_await quorate cluster status || bench_fail 'no cluster' "$cluster_dir/n1.log"
+    all_equal
+}
+
+# One node more, which owns nothing yet.
+node_add() {
+    cluster_add
+    bench_await eval "quorate cluster status | grep -q '^n${#cluster_pids[@]} .*alive'" ||
+        bench_fail 'a new node is not seen' "$cluster_dir/n${#cluster_pids[@]}.log"
+}
+
+# status_sum PATTERN: of the numbers that the nodes have under such a path.
+status_sum() {
+    quorate cluster status --format json | awk -f tests/bench/flat.awk |
+        awk -v path="$1" '$1 ~ path { sum += $2 } END { print sum + 0 }'
+}
+
+# Keys that repair has brought to all nodes so far.
+copied() { status_sum 'repair[.]pulled_items$'; }
+
+stage() {
+    quorate cluster plan "$@" >"$bench_dir/plan" 2>&1 || bench_fail "$*" "$bench_dir/plan"
+}
+
+# change STEP...: carries it out, with what is staged; sets seconds and brought.
 change() {
     local from before
     progress "$*"
     before=$(copied)
-    quorate cluster plan "$@" >"$bench_dir/plan" 2>&1 || bench_fail "$*" "$bench_dir/plan"
+    stage "$@"
     from=$EPOCHREALTIME
-    quorate cluster plan commit --wait >"$bench_dir/plan" 2>&1 || bench_fail "$*" "$bench_dir/plan"
-    seconds=$(calc "$EPOCHREALTIME - $from")
+    stage commit --wait
+    seconds=$(calc "$EPOCHREALTIME - $from" %.1f)
     brought=$(($(copied) - before))
 }
 
-# join: one node more, which gets its share.
-join() {
-    cluster_add
-    export QUORATE_ENDPOINTS=$cluster_endpoints
-    bench_await eval "quorate cluster status | grep -q 'n${#cluster_pids[@]} .*alive'"
-    change join "n${#cluster_pids[@]}"
-}
+# ---- requests -------------------------------------------------------------------------------------
 
-# Requests at the rate, until asked_end, which puts what they met into a file of the name.
+# asked_begin [OPTION...]: requests at the rate until asked_end. A wrong read ends the script.
 asked_begin() {
     bench_spawn "$bench_dir/asked" "$bench_bin/quorate" bench mixed=50 --keys "$keys" --rate "$rate" \
-        --connections 64 --warm-up 1 --duration 86400 --format json
+        --connections 64 --check --strict --warm-up 0.4 --duration 86400 --format json "$@"
     asked=$bench_pid
-    sleep 2
+    sleep 0.5
 }
 
+# asked_end NAME: what they met goes into a file of that name.
 asked_end() {
     kill -INT "$asked"
     wait "$asked"
@@ -57,57 +109,177 @@ asked_end() {
     sed -n '/^{/,$p' "$bench_dir/asked" | awk -f tests/bench/flat.awk >"$bench_dir/$1.flat"
 }
 
+# asked_alone [OPTION...]: requests while nothing changes, for those that follow to stand beside.
+asked_alone() {
+    progress 'requests alone'
+    asked_begin "$@"
+    sleep "${QUIET:-5}"
+    asked_end alone
+}
+
 ms() { calc "$(got "$1" "latency.all.$2") / 1000" %.1f; }
 
-# requests NAME: the cells of what they met.
-requests() {
-    met=("$(ms "$1" p50_us)" "$(ms "$1" p99_us)" "$(calc "$(ms "$1" p99_us) / $(ms quiet p99_us)" %.1f)"
-        "$(ms "$1" max_us)" "$(got "$1" failed)")
+met_heads=('p50 ms' 'p99 ms' 'to alone' 'longest ms' failed)
+
+# met_row NAME CELL...: a row that ends with what these requests met.
+met_row() {
+    row "${@:2}" "$(ms "$1" p50_us)" "$(ms "$1" p99_us)" \
+        "$(calc "$(got "$1" latency.all.p99_us) / $(got alone latency.all.p99_us)" %.1f)" \
+        "$(ms "$1" max_us)" "$(got "$1" failed)"
 }
 
-# moved WHAT CELL...: a row of a join.
-moved() {
-    local least=$((3 * keys / ${#cluster_pids[@]}))
-    row "$1" "$seconds" "$brought" "$(calc "$brought / $least" %.3f)" "$(calc "$brought / $seconds" %.0f)" \
-        "${@:2}"
+# ---- the parts ------------------------------------------------------------------------------------
+
+# The cells of a join: the least that must move is the new node's share.
+joined() {
+    cells=("$seconds" "$brought" "$(calc "$brought / (3 * $keys / ${#cluster_pids[@]})" %.3f)"
+        "$(calc "$brought / $seconds" %.0f)")
 }
 
-times=$(bench_times)
-say "$(bench_machine)"
-say
-say "Three nodes with $keys keys of 100 bytes, N=3. Client and nodes share the processors. Requests are" \
-    "reads and writes, $rate a second; their p99 stands beside that before."
-say
-cluster_start grow 3
-export QUORATE_ENDPOINTS=$cluster_endpoints
-progress "loading $keys keys"
-bench_load --keys "$keys" --depth 16
-bench_await tree_is_calm
+part_join() {
+    keys=${KEYS:-1000000}
+    cluster_loaded
+    say "Three nodes, each with $keys keys of 100 bytes. $rate requests a second, at quorum."
+    say
+    head_row '' s 'keys copied' 'of the least' 'keys/s' "${met_heads[@]}"
+    node_add
+    change join n4
+    joined
+    row 'n4 joins, nobody asks' "${cells[@]}" '' '' '' '' ''
+    bench_await tree_is_calm
 
-head_row '' s 'keys copied' 'of the least' 'keys/s' 'p50 ms' 'p99 ms' 'to before' 'longest ms' failed
-asked_begin
-progress 'requests before'
-sleep "${QUIET:-10}"
-asked_end quiet
-requests quiet
-row 'requests alone' '' '' '' '' "${met[@]}"
+    asked_alone
+    met_row alone 'requests alone' '' '' '' ''
 
-join
-moved 'n4 joins, nobody asks' '' '' '' '' ''
-bench_await tree_is_calm
+    node_add
+    asked_begin
+    change join n5
+    asked_end join
+    joined
+    met_row join 'n5 joins' "${cells[@]}"
+    all_equal
+}
 
-asked_begin
-join
-asked_end join
-requests join
-moved 'n5 joins' "${met[@]}"
-bench_await tree_is_calm
+# longest_row FILE CELL...: a row that ends with the median and the greatest of the numbers in it.
+longest_row() {
+    row "${@:2}" "$(sort -n "$1" | awk '{ at[NR] = $1 } END { print at[int(NR / 2) + 1] }')" \
+        "$(sort -n "$1" | tail -n 1)"
+}
 
-asked_begin
-change double
-sleep "${AFTER:-10}"
-asked_end double
-requests double
-row 'shards double' "$seconds" "$brought" '' '' "${met[@]}"
-say
-say "The host took $(bench_stolen "$times") % of the processors' time meanwhile."
+# switches SHARDS: n3 and n4 hand all that they own to each other in turn.
+switches() {
+    local from=n3 to=n4 other failed=0
+    cluster_init=(--shards "$1")
+    cluster_start switch 3
+    export QUORATE_ENDPOINTS=$cluster_endpoints
+    bench_load --keys "$keys" --depth 16
+    node_add
+    stage join n4
+    change weight n4 0
+    : >"$bench_dir/longest"
+    for _ in $(seq "${SWITCHES:-7}"); do
+        stage weight "$to" 100
+        asked_begin -c all
+        change weight "$from" 0
+        asked_end switch
+        echo "$(ms switch max_us)" >>"$bench_dir/longest"
+        failed=$((failed + $(got switch failed)))
+        other=$from from=$to to=$other
+    done
+    longest_row "$bench_dir/longest" "$1 at once" "$failed"
+}
+
+part_switch() {
+    keys=10000
+    say "Three copies of $keys keys; $rate requests a second, with r = w = 3: each needs a place that" \
+        "changes hands. Of each of ${SWITCHES:-7} changes the longest request is taken."
+    say
+    head_row places failed 'median ms' 'longest ms'
+    switches 1
+    cluster_stop
+    switches 256
+    QUIET=${SWITCHES:-7} asked_alone -c all
+    awk '$1 ~ /^seconds.*max_us$/ && $2 { printf "%.1f\n", $2 / 1000 }' "$bench_dir/alone.flat" \
+        >"$bench_dir/longest"
+    longest_row "$bench_dir/longest" 'none: single seconds' "$(got alone failed)"
+}
+
+part_double() {
+    keys=${DOUBLE_KEYS:-10000000}
+    cluster_loaded
+    say "Three nodes, each with $keys keys of 100 bytes. $rate requests a second, at quorum, until" \
+        "${AFTER:-15} s after the change."
+    say
+    head_row '' s 'keys copied' "${met_heads[@]}"
+    asked_alone
+    met_row alone 'requests alone' '' ''
+
+    asked_begin
+    change double
+    sleep "${AFTER:-15}"
+    asked_end double
+    met_row double '256 shards become 512' "$seconds" "$brought"
+}
+
+# nine_step WHAT STEP...: a change beside requests.
+nine_step() {
+    asked_begin
+    change "${@:2}"
+    [ "$2" != double ] || sleep 2 # the keys are counted
+    asked_end step
+    met_row step "$1" "$seconds" "$brought"
+}
+
+# What the steps behind it stand beside.
+nine_alone() {
+    QUIET=3 asked_alone
+    met_row alone "alone: $1" '' ''
+}
+
+# Each key has three copies and no more. The plan that was staged last is a key, too.
+nothing_is_left() { [ "$(status_sum '^members[.][0-9]+[.]keys$')" = $((3 * (keys + 1))) ]; }
+
+part_nine() {
+    local i
+    keys=${NINE_KEYS:-100000}
+    cluster_init=(--shards 256 --replicas 1)
+    cluster_start nine 1
+    export QUORATE_ENDPOINTS=$cluster_endpoints
+    bench_load --keys "$keys" --depth 16
+    for _ in {2..9}; do
+        node_add
+    done
+    say "$keys keys of 100 bytes. $rate requests a second, at quorum; each read is checked." \
+        "At the end all copies are equal, and nobody has a key more than its shards have."
+    say
+    head_row '' s 'keys copied' "${met_heads[@]}"
+    nine_alone 'one node'
+    for i in {2..8}; do
+        stage join "n$i"
+    done
+    nine_step 'eight nodes join' join n9
+    nine_alone 'nine nodes, one copy'
+    nine_step 'three copies' copies 3
+    nine_alone 'nine nodes, three copies'
+    stage double
+    nine_step '1,024 shards' double
+    for i in {4..8}; do
+        stage leave "n$i"
+    done
+    nine_step 'six nodes leave' leave n9
+    all_equal
+    bench_await nothing_is_left || bench_fail 'somebody holds keys that it does not own'
+}
+
+for part in ${PARTS:-join switch double nine}; do
+    times=$(bench_times) cluster_init=()
+    : >"$output"
+    say "$(bench_machine)"
+    say
+    "part_$part"
+    cluster_stop
+    say
+    say "The host took $(bench_stolen "$times") % of the processors' time meanwhile."
+    [ "${1:-}" != --write ] || bench_page "make bench-grow PARTS=$part"
+    echo
+done
