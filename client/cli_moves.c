@@ -5,7 +5,9 @@
 #include "client/cli_moves.h"
 
 #include "base/err.h"
+#include "client/cli_forecast.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 static bool is_dead(const struct quorate_share *share)
@@ -107,8 +109,21 @@ static void follower_look(const struct survey *survey, const struct quorate_move
     out->stuck = away;
 }
 
-static void heir_look(const struct survey *survey, const struct quorate_move *move,
-                      struct arena *arena, struct moving *out)
+// How far it is. One that gives up copies as well holds more than it will, and that tells nothing.
+static const char *receiver_text(const struct quorate_record *record, const struct survey *survey,
+                                 const struct quorate_share *share, struct arena *arena)
+{
+    uint64_t held = survey_find(survey, share->id)->status.keys;
+    uint64_t after = forecast_keys(record, survey, share);
+
+    if (held >= after)
+        return arena_text(arena, "%s receives them", share->name);
+    return arena_text(arena, "%s receives them, and holds %" PRIu64 " of about %" PRIu64 " keys",
+                      share->name, held, after);
+}
+
+static void heir_look(const struct quorate_record *record, const struct survey *survey,
+                      const struct quorate_move *move, struct arena *arena, struct moving *out)
 {
     const struct row *heir = survey_find(survey, move->heir->id);
 
@@ -124,7 +139,7 @@ static void heir_look(const struct survey *survey, const struct quorate_move *mo
         out->text = arena_text(arena, "%s must be heard last and %s", out->from,
                                away_text(survey, move->owner, arena));
     } else {
-        out->text = arena_text(arena, "%s receives them", out->to);
+        out->text = receiver_text(record, survey, move->heir, arena);
         out->stuck = false;
     }
 }
@@ -172,8 +187,8 @@ static void row_look(const struct quorate_record *record, const struct survey *s
         out->text = arena_text(arena, "%s takes nothing: %s", share->name,
                                quorate_err_text(row->status.refusal));
     } else {
-        out->text = arena_text(arena, more ? "%s receives them" : "the others receive what %s has",
-                               share->name);
+        out->text = more ? receiver_text(record, survey, share, arena)
+                         : arena_text(arena, "the others receive what %s has", share->name);
         out->stuck = false;
     }
 }
@@ -257,7 +272,7 @@ void cli_moves(const struct quorate_record *record, const struct survey *survey,
             if (sorted[i]->need_count)
                 follower_look(survey, sorted[i], arena, moving);
             else
-                heir_look(survey, sorted[i], arena, moving);
+                heir_look(record, survey, sorted[i], arena, moving);
         }
         out->items[out->count - 1].copies += 1;
     }

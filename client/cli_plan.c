@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// cluster plan: steps are staged, looked at, committed. What they lead to the node says; how many
-// bytes that is follows from what the members hold.
+// cluster plan: steps are staged, looked at, committed. What they lead to the node says; what that
+// costs follows from what the members hold.
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli_command.h"
+#include "client/cli_forecast.h"
 #include "client/cli_json.h"
 #include "client/cli_moves.h"
 
@@ -19,35 +20,6 @@ enum {
 };
 
 // ---- what it would lead to ----------------------------------------------------------------------
-
-struct moved {
-    size_t count; // copies that change hands
-    size_t added; // or that are new
-    size_t given; // up
-    uint64_t bytes;
-};
-
-// How much is to be sent: all copies are taken to be alike.
-static struct moved moves_measure(const struct quorate_record *record, const struct survey *survey)
-{
-    uint64_t bytes = 0, copies = 0;
-    struct moved moved = {0};
-
-    for (size_t i = 0; i < survey->topology.member_count; i++) {
-        const struct row *row = &survey->rows[i];
-
-        bytes += row->err ? 0 : row->status.bytes;
-        copies += row->err ? 0 : row->member.shards;
-    }
-    for (size_t i = 0; i < record->move_count; i++)
-        moved.count += record->moves[i].heir != NULL;
-    if (record->copies > record->replicas)
-        moved.added = (size_t)record->shards * (record->copies - record->replicas);
-    else
-        moved.given = (size_t)record->shards * (record->replicas - record->copies);
-    moved.bytes = copies ? bytes * (moved.count + moved.added) / copies : 0;
-    return moved;
-}
 
 static int share_order(const void *a, const void *b)
 {
@@ -90,26 +62,36 @@ static void members_show(struct output *output, const struct quorate_record *rec
 }
 
 static void moved_show(struct output *output, const struct quorate_record *record,
-                       const struct survey *survey)
+                       const struct forecast *forecast)
 {
-    struct moved moved = moves_measure(record, survey);
-
-    output_format(output, "%zu of %" PRIu64 " copies change hands", moved.count,
+    output_format(output, "%zu of %" PRIu64 " copies change hands", forecast->moved,
                   (uint64_t)record->shards * record->replicas);
-    if (moved.added)
-        output_format(output, ", %zu are added", moved.added);
-    if (moved.given)
-        output_format(output, ", %zu are given up", moved.given);
-    if (moved.bytes) {
+    if (forecast->added)
+        output_format(output, ", %zu are added", forecast->added);
+    if (forecast->given)
+        output_format(output, ", %zu are given up", forecast->given);
+    if (forecast->bytes) {
         output_format(output, ", about ");
-        text_add_bytes(&output->buffer, moved.bytes);
+        text_add_bytes(&output->buffer, forecast->bytes);
     }
+}
+
+static void seconds_show(struct output *output, uint64_t seconds)
+{
+    if (seconds < 2 * 60)
+        output_format(output, "; %" PRIu64 " s", seconds ? seconds : 1);
+    else if (seconds < 5 * 3600)
+        output_format(output, "; %" PRIu64 " min", (seconds + 30) / 60);
+    else
+        output_format(output, "; %" PRIu64 " h", (seconds + 1800) / 3600);
+    output_format(output, " at the default budget of repair");
 }
 
 static void preview_show(struct cli *cli, const struct quorate_plan *plan,
                          const struct survey *survey)
 {
     struct output *output = &cli->output;
+    struct forecast forecast = forecast_make(plan->record, survey);
     const char *line = plan->steps;
 
     while (*line) {
@@ -126,9 +108,13 @@ static void preview_show(struct cli *cli, const struct quorate_plan *plan,
         output_format(output, "copies of each shard: %u in place of %u\n", plan->record->copies,
                       plan->record->replicas);
     members_show(output, plan->record);
-    moved_show(output, plan->record, survey);
+    moved_show(output, plan->record, &forecast);
+    if (forecast.bytes)
+        seconds_show(output, forecast.seconds);
     if (plan->shared_hosts)
         output_format(output, "; %u shards have two copies on one host", plan->shared_hosts);
+    if (forecast.shared_zones)
+        output_format(output, "; %u shards have two copies in one zone", forecast.shared_zones);
     output_format(output, "\nto do it: quorate cluster plan commit; to drop it: quorate cluster "
                           "plan abort\n");
 }
@@ -182,14 +168,16 @@ static void record_json(struct buffer *out, const struct quorate_record *record)
 static void plan_json(struct cli *cli, const struct quorate_plan *plan, const struct survey *survey)
 {
     struct buffer json = {0};
-    struct moved moved = moves_measure(plan->record, survey);
+    struct forecast forecast = forecast_make(plan->record, survey);
 
     json_open(&json, NULL, '{');
     json_number(&json, "epoch", plan->record->epoch);
     steps_json(&json, plan->steps);
-    json_number(&json, "copies", moved.count);
-    json_number(&json, "bytes", moved.bytes);
+    json_number(&json, "copies", forecast.moved);
+    json_number(&json, "bytes", forecast.bytes);
+    json_number(&json, "seconds", forecast.seconds);
     json_number(&json, "shared_hosts", plan->shared_hosts);
+    json_number(&json, "shared_zones", forecast.shared_zones);
     json_number(&json, "replicas", plan->record->replicas);
     json_number(&json, "replicas_after", plan->record->copies);
     record_json(&json, plan->record);
@@ -320,12 +308,14 @@ static int moves_await(struct cli *cli, struct quorate_client *client, uint64_t 
 static int plan_committed(struct cli *cli, const struct quorate_plan *plan,
                           const struct survey *survey)
 {
+    struct forecast forecast = forecast_make(plan->record, survey);
+
     if (cli->format == FORMAT_JSON) {
         plan_json(cli, plan, survey);
         return 0;
     }
     output_format(&cli->output, "epoch %" PRIu64 ": ", plan->record->epoch);
-    moved_show(&cli->output, plan->record, survey);
+    moved_show(&cli->output, plan->record, &forecast);
     output_format(&cli->output, cli->wait ? "; done\n" : ": quorate cluster status --moves\n");
     return 0;
 }

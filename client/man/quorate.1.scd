@@ -195,7 +195,7 @@ progress appear on terminals only.
 *copies* NUMBER: how many copies each key has, 1 to 7. Each shard gets one more, or one less, at a time.++
 *double*: twice as many shards, for a cluster that has outgrown them. Nothing moves; later steps spread them.++
 *fold*: runs of nodes that have ended leave clocks and tokens, as soon as all members are there.++
-*show*: what is staged.++
+*show*: what is staged, what will move, and about how long that takes.++
 *commit* [*--wait*]: does it. More than half of the members must accept. Copies then change hands by
 	themselves, while keys are read and written; *--wait* shows how far that is and ends when nothing moves
 	any more. Interrupting it stops nothing: *show --wait* waits on.++
@@ -458,8 +458,8 @@ _bucket_ (missing with *--default*), _conflict_, _r_, _w_, _pr_, _pw_, _ttl_ms_ 
 _source_ (bucket: its own; cluster: the defaults; unknown: a node of the first release does not say).
 *compact*: an object on a line for
 each node: _address_, _state_ (done or failed), _error_ (a code, or empty), _message_, _bytes_before_, _bytes_after_,
-_elapsed_ms_. *cluster plan*: _epoch_, _steps_, _copies_ and _bytes_ that change hands, _shared_hosts_ (shards
-with two copies on one host), _replicas_ and _replicas_after_ (copies of each shard), _members_ (each _id_, _name_, _zone_, _host_, _role_, _weight_, _copies_, _copies_after_)
+_elapsed_ms_. *cluster plan*: _epoch_, _steps_, _copies_ and _bytes_ that change hands, _seconds_ at the default
+budget of repair, _shared_hosts_ and _shared_zones_ (shards with two copies on one host, in one zone), _replicas_ and _replicas_after_ (copies of each shard), _members_ (each _id_, _name_, _zone_, _host_, _role_, _weight_, _copies_, _copies_after_)
 and _moves_ (each _shard_, _from_, _to_). *cluster status --moves*: besides, _moves_ (each _from_, empty for
 copies more, _to_, empty for copies less, _copies_, _stuck_: it does not go on by itself, and _text_). *bench*: what was asked, _elapsed_us_,
 _operations_, _rate_, _failed_, _errors_ by code, _missing_ (reads of keys that were not there), _latency_ by

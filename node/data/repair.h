@@ -12,6 +12,11 @@
 #include "node/data/key.h"
 #include "node/data/object.h"
 
+// What a node receives in a second, unless it is set. That of keys holds only while clients ask; any
+// other number holds always.
+#define REPAIR_MIB_DEFAULT  64
+#define REPAIR_KEYS_DEFAULT 50000
+
 // The numbers by which nodes name shards to each other (core/owners.h).
 enum { SHARD_NAMES_MAX = 2 * SHARDS_MAX };
 

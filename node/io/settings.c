@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "node/data/repair.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -238,7 +239,8 @@ const struct option_row settings_table[] = {
      "Memory for which write belongs to which key, until all owners have it; then they fill",
      option_size, AT(store.dot_log_bytes), "64M", 64 * KIB, 64 * GIB, .rare = true},
     {"repair-rate", "SIZE", "Bytes a second of repair at most; it gives way to requests",
-     option_size, AT(repair_rate), "64M", 64 * KIB, 1024 * GIB, .rare = true},
+     option_size, AT(repair_rate), TEXT_OF(REPAIR_MIB_DEFAULT) "M", 64 * KIB, 1024 * GIB,
+     .rare = true},
     {"repair-keys", "N",
      "Keys a second of repair at most; the default holds only while clients ask", option_number,
      AT(repair_keys), TEXT_OF(REPAIR_KEYS_DEFAULT), 100, 1 << 30, .rare = true},

@@ -16,9 +16,6 @@ enum {
     SETTINGS_KNOBS_MAX = 32       // timings of gossip given one by one
 };
 
-// Keys a second of repair. It holds only while clients ask; any other number holds always.
-#define REPAIR_KEYS_DEFAULT 50000
-
 enum {
     REPAIR_KEYS_IDLE = 500000,  // a second, while no client asks
     FILL_PAGE_ITEMS_SHARED = 64 // keys in a page of a fill, while some do

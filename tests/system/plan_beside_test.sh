@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# What runs beside a change of the cluster: a dump and a list of keys that began before shards doubled miss
+# nothing and repeat nothing; a plan foretells time and shared zones; a move tells how far it is.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/cluster.sh
+. tests/lib/cluster.sh
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+cd "${TMPDIR:?}" || exit 1
+
+quorate=${QUORATE_BIN:?}/quorate
+keys=20000
+joined=
+trap '[ -z "$joined" ] || kill -KILL "$joined"' EXIT
+
+cluster_begin 3
+export QUORATE_ENDPOINTS=${clients[0]}
+seq -f 'a-key-that-fills-a-pipe-%08g' "$keys" | sed 's/$/\tvalue/' >records
+says 0 load records --timeout 10s
+
+# Each stands still, a few lines in, until its pipe is read on.
+for command in dump keys; do
+    "$quorate" "$command" 2>said | sort >"$command.whole"
+    [ "$(wc -l <"$command.whole")" = "$keys" ] || fail "$command: $(cat said)"
+    mkfifo "$command.pipe"
+done
+"$quorate" dump >dump.pipe 2>dump.said &
+dumper=$!
+"$quorate" keys >keys.pipe 2>keys.said &
+lister=$!
+exec 7<dump.pipe 8<keys.pipe
+IFS= read -r first <&7 && echo "$first" >dump.across
+IFS= read -r first <&8 && echo "$first" >keys.across
+says 0 cluster plan double
+says 0 cluster plan commit --wait
+kill -0 "$dumper" "$lister" || fail 'they ended before the shards doubled'
+cat <&7 >>dump.across
+cat <&8 >>keys.across
+wait "$dumper" || fail "dump ends with $?: $(cat dump.said)"
+wait "$lister" || fail "keys ends with $?: $(cat keys.said)"
+for command in dump keys; do
+    sort "$command.across" | cmp -s - "$command.whole" ||
+        fail "$command across a doubling: $(wc -l <"$command.across") lines, or others"
+done
+
+# The keys of the new shards are counted step by step. One more is the cluster's own.
+for _ in $(seq 300); do
+    says 0 verify --wait 60s
+    [[ $out == *"($((keys + 1)) keys"* ]] && break
+    sleep 0.1
+done
+says 0 cluster plan label n1 --zone a
+says 0 cluster plan label n2 --zone b
+[[ $out != *'in one zone'* ]] || fail "zones are apart: $out"
+says 0 cluster plan label n3 --zone a
+has '32 shards have two copies in one zone'
+
+"$QUORATE_BIN/quorate-node" --data n4 --name n4 --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --zone c \
+    --peer 127.0.0.1:0 --gossip-profile local --join "${gossips[0]}" --repair-keys 100 2>log &
+joined=$!
+until "$quorate" cluster plan join n4 >/dev/null 2>&1; do
+    kill -0 "$joined" 2>/dev/null || break
+    sleep 0.1
+done
+says 0 cluster plan show
+has '1 s at the default budget of repair'
+says 0 cluster plan show --format json
+has '"shared_zones":0'
+says 0 cluster plan commit
+says 0 cluster status --moves
+[[ $out =~ n4\ receives\ them,\ and\ holds\ [0-9]+\ of\ about\ $((keys + 1))\ keys ]] || fail "how far: $out"
+
+kill -TERM "$joined"
+wait "$joined" || fail "n4 ends with $?: $(tail -n 3 log)"
+joined=
+cluster_end || fail 'a node did not end well'
+[ "$failures" -eq 0 ] || exit 1
