@@ -289,6 +289,8 @@ static void node_answered(struct operation *operation, struct slice frame)
     if (bucket_is_redis(operation->request.bucket) && !operation->is_record)
         types_show_reply(&operation->request, &box->arena, &reply);
     site_answered(operation->site);
+    if (operation->client->topology && reply.epoch > operation->client->topology->epoch)
+        operation->client->outdated = true;
     if (operation->request.method == METHOD_GET)
         patience_learn(&operation->client->patience, turn_now_us() - operation->asked_us);
     if (reply.err) {

@@ -135,6 +135,8 @@ void forward_answered(struct node *node, struct op *op, uint64_t from,
     reply = reply_new(node, op->method);
     *reply = *message->reply;
     reply->method = op->method;
+    if (node->topology->epoch > 1) // the client may be going by an older one
+        reply->epoch = node->topology->epoch;
     reply_outcome(node, op, reply);
     op_end(node, op);
 }

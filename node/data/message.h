@@ -329,6 +329,7 @@ struct reply {
     uint32_t r, w;       // as resolved
     bool unanimous;      // get: all answers were the same
     uint64_t expires_ms; // expire: of the value now; 0: never
+    uint64_t epoch;      // of the node that passed the request on, if it is not the first; else 0
     bool has_explain;
     struct explain explain;
     // scan, group

@@ -50,6 +50,7 @@ static const struct field get_fields[] = {
     FIELD(U32, reply, replies),
     FIELD(U32, reply, r),
     FIELD(BOOL, reply, unanimous),
+    FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
 };
 
@@ -59,6 +60,7 @@ static const struct field put_fields[] = {
     FIELD(U32, reply, acks),
     FIELD(U32, reply, w),
     FIELD(TRUE, reply, replaced),
+    FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
 };
 
@@ -68,6 +70,7 @@ static const struct field add_fields[] = {
     FIELD_AS("context", TOKEN, reply, token),
     FIELD(U32, reply, acks),
     FIELD(U32, reply, w),
+    FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
 };
 
@@ -78,6 +81,7 @@ static const struct field expire_fields[] = {
     FIELD(U32, reply, acks),
     FIELD(U32, reply, w),
     FIELD(TIME, reply, expires_ms),
+    FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
 };
 
@@ -102,6 +106,7 @@ static const struct field group_fields[] = {
     FIELD_ITEMS("items", LIST, reply, items, item_count, &scan_items, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
+    FIELD(SOME, reply, epoch),
     FIELD_ITEMS("count", MAYBE, reply, number, has_count, &counts, 0),
 };
 

@@ -74,6 +74,7 @@ void field_write(const struct field *field, const void *from, struct buffer *out
         break;
     case FIELD_U32:
     case FIELD_U64:
+    case FIELD_SOME:
     case FIELD_TIME:
     case FIELD_ANSWERED:
     case FIELD_STAMP_MS:
@@ -118,6 +119,8 @@ static bool is_there(const struct field *field, const void *from)
 {
     if (field->type == FIELD_TRUE)
         return *((const bool *)from + field->place);
+    if (field->type == FIELD_SOME)
+        return *(const uint64_t *)((const char *)from + field->place);
     return field->type != FIELD_MAYBE || *((const bool *)from + field->count);
 }
 
@@ -270,6 +273,7 @@ int field_read(const struct field *field, const msgpack_object *value, struct ar
         return pack_take_i64(value, at);
     case FIELD_U32:
     case FIELD_U64:
+    case FIELD_SOME:
     case FIELD_TIME:
     case FIELD_ANSWERED:
         return number_read(field, value, at);

@@ -16,6 +16,7 @@ enum field_type {
     FIELD_TRUE, // a bool that is left out when it is false
     FIELD_U32,
     FIELD_U64,
+    FIELD_SOME,     // u64 that is left out when it is 0
     FIELD_I64,      // int64_t
     FIELD_TIME,     // u64; nil for 0
     FIELD_ANSWERED, // int64_t; nil for -1

@@ -231,6 +231,7 @@ static void get_or_put(struct saying *saying, struct reply *out)
     bool refused = out->err == ERR_PRECONDITION && out->method != METHOD_EXPIRE;
 
     out->token = saying_bytes(saying, 100);
+    out->epoch = below(saying, 4) ? 0 : number(saying);
     explain(saying, out);
     if (out->method == METHOD_GET || refused) {
         out->version_count = below(saying, 4);

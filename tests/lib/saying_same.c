@@ -171,6 +171,7 @@ void saying_same_reply(const struct reply *a, const struct reply *b)
     SAME(r);
     SAME(w);
     SAME(unanimous);
+    SAME(epoch);
     SAME(expires_ms);
     SAME(has_explain);
     if (a->has_explain)

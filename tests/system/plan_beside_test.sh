@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # What runs beside a change of the cluster: a dump and a list of keys that began before shards doubled miss
-# nothing and repeat nothing; a plan foretells time and shared zones; a move tells how far it is.
+# nothing and repeat nothing; a plan foretells time and shared zones; a move tells how far it is;
+# a reply that was passed on tells the epoch.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/cluster.sh
@@ -72,6 +73,16 @@ has '"shared_zones":0'
 says 0 cluster plan commit
 says 0 cluster status --moves
 [[ $out =~ n4\ receives\ them,\ and\ holds\ [0-9]+\ of\ about\ $((keys + 1))\ keys ]] || fail "how far: $out"
+
+# n4 owns nothing yet, passes a get on, and tells its epoch.
+address=$(awk '$1 == "n4" { print $4 }' <<<"$out")
+exec 9<>"/dev/tcp/${address%:*}/${address#*:}"
+printf '\x94\x00\x01\xa3get\x92\xa1b\xa1k' >&9
+piece=
+while [[ $piece != *epoc ]]; do
+    LC_ALL=C read -r -t 10 -d h piece <&9 || break
+done
+[[ $piece == *epoc ]] || fail 'no epoch in a reply that was passed on'
 
 kill -TERM "$joined"
 wait "$joined" || fail "n4 ends with $?: $(tail -n 3 log)"

@@ -230,6 +230,48 @@ static void a_stranger_is_asked_when_all_owners_are_gone(void **state)
     asker_close(&asker);
 }
 
+static uint64_t epoch_told;
+static uint32_t topologies_asked;
+
+static void answer_as_passed_on(struct guest *guest, const struct wire_request *request)
+{
+    struct reply reply = {.method = METHOD_GET, .epoch = epoch_told};
+
+    topologies_asked += request->request.method == METHOD_TOPOLOGY;
+    if (request->request.method == METHOD_GET)
+        guest_reply(guest, request->id, &reply);
+    else
+        answer_well(guest, request);
+}
+
+// Gets, 10 ms apart, until the topology is asked for.
+static bool topology_is_asked_within(struct asker *asker, uint32_t gets)
+{
+    topologies_asked = 0;
+    for (uint32_t i = 0; i < gets && !topologies_asked; i++) {
+        asker_get(asker, "k");
+        asker_wait(asker, asker->done + 1);
+        (void)usleep(10000);
+    }
+    return topologies_asked;
+}
+
+static void a_later_epoch_has_the_topology_asked_for(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open_three(&asker);
+    for (int i = 0; i < 3; i++)
+        asker.fakes[i].answer = answer_as_passed_on;
+    epoch_told = 1;
+    assert_true(topology_is_asked_within(&asker, 70)); // as by every client that goes on asking
+    assert_false(topology_is_asked_within(&asker, 70));
+    epoch_told = 2;
+    assert_true(topology_is_asked_within(&asker, 70));
+    asker_close(&asker);
+}
+
 // ---- clusters -----------------------------------------------------------------------------------
 
 static uint32_t writes[3]; // by the node's cluster
@@ -418,6 +460,7 @@ int main(void)
         cmocka_unit_test(owners_are_asked),
         cmocka_unit_test(the_other_owner_is_asked),
         cmocka_unit_test(a_stranger_is_asked_when_all_owners_are_gone),
+        cmocka_unit_test(a_later_epoch_has_the_topology_asked_for),
         cmocka_unit_test(endpoints_of_two_clusters),
         cmocka_unit_test(a_member_address_of_another_cluster),
         cmocka_unit_test(closing_in_a_callback),
