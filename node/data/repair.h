@@ -12,8 +12,8 @@
 #include "node/data/key.h"
 #include "node/data/object.h"
 
-// What a node receives in a second, unless it is set. That of keys holds only while clients ask; any
-// other number holds always.
+// What a node receives in a second, unless it is set. That of keys holds only while clients ask;
+// any other number holds always.
 #define REPAIR_MIB_DEFAULT  64
 #define REPAIR_KEYS_DEFAULT 50000
 

@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/repair.h"
 #include "node/io/absent.h"
 #include "node/io/admin.h"
 #include "node/io/certificates.h"

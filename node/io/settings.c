@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "node/data/repair.h"
 
 #include <stdlib.h>
 #include <unistd.h>

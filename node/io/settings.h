@@ -6,6 +6,7 @@
 
 #include "base/option.h"
 #include "gossip/settings.h"
+#include "node/data/repair.h"
 #include "node/store/engine.h"
 
 enum {

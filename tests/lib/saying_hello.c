@@ -1,10 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/lib/saying.h"
-
-static uint32_t below(struct saying *saying, uint32_t bound)
-{
-    return (uint32_t)rng_below(&saying->rng, bound);
-}
+#include "tests/lib/saying_dice.h"
 
 // Of the one size that they have, or none.
 static struct slice some_proof(struct saying *saying)

@@ -2,7 +2,7 @@
 // Random records of a cluster, of both layouts, and their comparison.
 #include "base/check.h"
 #include "node/data/next.h"
-#include "tests/lib/saying.h"
+#include "tests/lib/saying_dice.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,11 +13,6 @@
 #include <cmocka.h>
 
 #define SAME(member) assert_true(a->member == b->member)
-
-static uint32_t below(struct saying *saying, uint32_t bound)
-{
-    return (uint32_t)rng_below(&saying->rng, bound);
-}
 
 void saying_member(struct saying *saying, uint64_t id, struct member *out)
 {
