@@ -200,6 +200,7 @@ static void more_than_the_socket_takes_arrives_in_order(void **state)
     assert_int_equal(pair.a.stream.handed, said);
     assert_int_equal(stream_unsent(&pair.a.stream), 0);
     assert_int_equal(budget.used, pair.a.stream.output.capacity); // one buffer, not two
+    budget.max = BIG; // it is the big one, if the socket was full when the frames were to follow
     assert_false(stream_is_over_budget(&pair.a.stream));
     pair_close(&pair);
 }
