@@ -7,8 +7,7 @@
 #include "node/store/lookup.h"
 #include "node/store/walk.h"
 
-// A fifth of the time at most.
-enum { STEP_RECORDS = 200, STEP_MS = 2 };
+enum { STEP_RECORDS_MIN = 20, STEP_RECORDS_MAX = 200, STEP_GROWTH = 4, PAUSE_MS_MAX = 50 };
 
 struct replica *count_of_key(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
 {
@@ -64,8 +63,10 @@ static void count_begin(struct store *store)
     for (uint32_t shard = 0; shard < store->shards; shard++) {
         if (!store->replicas[shard].uncounted)
             continue;
-        *count = (struct count){
-            .running = true, .shard = shard, .left = shard_range(shard, store->shards)};
+        *count = (struct count){.more = count->more,
+                                .running = true,
+                                .shard = shard,
+                                .left = shard_range(shard, store->shards)};
         return;
     }
     count->over = true;
@@ -88,6 +89,21 @@ static void count_end(struct store *store)
     replica->changed = true;
 }
 
+// A step takes some tenths of a millisecond, or many where its pages have to be read. A request
+// needs several turns, and would wait for such a step in each: so a long step makes the next one
+// smaller, and is followed by a pause that is much longer.
+static void count_pause(struct count *count, uint64_t now_ms)
+{
+    uint64_t took_ms = now_ms - count->due_ms + 1;
+
+    if (took_ms > 2)
+        count->more /= 2;
+    else if (STEP_RECORDS_MIN + count->more + STEP_GROWTH <= STEP_RECORDS_MAX)
+        count->more += STEP_GROWTH;
+    count->stepped = false;
+    count->due_ms = now_ms + (took_ms < PAUSE_MS_MAX / took_ms ? took_ms * took_ms : PAUSE_MS_MAX);
+}
+
 void count_turn(struct store *store)
 {
     struct count *count = &store->count;
@@ -95,10 +111,15 @@ void count_turn(struct store *store)
 
     if (count->over || !store->shards || store->now_ms < count->due_ms)
         return;
+    if (count->stepped) {
+        count_pause(count, store->now_ms);
+        return;
+    }
     if (!count->running)
         count_begin(store);
-    count->due_ms = store->now_ms + STEP_MS;
-    for (int i = 0; i < STEP_RECORDS && count->running && !err; i++)
+    count->stepped = true;
+    count->due_ms = store->now_ms + 1;
+    for (uint32_t i = 0; i < STEP_RECORDS_MIN + count->more && count->running && !err; i++)
         err = record_count(store, &count->left, &count->so_far);
     if (err == ERR_NOT_FOUND)
         count_end(store);

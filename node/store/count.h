@@ -10,8 +10,10 @@ struct store;
 
 struct count {
     uint64_t due_ms;
-    bool over;    // no replica is uncounted
-    bool running; // this one:
+    uint32_t more; // records in a step, beyond the least
+    bool stepped;  // a millisecond before that; the next turn shows how long it took
+    bool over;     // no replica is uncounted
+    bool running;  // this one:
     uint32_t shard;
     struct key_range left;
     struct replica so_far; // its counts alone

@@ -11,6 +11,7 @@
 #
 # RATE=2000 reads and writes a second; QUIET=5 seconds of them are measured before. BENCH_DIR is where
 # data goes. Loading takes longest: what is loaded stays in the folder LOADED, for the next run.
+# COLD=1: the nodes start with none of it in the page cache.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -49,6 +50,7 @@ cluster_loaded() {
         cp -a "$LOADED/$keys" "$folder" || bench_fail "$LOADED/$keys cannot be copied"
     fi
     sync -f "$folder"
+    [ -z "${COLD:-}" ] || find "$folder" -type f -exec dd if={} iflag=nocache count=0 status=none \;
     cluster_dir=$folder cluster_pids=() cluster_endpoints=''
     for _ in 1 2 3; do
         cluster_add

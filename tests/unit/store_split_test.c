@@ -474,6 +474,38 @@ static void test_halves_are_counted_within_some_turns(void **state)
     kit_done(&kit);
 }
 
+// Takes a step that lasts so long. Returns the pause behind it.
+static uint64_t count_step(struct kit *kit, uint64_t lasts_ms)
+{
+    kit->now_ms = count_due(kit->store);
+    store_turn_end(kit->store, kit->now_ms);
+    store_turn_end(kit->store, kit->now_ms); // one turn may end several times
+    assert_true(kit->store->count.stepped);
+    kit->now_ms += lasts_ms;
+    store_turn_end(kit->store, kit->now_ms);
+    return count_due(kit->store) - kit->now_ms;
+}
+
+static void test_counting_gives_way_after_a_long_step(void **state)
+{
+    struct kit kit;
+    uint32_t more;
+
+    (void)state;
+    kit_init(&kit, SEGMENT);
+    numbers_put(&kit, 0, 3000);
+    shards_to(&kit, DOUBLE);
+    kit.store->count = (struct count){.due_ms = kit.now_ms};
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(count_step(&kit, 1), 1);
+    more = kit.store->count.more;
+    assert_true(more > 0);
+    assert_int_equal(count_step(&kit, 5), 25);
+    assert_int_equal(kit.store->count.more, more / 2);
+    assert_int_equal(count_step(&kit, 60000), 50);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -484,6 +516,7 @@ int main(void)
         cmocka_unit_test(test_no_dots_of_the_whole_are_left),
         cmocka_unit_test(test_a_full_dot_log_makes_room_for_both_halves),
         cmocka_unit_test(test_halves_are_counted_within_some_turns),
+        cmocka_unit_test(test_counting_gives_way_after_a_long_step),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
