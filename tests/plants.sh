@@ -38,7 +38,9 @@ apply() {
     sed -n 's/^+++ //p' "$patch" | while read -r source; do
         mkdir -p "$sources/$(dirname "$source")" && cp "$source" "$sources/$source" || exit 1
     done
-    patch --quiet --strip=0 --no-backup-if-mismatch --directory="$sources" <"$patch" && return
+    # With fuzz a bug may land in a function that looks alike, and do nothing there.
+    patch --quiet --strip=0 --fuzz=0 --no-backup-if-mismatch --directory="$sources" <"$patch" &&
+        return
     echo "$patch does not fit the sources any more. Put what was refused ($sources/**/*.rej)"
     echo "into the files beside it, then: tests/plants.sh --save"
     return 1
