@@ -188,6 +188,8 @@ static void reconcile(struct knobs *knobs)
     if (at[KNOB_BURY]) // else it might be the only owner that has a write
         at[KNOB_SLOPPY] = 0;
     at[KNOB_R] = at[KNOB_REPLICAS] + 1 - at[KNOB_W];
+    if (at[KNOB_BURY] && at[KNOB_R] < 2) // one that is not dead, and unaware, would answer alone
+        at[KNOB_R] = 2;
     // In the end all must be served, also when they ask one node.
     while (at[KNOB_FIGHTERS] && at[KNOB_OPERATIONS] < 2 * (at[KNOB_CLIENTS] + at[KNOB_FIGHTERS]))
         at[KNOB_OPERATIONS] *= 2;

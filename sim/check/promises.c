@@ -279,13 +279,20 @@ void acks_message(struct acks *acks, const struct acks_sight *sight, const struc
         write_acked(acks, sight, verdict);
 }
 
-// There may be fewer copies by now than were asked for by number.
+// There may be fewer copies by now than were asked for by number. What a coordinator knew that has
+// died since it answered, any other node may tell.
 static uint32_t level_now(const struct sim *sim, uint32_t coordinator, uint32_t level)
 {
-    const struct node *node = host_node(sim, coordinator);
-    const struct topology *topology = node ? node_topology(node) : NULL;
+    bool died = !host_node(sim, coordinator);
 
-    return topology && topology->replicas < level ? topology->replicas : level;
+    for (uint32_t i = 0; i < sim_nodes(sim); i++) {
+        const struct node *node = died || i == coordinator ? host_node(sim, i) : NULL;
+        const struct topology *topology = node ? node_topology(node) : NULL;
+
+        if (topology && topology->replicas < level)
+            level = topology->replicas;
+    }
+    return level;
 }
 
 void acks_reply(const struct acks *acks, const struct sim *sim, struct early *early,
