@@ -89,13 +89,15 @@ static struct peer_copy *source_of(const struct node *node, const struct own_cop
     return best;
 }
 
+// An heir gives what it has as a guest does, before its fill has ended: it may have stood in for an
+// owner, and the fill may wait for a damaged record that only these writes can replace (rebuild.c).
 static bool has_more(const struct node *node, const struct own_copy *own,
                      const struct peer_copy *other)
 {
     const struct clock *ours = store_clock(node->store, own->shard);
+    bool gives = other->heir || (other->offer.flags & (OFFER_SERVES | OFFER_GUEST));
 
-    return (other->offer.flags & (OFFER_SERVES | OFFER_GUEST)) && !other->below &&
-           !clock_covers(ours, &other->offer.clock);
+    return gives && !other->below && !clock_covers(ours, &other->offer.clock);
 }
 
 static bool word_has_more(const struct node *node, const struct own_copy *own,

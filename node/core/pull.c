@@ -45,8 +45,8 @@ void pull_over(struct node *node, struct pull *pull, int err)
 void pull_refused(struct node *node, struct pull *pull, int err)
 {
     struct peer_copy *other = pull_source(node, pull);
-    bool below = other && (other->owner || other->offer.flags & OFFER_SERVES) && err == ERR_STALE &&
-                 pull->kind == PULL_SYNC;
+    bool may_feed = other && ((other->owner && !other->heir) || other->offer.flags & OFFER_SERVES);
+    bool below = may_feed && err == ERR_STALE && pull->kind == PULL_SYNC;
     bool too_old = other && err == ERR_STALE && pull->kind == PULL_FILL;
 
     if (below)
