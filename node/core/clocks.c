@@ -113,6 +113,19 @@ static void ask_all_soon(struct node *node)
         peer->clock_due_us = 0;
 }
 
+static void ask_due(struct node *node)
+{
+    const struct topology *topology = node->topology;
+
+    for (uint32_t i = 0; topology && node->self >= 0 && i < topology->member_count; i++) {
+        struct peer *peer = peer_find(node, topology->members[i].id);
+
+        if (peer && node->now_us >= peer->clock_due_us && node_reachable(node, peer->id) &&
+            peer_has(node, peer->id, FEATURE_CLOCKS))
+            ask(node, peer);
+    }
+}
+
 // ---- writes that wait for the time --------------------------------------------------------------
 
 bool clocks_wait(const struct node *node)
@@ -121,14 +134,16 @@ bool clocks_wait(const struct node *node)
 }
 
 // Who was asked before may have had no link to answer by: links go one way, and the others' to a
-// node that has just started may come later than its own.
+// node that has just started may come later than its own. All are asked at once: where many have
+// joined a few, every write waits for this.
 void clocks_park(struct node *node, const struct origin *origin, const struct request *request)
 {
     if (!node->clocks_parked) {
-        ask_all_soon(node);
+        node->clocks_parked = true;
         node->clocks_due_us = 0;
+        ask_all_soon(node);
+        ask_due(node);
     }
-    node->clocks_parked = true;
     park_request(node, origin, request, CLOCKS_OP);
 }
 
@@ -237,19 +252,11 @@ static void log_expiry(struct node *node)
 
 void clocks_upkeep(struct node *node)
 {
-    const struct topology *topology = node->topology;
-
     wake(node);
     if (node->now_us < node->clocks_due_us)
         return;
     node->clocks_due_us = node->now_us + (node->clocks_parked ? ASK_SOON_US : LOOK_US);
-    for (uint32_t i = 0; topology && node->self >= 0 && i < topology->member_count; i++) {
-        struct peer *peer = peer_find(node, topology->members[i].id);
-
-        if (peer && node->now_us >= peer->clock_due_us && node_reachable(node, peer->id) &&
-            peer_has(node, peer->id, FEATURE_CLOCKS))
-            ask(node, peer);
-    }
+    ask_due(node);
     clocks_judge(node);
     log_off(node);
     log_expiry(node);
