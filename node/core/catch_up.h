@@ -6,6 +6,7 @@
 #include "node/core/machine.h"
 
 void work_turn(struct node *node);  // begins what there is to do
+void words_pull(struct node *node); // only that for which requests wait
 void pulls_turn(struct node *node); // what waited for the budget, what is late
 void pull_answered(struct node *node, uint64_t from, const struct message *message);
 

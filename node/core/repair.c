@@ -15,6 +15,7 @@
 #include "node/core/owners.h"
 #include "node/core/pull.h"
 #include "node/core/repair_state.h"
+#include "node/core/spacing.h"
 #include "node/core/sync.h"
 #include "node/core/takeover.h"
 
@@ -78,10 +79,29 @@ static void budget_follow(struct node *node)
     budget_turn(budget, node->now_us, &both);
 }
 
+// Each of many shards that change hands gets a page of its own: a whole turn for every one of them
+// would cost with the square of their number. The others hear of it when the last is ours.
+static void taking_turn(struct node *node)
+{
+    struct repair *repair = node->repair;
+
+    repair->taking_due = false;
+    if (node->now_us >= repair->next_us || !repair_ready(node))
+        return;
+    words_pull(node);
+    takeover_turn(node);
+    if (!repair->taking)
+        repair->next_us = node->now_us;
+}
+
 void repair_tick(struct node *node)
 {
     struct repair *repair = node->repair;
 
+    if (spacing_tick(node) && repair_ready(node))
+        pulls_turn(node);
+    if (repair->taking_due)
+        taking_turn(node);
     if (node->now_us < repair->next_us)
         return;
     repair->next_us = node->now_us + OFFER_US;
@@ -104,7 +124,12 @@ void repair_tick(struct node *node)
 
 uint64_t repair_deadline(const struct node *node)
 {
-    return node->repair->next_us;
+    const struct repair *repair = node->repair;
+
+    if (repair->taking_due)
+        return node->now_us;
+    return repair->spaced_us && repair->spaced_us < repair->next_us ? repair->spaced_us
+                                                                    : repair->next_us;
 }
 
 // The same with the number that the shard has here.
@@ -146,6 +171,8 @@ void repair_message(struct node *node, uint64_t from, const struct message *rece
     else if (!broken_answered(node, from, message))
         pull_answered(node, from, message);
     // Requests wait for a place that is changing hands: what has come may be all that was lacking.
-    if (node->repair->taking)
+    if (node->repair->taking && message->kind == MESSAGE_OFFER)
         node->repair->next_us = node->now_us;
+    else if (node->repair->taking && message->kind == MESSAGE_SYNCED)
+        node->repair->taking_due = true;
 }

@@ -67,6 +67,7 @@ static const struct {
     [KNOB_OPERATIONS] = {3, {8, 256, 4096}},
     [KNOB_REPAIR_KIB] = {3, {1000, 10000, 65536}},
     [KNOB_REPAIR_KEYS] = {3, {30, 1000, 50000}},
+    [KNOB_PAGE_KEYS] = {4, {0, 0, 16, 64}},
     [KNOB_DISK_US] = {4, {50, 200, 1000, 5000}},
     [KNOB_DELAY_US] = {5, {50, 200, 1000, 5000, 20000}},
     [KNOB_TAIL_US] = {4, {0, 5000, 100000, 1000000}},

@@ -277,6 +277,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.seed = rng_u64(&host->process_rng);
     settings.repair_bytes_per_s = sim->settings.repair_bytes_per_s;
     settings.repair_keys_per_s = sim->settings.repair_keys_per_s;
+    settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.fold_lives = sim->settings.fold_lives;
     settings.siblings_max = sim->settings.siblings_max;

@@ -64,6 +64,7 @@ struct sim_settings {
     uint32_t service_us;   // of each message and request, one after the other; 0: no queue
     uint64_t repair_bytes_per_s;
     uint64_t repair_keys_per_s;
+    uint32_t fill_page_items_shared;
     uint64_t calm_us; // node_settings.repair_cool_down_us
     uint32_t fold_lives;
     // disks

@@ -233,6 +233,7 @@ static void node_up(struct world *world, uint32_t index)
         machine.value_size_max = world->settings.value_size_max;
     if (world->settings.page_items)
         machine.repair_page_items = world->settings.page_items;
+    machine.fill_page_items_shared = world->settings.shared_items;
     if (world->settings.calm_us)
         machine.repair_cool_down_us = world->settings.calm_us;
     check(node_new(&machine, node->turn.store, world->now_us, &node->turn.node) == 0);

@@ -41,6 +41,7 @@ struct world_settings {
     size_t value_size_max;  // 0: the default
     uint64_t calm_us;       // repair_cool_down_us; 0: the default
     uint32_t page_items;    // repair_page_items; 0: the default
+    uint32_t shared_items;  // fill_page_items_shared
     bool indexed;           // stores have an index of names
     // Sees every message that is sent, also those that a cut loses; may be NULL.
     void (*watch)(void *data, uint32_t from, uint32_t to, const struct message *message);
