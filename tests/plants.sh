@@ -8,6 +8,7 @@
 #   plants.sh --names    their names
 #   plants.sh --knobs NAME   the knobs of its runs: only bugs called moves-..., winner-..., dead-...
 #                        or fold-... need changes of the cluster
+#   plants.sh --story NAME   whether the story that plants.txt names for it goes otherwise with it
 #   plants.sh --apply    copies the sources that tests/plants.patch changes to build/plant/src and
 #                        changes them there
 #   plants.sh --save     writes the patch anew: what build/plant/src differs in from the sources
@@ -25,7 +26,12 @@ names() {
 }
 
 knobs() {
+    printf page-keys=0,
     case $1 in
+    one-source) # one disk is emptied often, and partitions keep writes on two copies of three
+        echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,w=2,sloppy=0,keys=30,fault-ms=200,\
+fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
+        ;;
     moves-* | winner-*) echo moves-ms=2000,bury=0,fold-ms=0 ;;
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-*) echo moves-ms=0,old=0,fold-ms=500 ;;
@@ -74,6 +80,12 @@ shows() {
         --set "$(knobs "$1")" --no-shrink --no-progress >/dev/null
 }
 
+story_shows() {
+    local story
+    story=tests/scenario/$(sed -n "s/^$1 .* by the story //p" "$file").txt
+    [ -f "$story" ] && ! QUORATE_PLANT=$1 "$program" story "$story" 2>&1 | cmp -s - "$story"
+}
+
 # search NAME: prints its line of plants.txt.
 search() {
     local output found seed why
@@ -83,9 +95,9 @@ search() {
     if [ $? = 8 ]; then
         found=$(sed -n 's/^\([0-9]*\) seeds, .*/\1/p' <<<"$output")
         seed=$(sed -n 's/^seed \([0-9]*\): .*/\1/p' <<<"$output" | head -n 1)
-        why=$(sed -n '2s/:.*//p' <<<"$output")
+        why=$(sed -n '2s/:.*//; 2p' <<<"$output")
         printf '%-22s %6s %6s  %s\n' "$1" "$seed" "$found" "$why"
-    elif shows "$1"; then
+    elif shows "$1" || story_shows "$1"; then
         grep "^$1 " "$file"
     else
         printf '%-22s %6s %6s  %s\n' "$1" - - "not found in $seeds seeds or the time given"
@@ -111,6 +123,7 @@ search_all() {
 case ${1:-} in
 --names) names ;;
 --knobs) knobs "$2" ;;
+--story) story_shows "$2" ;;
 --apply) apply ;;
 --save) save ;;
 *) search_all "${1:-}" ;;

@@ -155,6 +155,8 @@ static void caught_note(struct stage *stage, uint32_t from, uint32_t to,
         peer_message_encode(message, &caught->frame);
         // The world looks at this right after it has told of the message, and before the next.
         stage->sim->settings.loss = caught->lose ? MILLION : 0;
+        if (caught->lose)
+            return; // another one that is to be lost is the next
     }
 }
 

@@ -4,8 +4,8 @@
 # Planted bugs are found again by the seeds that tests/plants.txt has for them; with THOROUGH=yes, as in
 # `make soak`, each seed must also be clean without the bug. Runs change with the code, so some seeds
 # show their bug no more: `make plants T=name` searches for new ones. More than half must still do,
-# else the list is out of date. A bug with a dash for a seed is a hole that is known: nothing has found
-# it yet.
+# else the list is out of date. A story that is named in place of a seed must go otherwise with the bug.
+# One with neither is a hole that is known: nothing has found it yet.
 set -u
 root=$(cd "$(dirname "$0")/../.." && pwd)
 program=$root/build/plant/bin/quorate-sim
@@ -14,7 +14,10 @@ file=$root/tests/plants.txt
 # one NAME SEED: prints how it went; anything that begins with FAIL is bad.
 one() {
     local knobs
-    if [ "$2" = - ]; then
+    if grep -q "^$1 .* by the story " "$file"; then
+        "$root/tests/plants.sh" --story "$1" || echo "FAIL its story does not show $1 any more"
+        return
+    elif [ "$2" = - ]; then
         echo "open $1"
         return
     fi
