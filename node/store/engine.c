@@ -126,8 +126,6 @@ static int tree_turn(struct store *store, uint64_t now_ms)
     return err;
 }
 
-enum { BORDERS = 16 }; // looked at in one turn
-
 void store_turn_end(struct store *store, uint64_t now_ms)
 {
     store->now_ms = now_ms;
@@ -135,7 +133,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
         return;
     strip_some(store);
     if (store->sums && !store->sums->ahead)
-        borders_cut(store, BORDERS);
+        borders_cut(store, 1); // its pages may have to be read, and a request needs several turns
     recount_turn(store);
     count_turn(store);
     index_turn(store);

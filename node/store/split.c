@@ -67,16 +67,17 @@ static int block_halve(struct store *store, const struct sum_range *block, const
     return 0;
 }
 
-void borders_cut(struct store *store, uint32_t borders_max)
+void borders_cut(struct store *store, uint32_t cuts_max)
 {
-    for (uint32_t i = 0; i < borders_max && store->borders < store->shards; i++) {
+    for (uint32_t cuts = 0; cuts < cuts_max && store->borders < store->shards; store->borders++) {
         struct key_range keys = shard_range(store->borders, store->shards);
         struct sum_range block;
 
         sums_find(store->sums, keys.first, &block);
-        if (memcmp(block.keys.first, keys.first, TREE_KEY_SIZE) != 0 &&
-            block_halve(store, &block, keys.first))
+        if (memcmp(block.keys.first, keys.first, TREE_KEY_SIZE) == 0)
+            continue;
+        if (block_halve(store, &block, keys.first))
             return; // it cannot be read now
-        store->borders += 1;
+        cuts += 1;
     }
 }

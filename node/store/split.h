@@ -9,8 +9,8 @@
 
 void shards_double(struct store *store);
 
-// Cuts the blocks of sums that have keys of two shards since, looking at so many borders. Not while
+// Cuts the blocks of sums that have keys of two shards since, so many at most. Not while
 // a checkpoint is under way; all have been cut when one begins.
-void borders_cut(struct store *store, uint32_t borders_max);
+void borders_cut(struct store *store, uint32_t cuts_max);
 
 #endif
