@@ -9,8 +9,9 @@
 #   double   DOUBLE_KEYS=10000000 on three nodes: the shards double, and AFTER=15 seconds of counting
 #   nine     NINE_KEYS=100000 on one node, on nine with three copies of 1,024 shards, on three
 #
-# RATE=2000 reads and writes a second; QUIET=5 seconds of them are measured before. BENCH_DIR is where
-# data goes. Loading takes longest: what is loaded stays in the folder LOADED, for the next run.
+# RATE=2000 reads and writes a second, or with RATE=full as many as are answered; nine is run with both.
+# QUIET=5 seconds of them are measured before. BENCH_DIR is where data goes.
+# Loading takes longest: what is loaded stays in the folder LOADED, for the next run.
 # COLD=1: the nodes start with none of it in the page cache.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -94,9 +95,19 @@ change() {
 
 # ---- requests -------------------------------------------------------------------------------------
 
+requests() {
+    if [ "$rate" = full ]; then
+        echo '64 connections ask as fast as they are answered'
+    else
+        echo "$rate requests a second"
+    fi
+}
+
 # asked_begin [OPTION...]: requests at the rate until asked_end. A wrong read ends the script.
 asked_begin() {
-    bench_spawn "$bench_dir/asked" "$bench_bin/quorate" bench mixed=50 --keys "$keys" --rate "$rate" \
+    local at=(--rate "$rate")
+    [ "$rate" != full ] || at=()
+    bench_spawn "$bench_dir/asked" "$bench_bin/quorate" bench mixed=50 --keys "$keys" "${at[@]}" \
         --connections 64 --check --strict --warm-up 0.4 --duration 86400 --format json "$@"
     asked=$bench_pid
     sleep 0.5
@@ -141,7 +152,7 @@ joined() {
 part_join() {
     keys=${KEYS:-1000000}
     cluster_loaded
-    say "Three nodes, each with $keys keys of 100 bytes. $rate requests a second, at quorum."
+    say "Three nodes, each with $keys keys of 100 bytes. $(requests), at quorum."
     say
     head_row '' s 'keys copied' 'of the least' 'keys/s' "${met_heads[@]}"
     node_add
@@ -193,7 +204,7 @@ switches() {
 
 part_switch() {
     keys=10000
-    say "Three copies of $keys keys; $rate requests a second, with r = w = 3: each needs a place that" \
+    say "Three copies of $keys keys; $(requests), with r = w = 3: each needs a place that" \
         "changes hands. Of each of ${SWITCHES:-7} changes the longest request is taken."
     say
     head_row places failed 'median ms' 'longest ms'
@@ -209,7 +220,7 @@ part_switch() {
 part_double() {
     keys=${DOUBLE_KEYS:-10000000}
     cluster_loaded
-    say "Three nodes, each with $keys keys of 100 bytes. $rate requests a second, at quorum, until" \
+    say "Three nodes, each with $keys keys of 100 bytes. $(requests), at quorum, until" \
         "${AFTER:-15} s after the change."
     say
     head_row '' s 'keys copied' "${met_heads[@]}"
@@ -241,7 +252,7 @@ nine_alone() {
 # Each key has three copies and no more. The plan that was staged last is a key, too.
 nothing_is_left() { [ "$(status_sum '^members[.][0-9]+[.]keys$')" = $((3 * (keys + 1))) ]; }
 
-part_nine() {
+nine() {
     local i
     keys=${NINE_KEYS:-100000}
     cluster_init=(--shards 256 --replicas 1)
@@ -251,7 +262,7 @@ part_nine() {
     for _ in {2..9}; do
         node_add
     done
-    say "$keys keys of 100 bytes. $rate requests a second, at quorum; each read is checked." \
+    say "$keys keys of 100 bytes. $(requests), at quorum; each read is checked." \
         "At the end all copies are equal, and nobody has a key more than its shards have."
     say
     head_row '' s 'keys copied' "${met_heads[@]}"
@@ -271,6 +282,14 @@ part_nine() {
     nine_step 'six nodes leave' leave n9
     all_equal
     bench_await nothing_is_left || bench_fail 'somebody holds keys that it does not own'
+}
+
+part_nine() {
+    local rate
+    for rate in ${RATE:-full 2000}; do
+        [ "$rate" = "${RATE:-full}" ] || { cluster_stop && say; }
+        nine
+    done
 }
 
 for part in ${PARTS:-join switch double nine}; do
