@@ -63,12 +63,29 @@ static void members_fill(const struct scheme *scheme, struct member *members)
     }
 }
 
+// In a cluster who stays keeps its place in the row, and who comes gets that of one who goes.
+static void places_keep(uint32_t replicas, const uint16_t *old, uint16_t *row)
+{
+    uint16_t wanted[SCHEME_REPLICAS_MAX];
+    uint32_t next = 0;
+
+    memcpy(wanted, row, replicas * sizeof *row);
+    for (uint32_t i = 0; i < replicas; i++) {
+        bool stays = row_has(wanted, replicas, old[i]);
+
+        while (!stays && row_has(old, replicas, wanted[next]))
+            next += 1;
+        row[i] = stays ? old[i] : wanted[next++];
+    }
+}
+
 static void balanced_plan(const struct scheme *scheme, const uint16_t *old, uint16_t *owners)
 {
     uint32_t count = scheme->setup.node_count;
+    uint32_t replicas = scheme->setup.replicas;
     struct topology topology = {.seed = scheme->setup.seed,
                                 .shards = scheme->setup.shards,
-                                .replicas = scheme->setup.replicas,
+                                .replicas = replicas,
                                 .members = memory_new(count * sizeof *topology.members),
                                 .member_count = count,
                                 .owners = owners};
@@ -77,6 +94,8 @@ static void balanced_plan(const struct scheme *scheme, const uint16_t *old, uint
     members_fill(scheme, topology.members);
     err = plan_table(&topology, old, NULL);
     check(err == 0);
+    for (size_t at = 0; old && at < (size_t)topology.shards * replicas; at += replicas)
+        places_keep(replicas, old + at, owners + at);
     free(topology.members);
 }
 
