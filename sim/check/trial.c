@@ -257,10 +257,20 @@ static void judge_states(struct running *run)
     states_converged(&run->inspect.states, run->moves.newest->replicas, &run->verdict);
 }
 
+// A node that starts may lead before its link to the old member stands, and decide that write.
+static bool any_is_undecided(const struct replica_states *states)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < states->count; i++)
+        any |= states->list[i].undecided;
+    return any;
+}
+
 static void phase_restart(struct running *run)
 {
     struct buffer before = {0}, after = {0};
-    bool waits = states_waiting(&run->inspect.states) > 0;
+    bool waits = states_waiting(&run->inspect.states) > 0 || any_is_undecided(&run->inspect.states);
     uint32_t fold = run->moves.newest->fold;
 
     sim_tell(run->sim, -1, "---- everything starts again from its disks");
