@@ -48,6 +48,7 @@ struct peer {
     uint64_t clock_heard_us;    // when it was asked what it last answered, by the present link
     bool alarmed;               // that it has another record, or belongs to another cluster
     bool greeted;               // it has told us its record while we listened (greeted.c)
+    bool cancelled;             // it was sent a CANCEL in this life of ours
     bool mute;                  // a leader that let a request time out, and was not heard since
 };
 

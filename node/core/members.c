@@ -10,6 +10,7 @@
 #include "node/core/kinds.h"
 #include "node/core/offer.h"
 #include "node/core/peers.h"
+#include "node/core/relay.h"
 #include "node/core/repair.h"
 #include "node/core/send.h"
 #include "node/core/users.h"
@@ -55,6 +56,7 @@ void peer_link(struct node *node, const struct event *event)
         era_look(node);
         users_linked(node, peer);     // before a record by which it could begin to serve
         offers_greet(node, peer->id); // before anything that it could answer
+        forward_linked(node, peer);
         unsent_send(node, peer->id);
         clocks_linked(node, peer);
         cluster_learn(node, peer);

@@ -246,7 +246,8 @@ void op_cancelled(struct node *node, uint64_t peer, uint64_t id)
     struct op *op;
 
     while ((op = table_next(&node->ops, &at))) {
-        if (op->origin.kind == ORIGIN_PEER && op->origin.id == id && op->origin.peer == peer)
+        if (op->origin.kind == ORIGIN_PEER && op->origin.peer == peer &&
+            (!id || op->origin.id == id))
             op_origin_done(node, op);
     }
 }

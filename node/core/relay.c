@@ -187,8 +187,20 @@ void forward_cancel(struct node *node, struct forward *forward)
         if (!peer || answer->state != ANSWER_WAITING)
             continue;
         peer->mute = peer->received_us < answer->asked_us;
+        peer->cancelled = true;
         node_send(node, answer->node, &message);
     }
+}
+
+// A CANCEL may have been lost with the link before, behind a request that arrived. The leader takes
+// any answer of ours for the word that none is on its way (leader.c), so it hears first that we wait
+// for nothing: all that was passed on by a link is given up when that breaks.
+void forward_linked(struct node *node, const struct peer *peer)
+{
+    struct message message = {.kind = MESSAGE_CANCEL};
+
+    if (peer->cancelled)
+        node_send(node, peer->id, &message);
 }
 
 // A node said that nothing was done, for a reason that concerns it alone.
