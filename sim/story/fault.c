@@ -82,6 +82,14 @@ void scene_oneway(struct stage *stage, struct phrase *words)
     net_cut(stage->sim, from, to, true);
 }
 
+void scene_reset(struct stage *stage, struct phrase *words)
+{
+    uint32_t from = stage_node(stage, phrase_next(words));
+    uint32_t to = stage_node(stage, phrase_next(words));
+
+    net_reset(stage->sim, from, to);
+}
+
 void scene_heal(struct stage *stage, struct phrase *words)
 {
     (void)words;

@@ -27,7 +27,7 @@ static const struct {
     {"wall", scene_wall},       {"stall", scene_stall},     {"catch", scene_catch},
     {"lose", scene_lose},       {"deliver", scene_deliver}, {"hide", scene_hide},
     {"unhide", scene_unhide},   {"plan", scene_plan},       {"add", scene_add},
-    {"group", scene_group},
+    {"group", scene_group},     {"reset", scene_reset},
 };
 
 static bool line_take(struct slice *text, struct slice *out)
