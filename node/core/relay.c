@@ -193,8 +193,8 @@ void forward_cancel(struct node *node, struct forward *forward)
 }
 
 // A CANCEL may have been lost with the link before, behind a request that arrived. The leader takes
-// any answer of ours for the word that none is on its way (leader.c), so it hears first that we wait
-// for nothing: all that was passed on by a link is given up when that breaks.
+// any answer of ours for the word that none is on its way (leader.c), so it hears first that we
+// wait for nothing: all that was passed on by a link is given up when that breaks.
 void forward_linked(struct node *node, const struct peer *peer)
 {
     struct message message = {.kind = MESSAGE_CANCEL};

@@ -28,8 +28,8 @@ static struct member member_of(const struct scheme_node *node, uint32_t number)
 static struct scheme_node node_draw(struct rng *rng, uint32_t number, uint32_t zones)
 {
     return (struct scheme_node){.id = (uint64_t)(number + 1) << 32 | rng_below(rng, UINT32_MAX),
-                                .weight = SCHEME_WEIGHT << rng_below(rng, 2),
-                                .zone = zones ? (uint16_t)(number % zones) : SCHEME_NO_ZONE};
+                                .weight = rng_below(rng, 2) ? SCHEME_WEIGHT : 2 * SCHEME_WEIGHT,
+                                .zone = (uint16_t)(zones ? number % zones : SCHEME_NO_ZONE)};
 }
 
 static struct topology *cluster_of(const struct scheme_setup *setup)
@@ -37,6 +37,7 @@ static struct topology *cluster_of(const struct scheme_setup *setup)
     struct member members[NODES_MOST];
     uint16_t *owners = memory_new(sizeof *owners * setup->shards * setup->replicas);
     struct topology first = {.epoch = 1,
+                             .cluster = 1,
                              .seed = setup->seed,
                              .shards = setup->shards,
                              .replicas = setup->replicas,

@@ -82,6 +82,14 @@ static void hide(struct kit *kit, const char *name)
     kit_turn(kit);
 }
 
+// A turn cuts at one border.
+static void double_and_cut(struct kit *kit)
+{
+    shards_to(kit, DOUBLE);
+    for (int border = 0; border < DOUBLE; border++)
+        kit_turn(kit);
+}
+
 // All that others have of the shard's one broken block is the key, or nothing.
 static void block_heal(struct kit *kit, uint32_t shard, const char *name)
 {
@@ -122,8 +130,7 @@ static void test_both_halves_of_a_block_that_hides_are_broken(void **state)
         hide(&kit, hidden);
         if (met)
             assert_null(kit_get(&kit, hidden));
-        shards_to(&kit, DOUBLE);
-        kit_turn(&kit);
+        double_and_cut(&kit);
         assert_int_equal(shard_of(&kit, SHARD).unknown, 1 + (met && round % 2 == 0));
         assert_int_equal(shard_of(&kit, OTHER).unknown, 1 + (met && round % 2 == 1));
         assert_null(kit_get(&kit, hidden));
@@ -155,8 +162,7 @@ static void test_dots_of_the_other_half_can_be_given_while_a_block_hides(void **
     (void)state;
     kit_with_a_block(&kit, names);
     hide(&kit, names[0]);
-    shards_to(&kit, DOUBLE);
-    kit_turn(&kit);
+    double_and_cut(&kit);
     theirs = clock_in(&kit.arena);
     clock_copy(&theirs, store_clock(kit.store, OTHER));
     assert_int_equal(theirs.count, 1);
