@@ -12,7 +12,7 @@
 # RATE=2000 reads and writes a second, or with RATE=full as many as are answered; nine is run with both.
 # QUIET=5 seconds of them are measured before. BENCH_DIR is where data goes.
 # Loading takes longest: what is loaded stays in the folder LOADED, for the next run.
-# COLD=1: the nodes start with none of it in the page cache.
+# The trees are read into the page cache first; with COLD=1 none of it is there.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -40,6 +40,8 @@ load_into() {
     mv "$cluster_dir" "$1"
 }
 
+uncache() { find "$1" -type f -exec dd if={} iflag=nocache count=0 status=none \;; }
+
 # Three nodes with default settings that hold the keys.
 cluster_loaded() {
     local folder=$bench_dir/loaded
@@ -51,7 +53,8 @@ cluster_loaded() {
         cp -a "$LOADED/$keys" "$folder" || bench_fail "$LOADED/$keys cannot be copied"
     fi
     sync -f "$folder"
-    [ -z "${COLD:-}" ] || find "$folder" -type f -exec dd if={} iflag=nocache count=0 status=none \;
+    [ -z "${LOADED:-}" ] || uncache "$LOADED/$keys" # it has pushed half of its copy out
+    if [ -n "${COLD:-}" ]; then uncache "$folder"; else cat "$folder"/n?/tree/* >/dev/null; fi
     cluster_dir=$folder cluster_pids=() cluster_endpoints=''
     for _ in 1 2 3; do
         cluster_add
