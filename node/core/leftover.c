@@ -19,11 +19,14 @@ bool leftover_is_open(const struct node *node, uint32_t shard)
     return store_acceptor(node->store, shard, &position)->count > 0;
 }
 
-// One of an earlier era holds up a fold, also where the first owner has never heard of it.
+// The first owner may never have heard of it. Then we see to it where it holds something up: the
+// adoption of dots, or with one of an earlier era a fold.
 static bool is_ours_to_decide(struct node *node, uint32_t shard)
 {
-    return leader_is_self(node, shard) ||
-           (era_is_closing(node) && node_serves(node, shard) && era_has_open_write(node, shard));
+    bool holds_up =
+        rests_are_old(node, shard) || (era_is_closing(node) && era_has_open_write(node, shard));
+
+    return leader_is_self(node, shard) || (holds_up && node_serves(node, shard));
 }
 
 void leftover_upkeep(struct node *node)
