@@ -195,8 +195,9 @@ static void rests_adopt(struct node *node, struct own_copy *own)
 
 bool adopt_wanted(const struct node *node, const struct own_copy *own)
 {
-    return rests_are_old(node, own->shard) && node->now_us >= own->adopt_us &&
-           !leftover_is_open(node, own->shard);
+    return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
+           node->now_us >= own->adopt_us && !leftover_is_open(node, own->shard) &&
+           node->now_us >= own->equal_us + node->settings.repair_cool_down_us;
 }
 
 void adopt_some(struct node *node, struct own_copy *own)

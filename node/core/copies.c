@@ -291,14 +291,6 @@ void fill_clocks_join(const struct node *node, uint32_t shard, struct clock *int
         clock_join(into, fill.start);
 }
 
-bool rests_are_old(const struct node *node, uint32_t shard)
-{
-    const struct own_copy *own = own_copy_find(node, shard);
-
-    return own && own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
-           node->now_us >= own->equal_us + node->settings.repair_cool_down_us;
-}
-
 bool owner_serves(const struct node *node, uint32_t shard, uint64_t owner)
 {
     const struct own_copy *own = own_copy_find(node, shard);

@@ -54,7 +54,4 @@ void peer_copy_forget(struct own_copy *own, struct peer_copy *other);     // a g
 // that the clock does not have, and what the key holds shows it already.
 bool offers_settled(const struct offer *a, const struct offer *b);
 
-// Whether our copy has extra context, though all owners have been equal for the cool-down.
-bool rests_are_old(const struct node *node, uint32_t shard);
-
 #endif

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A write that a leader left open is decided by the beginning of the next term. The first owner
-// does not wait for somebody who asks for a key of the shard: dots of ended lives are taken for
-// nobody's after a while (adopt.c), and a write whose dot is in the clocks must not take effect
-// later on.
+// A write that a leader left open is decided by the beginning of the next term. Owners do not wait
+// for somebody who asks for a key of the shard: dots of ended lives are taken for nobody's after a
+// while (adopt.c), and a write whose dot is in the clocks must not take effect later on.
 #include "node/core/leftover.h"
 
 #include "node/core/copies.h"
 #include "node/core/era.h"
 #include "node/core/first.h"
+#include "node/core/repair_state.h"
 #include "node/core/term.h"
 
 enum { SHARE = 8 }; // of the time after which dots are adopted
@@ -19,14 +19,30 @@ bool leftover_is_open(const struct node *node, uint32_t shard)
     return store_acceptor(node->store, shard, &position)->count > 0;
 }
 
-// The first owner may never have heard of it. Then we see to it where it holds something up: the
-// adoption of dots, or with one of an earlier era a fold.
+// Whether the same write was the newest at the look before.
+static bool stays_open(struct node *node, uint32_t shard)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+    uint64_t number = acceptor->opens[acceptor->count - 1].number;
+    struct own_copy *own = own_copy_find(node, shard);
+    bool stays = own && own->open.term == acceptor->begun.number && own->open.number == number;
+
+    if (own) {
+        own->open.term = acceptor->begun.number;
+        own->open.number = number;
+    }
+    return stays;
+}
+
+// The first owner may never have heard of it, so the others give it the time between two looks.
+// One of an earlier era holds up a fold, and does not wait for that.
 static bool is_ours_to_decide(struct node *node, uint32_t shard)
 {
-    bool holds_up =
-        rests_are_old(node, shard) || (era_is_closing(node) && era_has_open_write(node, shard));
-
-    return leader_is_self(node, shard) || (holds_up && node_serves(node, shard));
+    if (!node_serves(node, shard))
+        return false;
+    return stays_open(node, shard) || leader_is_self(node, shard) ||
+           (era_is_closing(node) && era_has_open_write(node, shard));
 }
 
 void leftover_upkeep(struct node *node)

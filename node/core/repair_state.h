@@ -94,6 +94,9 @@ struct own_copy {
     bool settles;        // earlier lives of this node are to be (settled.c)
     uint64_t agree_us;   // since when all owners know the same of ended lives; 0: they do not
     uint64_t settled;    // from which of our dots on that is so; 0: it is not
+    struct {
+        uint64_t term, number;
+    } open;              // the newest conditional write that was open at the last look (leftover.c)
     uint64_t adopt_us;   // when rests are looked at again
     bool adopt_versions; // rests have been: those that fills brought are next
     bool has_adopt_after;
