@@ -299,11 +299,14 @@ static void hide(struct faults *faults, const struct fault *fault)
 // What was deleted meanwhile is there again, as on a disk that is put back.
 static void show(struct faults *faults)
 {
+    struct history_loss loss = {
+        .node = faults->victim, .at = sim_now_us(faults->sim), .revives = true};
+
     host_show_tree(faults->sim, faults->victim);
     if (!faults->destroyed)
         return;
     faults->shown = true;
-    lose(faults, 0, false);
+    history_lose(faults->setup.history, &loss);
 }
 
 // The first time an image is taken, the next time it is put back.

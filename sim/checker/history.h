@@ -105,6 +105,7 @@ struct history_loss {
     uint64_t since;
     uint64_t at;
     bool made_up; // the node answers reads again only when it knows what the others do
+    bool revives; // records that it had deleted may be there again, and it cannot know
 };
 
 struct history {

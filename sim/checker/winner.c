@@ -236,12 +236,30 @@ static void tell_stuck(const struct fight *fight, const struct order_stuck *stuc
         seen ? book_text(book, fight->ops[stuck->seer]) : "");
 }
 
+// What was replaced before a disk showed deleted records again is seen afterwards. A majority may
+// have no other node in common with the one that knew better: that is beyond the promise.
+static bool is_revived(const struct fight *fight, const struct order_stuck *stuck)
+{
+    const struct book *book = fight->book;
+    bool any = false;
+
+    for (uint32_t i = 0; stuck->seer != ORDER_ANY && i < book->history->loss_count; i++) {
+        const struct history_loss *loss = &book->losses[i];
+
+        any |= loss->revives && fight->calls[stuck->call].began < loss->at &&
+               loss->at < fight->calls[stuck->seer].ended;
+    }
+    return any;
+}
+
 static void fight_judge(struct fight *fight)
 {
     struct order_calls calls = {fight->calls, fight->count, suits, fight};
     struct order_stuck stuck = {0};
     enum order_result result = order_search(&calls, &stuck);
 
+    if (result == ORDER_NONE && is_revived(fight, &stuck))
+        result = ORDER_UNDECIDED;
     if (result == ORDER_UNDECIDED)
         fight->book->verdict->orders_given_up += fight->count;
     else

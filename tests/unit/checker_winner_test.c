@@ -94,6 +94,25 @@ static void freed_and_won_again(void **state)
     expect_clean(*state);
 }
 
+// Only a disk that shows deleted records again, and does so in between, excuses it.
+static void deleted_and_seen_again(void **state)
+{
+    struct story *story = *state;
+
+    put(story, (struct told){AT(1, 2), ABSENT, .value = 1});
+    (void)story_delete(story, (struct told){AT(3, 4), UNCHANGED, .dot = 9, .seen = LIST(1)});
+    put(story, (struct told){AT(7, 8), ABSENT, .value = 2, LOSES, .shows = LIST(1)});
+    history_lose(&story->history, &(struct history_loss){.node = 1, .at = 5});
+    history_lose(&story->history, &(struct history_loss){.node = 1, .at = 2, .revives = true});
+    history_lose(&story->history, &(struct history_loss){.node = 1, .at = 9, .revives = true});
+    story_judge(story);
+    assert_int_equal(story->verdict.counts[VERDICT_ORDER], 1);
+    history_lose(&story->history, &(struct history_loss){.node = 1, .at = 5, .revives = true});
+    story_judge(story);
+    assert_int_equal(story->verdict.counts[VERDICT_ORDER], 0);
+    assert_int_equal(story->verdict.orders_given_up, 3);
+}
+
 static void the_loser_stands_there(void **state)
 {
     put(*state, (struct told){AT(1, 9), ABSENT, .value = 1, LOSES, .shows = LIST(2)});
@@ -265,6 +284,7 @@ int main(void)
         TEST(two_win),
         TEST(two_win_one_after_the_other),
         TEST(freed_and_won_again),
+        TEST(deleted_and_seen_again),
         TEST(the_loser_stands_there),
         TEST(changed_since),
         TEST(refused_without_a_reason),
