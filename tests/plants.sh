@@ -83,7 +83,8 @@ shows() {
 story_shows() {
     local story
     story=tests/scenario/$(sed -n "s/^$1 .* by the story //p" "$file").txt
-    [ -f "$story" ] && ! QUORATE_PLANT=$1 "$program" story "$story" 2>&1 | cmp -s - "$story"
+    [ -f "$story" ] && "$program" story "$story" 2>&1 | cmp -s - "$story" &&
+        ! QUORATE_PLANT=$1 "$program" story "$story" 2>&1 | cmp -s - "$story"
 }
 
 # search NAME: prints its line of plants.txt.

@@ -55,8 +55,11 @@ struct key op_copy_key(struct node *node, struct op *op, const struct key *key);
 
 void op_origin_done(struct node *node, struct op *op); // it has its reply, or is gone
 void op_client_gone(struct node *node, uint64_t ticket);
-void op_cancelled(struct node *node, uint64_t peer, uint64_t id); // so is a peer's; 0: all
-void op_end(struct node *node, struct op *op);                    // without a word; frees
+
+// The peer waits no more for what it passed on under this id; 0: for nothing that it has so far.
+void op_cancelled(struct node *node, uint64_t peer, uint64_t id);
+
+void op_end(struct node *node, struct op *op); // without a word; frees
 void ops_done(struct node *node);
 
 // Sorts ids, or structs that begin with one: what comes from a table must not show its order.

@@ -34,6 +34,8 @@ bool forward_next(struct node *node, struct forward *forward);
 // Time is up for what a leader was to do. If he has not begun he must not: whoever asks the next
 // one is told what is final. One that has said nothing all the while is passed over until he does.
 void forward_cancel(struct node *node, struct forward *forward);
+
+// A new link to the peer stands: it hears of that again, before any answer of ours.
 void forward_linked(struct node *node, const struct peer *peer);
 
 // Whether an answer from there is waited for: NULL when not.

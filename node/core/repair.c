@@ -79,8 +79,9 @@ static void budget_follow(struct node *node)
     budget_turn(budget, node->now_us, &both);
 }
 
-// Each of many shards that change hands gets a page of its own: a whole turn for every one of them
-// would cost with the square of their number. The others hear of it when the last is ours.
+// Each of many shards that change hands gets a page of its own. A whole turn compares the clocks of
+// all shards; this one passes over those that do not wait. The others hear of it when the last is
+// ours, or with the next whole turn.
 static void taking_turn(struct node *node)
 {
     struct repair *repair = node->repair;

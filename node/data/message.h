@@ -429,7 +429,7 @@ enum message_kind {
     MESSAGE_LED,          // err; what was promised and accepted before
     MESSAGE_DECIDE,       // accept these writes of the shard's leader
     MESSAGE_DECIDED,      // err, or 0: accepted durably
-    MESSAGE_CANCEL,       // the client of the forward with this op (0: of all) was told to give up
+    MESSAGE_CANCEL,       // nobody waits for the forward with this op any more (0: for any so far)
     MESSAGE_RANGE,        // what do you hold of this group? (record: behind this tree key; without
                           // a key: of this bucket, in the shard that the walk has come to)
     MESSAGE_RANGED,       // err, or a page of it

@@ -238,6 +238,7 @@ static void tell_stuck(const struct fight *fight, const struct order_stuck *stuc
 
 // What was replaced before a disk showed deleted records again is seen afterwards. A majority may
 // have no other node in common with the one that knew better: that is beyond the promise.
+// Which key the disk had hidden is not known here, so any other fault of this shape passes too.
 static bool is_revived(const struct fight *fight, const struct order_stuck *stuck)
 {
     const struct book *book = fight->book;
