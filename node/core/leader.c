@@ -443,6 +443,16 @@ static bool is_due_elsewhere(const struct node *node, const struct task *task,
            task->poll.op.origin.kind != ORIGIN_PEER && !leader_is_self(node, task->poll.key.shard);
 }
 
+// A read has left the line of its key. The next term may begin with a write of that key, whose
+// client was told TIMEOUT: a read that overtook it would say for good that it was not done.
+static void task_start_anew(struct node *node, struct task *task)
+{
+    if (!task->front && task_join(node, task))
+        task->state = TASK_QUEUED;
+    else
+        task_start(node, task);
+}
+
 // Some term has begun, or is over. Whatever was read or asked in one that is over begins anew.
 static void task_follow(struct node *node, struct task *task)
 {
@@ -465,7 +475,7 @@ static void task_follow(struct node *node, struct task *task)
     else if (fails)
         task_fail(node, task, ERR_UNAVAILABLE, term_shortfall(node, task->poll.key.shard));
     else
-        task_start(node, task);
+        task_start_anew(node, task);
 }
 
 static void terms_follow(struct node *node, enum term_phase phase)
