@@ -22,8 +22,10 @@ static void owner_judge(const struct sim *sim, const struct topology *record, ui
     for (uint32_t node = 0; owners && node < sim_nodes(sim); node++) {
         const struct clock *clock = clock_of(sim, node, record, shard);
         struct clock old = clock ? clock_below(clock, era_first(record->fold)) : (struct clock){0};
+        // Who was declared dead twice has left, and what only it had was given up.
+        bool counts = topology_member(record, host_member(sim, node)->id) >= 0;
 
-        if (!clock_covers(owners, &old))
+        if (counts && !clock_covers(owners, &old))
             verdict_add(verdict, VERDICT_STATE,
                         "fold %" PRIu32 " is proposed while n%" PRIu32
                         " has old writes of shard %" PRIu32 " that its owner n%" PRIu32 " lacks",

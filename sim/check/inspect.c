@@ -142,3 +142,32 @@ void inspect_digest(const struct inspect *inspect, struct buffer *out)
         clock_encode(state->clock, out);
     }
 }
+
+static bool names_lost(const struct replica_state *state, const struct clock *rest,
+                       const struct store *store)
+{
+    struct clock lost = {0};
+    bool any = false;
+
+    clock_copy(&lost, rest);
+    clock_subtract(&lost, state->clock);
+    clock_subtract(&lost, store_clock(store, state->shard));
+    for (uint32_t i = 0; i < lost.count; i++)
+        any |= era_actor_is_of(lost.runs[i].actor, store_life(store));
+    clock_done(&lost);
+    return any;
+}
+
+bool inspect_names_lost(const struct inspect *inspect, const struct sim *sim, uint32_t node)
+{
+    const struct store *store = host_store(sim, node);
+    bool any = false;
+
+    for (uint32_t i = 0; store && i < inspect->states.count; i++) {
+        const struct replica_state *state = &inspect->states.list[i];
+
+        for (uint32_t j = 0; state->shard < store_shards(store) && j < state->object_count; j++)
+            any |= names_lost(state, &state->objects[j].object->rest, store);
+    }
+    return any;
+}

@@ -61,7 +61,7 @@ bool early_is_pending(struct early *early, const struct sim *sim, uint32_t node,
         return false;
     list = pending_now(early, sim, node, &count);
     for (size_t i = 0; i < count; i++) {
-        if (list[i].low == key->low && dot_compare(list[i].dot, dot) == 0)
+        if (list[i].low == key->low && dot_compare(list[i].dot, dot) == 0 && !list[i].again)
             return true;
     }
     return false;
@@ -270,9 +270,19 @@ static void write_acked(struct acks *acks, const struct acks_sight *sight, struc
                     sight->from + 1, write->dot.actor, write->dot.counter, write->key.shard);
 }
 
+// By the node's record, or by the last one that it was seen with; 0: there was none.
+static uint32_t copies_of(const struct acks *acks, const struct sim *sim, uint32_t node)
+{
+    const struct node *runs = host_node(sim, node);
+    const struct topology *topology = runs ? node_topology(runs) : NULL;
+
+    return topology ? topology->replicas : acks->copies[node];
+}
+
 void acks_message(struct acks *acks, const struct acks_sight *sight, const struct key *key,
                   struct verdict *verdict)
 {
+    acks->copies[sight->from] = copies_of(acks, sight->sim, sight->from);
     if (key && sight->message->kind == MESSAGE_APPLY && sight->message->op)
         write_sent(acks, sight, key);
     else if (sight->message->kind == MESSAGE_APPLIED && !sight->message->err)
@@ -280,17 +290,17 @@ void acks_message(struct acks *acks, const struct acks_sight *sight, const struc
 }
 
 // There may be fewer copies by now than were asked for by number. What a coordinator knew that has
-// died since it answered, any other node may tell.
-static uint32_t level_now(const struct sim *sim, uint32_t coordinator, uint32_t level)
+// died since it answered, any other node may tell, also one that has died with it.
+static uint32_t level_now(const struct acks *acks, const struct sim *sim, uint32_t coordinator,
+                          uint32_t level)
 {
     bool died = !host_node(sim, coordinator);
 
     for (uint32_t i = 0; i < sim_nodes(sim); i++) {
-        const struct node *node = died || i == coordinator ? host_node(sim, i) : NULL;
-        const struct topology *topology = node ? node_topology(node) : NULL;
+        uint32_t copies = died || i == coordinator ? copies_of(acks, sim, i) : 0;
 
-        if (topology && topology->replicas < level)
-            level = topology->replicas;
+        if (copies && copies < level)
+            level = copies;
     }
     return level;
 }
@@ -306,7 +316,7 @@ void acks_reply(const struct acks *acks, const struct sim *sim, struct early *ea
 
     if (told->reply->err || !write || dot_compare(write->dot, dot) != 0)
         return;
-    level = level_now(sim, write->coordinator, told->level);
+    level = level_now(acks, sim, write->coordinator, told->level);
     holders = write->holders->acked | write->holders->senders;
     for (uint32_t node = 0; node < sim_nodes(sim); node++) {
         if (write->holders->senders >> node & 1 && early_is_pending(early, sim, node, key, dot))

@@ -25,7 +25,8 @@ void early_applied(struct early *early, const struct sim *sim, uint32_t node, co
 void early_message(struct early *early, const struct sim *sim, uint32_t node,
                    const struct message *message, struct verdict *verdict);
 
-// True while the dot is applied at the node and not yet durable there.
+// True while the dot is applied at the node and not yet durable there. Not where a stand-in takes it
+// once more: what it acknowledges then may be the time before.
 bool early_is_pending(struct early *early, const struct sim *sim, uint32_t node,
                       const struct key *key, struct dot dot);
 
@@ -44,7 +45,8 @@ struct acks_write;
 struct acks {
     struct table by_op;
     struct table by_dot;
-    struct arena arena; // of the writes
+    struct arena arena;             // of the writes
+    uint32_t copies[SIM_NODES_MAX]; // by each node's record, when it last sent something
 };
 
 // A zeroed one is ready.

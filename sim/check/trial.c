@@ -208,6 +208,20 @@ static void count_once_more(struct running *run)
         counting_look(run->counting);
 }
 
+// Who is declared dead twice erases what only it had. Where it joins again in the same life, keys
+// that name such writes keep their extra contexts until that life ends.
+static void buried_restart(struct running *run)
+{
+    uint32_t victim = run->faults->victim;
+
+    if (!run->knobs.at[KNOB_BURY] || !differences(run) ||
+        !inspect_names_lost(&run->inspect, run->sim, victim))
+        return;
+    host_stop(run->sim, victim, HOST_KILLED);
+    settle(run);
+    become_equal(run);
+}
+
 static void phase_converge(struct running *run)
 {
     sim_tell(run->sim, -1, "---- all are healed");
@@ -215,6 +229,7 @@ static void phase_converge(struct running *run)
         faults_hold(run->faults, node, false);
     settle(run);
     become_equal(run);
+    buried_restart(run);
     count_once_more(run);
     settle(run);
     become_equal(run); // dots of ended lives enter the clocks after a while of calm
