@@ -65,6 +65,17 @@ all_serve() {
     fail "$1: not all owners answer: $("$QUORATE_BIN/quorate" cluster status)"
 }
 
+# load_goes_on WHEN: the load changes a hundred of its keys, however quick or slow the machine is.
+load_goes_on() {
+    local i dump=("$QUORATE_BIN/quorate" dump -b load --r 2)
+    "${dump[@]}" >"$TMPDIR/before" || fail "$1: no dump"
+    for ((i = 0; i < 300; i++)); do
+        sleep 0.1
+        [ "$("${dump[@]}" | grep -cvxFf "$TMPDIR/before")" -ge 100 ] && return
+    done
+    fail "$1: the load writes no more"
+}
+
 # becomes PROGRAM NUMBER...: one node after the other.
 becomes() {
     local program=$1 n
@@ -74,6 +85,7 @@ becomes() {
         node_start "$n" "$program"
         node_ready "$n" || exit 1
         all_serve "n$n as $program"
+        load_goes_on "n$n as $program"
     done
 }
 
@@ -122,7 +134,7 @@ wait $load
 # A stop of a node costs at most what was in flight there, and what its clients try at once. Who has
 # lost its disk belongs to no cluster for a moment. Requests refused with SHUTDOWN did nothing: the
 # load goes on asking a node that stops, as no client does that knows others.
-true_of 'b["operations"] > 1000 and b["check"]["right"] > 500'
+true_of 'b["check"]["right"] > 300' # beside 600 writes or more, half and half
 true_of "b['failed'] - sum(b['errors'].get(e, 0) for e in ('NO_CLUSTER', 'SHUTDOWN')) <= 7 * 2 * $connections"
 true_of 'set(b["errors"]) <= {"CLOSED", "SHUTDOWN", "CONNECT", "TIMEOUT", "UNAVAILABLE", "NO_CLUSTER"}'
 true_of 'not any(b["check"][wrong] for wrong in ("foreign", "torn", "other_key", "stale"))'
