@@ -121,20 +121,3 @@ void budget_spend(struct budget *budget, uint64_t bytes, uint64_t keys)
     budget->bytes_spent += bytes * SECOND_US;
     budget->keys_spent += keys * SECOND_US;
 }
-
-// A virtual clock, as in Zhang, "VirtualClock: A New Traffic Control Algorithm for Packet Switching
-// Networks", 1990.
-uint64_t budget_space(struct budget *budget, uint64_t now_us, uint64_t bytes, uint64_t keys)
-{
-    uint64_t for_bytes = bytes * SECOND_US / budget->bytes_per_s;
-    uint64_t for_keys = keys * SECOND_US / budget->keys_per_s;
-    uint64_t at_us = budget->spaced_us > now_us ? budget->spaced_us : now_us;
-
-    if (!budget_is_shared(budget))
-        return now_us;
-    if (at_us > now_us + BUDGET_WINDOW_US)
-        at_us = now_us + BUDGET_WINDOW_US;
-    budget->spaced_us =
-        at_us + (for_bytes > for_keys ? for_bytes : for_keys) * BUDGET_STEPS / budget->steps;
-    return at_us;
-}

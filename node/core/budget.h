@@ -30,7 +30,6 @@ struct budget {
     uint64_t keys_spent;
     uint64_t filled_us;
     uint64_t judged_us;
-    uint64_t spaced_us;      // until when the pieces that were spaced last
     uint64_t baseline_us;    // of the foreground's p99, slow; 0: none yet
     struct histogram before; // the foreground's, as of the last window
 };
@@ -55,9 +54,5 @@ bool budget_is_shared(const struct budget *budget);
 bool budget_allows(const struct budget *budget);
 
 void budget_spend(struct budget *budget, uint64_t bytes, uint64_t keys);
-
-// When a piece of this size may go, so that pieces follow each other evenly at the rate in force:
-// now while nobody asks, else behind the last one, and within a window. It is not paid for by that.
-uint64_t budget_space(struct budget *budget, uint64_t now_us, uint64_t bytes, uint64_t keys);
 
 #endif

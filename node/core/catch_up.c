@@ -14,7 +14,6 @@
 #include "node/core/peers.h"
 #include "node/core/pull.h"
 #include "node/core/repair_state.h"
-#include "node/core/spacing.h"
 #include "node/core/sync.h"
 #include "node/core/words.h"
 
@@ -32,11 +31,6 @@ static bool requests_wait(const struct node *node, uint32_t shard)
            replica_born(node, shard);
 }
 
-static uint64_t *fill_us(const struct node *node, const struct pull *pull)
-{
-    return &node->repair->fill_us[pull - node->repair->pulls];
-}
-
 // The question goes out, or waits for the budget (repair_tick asks then).
 static void pull_ask(struct node *node, struct pull *pull)
 {
@@ -51,10 +45,6 @@ static void pull_ask(struct node *node, struct pull *pull)
     if (!budget_allows(&node->repair->budget) &&
         !(pull->kind == PULL_SYNC && requests_wait(node, pull->shard)))
         return;
-    if (pull->kind == PULL_FILL && node->now_us < *fill_us(node, pull)) {
-        spacing_wake(node, *fill_us(node, pull));
-        return;
-    }
     wait_us = other->pull_wait_us > AGAIN_US_MIN ? other->pull_wait_us : AGAIN_US_MIN;
     pull->op = node->next_op++;
     pull->due_us = node->now_us + wait_us;
@@ -338,8 +328,6 @@ void pull_answered(struct node *node, uint64_t from, const struct message *messa
     }
     pull->refusals = 0;
     budget_spend(&repair->budget, message->encoded.size, message->page->count);
-    if (pull->kind == PULL_FILL)
-        *fill_us(node, pull) = spacing_turn(node, message->encoded.size, message->page->count);
     repair->pulled_bytes += message->encoded.size;
     repair->pulled_items += message->page->count;
     if (pull->kind == PULL_SYNC)

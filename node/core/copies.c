@@ -6,7 +6,6 @@
 #include "node/core/met.h"
 #include "node/core/owners.h"
 #include "node/core/repair_state.h"
-#include "node/core/spacing.h"
 #include "node/core/words.h"
 
 #include <stdlib.h>
@@ -183,7 +182,6 @@ void repair_done(struct node *node)
     if (!node->repair)
         return;
     states_done(node);
-    spacing_done(node);
     free(node->repair);
     node->repair = NULL;
 }

@@ -28,7 +28,7 @@ struct node_settings {
     uint64_t repair_keys_per_s;
     uint64_t repair_keys_idle_per_s; // while nobody asks; 0: the same
     uint32_t repair_page_items;      // keys in a message of repair, 1..PAGE_ITEMS_MAX
-    // Fewer in one of a fill while clients ask, and those pages are spaced; 0: neither.
+    // Fewer in one of a fill while clients ask; 0: as many.
     uint32_t fill_page_items_shared;
     // How long all must have been well before dots of ended lives are adopted: longer than any
     // message or request of such a life can be under way.

@@ -5,7 +5,7 @@
 #include "node/core/copies.h"
 #include "node/core/owners.h"
 #include "node/core/repair_state.h"
-#include "node/core/spacing.h"
+#include "node/core/wait.h"
 
 // Whether what we hold may be given away: a complete copy, whoever has it; of a guest's any part.
 int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole)
@@ -50,15 +50,12 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
     struct message message = *answer;
     struct page named = *page;
     struct buffer bytes = {0};
-    uint64_t due_us = node->now_us;
 
     named.shard = shard_name(node, page->shard);
     page_encode(&named, &bytes);
     budget_spend(&node->repair->budget, bytes.size, page->count);
     message.encoded = arena_copy(&node->arena, buffer_slice(&bytes));
-    if (answer->kind == MESSAGE_FILLED)
-        due_us = spacing_turn(node, bytes.size, page->count);
-    spacing_answer(node, to, &message, position, due_us);
+    answer_when_durable(node, to, &message, position);
     buffer_done(&bytes);
 }
 

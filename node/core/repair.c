@@ -15,7 +15,6 @@
 #include "node/core/owners.h"
 #include "node/core/pull.h"
 #include "node/core/repair_state.h"
-#include "node/core/spacing.h"
 #include "node/core/sync.h"
 #include "node/core/takeover.h"
 
@@ -99,8 +98,6 @@ void repair_tick(struct node *node)
 {
     struct repair *repair = node->repair;
 
-    if (spacing_tick(node) && repair_ready(node))
-        pulls_turn(node);
     if (repair->taking_due)
         taking_turn(node);
     if (node->now_us < repair->next_us)
@@ -125,12 +122,7 @@ void repair_tick(struct node *node)
 
 uint64_t repair_deadline(const struct node *node)
 {
-    const struct repair *repair = node->repair;
-
-    if (repair->taking_due)
-        return node->now_us;
-    return repair->spaced_us && repair->spaced_us < repair->next_us ? repair->spaced_us
-                                                                    : repair->next_us;
+    return node->repair->taking_due ? node->now_us : node->repair->next_us;
 }
 
 // The same with the number that the shard has here.

@@ -188,9 +188,6 @@ struct repair {
     uint64_t there_us; // since when all members have been there, guests or not; 0: they are not
     uint32_t cursor;   // next shard to look at for work
     struct pull pulls[PULLS_MAX];
-    uint64_t fill_us[PULLS_MAX]; // before then the pull in this place asks for no page of a fill
-    struct spaced *spaced;       // answers that wait for their turn (spacing.c)
-    uint64_t spaced_us;          // when the next of either has it; 0: none waits
     struct damaged damaged[DAMAGED_MAX];
     uint32_t damaged_count;
     uint64_t damaged_us;    // when the next ones are asked for

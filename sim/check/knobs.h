@@ -45,7 +45,7 @@
     X(OPERATIONS, "operations", 4, 4096, "in flight at a node")                                    \
     X(REPAIR_KIB, "repair-kib", 1, 1048576, "a second, of background work at a node")              \
     X(REPAIR_KEYS, "repair-keys", 1, 1000000, "a second, the same in keys")                        \
-    X(PAGE_KEYS, "page-keys", 0, 512, "of a fill while clients ask, spaced evenly; 0: neither")    \
+    X(PAGE_KEYS, "page-keys", 0, 512, "of a fill while clients ask, where that is fewer; 0: no")   \
     X(DISK_US, "disk-us", 0, 1000000, "a write and its sync")                                      \
     X(TREE_US, "tree-us", 0, 10000000, "a checkpoint")                                             \
     X(DELAY_US, "delay-us", 1, 1000000, "of a message")                                            \

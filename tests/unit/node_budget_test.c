@@ -130,36 +130,12 @@ static void a_rate_below_a_key_a_turn_still_works(void **state)
     assert_true(budget_allows(&budget));
 }
 
-static void pieces_are_spaced_while_somebody_asks(void **state)
-{
-    static const struct histogram idle;
-    struct budget budget;
-    uint64_t now_us = SECOND;
-
-    (void)state;
-    budget_init(&budget, 1000000, 1000, now_us);
-    assert_int_equal(budget_space(&budget, now_us, 0, 10), now_us);
-    assert_int_equal(budget_space(&budget, now_us, 20000, 1), now_us + 10 * MS); // keys bound
-    assert_int_equal(budget_space(&budget, now_us, 0, 5), now_us + 30 * MS);     // bytes did
-    budget.steps = BUDGET_STEPS / 2;
-    assert_int_equal(budget_space(&budget, now_us, 0, 5), now_us + 35 * MS);
-    assert_int_equal(budget_space(&budget, now_us, 0, 1000), now_us + 45 * MS);
-    assert_int_equal(budget_space(&budget, now_us, 0, 1), now_us + BUDGET_WINDOW_US); // at most
-    now_us += SECOND; // a pause is not made up for
-    assert_int_equal(budget_space(&budget, now_us, 0, 1), now_us);
-    assert_int_equal(budget_space(&budget, now_us, 0, 1), now_us + 2 * MS);
-    work(&budget, &now_us, 2 * SECOND, &idle);
-    assert_int_equal(budget_space(&budget, now_us, 0, 1000), now_us);
-    assert_int_equal(budget_space(&budget, now_us, 0, 1000), now_us);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_rate_holds),
         cmocka_unit_test(keys_are_faster_while_nobody_asks),
         cmocka_unit_test(slow_requests_halve_it_and_calm_ones_bring_it_back),
-        cmocka_unit_test(pieces_are_spaced_while_somebody_asks),
         cmocka_unit_test(few_requests_say_nothing),
         cmocka_unit_test(a_rate_below_a_key_a_turn_still_works),
     };

@@ -127,25 +127,17 @@ static void many_small_shards_do_not_wait_for_each_other(void **state)
     world_free(world);
 }
 
-// Whatever the budget allows in a tenth of a second would else go at once, in front of requests.
-static void pages_are_spaced_while_clients_ask(void **state)
+// Requests wait while a page is read or taken.
+static void pages_are_small_while_clients_ask(void **state)
 {
-    enum { PAGE_KEYS = 16, PAGE_US = PAGE_KEYS * SECOND / 50000 };
-    struct world *world = world_with(
-        (struct world_settings){.seed = 3, .delay_us_max = 1, .shared_items = PAGE_KEYS});
-    uint64_t waited_us = 0;
+    enum { PAGE_KEYS = 16 };
+    struct world *world = world_with((struct world_settings){.seed = 3, .shared_items = PAGE_KEYS});
 
     (void)state;
     put_many(world, 0, KEYS);
     replace(world, 2);
-    while (!world_sent(world, MESSAGE_FILLED))
-        world_run(world, PAGE_US);
-    for (; status_of(world, 2).keys < KEYS; waited_us += PAGE_US) {
-        assert_true(world_sent(world, MESSAGE_FILLED) <= 2 * (waited_us / PAGE_US + 3)); // givers
-        world_run(world, PAGE_US);
-    }
-    assert_in_range(waited_us, KEYS / PAGE_KEYS / 2 * PAGE_US, 2 * KEYS / PAGE_KEYS * PAGE_US);
     level_wait(world, 20 * (uint64_t)SECOND);
+    assert_true(world_sent(world, MESSAGE_FILLED) >= KEYS / PAGE_KEYS);
     world_free(world);
 }
 
@@ -522,7 +514,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_emptied_disk_is_filled),
         cmocka_unit_test(many_small_shards_do_not_wait_for_each_other),
-        cmocka_unit_test(pages_are_spaced_while_clients_ask),
+        cmocka_unit_test(pages_are_small_while_clients_ask),
         cmocka_unit_test(writes_go_on_while_it_fills),
         cmocka_unit_test(a_fill_outlives_either_end),
         cmocka_unit_test(a_fill_goes_on_after_a_restart),
