@@ -22,6 +22,9 @@ enum { TAIL_MAX = 1 << 16, TAIL_SHARE = 16 };
 // Records of an erased shard that one transaction removes.
 enum { PURGE_STEP = 10000 };
 
+// A checkpoint of so many frees megabytes: a transaction more costs little beside it.
+enum { LARGE_OBJECTS = 1024 };
+
 // ---------------------------------------------------------------- gathering
 
 // A record to write: u8 table, u8 key size, u32 size, key, record (not yet sealed; an empty one is
@@ -328,8 +331,9 @@ static int voids_purge(const struct checkpoint *checkpoint)
     return err;
 }
 
-// LMDB uses pages that a transaction freed again from the second one after it on. Where there is
-// little room the next checkpoint needs them, so here is a transaction that changes nothing.
+// LMDB uses pages that a transaction freed again from the second one after it on, so here is one
+// that changes nothing. Where there is little room the next checkpoint needs those pages; and the
+// file would keep room for two large checkpoints, where one is enough.
 static int pages_free(struct tree *tree, struct checkpoint_load *load)
 {
     struct slice key = slice_of_text("position");
@@ -371,7 +375,9 @@ static int checkpoint_work(struct tree_job *job)
         err = tree->calls->commit(tree);
     if (err)
         tree->calls->abort(tree);
-    return err || !checkpoint->tight ? err : pages_free(tree, load);
+    if (!err && (checkpoint->tight || load->object_count >= LARGE_OBJECTS))
+        err = pages_free(tree, load);
+    return err;
 }
 
 // ---------------------------------------------------------------- the states

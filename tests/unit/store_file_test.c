@@ -308,6 +308,32 @@ static void test_erased_shards_leave_the_tree(void **state)
     site_done(&site);
 }
 
+// Each checkpoint copies all pages here. The file has room for one such copy, not for two.
+static void test_large_checkpoints_use_freed_pages_at_once(void **state)
+{
+    char path[FILES_PATH_SIZE + 32];
+    char value[600] = {0}; // so that the dots, which stay, are little beside
+    uint64_t first = 0;
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    memset(value, 'v', sizeof value - 1);
+    site.settings.memtable_bytes = 8 << 20;
+    site.settings.memtable_keys = 10000;
+    snprintf(path, sizeof path, "%s/tree/data.mdb", site.path);
+    for (int round = 0; round < 3; round++) {
+        assert_int_equal(site_open(&site), 0);
+        if (round == 0)
+            site_declare(&site);
+        site_fill(&site, 1500, value);
+        assert_int_equal(store_close(site.store), 0);
+        first = first ? first : files_size(path);
+    }
+    assert_in_range(files_size(path), first + 1, first * 5 / 2);
+    site_done(&site);
+}
+
 static void test_what_is_read_is_written_again(void **state)
 {
     struct site site;
@@ -405,6 +431,7 @@ int main(void)
         cmocka_unit_test(test_segment_size_may_change),
         cmocka_unit_test(test_short_segment_is_damage),
         cmocka_unit_test(test_erased_shards_leave_the_tree),
+        cmocka_unit_test(test_large_checkpoints_use_freed_pages_at_once),
         cmocka_unit_test(test_what_is_read_is_written_again),
         cmocka_unit_test(test_nothing_is_written_behind_a_failed_write),
         cmocka_unit_test(test_new_directories_are_synced),
