@@ -16,7 +16,7 @@ struct inspect {
 void inspect_read(struct inspect *inspect, struct sim *sim, const struct topology *topology);
 void inspect_done(struct inspect *inspect);
 
-// Whether a key names a write of the node's present life which the key's copy lacks, and the node too.
+// Whether a key names a write of the node's present life that both its copy and the node lack.
 bool inspect_names_lost(const struct inspect *inspect, const struct sim *sim, uint32_t node);
 
 // Clocks and digests of all replicas, for comparing before and after a restart: appended.

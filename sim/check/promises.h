@@ -25,7 +25,7 @@ void early_applied(struct early *early, const struct sim *sim, uint32_t node, co
 void early_message(struct early *early, const struct sim *sim, uint32_t node,
                    const struct message *message, struct verdict *verdict);
 
-// True while the dot is applied at the node and not yet durable there. Not where a stand-in takes it
+// True while the dot is applied at the node and not yet durable there. Not where a node takes it
 // once more: what it acknowledges then may be the time before.
 bool early_is_pending(struct early *early, const struct sim *sim, uint32_t node,
                       const struct key *key, struct dot dot);
