@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/io/machine_memory.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -248,6 +249,7 @@ void command_line_read(int argc, char **argv, struct settings *settings)
         (void)option_read_line(&line, argc, argv);
         settings_done(&given);
     }
+    settings_share_memory(settings, machine_memory());
     if (settings_verify(settings, &why))
         option_fail(PROGRAM, &why);
 }

@@ -173,6 +173,9 @@ const struct option_row settings_table[] = {
      10000},
     {"durability", "MODE", "sync, or interval=MS: may lose that much", set_durability,
      AT(durability), "sync"},
+    {"memory", "SIZE",
+     "More makes writes to many keys faster (default: an eighth of the machine's, 64M to 1G)",
+     option_size, AT(memory), NULL, 64 * KIB, 1024 * GIB, .later = true},
     {"gossip-profile", "NAME", "Timings: lan, wan or local", option_word, AT(profile), "lan",
      .words = swim_profile_words},
     {"gossip-key", "FILE", "Encrypt gossip; base64 keys, the first one seals", set_path,
@@ -226,8 +229,9 @@ const struct option_row settings_table[] = {
      option_number, AT(in_flight_max), "256", 1, 1 << 16, .rare = true},
     {"operations-max", "N", "Requests in flight of all connections; then OVERLOADED", option_number,
      AT(operations_max), "16384", 1, 1 << 20, .rare = true},
-    {"memory-max", "SIZE", "Memory held for requests in flight; then OVERLOADED", option_size,
-     AT(memory_max), "256M", 64 * KIB, 1024 * GIB, .rare = true},
+    {"memory-max", "SIZE",
+     "Memory held for requests in flight; then OVERLOADED (default: memory if given, else 256M)",
+     option_size, AT(memory_max), NULL, 64 * KIB, 1024 * GIB, .rare = true},
     {"buffers-max", "SIZE", "Memory of the buffers of all client connections; then OVERLOADED",
      option_size, AT(buffers_max), "256M", 64 * KIB, 1024 * GIB, .rare = true},
     {"output-max", "SIZE", "Unread answers of one connection; then OVERLOADED", option_size,
@@ -235,8 +239,9 @@ const struct option_row settings_table[] = {
     {"link-queue-max", "SIZE", "Unsent messages to one peer; then they are dropped", option_size,
      AT(link_queue_max), "64M", 64 * KIB, 1024 * GIB, .rare = true},
     {"sync-log-max", "SIZE",
-     "Memory for which write belongs to which key, until all owners have it; then they fill",
-     option_size, AT(store.dot_log_bytes), "64M", 64 * KIB, 64 * GIB, .rare = true},
+     "Memory for which write belongs to which key, until all owners have it; then they fill "
+     "(default: an eighth of memory)",
+     option_size, AT(store.dot_log_bytes), NULL, 64 * KIB, 64 * GIB, .rare = true},
     {"repair-rate", "SIZE", "Bytes a second of repair at most; it gives way to requests",
      option_size, AT(repair_rate), TEXT_OF(REPAIR_MIB_DEFAULT) "M", 64 * KIB, 1024 * GIB,
      .rare = true},
@@ -254,8 +259,9 @@ const struct option_row settings_table[] = {
      AT(hedge_min_ms), "1", 0, 60 * SECOND, .rare = true},
     {"log-segment", "SIZE", "Size of a segment of the write-ahead log", option_size,
      AT(store.segment_bytes), "16M", 64 * KIB, 4 * GIB, .rare = true},
-    {"memtable", "SIZE", "Writes collected in memory before a checkpoint", option_size,
-     AT(store.memtable_bytes), "32M", 64 * KIB, 64 * GIB, .rare = true},
+    {"memtable", "SIZE",
+     "Writes collected in memory before a checkpoint (default: about an eighth of memory)",
+     option_size, AT(store.memtable_bytes), NULL, 64 * KIB, 64 * GIB, .rare = true},
     {"index-keys", "yes|no", "List the keys of a bucket without looking through all", option_word,
      AT(store.indexed), "yes", .words = switch_words, .rare = true, .later = true},
     {"map-initial", "SIZE", "Address space of the tree at first; it grows by itself", option_size,
@@ -267,6 +273,7 @@ void settings_init(struct settings *settings)
 {
     memset(settings, 0, sizeof *settings);
     settings->store = store_settings_default();
+    settings->store.memtable_bytes = settings->store.dot_log_bytes = 0; // they follow the memory
     option_defaults(settings_table, settings);
     gethostname(settings->name, sizeof settings->name - 1);
     if (!text_is_printable(slice_of_text(settings->name)) || !settings->name[0])
@@ -358,6 +365,34 @@ struct swim_timing settings_timing(const struct settings *settings)
     return timing;
 }
 
+static uint64_t within(uint64_t value, uint64_t least, uint64_t most)
+{
+    return value < least ? least : value > most ? most : value;
+}
+
+// Two memtables and the pages of a checkpoint take six times a memtable's size at most, and the dot
+// log about once. The default ends at 1G: log, reserve and the time of a start grow with it.
+//
+// To the first release --memory was short for --memory-max: so that one follows as well.
+void settings_share_memory(struct settings *settings, uint64_t machine_bytes)
+{
+    enum { KEY_BYTES = 336 }; // of a memtable for a key, where values are small
+    struct store_settings *store = &settings->store;
+    uint64_t besides; // buffers, sums of blocks, the program
+
+    if (!settings->memory_max)
+        settings->memory_max = settings->memory ? settings->memory : 256 * MIB;
+    if (!settings->memory)
+        settings->memory = within(machine_bytes / 8, 64 * MIB, GIB);
+    besides = within(settings->memory / 2, 0, 32 * MIB);
+    if (!store->memtable_bytes)
+        store->memtable_bytes = within((settings->memory - besides) / 7, 64 * KIB, 2 * GIB);
+    if (!store->dot_log_bytes)
+        store->dot_log_bytes = within(settings->memory / 8, 64 * KIB, 64 * GIB);
+    if (store->memtable_keys < store->memtable_bytes / KEY_BYTES)
+        store->memtable_keys = (uint32_t)(store->memtable_bytes / KEY_BYTES);
+}
+
 int settings_verify(const struct settings *settings, struct buffer *why)
 {
     struct swim_timing timing = settings_timing(settings);
@@ -368,8 +403,8 @@ int settings_verify(const struct settings *settings, struct buffer *why)
         buffer_add_format(why, "name: is empty: leave it out for the host name");
     else if (settings->buffers_max < settings->value_max)
         buffer_add_format(why, "buffers-max: must not be less than value-max");
-    else if (settings->memory_max < settings->value_max)
-        buffer_add_format(why, "memory-max: must not be less than value-max");
+    else if (settings->memory_max && settings->memory_max < settings->value_max)
+        buffer_add_format(why, "memory, memory-max: must not be less than value-max");
     else if (settings->link_queue_max < settings->value_max)
         buffer_add_format(why, "link-queue-max: must not be less than value-max");
     else if (settings->tls != TLS_OFF && !(settings->tls_ca && settings->tls_cert))

@@ -113,6 +113,7 @@ struct settings {
     struct store_settings store; // the rows set some of it
 
     // Bounds. Sizes in bytes, times in milliseconds.
+    uint64_t memory; // 0 before settings_share_memory, like those that follow it: not given
     uint64_t value_max;
     uint64_t siblings_max;
     uint64_t fold_runs;
@@ -143,6 +144,9 @@ const struct option_row *settings_find(const char *name);
 
 // The known name that differs least, NULL when none is close.
 const char *settings_nearest(const char *name);
+
+// Sets the sizes that were not given and follow `memory`; that one follows what the machine has.
+void settings_share_memory(struct settings *settings, uint64_t machine_bytes);
 
 // What no single value can tell. ERR_INVALID: `why` gets a sentence.
 int settings_verify(const struct settings *settings, struct buffer *why);

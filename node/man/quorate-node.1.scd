@@ -93,6 +93,12 @@ a comment behind it: _#_ or _;_ after a blank.
 	*interval=*_MS_: it means written, and synced within so many milliseconds:
 	a power failure may lose that much. Default: sync.
 
+*memory* _SIZE_
+	What the node takes at most for writes on their way to the tree; more makes
+	writes to many keys faster. *memtable*, *sync-log-max* and *memory-max* follow it
+	unless they are given. Default: an eighth of the memory of the machine, or of
+	the limit of its container or service; at least 64M, at most 1G.
+
 *gossip-profile* _NAME_
 	Timings of failure detection: *lan*, *wan*, *local*. Default: lan.
 
@@ -186,7 +192,7 @@ Limits, with what happens when they are reached:
 *in-flight-max* _N_ (256)
 	A connection with so many requests in flight is not read from.
 
-*operations-max* _N_ (16384), *memory-max* _SIZE_ (256M)
+*operations-max* _N_ (16384), *memory-max* _SIZE_ (*memory* if given, else 256M)
 	Requests in flight of all connections, and memory held for them; then
 	OVERLOADED.
 
@@ -196,7 +202,7 @@ Limits, with what happens when they are reached:
 *link-queue-max* _SIZE_ (64M)
 	Unsent messages to one other node; then they are dropped.
 
-*sync-log-max* _SIZE_ (64M)
+*sync-log-max* _SIZE_ (an eighth of *memory*)
 	Memory for which write belongs to which key (64 bytes each), kept until all
 	owners are known to have it. An owner that was away while more than this was
 	written is sent whole shards rather than what it missed; a stand-in that has no
@@ -221,7 +227,7 @@ Limits, with what happens when they are reached:
 *hedge-min* _TIME_ (1)
 	A read asks one more replica no earlier than this.
 
-*log-segment* _SIZE_ (16M), *memtable* _SIZE_ (32M), *map-initial* _SIZE_ (1G)
+*log-segment* _SIZE_ (16M), *memtable* _SIZE_ (about an eighth of *memory*), *map-initial* _SIZE_ (1G)
 	Sizes of the store: a segment of the log (at least twice a largest value),
 	writes collected before a checkpoint, address space of the tree at first.
 
@@ -239,7 +245,7 @@ Limits, with what happens when they are reached:
 
 # A FULL DISK
 
-A node sets a reserve aside, of twice *memtable* (64 MiB by default), and keeps up to four spare segments
+A node sets a reserve aside, of twice *memtable*, and keeps up to four spare segments
 of its log. When the disk is full it uses them for what it has accepted, then refuses puts. Reads and
 deletes go on, and so does a start. Clients do not notice as long as other owners have room: their puts go
 there, and the node fetches them when it has room again.

@@ -6,7 +6,7 @@
 #   make bench-scale            short, some eight minutes
 #   BENCH=full make bench-scale larger and longer: an hour
 #   make bench-scale WRITE=1    writes docs/measurements.md as well
-# PARTS (size shards nodes values beside overload checkpoint sustained) chooses; the last one is run when
+# PARTS (size memory shards nodes values beside overload checkpoint sustained) chooses; the last one is run when
 # SUSTAINED, its seconds, is given. KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 set -u
@@ -16,7 +16,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 full=$([ "${BENCH:-}" = full ] && echo 1)
 sustained=${SUSTAINED:-}
-parts=${PARTS:-size shards nodes values beside overload checkpoint${sustained:+ sustained}}
+parts=${PARTS:-size memory shards nodes values beside overload checkpoint${sustained:+ sustained}}
 duration=${DURATION:-${full:+10}}
 duration=${duration:-2}
 keys=${KEYS:-100000}
@@ -89,6 +89,11 @@ fill() {
 
 # ---- size ---------------------------------------------------------------------------------------
 
+# So many that they pay for their share of checkpoints.
+writes_for() {
+    echo $(($1 <= 100000 ? 200000 : 1200000))
+}
+
 part_size() {
     local count memory tree compacted rest
     say '**Against the number of keys** (3 nodes, 100 B): each in a cluster of its own. CPU is of all'
@@ -104,7 +109,7 @@ part_size() {
         memory=$(anonymous)
         progress "$count keys: get, put"
         bench get --workload read --r 1 --keys "$count" "${small[@]}" --duration "$duration"
-        bench put --workload write --w 2 --keys "$count" "${small[@]}" --duration "$duration"
+        bench put --workload write --w 2 --keys "$count" "${small[@]}" --operations "$(writes_for "$count")"
         bench_await tree_is_calm
         rest=$(anonymous)
         "$bench_bin/quorate" compact --endpoint "$cluster_endpoints" --format json \
@@ -117,6 +122,28 @@ part_size() {
             "$(calc "$tree / $count / 3" %.0f)" "$(calc "$compacted / $count / 3" %.0f)" \
             "$(calc "$(disk_bytes "$cluster_dir"/n?/log) / 3 / 1048576" %.0f)"
         rm -rf "$cluster_dir"
+    done
+    say
+}
+
+part_memory() {
+    local memory most count=${MEMORY_KEYS:-1000000}
+    say "**Against the memory** (3 nodes, $count keys of 100 B): PUT w=2, 64 x 16, for $((duration * 5)) s."
+    say 'CPU is of all nodes; MiB is the most RssAnon that a node had meanwhile.'
+    say
+    head_row --memory 'PUT /s' 'CPU us' 'p99 ms' failed MiB 'tree B'
+    for memory in ${MEMORIES:-64M 256M 1G}; do
+        cluster_init=(--shards 256)
+        cluster_start scale 3 --memory "$memory"
+        fill "$count" 100 "${bulk[@]}"
+        bench_aside put --workload write --w 2 --keys "$count" --connections 64 --depth 16 \
+            --duration $((duration * 5))
+        most=$(for ((i = 0; i < duration * 20; i++)); do anonymous && echo && sleep 0.25; done | sort -n | tail -n 1)
+        bench_wait put
+        row "$memory" "$(got put rate | cut -d. -f1)" "$(got put watched_together.us_each)" \
+            "$(calc "$(got put latency.all.p99_us) / 1000" %.0f)" "$(got put failed)" "$most" \
+            "$(calc "$(disk_bytes "$cluster_dir"/n?/tree) / $count / 3" %.0f)"
+        cluster_stop
     done
     say
 }
@@ -453,7 +480,7 @@ say "$(awk -v l="$load" -v n="$(nproc)" 'BEGIN {
     else print "The machine was busy with other things when this began (load " l "): rates are too low" \
         " and p99 too high by an unknown factor; CPU, memory and bytes of the disk are good." }')"
 say
-for part in size shards nodes values beside overload checkpoint sustained; do
+for part in size memory shards nodes values beside overload checkpoint sustained; do
     wanted "$part" || continue
     [ "$part" != sustained ] || [ -n "$sustained" ] || continue
     "part_$part"

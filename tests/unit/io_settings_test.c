@@ -3,15 +3,18 @@
 #include "node/io/command_line.h"
 #include "node/io/descriptors.h"
 #include "node/io/keys.h"
+#include "node/io/machine_memory.h"
 
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "tests/lib/files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -406,6 +409,63 @@ static void test_descriptors(void **state)
     assert_int_equal(shares.gossip, 64);
 }
 
+// `given` is what a configuration file says; sizes in MiB.
+static void expect_shares(const char *given, uint64_t machine, const uint64_t wanted[3])
+{
+    struct settings settings;
+    struct buffer why = {0};
+
+    settings_init(&settings);
+    assert_int_equal(read_text(given, &settings, &why), 0);
+    settings_share_memory(&settings, machine << 20);
+    assert_int_equal(settings.store.memtable_bytes >> 20, wanted[0]);
+    assert_int_equal(settings.store.dot_log_bytes >> 20, wanted[1]);
+    assert_int_equal(settings.memory_max >> 20, wanted[2]);
+    assert_true(settings.store.memtable_keys > settings.store.memtable_bytes / 400);
+    settings_done(&settings);
+}
+
+static void test_shares_of_memory(void **state)
+{
+    (void)state;
+    expect_shares("", 2048, (uint64_t[]){32, 32, 256});
+    expect_shares("", 128, (uint64_t[]){4, 8, 256});
+    expect_shares("", 1 << 20, (uint64_t[]){141, 128, 256});
+    expect_shares("memory = 64M\n", 2048, (uint64_t[]){4, 8, 64});
+    expect_shares("memory = 1T\n", 2048, (uint64_t[]){2048, 65536, 1 << 20});
+    expect_shares("memtable = 3M\nsync-log-max = 5M\nmemory-max = 9M\nmemory = 8G\n", 2048,
+                  (uint64_t[]){3, 5, 9});
+}
+
+static void limit_write(const char *root, const char *group, const char *text)
+{
+    char path[FILES_PATH_SIZE + 32];
+
+    snprintf(path, sizeof path, "%s%s", root, group);
+    (void)mkdir(path, 0700);
+    strcat(path, "/memory.max");
+    assert_true(files_write(path, slice_of_text(text)));
+}
+
+static void test_limits_of_groups(void **state)
+{
+    char root[FILES_PATH_SIZE];
+
+    (void)state;
+    files_make_folder(root);
+    assert_int_equal(group_memory(root, "/"), UINT64_MAX);
+    limit_write(root, "/slice", "2000\n");
+    limit_write(root, "/slice/a", "max\n");
+    limit_write(root, "/slice/b", "1000\n");
+    assert_int_equal(group_memory(root, "/slice/a"), 2000);
+    assert_int_equal(group_memory(root, "/slice/b"), 1000);
+    assert_int_equal(group_memory(root, "/other"), UINT64_MAX);
+    limit_write(root, "", "1500\n"); // a container's own
+    assert_int_equal(group_memory(root, "/"), 1500);
+    assert_int_equal(group_memory(root, "/slice/a"), 1500);
+    files_remove_folder(root);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +482,8 @@ int main(void)
         cmocka_unit_test(test_descriptors),
         cmocka_unit_test(test_directory_with_comment),
         cmocka_unit_test(test_tls),
+        cmocka_unit_test(test_shares_of_memory),
+        cmocka_unit_test(test_limits_of_groups),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
