@@ -26,7 +26,7 @@
 
 enum {
     NAME_MAX_SIZE = 32,
-    SPARES_MAX = 4 // what one checkpoint drops at most, by default: none is filled with zeros anew
+    SPARES_MAX = 4 // what a checkpoint of up to 32 MiB drops: none is filled with zeros anew
 };
 
 #define BALLAST "ballast"

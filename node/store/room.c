@@ -72,8 +72,9 @@ uint64_t room_due_ms(const struct store *store)
 
 // ---------------------------------------------------------------- with all else
 
-// How often the log may outgrow the memtable's budget before the tree catches up.
-enum { LOG_BUDGETS = 4 };
+// How often the log may outgrow the memtable before the tree catches up, and how large a memtable
+// counts as at least.
+enum { LOG_BUDGETS = 4, LOG_MEMTABLE_MIN = 32 << 20 };
 
 // What the pages that one transaction changes may take, in budgets of the memtable.
 enum { PAGE_BUDGETS = 2 };
@@ -97,11 +98,20 @@ bool checkpoint_full(const struct store *store)
            checkpoint_pages(store) > 1;
 }
 
+// A checkpoint costs what the memtable holds, not what it may hold. So where few keys are written
+// again and again the log stays short, and its segments are used again.
+static uint64_t log_max(const struct store *store)
+{
+    uint64_t budget = store->settings.memtable_bytes;
+    uint64_t held = memtable_bytes(store->active);
+
+    held = held > LOG_MEMTABLE_MIN ? held : LOG_MEMTABLE_MIN;
+    return LOG_BUDGETS * (held < budget ? held : budget);
+}
+
 bool checkpoint_presses(const struct store *store)
 {
-    uint64_t log_max = (uint64_t)LOG_BUDGETS * store->settings.memtable_bytes;
-
-    return checkpoint_full(store) || log_end(&store->log) - store->covered >= log_max;
+    return checkpoint_full(store) || log_end(&store->log) - store->covered >= log_max(store);
 }
 
 // Deletes and repairs go on for a while, so that a full disk or a slow checkpoint can be left

@@ -2,6 +2,7 @@
 // A disk that is full, with log and tree on it: deletes make room, a start needs none, and all of
 // it as often as one likes.
 #include "base/err.h"
+#include "node/store/state.h"
 #include "tests/lib/store_kit.h"
 
 #include <setjmp.h>
@@ -212,6 +213,26 @@ static void the_index_goes(void **state)
     kit_done(&site.kit);
 }
 
+// However large a memtable may become: what it holds says how long the log is.
+static void one_key_keeps_the_log_short(void **state)
+{
+    enum { MIB = 1 << 20 };
+    static const uint8_t value[1900];
+    struct store_totals totals = {0};
+    struct kit kit;
+
+    (void)state;
+    kit_init(&kit, 16 * MIB);
+    kit.store->settings.memtable_bytes = 1024 * MIB;
+    while (!totals.checkpoints && store_end(kit.store) < 140 * MIB) {
+        assert_int_equal(kit_put(&kit, "key", slice_of(value, sizeof value)), 0);
+        kit_turn(&kit);
+        store_totals(kit.store, &totals);
+    }
+    assert_in_range(store_end(kit.store), 128 * MIB, 129 * MIB);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +240,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_is_no_bar_to_a_start),
         cmocka_unit_test(others_take_the_rest),
         cmocka_unit_test(the_index_goes),
+        cmocka_unit_test(one_key_keeps_the_log_short),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
