@@ -326,19 +326,23 @@ void cluster_differs(struct node *node, uint64_t id, bool older)
     node_send(node, id, &message);
 }
 
-static void on_topology(struct node *node, const struct message *message)
+// False: the record is a newer one, and we cannot follow it.
+static bool on_topology(struct node *node, const struct message *message)
 {
     struct topology *topology = NULL;
+    int err;
 
     if (!message->record.size || topology_decode(message->record, &topology))
-        return;
+        return !message->record.size;
     if (node->topology && (topology->cluster != node->topology->cluster ||
                            topology->epoch <= node->topology->epoch)) {
         topology_free(topology);
-        return;
+        return true;
     }
-    if (cluster_adopt(node, topology, message->record))
+    err = cluster_adopt(node, topology, message->record);
+    if (err)
         node_log(node, LOG_ALARM, "a newer topology record cannot be stored");
+    return !err;
 }
 
 static void on_topology_get(struct node *node, uint64_t from, const struct message *message)
@@ -365,8 +369,8 @@ void cluster_message(struct node *node, uint64_t from, const struct message *mes
         on_topology_get(node, from, message);
         break;
     default:
-        on_topology(node, message);
-        greeted_record(node, from);
+        if (on_topology(node, message))
+            greeted_record(node, from);
         break;
     }
 }

@@ -7,12 +7,15 @@
 // the last one.
 #include "node/core/greeted.h"
 
+#include "node/core/action.h"
 #include "node/core/owners.h"
+#include "node/core/peers.h"
 #include "node/core/send.h"
 
 enum {
     PATIENCE_US = 1000000, // with the others, when one has come
-    ALONE_US = 3000000     // at most
+    ALONE_US = 3000000,    // at most
+    WARN_US = 60000000     // of waiting for a newer record, and again
 };
 
 void greeted_begin(struct node *node)
@@ -32,6 +35,11 @@ void greeted_link(struct node *node, struct peer *peer)
     node_send(node, peer->id, &ask);
 }
 
+static bool awaits_newer(const struct node *node)
+{
+    return node->heard_epoch > node->topology->epoch;
+}
+
 static void listening_look(struct node *node)
 {
     bool all = true;
@@ -42,12 +50,11 @@ static void listening_look(struct node *node)
 
         all &= id == node->settings.self.id || member_is_dead(node, id) || (peer && peer->greeted);
     }
-    // Who speaks of a newer record has it: then there is no limit.
-    node->listens = node->heard_epoch > node->topology->epoch ||
-                    (!all && node->now_us < node->listens_until_us);
+    // Who speaks of a newer record is waited for without a limit.
+    node->listens = awaits_newer(node) || (!all && node->now_us < node->listens_until_us);
 }
 
-void greeted_record(struct node *node, uint64_t from)
+static void greeted_by(struct node *node, uint64_t from)
 {
     struct peer *peer = table_find(&node->peers, from);
 
@@ -57,13 +64,34 @@ void greeted_record(struct node *node, uint64_t from)
     listening_look(node);
 }
 
+// Who had a newer record may have lost its disk since, and nobody else may have it: then it must be
+// decided once more, and for that we must vote.
+void greeted_record(struct node *node, uint64_t from)
+{
+    if (from == node->heard_from)
+        node->heard_epoch = 0;
+    greeted_by(node, from);
+}
+
 // Whoever has a newer record speaks of it in its offers, too: the first thing that it says when its
 // link to us is up, and so often sooner than what we asked for.
 void greeted_epoch(struct node *node, uint64_t from, uint64_t epoch)
 {
-    if (node->listens && epoch > node->heard_epoch)
+    if (node->listens && epoch >= node->heard_epoch) {
         node->heard_epoch = epoch;
-    greeted_record(node, from);
+        node->heard_from = from;
+    }
+    greeted_by(node, from);
+}
+
+static void waiting_warn(struct node *node)
+{
+    if (node->now_us > node->listens_until_us + WARN_US &&
+        node_once_in(node, &node->heard_warn_us, WARN_US))
+        node_log(node, LOG_WARNING,
+                 "this node answers nothing as an owner before it has the newer record of the "
+                 "cluster that %s spoke of; if that one is gone for good, restart this one",
+                 node_name_of(node, node->heard_from));
 }
 
 // An answer may have found no link to us yet.
@@ -72,9 +100,12 @@ void greeted_upkeep(struct node *node)
     for (uint32_t i = 0; node->listens && i < members_count(node); i++) {
         struct peer *peer = table_find(&node->peers, member_at(node, i));
 
-        if (peer && peer->linked && !peer->greeted)
+        if (peer && peer->linked &&
+            (!peer->greeted || (awaits_newer(node) && peer->id == node->heard_from)))
             greeted_link(node, peer);
     }
     if (node->listens)
         listening_look(node);
+    if (node->listens)
+        waiting_warn(node);
 }

@@ -302,7 +302,9 @@ struct node {
     bool listens;               // started lately: others have not told their records yet
     uint64_t listens_until_us;
     uint64_t heard_epoch; // the newest that another member has spoken of while we listened
-    struct held held;     // which of our copies count (takeover.c)
+    uint64_t heard_from;  // the last one that did
+    uint64_t heard_warn_us;
+    struct held held; // which of our copies count (takeover.c)
     struct past past;
     struct era era;
     struct buffer met; // the last lives of other members, as the disk has them (met.c)
