@@ -137,6 +137,13 @@ static bool can_go_on(const struct peer_copy *other, const struct store_fill *fi
     return fill->cursor && clock_covers(&other->offer.clock, fill->start);
 }
 
+// It gives no page while it has damage, and that may not be rebuilt before we have what third ones
+// hold (rebuild_is_last): each would wait for the other.
+static bool stays_damaged(const struct peer_copy *other)
+{
+    return other->offer.unknown && other->pull_wait_us >= AGAIN_US_MAX;
+}
+
 // Everybody who could be asked has refused to go on with our fill. Whoever has its start clock only
 // cannot name all that is gone: the fill goes on without that. Else all are older than it: a new
 // one begins, and what the old one has passed keeps its clock.
@@ -150,7 +157,7 @@ static void sources_renew(const struct node *node, struct own_copy *own)
     for (uint32_t i = 0; i < own->other_count; i++) {
         const struct peer_copy *other = own->others[i];
         bool can = (other->offer.flags & OFFER_SERVES) && other->actor &&
-                   node_reachable(node, other->node);
+                   node_reachable(node, other->node) && !stays_damaged(other);
 
         if (can && !other->too_old)
             return;
