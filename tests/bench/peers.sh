@@ -4,10 +4,10 @@
 # quorate beside Redis (a primary and two replicas) and etcd (three members), on loopback, with the
 # same number of copies, the same values, the same connections, and the same promise when a write is
 # answered. Each round measures all of them, every second one in the other order.
-#   make bench-peers            ROUNDS=5 DURATION=2 CONNECTIONS=64 SIZE=100 KEYS=20000
+#   make bench-peers            ROUNDS=5 DURATION=2 CONNECTIONS=64 DEPTH=1 SIZE=100 KEYS=20000
 #                               PARTS='durable conditional interval reads'
 # Redis is driven by `quorate bench --protocol redis`, and so are nodes of quorate as Redis clients see
-# them; etcd over gRPC by tests/bench/etcd_main.c.
+# them; etcd over gRPC by tests/bench/etcd_main.c, with one request a connection only.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -16,11 +16,12 @@ cd "$(dirname "$0")/../.." || exit 1
 rounds=${ROUNDS:-5}
 duration=${DURATION:-2}
 connections=${CONNECTIONS:-64}
+depth=${DEPTH:-1}
 size=${SIZE:-100}
 keys=${KEYS:-20000}
 parts=${PARTS:-durable conditional interval reads}
 settle=${SETTLE:-2} # after writes, whose servers may tidy up yet
-shared="--connections $connections --depth 1 --value-size $size --keys $keys --warm-up 0.5"
+shared="--connections $connections --depth $depth --value-size $size --keys $keys --warm-up 0.5"
 
 for part in $parts; do
     [[ $part =~ ^(durable|conditional|interval|reads)$ ]] ||
@@ -28,6 +29,7 @@ for part in $parts; do
 done
 
 has() { command -v "$1" >/dev/null; }
+has_etcd() { [ "$depth" = 1 ] && has etcd && has etcdctl; }
 
 # wants PART...: one of them is to be measured.
 wants() {
@@ -141,6 +143,9 @@ one() {
         options="--workload read --r ${work#quorate-r} --endpoint $sync_endpoints"
         options+=" --watch $sync_pids"
         ;;
+    quorate-r1-at-one) # as Redis is asked
+        options="--workload read --r 1 --spread first --endpoint ${sync_endpoints%%,*} --watch $sync_pids"
+        ;;
     quorate-if | quorate-if-one-key) # a write that is refused fails the run
         options="--workload write --conditional --endpoint $sync_endpoints --watch $sync_pids"
         ;;
@@ -182,12 +187,12 @@ group() {
 }
 
 redis_works() { has redis-server && printf 'redis-%s\n' "$@"; }
-etcd_works() { has etcd && printf 'etcd-%s\n' "$@"; }
+etcd_works() { has_etcd && printf 'etcd-%s\n' "$@"; }
 
 times=$(bench_times)
 say "$(bench_machine)"
 say
-say "$connections connections x 1, values of $size B, $keys keys, three copies of each; medians of" \
+say "$connections connections x $depth, values of $size B, $keys keys, three copies of each; medians of" \
     "$rounds rounds of $duration s (etcd: whole seconds). CPU is that of all servers, the replicas included."
 say '- quorate: three nodes, each request to an owner of its key; resp: by the protocol of Redis.'
 if wants durable interval reads && has redis-server && has redis-cli; then
@@ -198,27 +203,28 @@ if wants durable interval reads && has redis-server && has redis-cli; then
 elif wants durable interval reads; then
     say '- redis-server or redis-cli is missing and left out.'
 fi
-if has etcd && has etcdctl; then
+if has_etcd; then
     say "- $(etcd --version | awk '{ print $1, $3; exit }'): three members, as they come, over gRPC;" \
         'all requests to the leader. Gets are linearizable, "local" ones serializable.'
     etcd_start
 else
-    say '- etcd or etcdctl is missing and left out.'
+    say '- etcd is left out: it or etcdctl is missing, or DEPTH is more than 1.'
 fi
 say
 quorate_start
 # shellcheck disable=SC2046
 {
     wants durable && group 'Writes, durable on two of three disks before the answer' \
-        'echo fanout-log quorate-sync' \
+        "fanout-log quorate-sync $(redis_works always)" \
         echo fanout-log quorate-sync quorate-resp-set $(redis_works always) $(etcd_works put)
     wants conditional && group 'Writes if the key is there: one winner' \
         "quorate-sync $(etcd_works txn)" \
         quorate-sync quorate-if quorate-if-one-key $(etcd_works txn txn-one-key)
     wants interval && group 'Writes, two of three have it before the answer; on disk within a second' \
-        'echo fanout quorate-interval' echo fanout quorate-interval $(redis_works everysec)
+        "fanout quorate-interval $(redis_works everysec)" \
+        echo fanout quorate-interval $(redis_works everysec)
     wants reads && group 'Reads (r1 of quorate, redis and local of etcd ask one copy)' \
-        'echo quorate-r1 quorate-r2' \
-        echo quorate-r1 quorate-r2 quorate-resp-get $(redis_works get) $(etcd_works local get)
+        "echo fanout $(redis_works get)" \
+        echo fanout quorate-r1 quorate-r1-at-one quorate-r2 quorate-resp-get $(redis_works get) $(etcd_works local get)
 }
 say "The host took $(bench_stolen "$times") % of the processors' time meanwhile."
