@@ -326,7 +326,7 @@ void cluster_differs(struct node *node, uint64_t id, bool older)
     node_send(node, id, &message);
 }
 
-// False: the record is a newer one, and we cannot follow it.
+// False: the record cannot be read, or is a newer one and cannot be stored.
 static bool on_topology(struct node *node, const struct message *message)
 {
     struct topology *topology = NULL;
