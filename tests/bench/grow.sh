@@ -5,7 +5,7 @@
 #   make bench-grow             PARTS='join switch double nine'; WRITE=1 puts each into the page
 #
 #   join     KEYS=1000000 on three nodes: a fourth joins while nobody asks, a fifth beside requests
-#   switch   places change hands SWITCHES=7 times, while all requests want all copies
+#   switch   places change hands SWITCHES=21 times, while all requests want all copies
 #   double   DOUBLE_KEYS=10000000 on three nodes: the shards double, and AFTER=15 seconds of counting
 #   nine     NINE_KEYS=100000 on one node, on nine with three copies of 1,024 shards, on three
 #
@@ -176,15 +176,25 @@ part_join() {
     all_equal
 }
 
-# longest_row FILE CELL...: a row that ends with the median and the greatest of the numbers in it.
+# longest_row NAME CELL: the row of what was noted under that name, which is then forgotten.
 longest_row() {
-    row "${@:2}" "$(sort -n "$1" | awk '{ at[NR] = $1 } END { print at[int(NR / 2) + 1] }')" \
-        "$(sort -n "$1" | tail -n 1)"
+    local longest=$bench_dir/$1.longest failed=$bench_dir/$1.failed
+    row "$2" "$(awk '{ sum += $1 } END { print sum }' "$failed")" \
+        "$(sort -n "$longest" | awk '{ at[NR] = $1 } END { print at[int(NR / 2) + 1] }')" \
+        "$(sort -n "$longest" | tail -n 1)" "$(awk '$1 >= 20' "$longest" | wc -l)"
+    rm "$longest" "$failed"
 }
 
-# switches SHARDS: n3 and n4 hand all that they own to each other in turn.
+# longest_note NAME: what the requests of that name met is added to two files.
+longest_note() {
+    printf '%s\n' "$(ms "$1" max_us)" >>"$bench_dir/$1.longest"
+    got "$1" failed >>"$bench_dir/$1.failed"
+}
+
+# switches SHARDS: n3 and n4 hand all that they own to each other in turn. Each change is followed
+# by as long a time without one, which shows what the machine does to requests by itself.
 switches() {
-    local from=n3 to=n4 other failed=0
+    local from=n3 to=n4 other
     cluster_init=(--shards "$1")
     cluster_start switch 3
     export QUORATE_ENDPOINTS=$cluster_endpoints
@@ -192,32 +202,29 @@ switches() {
     node_add
     stage join n4
     change weight n4 0
-    : >"$bench_dir/longest"
-    for _ in $(seq "${SWITCHES:-7}"); do
+    for _ in $(seq "${SWITCHES:-21}"); do
         stage weight "$to" 100
         asked_begin -c all
         change weight "$from" 0
         asked_end switch
-        echo "$(ms switch max_us)" >>"$bench_dir/longest"
-        failed=$((failed + $(got switch failed)))
+        longest_note switch
+        QUIET=$seconds asked_alone -c all
+        longest_note alone
         other=$from from=$to to=$other
     done
-    longest_row "$bench_dir/longest" "$1 at once" "$failed"
+    longest_row switch "$1 at once"
+    longest_row alone 'none, for as long'
 }
 
 part_switch() {
     keys=10000
     say "Three copies of $keys keys; $(requests), with r = w = 3: each needs a place that" \
-        "changes hands. Of each of ${SWITCHES:-7} changes the longest request is taken."
+        "changes hands. Of each of ${SWITCHES:-21} changes the longest request is taken."
     say
-    head_row places failed 'median ms' 'longest ms'
+    head_row places failed 'median ms' 'longest ms' '20 ms or more'
     switches 1
     cluster_stop
     switches 256
-    QUIET=${SWITCHES:-7} asked_alone -c all
-    awk '$1 ~ /^seconds.*max_us$/ && $2 { printf "%.1f\n", $2 / 1000 }' "$bench_dir/alone.flat" \
-        >"$bench_dir/longest"
-    longest_row "$bench_dir/longest" 'none: single seconds' "$(got alone failed)"
 }
 
 part_double() {
