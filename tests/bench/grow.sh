@@ -31,7 +31,7 @@ all_equal() {
 # load_into FOLDER: the directories of three nodes that hold the keys. Their settings are for haste.
 load_into() {
     progress "loading $keys keys"
-    cluster_start load 3 --durability interval=1000 --memtable 256M
+    cluster_start load 3 --durability interval=1000 --memory 4G
     export QUORATE_ENDPOINTS=$cluster_endpoints
     bench_load --keys "$keys" --depth 16 --w all --timeout 1m
     all_equal
