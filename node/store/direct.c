@@ -38,16 +38,20 @@ static int blocks_write(struct direct *direct, int fd, size_t size, uint64_t at,
     return 0;
 }
 
+static void memory_take(struct direct *direct)
+{
+    if (!direct->memory)
+        direct->memory = aligned_alloc(DIRECT_BLOCK, PIECE);
+    check(direct->memory);
+}
+
 int direct_write(struct direct *direct, int fd, struct slice bytes, uint64_t offset, bool sync)
 {
     size_t kept = (size_t)(offset % DIRECT_BLOCK);
     int err = 0;
 
     check(offset == 0 || (offset == direct->end && direct->memory));
-    if (!direct->memory) {
-        direct->memory = aligned_alloc(DIRECT_BLOCK, PIECE);
-        check(direct->memory);
-    }
+    memory_take(direct);
     while (bytes.size > 0 && !err) {
         size_t some = bytes.size < PIECE - kept ? bytes.size : PIECE - kept;
         size_t size = kept + some;
@@ -62,5 +66,19 @@ int direct_write(struct direct *direct, int fd, struct slice bytes, uint64_t off
         memmove(direct->memory, direct->memory + (size - kept), kept);
     }
     direct->end = offset;
+    return err;
+}
+
+int direct_write_zeros(int fd, uint64_t size)
+{
+    struct direct direct = {0};
+    int err = 0;
+
+    check(size % DIRECT_BLOCK == 0);
+    memory_take(&direct);
+    memset(direct.memory, 0, PIECE);
+    for (uint64_t at = 0; at < size && !err; at += PIECE)
+        err = blocks_write(&direct, fd, size - at < PIECE ? (size_t)(size - at) : PIECE, at, 0);
+    direct_done(&direct);
     return err;
 }

@@ -28,4 +28,7 @@ void direct_done(struct direct *direct);
 // cannot be written so (nothing of this was; in the first block only); else as os_write.
 int direct_write(struct direct *direct, int fd, struct slice bytes, uint64_t offset, bool sync);
 
+// Fills a new file that was opened with O_DIRECT with zeros, whole blocks of them. Errors as above.
+int direct_write_zeros(int fd, uint64_t size);
+
 #endif

@@ -46,6 +46,7 @@ struct disk_file {
     struct disk disk;
     uint64_t ballast_bytes; // 0: none
     bool no_sync;
+    bool wants_direct; // segments go past the page cache, where the file system lets them
     int directory;
     struct workers workers;
     atomic_uint_fast64_t used;
@@ -216,12 +217,23 @@ static bool room_for(const struct disk_file *file, uint64_t size)
     return fstatvfs(file->directory, &room) != 0 || (uint64_t)room.f_bavail * room.f_frsize >= size;
 }
 
-// The reserve is never written: having its blocks is enough, where the file system can do that.
-static int file_fill(int fd, const char *name, uint64_t size)
+// Through the page cache zeros would take pages that nobody reads, and reach the disk all at once,
+// in front of the groups that requests wait for.
+static int segment_fill(const struct disk_file *file, int fd, uint64_t size)
 {
-    if (strcmp(name, BALLAST) != 0 || fallocate(fd, 0, 0, (off_t)size) != 0)
-        return os_write_zeros(fd, size);
-    return 0;
+    int err = ERR_INVALID;
+
+    if (file->wants_direct && fcntl(fd, F_SETFL, O_DIRECT) == 0)
+        err = direct_write_zeros(fd, size);
+    if (err != ERR_INVALID)
+        return err;
+    return fcntl(fd, F_SETFL, 0) == 0 ? os_write_zeros(fd, size) : os_err(errno);
+}
+
+// The reserve is never written: having its blocks is enough, where the file system can do that.
+static int ballast_fill(int fd, uint64_t size)
+{
+    return fallocate(fd, 0, 0, (off_t)size) == 0 ? 0 : os_write_zeros(fd, size);
 }
 
 // Makes a file of zeros under its final name, or leaves nothing.
@@ -235,7 +247,7 @@ static int zeros_make(struct disk_file *file, const char *name, uint64_t size)
     fd = openat(file->directory, "new.seg", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0)
         return os_err(errno);
-    err = file_fill(fd, name, size);
+    err = strcmp(name, BALLAST) == 0 ? ballast_fill(fd, size) : segment_fill(file, fd, size);
     if (!err)
         err = sync_data(file, fd);
     close(fd);
@@ -457,7 +469,7 @@ int disk_file_open(const char *path, const struct engine_place *place,
     file->no_sync = place->no_sync;
     file->open_fd = -1;
     // The last block of a segment must not reach beyond it.
-    file->is_direct =
+    file->is_direct = file->wants_direct =
         !settings->interval_ms && !place->no_sync && settings->segment_bytes % DIRECT_BLOCK == 0;
     file->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     err = file->directory < 0 ? os_err(errno) : stock_take(file);

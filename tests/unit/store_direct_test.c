@@ -86,6 +86,29 @@ static void test_pieces_of_any_size(void **state)
         skip();
 }
 
+// As many as were asked for, also where that is no multiple of what one call writes.
+static void test_zeros(void **state)
+{
+    enum { SIZE = FILE_SIZE - DIRECT_BLOCK };
+    uint8_t *got = malloc(FILE_SIZE);
+    int plain;
+    int fd = file_make(&plain);
+
+    (void)state;
+    if (fd >= 0) {
+        file_fill(plain, got, 0xee);
+        assert_int_equal(direct_write_zeros(fd, SIZE), 0);
+        assert_int_equal(pread(plain, got, FILE_SIZE, 0), FILE_SIZE);
+        for (size_t i = 0; i < FILE_SIZE; i++)
+            assert_int_equal(got[i], i < SIZE ? 0 : 0xee);
+        close(fd);
+    }
+    close(plain);
+    free(got);
+    if (fd < 0)
+        skip();
+}
+
 // A descriptor that wants other blocks says so at once, and nothing is written; a full or broken
 // one is an error like any other.
 static void test_what_cannot_be_written(void **state)
@@ -106,6 +129,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pieces_of_any_size),
+        cmocka_unit_test(test_zeros),
         cmocka_unit_test(test_what_cannot_be_written),
     };
 
