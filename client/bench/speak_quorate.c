@@ -8,6 +8,7 @@
 #include "base/pack.h"
 #include "node/wire/client.h"
 #include "node/wire/quick_get.h"
+#include "node/wire/quick_put.h"
 
 enum { NIL = 0xc0, FALSE = 0xc2 };
 
@@ -95,19 +96,22 @@ static bool found_read(struct slice rest)
     return false;
 }
 
-// What most gets are answered shows without a look at each value.
-static bool got_next(const struct speech *speech, struct slice bytes, struct answer *out)
+// What most requests are answered shows without a look at each value.
+static bool quick_next(struct slice bytes, struct answer *out)
 {
+    struct quick_stored stored;
     struct quick_got got;
 
-    out->size = rpc_scan_is_inside(&speech->scan) ? 0 : quick_got_read(bytes, &got);
-    if (!out->size)
-        return false;
+    if ((out->size = quick_got_read(bytes, &got))) {
+        out->id = got.id;
+        out->found = got.found;
+    } else if ((out->size = quick_stored_read(bytes, &stored))) {
+        out->id = stored.id;
+        out->found = false;
+    }
     out->frame = slice_of(bytes.data, out->size);
-    out->id = got.id;
     out->err = 0;
-    out->found = got.found;
-    return true;
+    return out->size > 0;
 }
 
 static int quorate_next(struct speech *speech, struct slice bytes, bool write, struct answer *out)
@@ -117,7 +121,7 @@ static int quorate_next(struct speech *speech, struct slice bytes, bool write, s
     int err;
 
     (void)write;
-    if (got_next(speech, bytes, out))
+    if (!rpc_scan_is_inside(&speech->scan) && quick_next(bytes, out))
         return 0;
     err = rpc_scan_more(&speech->scan, bytes, &out->size);
     if (err)

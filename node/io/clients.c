@@ -7,6 +7,7 @@
 #include "node/io/admission.h"
 #include "node/wire/client.h"
 #include "node/wire/quick_get.h"
+#include "node/wire/quick_put.h"
 #include "node/wire/rpc.h"
 
 #include <stdlib.h>
@@ -367,6 +368,30 @@ static uint32_t take_gets(struct conn *conn, struct slice rest, size_t *out_size
     return count;
 }
 
+// The size of the put in front of the bytes; 0: there is none that can be read in place.
+static size_t read_put(const struct rpc_scan *scan, struct slice rest, struct quick_put *out)
+{
+    size_t size = rpc_scan_is_inside(scan) ? 0 : quick_put_read(rest, out);
+
+    return size <= scan->size_max ? size : 0;
+}
+
+static bool take_put(struct conn *conn, struct slice rest, size_t *out_size)
+{
+    struct wire_request wire;
+    struct quick_put put;
+
+    *out_size = read_put(&conn->scan, rest, &put);
+    if (!*out_size)
+        return false;
+    wire.id = put.id;
+    wire.notification = false;
+    quick_put_request(&put, &wire.request);
+    note_asked(conn);
+    start_request(conn, &wire);
+    return true;
+}
+
 // Several gets, or any one frame (then there are none). 0 with the bytes that those have; or why
 // the connection cannot go on, ERR_AGAIN: not yet.
 static int take_some(struct conn *conn, struct slice rest, uint32_t *out_gets, size_t *out_size)
@@ -374,7 +399,7 @@ static int take_some(struct conn *conn, struct slice rest, uint32_t *out_gets, s
     int err;
 
     *out_gets = take_gets(conn, rest, out_size);
-    if (*out_gets)
+    if (*out_gets || take_put(conn, rest, out_size))
         return 0;
     err = rpc_scan_more(&conn->scan, rest, out_size);
     return err ? err : take_frame(conn, slice_of(rest.data, *out_size));
@@ -387,10 +412,17 @@ static uint32_t look_ahead(const struct conn *conn, struct slice rest)
     struct rpc_scan scan = conn->scan;
     uint32_t requests = 0;
     size_t count = 0;
-    size_t size;
 
-    while (rest.size && count < STORE_EXPECT_MAX && rpc_scan_more(&scan, rest, &size) == 0) {
-        count += request_key(slice_of(rest.data, size), &keys[count]);
+    while (rest.size && count < STORE_EXPECT_MAX) {
+        struct quick_put put;
+        size_t size = read_put(&scan, rest, &put);
+
+        if (size)
+            keys[count++] = (struct key){.bucket = put.bucket, .key = put.key};
+        else if (rpc_scan_more(&scan, rest, &size) == 0)
+            count += request_key(slice_of(rest.data, size), &keys[count]);
+        else
+            break;
         rest = slice_of(rest.data + size, rest.size - size);
         requests += 1;
     }

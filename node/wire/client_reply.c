@@ -7,6 +7,7 @@
 #include "node/wire/client.h"
 #include "node/wire/envelope.h"
 #include "node/wire/quick_get.h"
+#include "node/wire/quick_put.h"
 #include "node/wire/result.h"
 #include "node/wire/value.h"
 
@@ -34,6 +35,8 @@ void reply_encode_error(uint32_t id, int err, struct slice text, struct buffer *
 
 void reply_encode(uint32_t id, const struct reply *reply, struct buffer *out)
 {
+    if (quick_got_write(id, reply, out) || quick_stored_write(id, reply, out))
+        return;
     if (reply->err && !anything_known(reply)) {
         reply_encode_error(id, reply->err, reply->text, out);
         return;
@@ -70,6 +73,19 @@ static bool got_decode(struct slice frame, struct wire_decoder *decoder, struct 
     return !dot_read(got.dot, &version->dot) && !text_read_id(got.stamp, &version->stamp);
 }
 
+// And so have most replies to a put.
+static bool stored_decode(struct slice frame, struct reply *out)
+{
+    struct quick_stored stored;
+    size_t size = quick_stored_read(frame, &stored);
+
+    if (!size || size != frame.size)
+        return false;
+    *out = (struct reply){
+        .method = METHOD_PUT, .token = stored.token, .acks = stored.acks, .w = stored.w};
+    return !dot_read(stored.dot, &out->dot);
+}
+
 int reply_decode_more(struct slice frame, enum method method, struct wire_decoder *decoder,
                       struct reply *out)
 {
@@ -78,7 +94,8 @@ int reply_decode_more(struct slice frame, enum method method, struct wire_decode
     struct slice error;
     struct pack_fields fields;
 
-    if (method == METHOD_GET && got_decode(frame, decoder, out))
+    if ((method == METHOD_GET && got_decode(frame, decoder, out)) ||
+        (method == METHOD_PUT && stored_decode(frame, out)))
         return 0;
     if (envelope_decode(frame, decoder, &envelope) || envelope.type != RPC_RESPONSE)
         return ERR_PROTOCOL;

@@ -9,6 +9,7 @@
 #include "node/wire/envelope.h"
 #include "node/wire/option.h"
 #include "node/wire/quick_get.h"
+#include "node/wire/quick_put.h"
 #include "node/wire/value.h"
 
 // The parameters before the options.
@@ -117,7 +118,7 @@ void request_encode(uint32_t id, const struct request *request, struct buffer *o
                                           .r = request->r,
                                           .timeout_ms = request->timeout_ms},
                       out);
-    else
+    else if (!quick_put_ask(id, request, out))
         others_encode(id, request, out);
 }
 

@@ -20,6 +20,9 @@ void quick_get_request(const struct quick_get *get, struct request *out);
 // Appends the reply to one that is answered.
 void quick_get_answer(const struct quick_get *get, struct buffer *out);
 
+// The same of a get that was asked as a request. False: the reply says more, and is not written.
+bool quick_got_write(uint32_t id, const struct reply *reply, struct buffer *out);
+
 // A reply to any get, of one version at most. Texts are still as they came.
 struct quick_got {
     uint32_t id;

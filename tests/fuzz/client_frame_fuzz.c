@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "node/wire/client.h"
 #include "node/wire/quick_get.h"
+#include "node/wire/quick_put.h"
 #include "node/wire/rpc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -47,6 +48,25 @@ static void look_quickly(struct slice bytes, size_t frame)
     check(slice_equal(request.request.key, get.key));
 }
 
+// The same of a put.
+static void look_at_put(struct slice bytes, size_t frame)
+{
+    static struct wire_decoder decoder;
+    struct wire_request wire;
+    const struct request *request = &wire.request;
+    struct quick_put put;
+    size_t size = quick_put_read(bytes, &put);
+
+    if (!size)
+        return;
+    check(size == frame && request_decode(slice_of(bytes.data, size), &decoder, &wire) == 0);
+    check(!wire.refused && !wire.notification && wire.id == put.id);
+    check(request->method == METHOD_PUT && request->w == put.w && request->blind == put.blind);
+    check(request->timeout_ms == put.timeout_ms && request->has_token == put.has_token);
+    check(slice_equal(request->bucket, put.bucket) && slice_equal(request->key, put.key));
+    check(slice_equal(request->value, put.value) && slice_equal(request->token, put.token));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct wire_decoder decoder;
@@ -58,6 +78,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t frame = frame_size(slice_of(data, size));
 
     look_quickly(slice_of(data, size), frame);
+    look_at_put(slice_of(data, size), frame);
+    look_at_put(slice_of(data, size), frame);
     if (!frame || request_decode(slice_of(data, frame), &decoder, &request))
         return 0;
     if (request.refused) {

@@ -2,7 +2,10 @@
 // The short way of gets says the same as the long one: what it reads, and each byte of its replies.
 #include "node/wire/quick_get.h"
 
+#include "base/pack.h"
 #include "node/wire/client.h"
+#include "node/wire/envelope.h"
+#include "node/wire/result.h"
 #include "node/wire/rpc.h"
 #include "tests/lib/saying.h"
 
@@ -152,10 +155,25 @@ static void others_are_left_alone(void **state)
                      0);
 }
 
+// By the table of its fields.
+static void same_as_long_way(uint32_t id, const struct reply *reply, struct buffer *quick)
+{
+    struct buffer slow = {0};
+
+    envelope_begin_response(id, &slow);
+    pack_nil(&slow);
+    result_write(reply, &slow);
+    assert_int_equal(quick->size, slow.size);
+    assert_memory_equal(quick->data, slow.data, slow.size);
+    buffer_done(&slow);
+    quick->size = 0;
+}
+
 static void replies_are_the_same_bytes(void **state)
 {
     struct saying saying;
-    struct buffer quick = {0}, slow = {0};
+    struct buffer quick = {0};
+    unsigned written = 0;
 
     (void)state;
     saying_init(&saying, 22);
@@ -166,6 +184,10 @@ static void replies_are_the_same_bytes(void **state)
 
         saying_reset(&saying);
         saying_reply(&saying, METHOD_GET, &reply);
+        if (quick_got_write(id, &reply, &quick)) {
+            written += 1;
+            same_as_long_way(id, &reply, &quick);
+        }
         get.versions = reply.versions;
         get.version_count = reply.version_count;
         get.token = saying_bytes(&saying, rng_below(&saying.rng, 9) ? 60 : 70000);
@@ -177,14 +199,11 @@ static void replies_are_the_same_bytes(void **state)
                                .replies = 1,
                                .r = 1,
                                .unanimous = true};
-        quick.size = slow.size = 0;
         quick_get_answer(&get, &quick);
-        reply_encode(id, &reply, &slow);
-        assert_int_equal(quick.size, slow.size);
-        assert_memory_equal(quick.data, slow.data, slow.size);
+        same_as_long_way(id, &reply, &quick);
     }
+    assert_in_range(written, ROUNDS / 20, ROUNDS - 1);
     buffer_done(&quick);
-    buffer_done(&slow);
     saying_done(&saying);
 }
 

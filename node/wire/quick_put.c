@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// Options stand in the order of their table (option.c); a request with another order takes the long
+// way.
+#include "node/wire/quick_put.h"
+
+#include "node/data/key.h"
+#include "node/wire/flat.h"
+#include "node/wire/rpc.h"
+
+enum { FRAME_SIZE = 128 }; // at most, without names, value and token
+
+// ---- requests -----------------------------------------------------------------------------------
+
+static bool is_quick(const struct request *request)
+{
+    return request->method == METHOD_PUT && request->w >= LEVEL_DEFAULT &&
+           request->pw == LEVEL_DEFAULT && !request->strict && !request->condition &&
+           !request->ttl_ms && !request->explain;
+}
+
+static uint8_t *options_write(uint8_t *at, const struct request *request)
+{
+    if (request->w != LEVEL_DEFAULT)
+        at = flat_number(flat_text(at, "w"), (uint64_t)request->w);
+    if (request->has_token)
+        at = flat_bin(flat_text(at, "context"), request->token);
+    if (request->blind == BLIND_OVERWRITE)
+        at = flat_text(flat_text(at, "blind"), "overwrite");
+    if (request->blind == BLIND_SIBLINGS)
+        at = flat_text(flat_text(at, "blind"), "siblings");
+    if (request->timeout_ms)
+        at = flat_number(flat_text(at, "timeout_ms"), request->timeout_ms);
+    return at;
+}
+
+bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *out)
+{
+    int options = (request->w != LEVEL_DEFAULT) + request->has_token +
+                  (request->blind != BLIND_DEFAULT) + (request->timeout_ms != 0);
+    uint8_t *at;
+
+    if (!is_quick(request))
+        return false;
+    at = buffer_reserve(out, FRAME_SIZE + request->bucket.size + request->key.size +
+                                 request->value.size + request->token.size);
+    *at++ = 0x94;
+    *at++ = RPC_REQUEST;
+    at = flat_text(flat_number(at, id), "put");
+    *at++ = options ? 0x94 : 0x93;
+    at = flat_bin(flat_bin(flat_bin(at, request->bucket), request->key), request->value);
+    if (options)
+        *at++ = (uint8_t)(0x80 | options);
+    out->size = (size_t)(options_write(at, request) - out->data);
+    return true;
+}
+
+static enum blind blind_read(struct reader *reader)
+{
+    if (flat_pass_text(reader, "overwrite"))
+        return BLIND_OVERWRITE;
+    flat_expect_text(reader, "siblings");
+    return BLIND_SIBLINGS;
+}
+
+static void options_read(struct reader *reader, struct quick_put *out)
+{
+    int left = reader_u8(reader) - 0x80;
+
+    if (left > 0 && flat_pass_text(reader, "w")) {
+        out->w = (int)flat_read_number(reader);
+        reader->failed |= out->w < 0 || out->w > REPLICAS_MAX;
+        left -= 1;
+    }
+    if (left > 0 && flat_pass_text(reader, "context")) {
+        out->token = flat_read_bin(reader);
+        out->has_token = true;
+        left -= 1;
+    }
+    if (left > 0 && flat_pass_text(reader, "blind")) {
+        out->blind = blind_read(reader);
+        left -= 1;
+    }
+    if (left > 0 && flat_pass_text(reader, "timeout_ms")) {
+        out->timeout_ms = flat_read_number(reader);
+        reader->failed |= out->timeout_ms > TIMEOUT_MS_MAX;
+        left -= 1;
+    }
+    reader->failed |= left != 0;
+}
+
+size_t quick_put_read(struct slice bytes, struct quick_put *out)
+{
+    struct reader reader = reader_of(bytes);
+    struct quick_put put = {.w = LEVEL_DEFAULT};
+    uint8_t params;
+
+    if (!flat_pass(&reader, 0x94) || !flat_pass(&reader, RPC_REQUEST))
+        return 0;
+    put.id = flat_read_number(&reader);
+    if (!flat_pass_text(&reader, "put"))
+        return 0;
+    params = reader_u8(&reader);
+    put.bucket = flat_read_name(&reader, BUCKET_SIZE_MAX);
+    put.key = flat_read_name(&reader, KEY_SIZE_MAX);
+    put.value = flat_read_bin(&reader);
+    if (params == 0x94)
+        options_read(&reader, &put);
+    if (reader.failed || (params != 0x93 && params != 0x94))
+        return 0;
+    *out = put;
+    return (size_t)(reader.at - bytes.data);
+}
+
+void quick_put_request(const struct quick_put *put, struct request *out)
+{
+    request_init(out, METHOD_PUT);
+    out->bucket = put->bucket;
+    out->key = put->key;
+    out->value = put->value;
+    out->w = put->w;
+    out->has_token = put->has_token;
+    out->token = put->token;
+    out->blind = put->blind;
+    out->timeout_ms = put->timeout_ms;
+}
+
+// ---- replies ------------------------------------------------------------------------------------
+
+bool quick_stored_write(uint32_t id, const struct reply *reply, struct buffer *out)
+{
+    uint8_t *at;
+
+    if (reply->method != METHOD_PUT || reply->err || reply->epoch || reply->has_explain ||
+        reply->replaced || !reply->dot.counter || !reply->token.size)
+        return false;
+    at = buffer_reserve(out, FRAME_SIZE + reply->token.size);
+    *at++ = 0x94;
+    *at++ = RPC_RESPONSE;
+    at = flat_number(at, id);
+    *at++ = FLAT_NIL;
+    *at++ = 0x84;
+    at = flat_dot(flat_text(at, "dot"), reply->dot);
+    at = flat_bin(flat_text(at, "context"), reply->token);
+    at = flat_number(flat_text(at, "acks"), reply->acks);
+    at = flat_number(flat_text(at, "w"), reply->w);
+    out->size = (size_t)(at - out->data);
+    return true;
+}
+
+size_t quick_stored_read(struct slice bytes, struct quick_stored *out)
+{
+    struct reader reader = reader_of(bytes);
+    struct quick_stored stored;
+
+    if (!flat_pass(&reader, 0x94) || !flat_pass(&reader, RPC_RESPONSE))
+        return 0;
+    stored.id = flat_read_number(&reader);
+    if (!flat_pass(&reader, FLAT_NIL) || !flat_pass(&reader, 0x84))
+        return 0;
+    flat_expect_text(&reader, "dot");
+    stored.dot = flat_read_name(&reader, UINT8_MAX);
+    flat_expect_text(&reader, "context");
+    stored.token = flat_read_bin(&reader);
+    flat_expect_text(&reader, "acks");
+    stored.acks = flat_read_number(&reader);
+    flat_expect_text(&reader, "w");
+    stored.w = flat_read_number(&reader);
+    if (reader.failed)
+        return 0;
+    *out = stored;
+    return (size_t)(reader.at - bytes.data);
+}
