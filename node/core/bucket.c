@@ -57,7 +57,7 @@ void buckets_done(struct node *node)
         bucket_free(bucket);
     table_done(&node->buckets);
     bucket_free(node->defaults);
-    node->defaults = NULL;
+    node->defaults = node->recent = NULL;
 }
 
 // The entry of a name; NULL when there is none or another name with the same hash has its place.
@@ -93,6 +93,7 @@ static struct bucket *bucket_take(struct node *node, const struct key *key)
         return bucket;
     if (is_defaults(key)) // never evicted: most buckets need them
         return node->defaults = bucket_new(key->key);
+    node->recent = NULL; // it may be one of those that go
     bucket = table_remove(&node->buckets, key->low);
     bucket_free(bucket);
     if (node->buckets.count >= BUCKETS_MAX)
@@ -161,20 +162,33 @@ static bool bucket_is_stale(const struct node *node, const struct bucket *bucket
     return bucket->stale || node->now_us - bucket->fetched_us > BUCKET_STALE_US;
 }
 
+// Most requests are for the bucket of the one before, and find it without a hash. NULL: not so.
+static struct bucket *bucket_at_hand(const struct node *node, struct slice name)
+{
+    if (!name.size)
+        return node->defaults;
+    return node->recent && slice_equal(node->recent->name, name) ? node->recent : NULL;
+}
+
 // What stands under one name. With a time: as a read has found it that began then or later.
 static int entry_lookup(struct node *node, struct slice name, uint64_t since_us,
                         const struct bucket **out, uint64_t *out_waits_for)
 {
-    struct bucket *bucket;
+    struct bucket *bucket = bucket_at_hand(node, name);
     struct key key;
     bool good;
-    int err = bucket_key(node, name, &key);
+    int err = bucket ? 0 : bucket_key(node, name, &key);
 
     if (err)
         return err;
-    bucket = bucket_take(node, &key);
-    if (!bucket->fetching && (bucket->tried_us < since_us || bucket_wants_fetch(node, bucket)))
+    if (!bucket)
+        bucket = bucket_take(node, &key);
+    if (name.size)
+        node->recent = bucket;
+    if (!bucket->fetching && (bucket->tried_us < since_us || bucket_wants_fetch(node, bucket))) {
+        check(bucket_key(node, name, &key) == 0);
         bucket_fetch(node, bucket, &key);
+    }
     *out = bucket;
     *out_waits_for = bucket->fetching;
     good = since_us ? !bucket->fetching && bucket->read_us >= since_us

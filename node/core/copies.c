@@ -131,6 +131,7 @@ void own_copy_free(struct node *node, struct own_copy *own)
 
     check(repair->copies[own->shard] == own);
     repair->copies[own->shard] = NULL;
+    repair->doubting -= own->doubts;
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         if (repair->pulls[i].kind && repair->pulls[i].shard == own->shard)
             repair->pulls[i] = (struct pull){.kind = PULL_NONE};
@@ -289,13 +290,33 @@ void fill_clocks_join(const struct node *node, uint32_t shard, struct clock *int
         clock_join(into, fill.start);
 }
 
-bool owner_serves(const struct node *node, uint32_t shard, uint64_t owner)
+static bool peer_copy_serves(const struct peer_copy *other)
 {
-    const struct own_copy *own = own_copy_find(node, shard);
-    const struct peer_copy *other = own ? peer_copy_find(own, owner) : NULL;
-
     return !other || !other->actor ||
            (other->offer.flags & (OFFER_SERVES | OFFER_WAITS)) == OFFER_SERVES;
+}
+
+void own_copy_doubt(struct node *node, struct own_copy *own)
+{
+    node->repair->doubting -= own->doubts;
+    own->doubts = false;
+    for (uint32_t i = 0; i < own->other_count; i++)
+        own->doubts |= !peer_copy_serves(own->others[i]);
+    node->repair->doubting += own->doubts;
+}
+
+static bool owner_says_it_serves(const struct node *node, uint32_t shard, uint64_t owner)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+
+    return !own || peer_copy_serves(peer_copy_find(own, owner));
+}
+
+// Each read asks this, and the way to a peer's copy is four misses of the processor's cache.
+bool owner_serves(const struct node *node, uint32_t shard, uint64_t owner)
+{
+    check_slow(node->repair->doubting || owner_says_it_serves(node, shard, owner));
+    return !node->repair->doubting || owner_says_it_serves(node, shard, owner);
 }
 
 bool owner_is_complete(const struct node *node, uint32_t shard, uint64_t owner)
@@ -346,10 +367,7 @@ bool replica_is_part(const struct node *node, uint32_t shard)
 
 bool replica_born(const struct node *node, uint32_t shard)
 {
-    struct store_shard replica;
-
-    store_shard(node->store, shard, &replica);
-    return replica.born;
+    return store_is_born(node->store, shard);
 }
 
 bool node_holds(const struct node *node, uint32_t shard)

@@ -50,6 +50,9 @@ struct peer_copy *peer_copy_find(const struct own_copy *own, uint64_t node_id);
 struct peer_copy *peer_copy_take(struct own_copy *own, uint64_t node_id); // a guest is added
 void peer_copy_forget(struct own_copy *own, struct peer_copy *other);     // a guest that has gone
 
+// After a change of what the others have said of their copies.
+void own_copy_doubt(struct node *node, struct own_copy *own);
+
 // Equal in all that is offered but the digests, and these can be compared: a rest is of something
 // that the clock does not have, and what the key holds shows it already.
 bool offers_settled(const struct offer *a, const struct offer *b);

@@ -352,6 +352,7 @@ struct node {
 
     struct table buckets;    // hash of name -> struct bucket
     struct bucket *defaults; // the cluster's; NULL: not asked for yet
+    struct bucket *recent;   // of the others the one that was last looked up; NULL: none
     uint64_t next_upkeep_us;
 
     struct table terms;       // shard -> struct leading: those that this node leads (term.c)

@@ -428,6 +428,7 @@ void offers_turn(struct node *node)
 static void guest_forget(struct node *node, struct own_copy *own, struct peer_copy *guest)
 {
     peer_copy_forget(own, guest);
+    own_copy_doubt(node, own);
     equality_judge(node, own);
 }
 
@@ -493,6 +494,7 @@ static void peer_copy_set(struct node *node, struct own_copy *own, struct peer_c
     other->actor = offers->actor;
     offer_copy(&other->offer, offer);
     other->offer.flags &= ~(uint32_t)(OFFER_ASK | OFFER_WORD | OFFER_ENTERED);
+    own_copy_doubt(node, own);
     own->prune = true;
     own->work = true;
     own_copy_judge(node, own);

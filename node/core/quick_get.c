@@ -52,6 +52,12 @@ static bool is_let_in(struct node *node, const struct event *event, struct commo
            !admission_refusal(node, &origin, &common->request, &text);
 }
 
+// One version that stays: it is shown as it is.
+static bool is_plain(const struct object *object)
+{
+    return object->count == 1 && !object->versions[0].expires_ms;
+}
+
 // Returns how many bytes of values the answer has.
 static size_t answer(struct node *node, const struct event *event, const struct key *key,
                      struct quick_get *get, struct common *common)
@@ -66,7 +72,8 @@ static size_t answer(struct node *node, const struct event *event, const struct 
     request->timeout_ms = get->timeout_ms ? get->timeout_ms : TIMEOUT_MS_DEFAULT;
     if (!common->is_one || !is_let_in(node, event, common) || !at_hand_read(node, key, &found))
         return 0;
-    shown = object_shown(node, &found.object, common->rule);
+    shown =
+        is_plain(&found.object) ? found.object : object_shown(node, &found.object, common->rule);
     get->versions = shown.versions;
     get->version_count = shown.count;
     get->token = found.token;

@@ -76,6 +76,7 @@ struct own_copy {
     uint64_t next_taken;       // the same of `next`
     struct peer_copy **others; // heap: the other owners in order, then guests
     uint32_t other_count;
+    bool doubts;          // one of them has said that it does not serve, and may have gone since
     bool prune;           // something was learnt since the last look
     bool work;            // there may be something to pull
     bool renew;           // nobody can go on with our fill: begin another one
@@ -185,6 +186,7 @@ struct repair {
     uint32_t incomplete;       // shards that we own and cannot serve yet
     uint32_t taking;           // complete ones that need but the word of who had them before
     uint32_t guests;           // shards that we are a guest of
+    uint32_t doubting;         // copies with `doubts`
     uint64_t there_us; // since when all members have been there, guests or not; 0: they are not
     uint32_t cursor;   // next shard to look at for work
     struct pull pulls[PULLS_MAX];

@@ -109,6 +109,9 @@ struct store_shard {
 
 void store_shard(const struct store *store, uint32_t shard, struct store_shard *out);
 
+// Its `born` alone, which each request asks.
+bool store_is_born(const struct store *store, uint32_t shard);
+
 // Declares how many shards the hash is taken modulo (from the topology) and sets the replicas up.
 // Durable at the position. May only grow, by doubling: then each replica becomes two (shards i and
 // i + S), which have seen what it has. Whoever kept a clock asks anew. The same number again does

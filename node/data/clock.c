@@ -334,6 +334,8 @@ bool clock_overlaps(const struct clock *a, const struct clock *b)
 {
     uint32_t at = 0;
 
+    if (a->count == 0) // as the extra context of most keys
+        return false;
     if (runs_below(a, clock_folded(b)))
         return true;
     for (uint32_t i = 0; i < b->count && at < a->count; i++) {

@@ -116,11 +116,6 @@ uint32_t key_shard_behind(uint32_t shard, uint32_t shards)
     return last == UINT64_MAX ? UINT32_MAX : (uint32_t)(bits_reverse(last + 1) & (shards - 1));
 }
 
-uint32_t key_tree_shard(const uint8_t tree_key[TREE_KEY_SIZE], uint32_t shards)
-{
-    return (uint32_t)(bits_reverse(bytes_u64_big(tree_key)) & (shards - 1));
-}
-
 struct key key_of_tree(const uint8_t tree_key[TREE_KEY_SIZE], uint32_t shards)
 {
     struct key key = {.low = bits_reverse(bytes_u64_big(tree_key)),

@@ -4,6 +4,8 @@
 #ifndef NODE_DATA_KEY_H
 #define NODE_DATA_KEY_H
 
+#include "base/bits.h"
+#include "base/bytes.h"
 #include "base/slice.h"
 
 enum {
@@ -69,7 +71,10 @@ void key_shard_last(uint32_t shard, uint32_t shards, uint8_t out[TREE_KEY_SIZE])
 uint32_t key_shard_behind(uint32_t shard, uint32_t shards);
 
 // The shard that a tree key belongs to.
-uint32_t key_tree_shard(const uint8_t tree_key[TREE_KEY_SIZE], uint32_t shards);
+static inline uint32_t key_tree_shard(const uint8_t tree_key[TREE_KEY_SIZE], uint32_t shards)
+{
+    return (uint32_t)(bits_reverse(bytes_u64_big(tree_key)) & (shards - 1));
+}
 
 // The key of a tree key, without its name (bucket and key are empty).
 struct key key_of_tree(const uint8_t tree_key[TREE_KEY_SIZE], uint32_t shards);

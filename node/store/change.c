@@ -21,27 +21,14 @@ static struct change change_of(struct store *store, const struct key *key, struc
     return change;
 }
 
-// Another key of the same hash. What remembers nothing stands in nobody's way, and what has no name
-// is of any.
-static bool is_collision(const struct key *key, const struct store_item *item)
-{
-    return key_is_named(key) && item->bucket.size && !object_is_empty(&item->object) &&
-           (!slice_equal(item->bucket, key->bucket) || !slice_equal(item->key, key->key));
-}
-
 int change_begin(struct store *store, const struct key *key, struct arena *arena,
                  struct change *out)
 {
     struct change change = change_of(store, key, arena);
     struct store_item item;
     struct lookup found;
-    int err = object_find(store, change.tree_key, &found);
+    int err = object_of_key(store, key, change.tree_key, &found, arena, &item);
 
-    if (!err && found.body.size) {
-        err = object_read(store, change.tree_key, &found, arena, &item);
-        if (!err && is_collision(key, &item))
-            err = ERR_COLLISION;
-    }
     if (err)
         return err;
     change.old_position = found.position;

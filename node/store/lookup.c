@@ -115,6 +115,29 @@ int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
     return 0;
 }
 
+// Another key of the same hash. What remembers nothing stands in nobody's way, and what has no name
+// is of any.
+static bool is_collision(const struct key *key, const struct store_item *item)
+{
+    return key_is_named(key) && item->bucket.size && !object_is_empty(&item->object) &&
+           (!slice_equal(item->bucket, key->bucket) || !slice_equal(item->key, key->key));
+}
+
+int object_of_key(struct store *store, const struct key *key, const uint8_t tree_key[TREE_KEY_SIZE],
+                  struct lookup *found, struct arena *arena, struct store_item *out)
+{
+    int err = object_find(store, tree_key, found);
+
+    if (err)
+        return err;
+    if (!found->body.size) {
+        out->object = (struct object){.rest = clock_in(arena)};
+        return 0;
+    }
+    err = object_read(store, tree_key, found, arena, out);
+    return !err && is_collision(key, out) ? ERR_COLLISION : err;
+}
+
 void object_widen(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
                   struct object *object)
 {

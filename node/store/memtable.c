@@ -172,22 +172,28 @@ void memtable_expect_record(const struct memtable_entry *entry)
     expect_bytes(entry->record, entry->size < EXPECT_BYTES ? entry->size : EXPECT_BYTES);
 }
 
-void memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
-                     size_t count)
+size_t memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
+                       size_t count)
 {
     const struct memtable_entry *entries[STORE_EXPECT_MAX];
+    uint64_t hashes[STORE_EXPECT_MAX];
     size_t found = 0;
 
     check(count <= STORE_EXPECT_MAX);
-    for (size_t i = 0; i < count; i++)
-        expect_bytes(slot_at(table, hash_of(tree_keys[i])), 3 * sizeof(struct slot));
     for (size_t i = 0; i < count; i++) {
-        entries[found] = slot_find(table, hash_of(tree_keys[i]), NULL)->entry;
+        hashes[i] = hash_of(tree_keys[i]);
+        expect_bytes(slot_at(table, hashes[i]), 3 * sizeof(struct slot));
+    }
+    for (size_t i = 0; i < count; i++) {
+        entries[found] = slot_find(table, hashes[i], NULL)->entry;
         if (entries[found])
             expect_bytes(entries[found++], sizeof **entries);
+        else
+            memmove(tree_keys[i - found], tree_keys[i], TREE_KEY_SIZE);
     }
     for (size_t i = 0; i < found; i++)
         memtable_expect_record(entries[i]);
+    return count - found;
 }
 
 static void slot_add(struct memtable *table, struct slot slot)

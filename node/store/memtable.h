@@ -36,9 +36,10 @@ struct memtable_entry *memtable_find(const struct memtable *table,
                                      const uint8_t tree_key[TREE_KEY_SIZE]);
 
 // These keys will be looked up: what there is of them comes into the processor's cache at one time,
-// where one search after the other would wait for each. At most STORE_EXPECT_MAX.
-void memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
-                     size_t count);
+// where one search after the other would wait for each. At most STORE_EXPECT_MAX. Leaves those that
+// are not here, and returns how many.
+size_t memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
+                       size_t count);
 
 // The same of an entry's record; the entry itself is read.
 void memtable_expect_record(const struct memtable_entry *entry);

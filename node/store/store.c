@@ -12,49 +12,41 @@
 int store_read(struct store *store, const struct key *key, struct arena *arena,
                struct store_view *out)
 {
-    struct change change;
-    int err = change_begin(store, key, arena, &change);
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct store_item item;
+    struct lookup found;
+    int err;
 
+    check(key->shard < store->shards);
+    key_tree(key, tree_key);
+    err = object_of_key(store, key, tree_key, &found, arena, &item);
     if (err)
         return err;
-    *out = (struct store_view){change.old, change.old_position};
-    object_widen(store, change.tree_key, &out->object);
+    *out = (struct store_view){item.object, found.position};
+    if (store->replicas[key->shard].fill_count)
+        object_widen(store, tree_key, &out->object);
     return 0;
-}
-
-// Leaves those of which the tree will be asked; returns how many.
-static size_t keys_of_tree(const struct store *store, uint8_t (*tree_keys)[TREE_KEY_SIZE],
-                           size_t count)
-{
-    size_t left = 0;
-
-    for (size_t i = 0; i < count; i++) {
-        if (entry_find(store, store->active, tree_keys[i]) ||
-            (store->frozen && entry_find(store, store->frozen, tree_keys[i])))
-            continue;
-        memmove(tree_keys[left++], tree_keys[i], TREE_KEY_SIZE);
-    }
-    return left;
 }
 
 void store_expect(const struct store *store, const struct key *keys, size_t count)
 {
     enum { EXPECT_RUNS = 4 }; // of a shard's clock
     uint8_t tree_keys[STORE_EXPECT_MAX][TREE_KEY_SIZE];
+    size_t left;
 
     check(count <= STORE_EXPECT_MAX);
     for (size_t i = 0; i < count; i++) {
         key_tree(&keys[i], tree_keys[i]);
         expect_bytes(&store->replicas[keys[i].shard], sizeof(struct replica));
     }
-    memtable_expect(store->active, tree_keys, count);
+    left = memtable_expect(store->active, tree_keys, count);
     if (store->frozen)
-        memtable_expect(store->frozen, tree_keys, count);
+        left = memtable_expect(store->frozen, tree_keys, left);
     for (size_t i = 0; i < count; i++) {
         expect_bytes(store->replicas[keys[i].shard].clock.runs, EXPECT_RUNS * sizeof(struct run));
         dot_log_expect(&store->dot_log, keys[i].shard);
     }
-    store->tree->calls->expect(store->tree, tree_keys, keys_of_tree(store, tree_keys, count));
+    store->tree->calls->expect(store->tree, tree_keys, left);
 }
 
 // ---------------------------------------------------------------- applying
@@ -227,6 +219,12 @@ void store_shard(const struct store *store, uint32_t shard, struct store_shard *
         .dots = replica->dots,
         .unknown = replica->unlisted + unknown_in(store, shard),
     };
+}
+
+bool store_is_born(const struct store *store, uint32_t shard)
+{
+    check(shard < store->shards);
+    return store->replicas[shard].born;
 }
 
 uint64_t store_durable(const struct store *store)
