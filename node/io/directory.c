@@ -67,6 +67,8 @@ int directory_open(const struct directory *directory, struct store **out_store,
     place.rebuild = settings->rebuild;
     wanted.interval_ms = settings->durability.interval_ms;
     wanted.ballast_bytes = 2 * wanted.memtable_bytes;
+    if (wanted.step_bytes > wanted.memtable_bytes / 2)
+        wanted.step_bytes = wanted.memtable_bytes / 2;
     if (wanted.segment_bytes < least)
         wanted.segment_bytes = least;
     err = engine_open_directory(&place, &wanted, out_store, out_found);

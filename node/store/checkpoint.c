@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "base/expect.h"
+#include "node/store/checkpoint_job.h"
 #include "node/store/lookup.h"
 #include "node/store/split.h"
 #include "node/store/state.h"
@@ -18,12 +18,6 @@
 
 // The tail holds the dots of a few seconds, and this share of the dot log at most.
 enum { TAIL_MAX = 1 << 16, TAIL_SHARE = 16 };
-
-// Records of an erased shard that one transaction removes.
-enum { PURGE_STEP = 10000 };
-
-// A checkpoint of so many frees megabytes: a transaction more costs little beside it.
-enum { LARGE_OBJECTS = 1024 };
 
 // ---------------------------------------------------------------- gathering
 
@@ -177,6 +171,16 @@ static void objects_gather(struct store *store, struct checkpoint_load *load)
     load->object_count = memtable_list(store->frozen, load->objects);
 }
 
+// A spool has the records once more. That pays where they are less than the pages that one
+// transaction would have to hold.
+static bool is_for_steps(const struct store *store)
+{
+    uint64_t copied = room_copied(store, store->frozen);
+
+    return store->checkpoint.load.object_count > 0 && copied > 2 * store->settings.step_bytes &&
+           copied > memtable_record_bytes(store->frozen);
+}
+
 void checkpoint_freeze(struct store *store)
 {
     struct checkpoint *checkpoint = &store->checkpoint;
@@ -195,7 +199,11 @@ void checkpoint_freeze(struct store *store)
     index_gather(store, &load->index);
     metas_gather(store, load);
     sums_gather(store);
+    load->spool.side = !store->spool.side;
     checkpoint->state = CHECKPOINT_FROZEN;
+    checkpoint->step = is_for_steps(store) ? STEP_HEAD : STEP_WHOLE;
+    checkpoint->step_bytes = store->settings.step_bytes;
+    store->has_spools |= checkpoint->step == STEP_HEAD;
     checkpoint->requested = false;
     checkpoint->tree = store->tree;
 }
@@ -213,173 +221,6 @@ void checkpoint_done(struct checkpoint *checkpoint)
     checkpoint->load = (struct checkpoint_load){0};
 }
 
-// ---------------------------------------------------------------- the job
-
-static int object_write(struct tree *tree, struct memtable_entry *entry)
-{
-    struct slice key = slice_of(entry->tree_key, TREE_KEY_SIZE);
-    int err;
-
-    if (entry->record)
-        err = record_put(tree, TREE_OBJECTS, key, entry->record, entry->size);
-    else
-        err = tree->calls->remove(tree, TREE_OBJECTS, key);
-    if (err)
-        return err;
-    if (entry->record && entry->has_rest)
-        return tree->calls->put(tree, TREE_RESTS, key, slice_of("", 0));
-    return tree->calls->remove(tree, TREE_RESTS, key);
-}
-
-// In the order of their keys entries lie far apart: those that come next are fetched meanwhile, and
-// the records of the nearer ones.
-static int objects_write(struct tree *tree, const struct memtable_order *objects, size_t count)
-{
-    enum { AHEAD = 4 };
-    int err = 0;
-
-    for (size_t i = 0; i < count && !err; i++) {
-        if (i + 2 * AHEAD < count) {
-            expect_bytes(objects[i + 2 * AHEAD].entry, sizeof(struct memtable_entry));
-            memtable_expect_record(objects[i + AHEAD].entry);
-        }
-        err = object_write(tree, objects[i].entry);
-    }
-    return err;
-}
-
-// Of dots, with or without what stands behind their keys.
-static int dot_compare_keys(const void *left, const void *right)
-{
-    return memcmp(left, right, DOT_KEY_SIZE);
-}
-
-static int dots_write(struct tree *tree, struct checkpoint_load *load)
-{
-    int err = 0;
-
-    if (load->dot_count)
-        qsort(load->dots, load->dot_count, sizeof *load->dots, dot_compare_keys);
-    if (load->gone.size)
-        qsort(load->gone.data, load->gone.size / DOT_KEY_SIZE, DOT_KEY_SIZE, dot_compare_keys);
-    for (size_t at = 0; at < load->gone.size && !err; at += DOT_KEY_SIZE)
-        err = tree->calls->remove(tree, TREE_DOTS, slice_of(load->gone.data + at, DOT_KEY_SIZE));
-    for (size_t i = 0; i < load->dot_count && !err; i++) {
-        uint8_t record[TREE_RECORD_HEADER_SIZE + TREE_KEY_SIZE] = {[8] = STORE_FORMAT};
-
-        memcpy(record + TREE_RECORD_HEADER_SIZE, load->dots[i].tree_key, TREE_KEY_SIZE);
-        err = record_put(tree, TREE_DOTS, slice_of(load->dots[i].key, DOT_KEY_SIZE), record,
-                         sizeof record);
-    }
-    return err;
-}
-
-static int records_write(struct tree *tree, struct checkpoint_load *load)
-{
-    size_t at = 0;
-    int err = 0;
-
-    while (at < load->records.size && !err) {
-        uint8_t *head = load->records.data + at;
-        enum tree_table table = head[0];
-        struct slice key = slice_of(head + 6, head[1]);
-        uint32_t size = bytes_u32(head + 2);
-
-        err = size ? record_put(tree, table, key, head + 6 + key.size, size)
-                   : tree->calls->remove(tree, table, key);
-        at += 6 + key.size + size;
-    }
-    return err;
-}
-
-// In transactions of their own, so that the pages which one changes stay few. A crash between them
-// leaves a tree that lacks some of an erased shard's records at a position before the erasing; the
-// log has that erasing on stable storage, and whatever its replay makes of the rest before, it
-// makes nothing of it then.
-static int void_purge(const struct checkpoint *checkpoint, const struct checkpoint_void *gone,
-                      enum tree_table table)
-{
-    struct tree *tree = checkpoint->tree;
-    uint32_t removed;
-    int err;
-
-    do {
-        err = tree->calls->begin(tree);
-        if (err)
-            return err;
-        err = tree->calls->remove_some(tree, table, &gone->range, PURGE_STEP, &removed);
-        if (!err && removed && table == TREE_OBJECTS)
-            err = sums_purge(tree, checkpoint->sums, &checkpoint->load);
-        if (!err && removed)
-            err = tree->calls->commit(tree);
-        if (err || !removed)
-            tree->calls->abort(tree);
-    } while (!err && removed == PURGE_STEP);
-    return err;
-}
-
-static int voids_purge(const struct checkpoint *checkpoint)
-{
-    const struct checkpoint_load *load = &checkpoint->load;
-    int err = 0;
-
-    for (size_t i = 0; i < load->void_count && !err; i++) {
-        err = void_purge(checkpoint, &load->voids[i], TREE_OBJECTS);
-        if (!err)
-            err = void_purge(checkpoint, &load->voids[i], TREE_RESTS);
-    }
-    return err;
-}
-
-// LMDB uses pages that a transaction freed again from the second one after it on, so here is one
-// that changes nothing. Where there is little room the next checkpoint needs those pages; and the
-// file would keep room for two large checkpoints, where one is enough.
-static int pages_free(struct tree *tree, struct checkpoint_load *load)
-{
-    struct slice key = slice_of_text("position");
-    struct slice position =
-        slice_of(load->records.data + load->record_at, load->records.size - load->record_at);
-    int err = tree->calls->begin(tree);
-
-    if (err)
-        return err;
-    err = tree->calls->put(tree, TREE_META, key, position);
-    if (!err)
-        err = tree->calls->commit(tree);
-    if (err)
-        tree->calls->abort(tree);
-    return err == ERR_DISK_FULL || err == ERR_MAP_FULL ? 0 : err; // all is in the tree
-}
-
-static int checkpoint_work(struct tree_job *job)
-{
-    struct checkpoint *checkpoint = (struct checkpoint *)job;
-    struct checkpoint_load *load = &checkpoint->load;
-    struct tree *tree = checkpoint->tree;
-    int err = voids_purge(checkpoint);
-
-    index_write(&load->index);
-    if (!err)
-        err = tree->calls->begin(tree);
-    if (err)
-        return err;
-    memtable_sort(load->objects, load->object_count);
-    err = objects_write(tree, load->objects, load->object_count);
-    if (!err)
-        err = dots_write(tree, load);
-    if (!err)
-        err = records_write(tree, load);
-    if (!err)
-        err = sums_write(tree, checkpoint->sums, load);
-    if (!err)
-        err = tree->calls->commit(tree);
-    if (err)
-        tree->calls->abort(tree);
-    if (!err && (checkpoint->tight || load->object_count >= LARGE_OBJECTS))
-        err = pages_free(tree, load);
-    return err;
-}
-
 // ---------------------------------------------------------------- the states
 
 // Whether the tree lacks anything at all.
@@ -393,7 +234,7 @@ bool checkpoint_due(const struct store *store)
 {
     if (store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store))
         return false;
-    return checkpoint_presses(store) || checkpoint_pages(store) > 0 ||
+    return checkpoint_presses(store) ||
            (store->checkpoint.requested && checkpoint_is_behind(store)) ||
            store->now_ms >= room_due_ms(store);
 }
@@ -409,38 +250,69 @@ static void run(struct store *store)
     store->tree->calls->submit(store->tree, &checkpoint->job);
 }
 
-static void finish(struct store *store)
+// The tree has its new position: with the objects, or with their spool.
+static void position_adopt(struct store *store)
 {
-    struct checkpoint *checkpoint = &store->checkpoint;
+    struct checkpoint_load *load = &store->checkpoint.load;
 
-    check(checkpoint->load.position >= store->covered);
-    if (store->sums)
-        sums_adopt(store->sums);
-    store->covered = checkpoint->load.position;
-    store->marked_clean = checkpoint->clean;
-    store->checkpoints += 1;
-    store->rests_empty = false;
-    store->strip_again = true;
-    for (size_t i = 0; i < checkpoint->load.void_count; i++) {
-        const struct checkpoint_void *gone = &checkpoint->load.voids[i];
-        struct key_range left = gone->range;
+    check(load->position >= store->covered);
+    store->covered = load->position;
+    store->spool = load->spool;
+    store->marked_clean = store->checkpoint.clean;
+    for (size_t i = 0; i < load->void_count; i++) {
+        struct key_range left = load->voids[i].range;
 
         while (!range_is_empty(&left)) {
             struct replica *replica = &store->replicas[range_pass_shard(&left, store->shards)];
 
-            if (replica->erasures == gone->erasures)
+            if (replica->erasures == load->voids[i].erasures)
                 replica->tree_void = false;
         }
     }
-    broken_take(store, buffer_slice(&checkpoint->load.broken));
+    load->void_count = 0;
+    index_written(store, &load->index);
+    log_drop(&store->log, store->covered);
+}
+
+// Takes over what a job has done. Returns whether another one follows, which is prepared then.
+static bool step_adopt(struct store *store)
+{
+    struct checkpoint *checkpoint = &store->checkpoint;
+    struct checkpoint_load *load = &checkpoint->load;
+
+    if (checkpoint->step == STEP_TIDY) {
+        store->has_spools = !load->is_tidy;
+        return false;
+    }
+    if (store->sums)
+        sums_adopt(store->sums);
+    if (checkpoint->step != STEP_OBJECTS)
+        position_adopt(store);
+    broken_take(store, buffer_slice(&load->broken));
+    load->from = load->to;
+    if (load->from < load->object_count) {
+        checkpoint->step = STEP_OBJECTS;
+        sums_gather_more(store);
+        return true;
+    }
+    store->spool.bytes = 0;
+    checkpoint->step = STEP_TIDY;
+    return store->has_spools;
+}
+
+static void finish(struct store *store)
+{
+    struct checkpoint *checkpoint = &store->checkpoint;
+
+    store->checkpoints += 1;
+    store->rests_empty = false;
+    store->strip_again = true;
     store->tree_bytes = store->tree->calls->used(store->tree);
-    index_written(store, &checkpoint->load.index);
     memtable_free(store->frozen);
     store->frozen = NULL;
     relax_later(store, checkpoint->load.object_count);
     checkpoint_done(checkpoint);
     checkpoint->state = CHECKPOINT_IDLE;
-    log_drop(&store->log, store->covered);
     store->log.yields = false;
     store->replayed_bytes = 0;
     room_look(store);
@@ -453,7 +325,7 @@ static int ended(struct store *store, uint64_t now_ms)
 
     if (err == ERR_MAP_FULL)
         err = store->tree->calls->grow(store->tree);
-    else if (!err) {
+    else if (!err && !step_adopt(store)) {
         finish(store);
         return 0;
     }

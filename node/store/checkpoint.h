@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkpoint: one sorted, synced transaction that brings the tree up to a log position.
+// A checkpoint brings the tree up to a log position: in one sorted, synced transaction, or where that
+// would be large in steps (checkpoint_job.h). Each is a job that is running or waiting:
 //
 //     idle ─▶ frozen ─(log synced up to it)─▶ running ─▶ idle
 //                                              ▲  │ map full: grown; disk full: ballast released
@@ -13,6 +14,7 @@
 #include "node/store/dot_log.h"
 #include "node/store/index.h"
 #include "node/store/memtable.h"
+#include "node/store/spool.h"
 #include "node/store/sums.h"
 
 enum checkpoint_state {
@@ -20,6 +22,13 @@ enum checkpoint_state {
     CHECKPOINT_FROZEN,
     CHECKPOINT_RUNNING,
     CHECKPOINT_WAITING,
+};
+
+enum checkpoint_step {
+    STEP_WHOLE,   // all at once
+    STEP_HEAD,    // all but the objects, which are spooled
+    STEP_OBJECTS, // some of those
+    STEP_TIDY,    // spools are removed
 };
 
 struct checkpoint_dot {
@@ -38,6 +47,8 @@ struct checkpoint_void {
 struct checkpoint_load {
     struct memtable_order *objects;
     size_t object_count;
+    size_t from, to;    // of those: what the job under way puts in their places; it sets `to`
+    struct spool spool; // that it writes
     struct checkpoint_dot *dots;
     size_t dot_count;
     struct buffer gone;            // keys of dots that are no longer in the dot log
@@ -51,6 +62,7 @@ struct checkpoint_load {
     size_t size_at; // in `records`: of the last one, see load_begin
     size_t record_at;
     uint64_t position;
+    bool is_tidy; // STEP_TIDY found room for its transactions
 };
 
 struct checkpoint {
@@ -58,6 +70,8 @@ struct checkpoint {
     struct tree *tree;
     struct sums *sums; // NULL: the number of shards was not known yet
     enum checkpoint_state state;
+    enum checkpoint_step step;
+    uint64_t step_bytes;
     struct checkpoint_load load;
     uint64_t retry_at_ms;
     bool requested;

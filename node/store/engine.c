@@ -24,6 +24,7 @@ struct store_settings store_settings_default(void)
         .segment_bytes = 16 << 20,
         .memtable_bytes = 32 << 20,
         .memtable_keys = 100000,
+        .step_bytes = 2 << 20,
         .dot_log_bytes = 64 << 20,
         .map_bytes = 1 << 30,
         .ballast_bytes = 64 << 20,
@@ -49,7 +50,7 @@ static int settings_check(const struct store_settings *settings, const struct di
         what = "the disk has segments of another size: open it with the same size";
     else if (settings->segment_bytes > UINT32_MAX || settings->memtable_bytes > UINT32_MAX)
         what = "segments or memtables are larger than 4 GiB: make them smaller";
-    else if (settings->memtable_keys == 0 || settings->memtable_bytes == 0)
+    else if (settings->memtable_keys == 0 || settings->memtable_bytes == 0 || !settings->step_bytes)
         what = "the memtable has no room: raise its settings";
     if (!what)
         return 0;
@@ -132,7 +133,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     if (store->fatal)
         return;
     strip_some(store);
-    if (store->sums && !store->sums->ahead)
+    if (store->sums && !store->frozen)
         borders_cut(store, 1); // its pages may have to be read, and a request needs several turns
     recount_turn(store);
     count_turn(store);

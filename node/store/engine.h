@@ -34,6 +34,7 @@ struct store_settings {
     uint64_t segment_bytes;  // size of a log segment, at least twice the largest record
     uint64_t memtable_bytes; // starts a checkpoint; two memtables at most
     uint32_t memtable_keys;  // the same, in keys
+    uint64_t step_bytes;     // that one transaction of a large checkpoint writes
     uint64_t dot_log_bytes;  // budget of the dot log, all shards; beyond it the oldest dots go
     uint64_t map_bytes;      // LMDB: size of the map at first
     uint64_t ballast_bytes;  // reserve for a full disk: both memtables fit into it
@@ -48,7 +49,7 @@ struct store_settings {
     void *watch_data;
 };
 
-// Mode sync, 16 MiB segments, 32 MiB or 100,000 keys a memtable, 64 MiB of dots, 1 GiB map, 64 MiB
+// Mode sync, 16 MiB segments, 32 MiB or 100,000 keys a memtable, 2 MiB a step, 64 MiB of dots, 1 GiB map, 64 MiB
 // reserve, 1000 ms, a round an hour, 256 pieces; actor 0.
 struct store_settings store_settings_default(void);
 

@@ -51,6 +51,7 @@ static const struct lmdb_page *route_open(struct lmdb_guard *guard, struct lmdb_
         return page_of(&guard->commit.view, number);
     page = lmdb_page_open_child(&guard->commit.view, parent, number, kind, &guard->flaw);
     route->pages[level] = page ? number : 0;
+    guard->opened += 1;
     return page;
 }
 

@@ -21,6 +21,7 @@ struct lmdb_route {
 struct lmdb_guard {
     struct lmdb_commit commit; // the last one
     struct lmdb_route routes[TREE_TABLES];
+    uint64_t opened;       // pages on the ways to keys: LMDB copies each
     struct lmdb_flaw flaw; // of the call that returned ERR_DAMAGED
 };
 

@@ -44,13 +44,24 @@ static int table_load(struct store *store, enum tree_table table,
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int position_take(struct store *store, struct slice body)
+static int position_take(struct store *store, struct slice name, struct slice record)
 {
-    struct reader reader = reader_of(body);
+    struct slice body;
+    struct reader reader;
+    int err = record_open(TREE_META, name, record, &body);
+    bool spooled = err == ERR_STALE && record.data[TREE_RECORD_HEADER_SIZE - 1] == SPOOLED_FORMAT;
 
+    if (err && !spooled)
+        return err;
+    reader = reader_of(record);
+    (void)reader_slice(&reader, TREE_RECORD_HEADER_SIZE);
     store->covered = reader_u64(&reader);
     store->id = reader_u64(&reader);
-    store->marked_clean = reader_u8(&reader) == 1;
+    store->marked_clean = reader_u8(&reader) == 1 && !spooled;
+    if (spooled) {
+        store->spool.side = reader_u8(&reader);
+        store->spool.bytes = reader_u64(&reader);
+    }
     return reader_finished(&reader) && store->id ? 0 : ERR_DAMAGED;
 }
 
@@ -79,12 +90,15 @@ static int meta_take(struct store *store, struct slice name, struct slice record
     static const struct {
         const char *name;
         int (*take)(struct store *store, struct slice body);
-    } own[] = {{"position", position_take}, {"shards", shards_take}, {"unknown", damaged_take}};
+    } own[] = {{"shards", shards_take}, {"unknown", damaged_take}};
     struct slice body;
     uint32_t shard;
     int err;
 
-    for (int i = 0; i < 3; i++) {
+    store->has_spools |= spool_has_name(name);
+    if (slice_is(name, "position"))
+        return position_take(store, name, record);
+    for (int i = 0; i < 2; i++) {
         if (!slice_is(name, own[i].name))
             continue;
         err = record_open(TREE_META, name, record, &body);
@@ -247,6 +261,8 @@ static int tree_load(struct store *store, struct store_found *found)
         err = sums_load(store);
     if (!err)
         index_open(store);
+    if (!err)
+        err = spool_load(store);
     if (!err)
         guests_relog(store, found->dots_damaged > 0);
     views_end(store);
@@ -421,7 +437,7 @@ int store_load(struct store *store, struct store_found *found)
         found->torn_bytes = recovered.torn_bytes;
         log_drop(&store->log, store->covered);
         store->checkpoint.requested =
-            store->log.segments.size > LIVES_MAX * sizeof(struct log_segment);
+            store->spool.bytes || store->log.segments.size > LIVES_MAX * sizeof(struct log_segment);
         // The last life may have ended before it stripped what it could.
         store->strip_again = true;
     }

@@ -58,6 +58,7 @@ struct memtable {
     struct slot *slots;
     size_t slot_count; // a power of two; a quarter at least are free
     size_t keys;       // entries ever added
+    uint64_t grains;   // of their records
     struct memtable_order *order;
     size_t count;
     size_t capacity;
@@ -167,7 +168,7 @@ struct memtable_entry *memtable_find(const struct memtable *table,
     return slot_find(table, hash_of(tree_key), tree_key)->entry;
 }
 
-void memtable_expect_record(const struct memtable_entry *entry)
+static void memtable_expect_record(const struct memtable_entry *entry)
 {
     expect_bytes(entry->record, entry->size < EXPECT_BYTES ? entry->size : EXPECT_BYTES);
 }
@@ -250,6 +251,7 @@ static void record_replace(struct memtable *table, struct memtable_entry *entry,
         buffer_add(&table->replaced, &old, sizeof old);
     entry->size = (uint32_t)record.size;
     entry->grains = grains_of(record.size);
+    table->grains = table->grains - old.grains + entry->grains;
     entry->record = NULL;
     if (record.size)
         entry->record = memcpy(grains_take(table, entry->grains), record.data, record.size);
@@ -339,6 +341,11 @@ uint64_t memtable_bytes(const struct memtable *table)
            table->slot_count * sizeof *table->slots;
 }
 
+uint64_t memtable_record_bytes(const struct memtable *table)
+{
+    return table->grains * GRAIN;
+}
+
 // ---- in order -----------------------------------------------------------------------------------
 
 static int order_compare(const void *left, const void *right)
@@ -393,6 +400,16 @@ void memtable_sort(struct memtable_order *order, size_t count)
         if (end - i > 1)
             qsort(&order[i], end - i, sizeof *order, order_compare);
     }
+}
+
+void memtable_expect_next(const struct memtable_order *order, size_t count)
+{
+    enum { AHEAD = 4 };
+
+    if (count <= 2 * AHEAD)
+        return;
+    expect_bytes(order[2 * AHEAD].entry, sizeof(struct memtable_entry));
+    memtable_expect_record(order[AHEAD].entry);
 }
 
 size_t memtable_list(const struct memtable *table, struct memtable_order *out)

@@ -41,9 +41,6 @@ struct memtable_entry *memtable_find(const struct memtable *table,
 size_t memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
                        size_t count);
 
-// The same of an entry's record; the entry itself is read.
-void memtable_expect_record(const struct memtable_entry *entry);
-
 // Adds or replaces; the record is copied (an empty slice: erased). `erasures` is the shard's number
 // of now. The entry's position never falls.
 struct memtable_entry *memtable_set(struct memtable *table, const uint8_t tree_key[TREE_KEY_SIZE],
@@ -68,6 +65,9 @@ uint32_t memtable_keys(const struct memtable *table);
 // Bytes of memory, with what replaced records have left.
 uint64_t memtable_bytes(const struct memtable *table);
 
+// Of those the bytes of the newest records, roughly.
+uint64_t memtable_record_bytes(const struct memtable *table);
+
 // The entry with the smallest tree key of a range. Sorts what was added since the last call. NULL
 // when there is none.
 struct memtable_entry *memtable_next(struct memtable *table, const struct key_range *range);
@@ -81,5 +81,9 @@ struct memtable_order {
 // And sorting them.
 size_t memtable_list(const struct memtable *table, struct memtable_order *out);
 void memtable_sort(struct memtable_order *order, size_t count);
+
+// In the order of their keys entries lie far apart. For who is at the first of these: some that come
+// next are fetched into the processor's cache, and the records of the nearer ones.
+void memtable_expect_next(const struct memtable_order *order, size_t count);
 
 #endif

@@ -66,7 +66,12 @@
 //                   records with a rest; 8: then u8 fills (not 0) follows, and of each: u8 1 when
 //                   its cursor has moved, 16 bytes cursor (zeros if not), clock: start; 16: the
 //                   shard was split, and the numbers are guesses
-//     TREE_META     "position": u64 position covered, u64 store id, u8 clean
+//     TREE_META     "position": u64 position covered, u64 store id, u8 clean. While objects
+//                   are spooled (spool.h) it has format 2, which programs without spools refuse,
+//                   and then u8 side and u64 bytes of the spool
+//                   "spooled" + u8 side + u64 number (big-endian): 4,000 of those bytes, or the
+//                   last ones; for each object 16 bytes tree key, varint size (0: it is removed),
+//                   body as in TREE_OBJECTS
 //                   "shards": u32; "unknown": 16 bytes tree key, ...; "m:" + name: value
 //                   "sums": u64 serial, u64 position, u64 records with a rest, u32 broken blocks,
 //                   their first tree keys, and of each piece a u8: 0: no sums, 1: no keys ever, 2:
@@ -89,6 +94,7 @@ enum {
     GROUP_ALIGN = 8,
     TREE_RECORD_HEADER_SIZE = 9,
     STORE_FORMAT = 1,
+    SPOOLED_FORMAT = 2, // of the position alone
 };
 
 struct segment_header {

@@ -145,13 +145,19 @@ static bool round_step(struct store *store, int *err)
     return true;
 }
 
+// The counts of a tree with a spool are those of after it.
+static bool tree_stands(const struct store *store)
+{
+    return store->sums && !store->frozen && !store->spool.bytes;
+}
+
 void recount_turn(struct store *store)
 {
     struct recount *recount = &store->recount;
     uint64_t pause_ms = store->settings.recount_ms;
     int err = 0;
 
-    if (!store->sums || store->sums->ahead || store->now_ms < recount->due_ms)
+    if (!tree_stands(store) || store->now_ms < recount->due_ms)
         return;
     if (part_find(store)) {
         err = part_step(store);
@@ -166,5 +172,5 @@ void recount_turn(struct store *store)
 
 uint64_t recount_due(const struct store *store)
 {
-    return !store->sums || store->sums->ahead ? UINT64_MAX : store->recount.due_ms;
+    return tree_stands(store) ? store->recount.due_ms : UINT64_MAX;
 }

@@ -31,15 +31,22 @@ bool room_is_short(const struct store *store)
     return store->log.full || store->log.reserve_short;
 }
 
-// What a checkpoint of the table takes: its values, in pages of their own where they are large, and
-// copies of the pages that its keys fall on (as in checkpoint_pages).
-static uint64_t need(const struct store *store, const struct memtable *table)
+// Keys are hashes, so k of them fall on about k * n / (k + n) of a tree's n pages: in a large tree
+// on one page each.
+uint64_t room_copied(const struct store *store, const struct memtable *table)
 {
     uint64_t page_bytes = store->tree->page_bytes;
     uint64_t pages = store->tree_bytes / page_bytes + 1;
-    uint64_t keys = table ? memtable_keys(table) : 0;
+    uint64_t keys = memtable_keys(table);
 
-    return table ? 2 * memtable_bytes(table) + keys * pages / (keys + pages) * page_bytes : 0;
+    return keys * pages / (keys + pages) * page_bytes;
+}
+
+// What a checkpoint of the table takes at most: its values, in pages of their own where they are
+// large, and copies of the pages that its keys fall on, or a spool that is smaller than those.
+static uint64_t need(const struct store *store, const struct memtable *table)
+{
+    return table ? 2 * memtable_bytes(table) + room_copied(store, table) : 0;
 }
 
 int room_refusal(const struct store *store)
@@ -76,26 +83,10 @@ uint64_t room_due_ms(const struct store *store)
 // counts as at least.
 enum { LOG_BUDGETS = 4, LOG_MEMTABLE_MIN = 32 << 20 };
 
-// What the pages that one transaction changes may take, in budgets of the memtable.
-enum { PAGE_BUDGETS = 2 };
-
-// Keys are hashes, so k of them fall on about k * n / (k + n) of a tree's n pages: in a large tree
-// on one page each.
-uint32_t checkpoint_pages(const struct store *store)
-{
-    uint32_t page_bytes = store->tree->page_bytes;
-    uint64_t pages = store->tree_bytes / page_bytes;
-    uint64_t keys = memtable_keys(store->active);
-    uint64_t budget = PAGE_BUDGETS * store->settings.memtable_bytes / page_bytes;
-
-    return (uint32_t)(keys * pages / ((keys + pages) * budget + 1));
-}
-
 bool checkpoint_full(const struct store *store)
 {
     return memtable_bytes(store->active) >= store->settings.memtable_bytes ||
-           memtable_keys(store->active) >= store->settings.memtable_keys ||
-           checkpoint_pages(store) > 1;
+           memtable_keys(store->active) >= store->settings.memtable_keys;
 }
 
 // A checkpoint costs what the memtable holds, not what it may hold. So where few keys are written

@@ -21,6 +21,7 @@ struct room {
     uint64_t look_ms; // when the next checkpoint is due, if there is anything for it
 };
 
+struct memtable;
 struct store;
 
 // The tree has changed: looks how much room it has now.
@@ -45,8 +46,7 @@ bool checkpoint_full(const struct store *store);
 // True when what holds up checkpoints must end now.
 bool checkpoint_presses(const struct store *store);
 
-// How many times over the memtable would use up what the tree's changed pages may take: LMDB holds
-// them in memory until the commit, and keeps that memory (relax.h).
-uint32_t checkpoint_pages(const struct store *store);
+// Bytes of the tree's pages that the keys of a memtable fall on. A transaction copies each.
+uint64_t room_copied(const struct store *store, const struct memtable *table);
 
 #endif

@@ -52,6 +52,8 @@ struct store {
     uint64_t id;             // of the store: in segments and tree
     uint64_t covered;        // the tree has everything up to here
     bool marked_clean;       // in the tree
+    struct spool spool;      // that its position names: a memtable has these objects too
+    bool has_spools;         // records of them, be they named or left over
     uint64_t tree_bytes;     // as of the last checkpoint
     uint64_t replayed_bytes; // in the active memtable, from a log that a full disk kept long
 

@@ -66,8 +66,7 @@ static void pass_end(struct store *store, bool empty)
 static bool leaves_room(const struct store *store)
 {
     return !store->frozen || (memtable_bytes(store->active) < store->settings.memtable_bytes / 2 &&
-                              memtable_keys(store->active) < store->settings.memtable_keys / 2 &&
-                              checkpoint_pages(store) == 0);
+                              memtable_keys(store->active) < store->settings.memtable_keys / 2);
 }
 
 static void tree_strip(struct store *store)

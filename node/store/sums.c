@@ -316,6 +316,18 @@ void sums_gather(struct store *store)
     store->broken.changed = false;
 }
 
+// Position, rests and broken blocks stay those of the freezing: what has happened since may not be
+// durable.
+void sums_gather_more(struct store *store)
+{
+    struct checkpoint_load *load = &store->checkpoint.load;
+
+    check(!store->sums->ahead);
+    store->sums->ahead = true;
+    bytes_put_u64(load->sums_head.data + TREE_RECORD_HEADER_SIZE, store->sums->serial + 1);
+    load->sums_head_size += load->broken.size;
+}
+
 bool sums_behind(const struct store *store)
 {
     const struct sums *sums = store->sums;
@@ -363,7 +375,7 @@ int sums_purge(struct tree *tree, struct sums *sums, const struct checkpoint_loa
 
 static void objects_take(struct sums *sums, const struct checkpoint_load *load)
 {
-    for (size_t i = 0; i < load->object_count; i++) {
+    for (size_t i = load->from; i < load->to; i++) {
         const struct memtable_entry *entry = load->objects[i].entry;
 
         if (entry->beneath != (entry->record != NULL))
@@ -380,11 +392,11 @@ static int blocks_look(struct tree *tree, const struct sums *sums, struct checkp
     int err = 0;
 
     load->broken.size = 0; // it may have been tried before
-    for (size_t i = 0; i < load->object_count && !err; i++) {
+    for (size_t i = load->from; i < load->to && !err; i++) {
         const uint8_t *tree_key = load->objects[i].entry->tree_key;
         uint32_t shown;
 
-        if (i > 0 && range_has(&block.keys, tree_key))
+        if (i > load->from && range_has(&block.keys, tree_key))
             continue;
         block_read(sums, tree_key, true, &block);
         if (!block.known)

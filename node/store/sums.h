@@ -92,6 +92,9 @@ struct checkpoint_load;
 // At the freezing of a checkpoint; from now on its job has the sums.
 void sums_gather(struct store *store);
 
+// The same for each further transaction of one that is spooled.
+void sums_gather_more(struct store *store);
+
 // Once it has ended: notes the blocks that its job found broken.
 void broken_take(struct store *store, struct slice keys);
 

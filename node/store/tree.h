@@ -110,6 +110,8 @@ struct tree_calls {
                        uint32_t max, uint32_t *out_removed);
     // What `sum` will give of all keys of a range when the transaction has been committed.
     int (*sum_next)(struct tree *tree, const struct key_range *range, uint32_t *out);
+    // About how many bytes the commit would write for the objects so far. LMDB has them in memory.
+    uint64_t (*changed)(struct tree *tree);
     int (*commit)(struct tree *tree);
     void (*abort)(struct tree *tree);
 
@@ -140,5 +142,15 @@ struct tree {
     const struct tree_calls *calls;
     uint32_t page_bytes; // what a changed record costs at least; the kernel's page when it was made
 };
+
+// Ends a transaction: commits it unless there was an error. Returns that, or the commit's.
+static inline int tree_end(struct tree *tree, int err)
+{
+    if (!err)
+        err = tree->calls->commit(tree);
+    if (err)
+        tree->calls->abort(tree);
+    return err;
+}
 
 #endif

@@ -57,6 +57,7 @@ struct tree_lmdb {
     struct lmdb_ahead ahead;       // of objects; without places: pages are not aligned
     // The thread's.
     MDB_txn *write;
+    uint64_t put_bytes; // by it
     struct lmdb_guard guard;
     struct lmdb_seal seal;            // of the last commit of this life
     MDB_cursor *writers[TREE_TABLES]; // where the last put went; NULL: none yet
@@ -271,6 +272,7 @@ static int lmdb_begin(struct tree *tree)
 
     if (err)
         return err;
+    lmdb->put_bytes = 0;
     guard_must(lmdb,
                lmdb_guard_begin(&lmdb->guard, lmdb->env.seen, file_size(lmdb), lmdb_env_names));
     if (!lmdb_seal_holds(&lmdb->seal, &lmdb->guard.commit.seal))
@@ -307,6 +309,7 @@ static int lmdb_put(struct tree *tree, enum tree_table table, struct slice key, 
     int code;
 
     guard_must(lmdb, lmdb_guard_put(&lmdb->guard, table, key));
+    lmdb->put_bytes += key.size + value.size;
     code = writer_open(lmdb, table);
     if (!code)
         code = mdb_cursor_put(lmdb->writers[table], &name, &content, 0);
@@ -369,6 +372,11 @@ static int lmdb_sum_next(struct tree *tree, const struct key_range *range, uint3
     if (!code)
         *out = sum.sum;
     return lmdb_err(lmdb, code);
+}
+
+static uint64_t lmdb_changed(struct tree *tree)
+{
+    return lmdb_of(tree)->guard.opened * tree->page_bytes + lmdb_of(tree)->put_bytes;
 }
 
 // Reads what was written, which is what the next transaction must find.
@@ -549,10 +557,10 @@ static void lmdb_close(struct tree *tree)
 }
 
 static const struct tree_calls lmdb_calls = {
-    lmdb_get,     lmdb_expect, lmdb_next,        lmdb_sum,      lmdb_turn_end, lmdb_submit,
-    lmdb_poll,    lmdb_wait,   lmdb_grow,        lmdb_adopt,    lmdb_reopen,   lmdb_begin,
-    lmdb_put,     lmdb_remove, lmdb_remove_some, lmdb_sum_next, lmdb_commit,   lmdb_abort,
-    lmdb_compact, lmdb_used,   lmdb_room,        lmdb_close,
+    lmdb_get,   lmdb_expect,  lmdb_next,        lmdb_sum,      lmdb_turn_end, lmdb_submit,
+    lmdb_poll,  lmdb_wait,    lmdb_grow,        lmdb_adopt,    lmdb_reopen,   lmdb_begin,
+    lmdb_put,   lmdb_remove,  lmdb_remove_some, lmdb_sum_next, lmdb_changed,  lmdb_commit,
+    lmdb_abort, lmdb_compact, lmdb_used,        lmdb_room,     lmdb_close,
 };
 
 // ---------------------------------------------------------------- opening

@@ -31,6 +31,7 @@ struct tree_memory {
     bool eager;
     struct tree_array tables[TREE_TABLES];
     struct tree_array changes[TREE_TABLES];
+    uint64_t changed;        // bytes of all that were added to them
     struct tree_record *old; // freed when the turn ends
     struct tree_job *waiting;
     struct tree_job *done;
@@ -186,6 +187,7 @@ static int memory_begin(struct tree *tree)
 
     for (int table = 0; table < TREE_TABLES; table++)
         check(memory->changes[table].count == 0);
+    memory->changed = 0;
     return 0;
 }
 
@@ -196,6 +198,7 @@ static void change_add(struct tree_memory *memory, enum tree_table table,
     struct tree_record **found = record_find(changes, key_of(record));
     size_t at;
 
+    memory->changed += record->key_size + record->value_size;
     if (found) {
         free(*found);
         *found = record;
@@ -351,6 +354,11 @@ static int memory_sum_next(struct tree *tree, const struct key_range *range, uin
     return err;
 }
 
+static uint64_t memory_changed(struct tree *tree)
+{
+    return memory_of(tree)->changed;
+}
+
 static int memory_commit(struct tree *tree)
 {
     struct tree_memory *memory = memory_of(tree);
@@ -463,11 +471,11 @@ static void memory_close(struct tree *tree)
 }
 
 static const struct tree_calls memory_calls = {
-    memory_get,      memory_expect, memory_next,  memory_sum,      memory_turn_end,
-    memory_submit,   memory_poll,   memory_wait,  memory_grow_map, memory_nothing,
-    memory_nothing,  memory_begin,  memory_put,   memory_remove,   memory_remove_some,
-    memory_sum_next, memory_commit, memory_abort, memory_compact,  memory_used,
-    memory_room,     memory_close,
+    memory_get,      memory_expect,  memory_next,   memory_sum,      memory_turn_end,
+    memory_submit,   memory_poll,    memory_wait,   memory_grow_map, memory_nothing,
+    memory_nothing,  memory_begin,   memory_put,    memory_remove,   memory_remove_some,
+    memory_sum_next, memory_changed, memory_commit, memory_abort,    memory_compact,
+    memory_used,     memory_room,    memory_close,
 };
 
 struct tree *tree_memory_new(void)

@@ -62,6 +62,7 @@ static const struct {
     [KNOB_SEGMENT_KIB] = {3, {32, 64, 256}},
     [KNOB_MEMTABLE_KIB] = {3, {8, 32, 256}},
     [KNOB_MEMTABLE_KEYS] = {4, {2, 8, 100, 1000}},
+    [KNOB_STEP_BYTES] = {4, {0, 0, 100, 1000}},
     [KNOB_DOT_LOG_KIB] = {3, {2, 16, 1024}},
     [KNOB_SIBLINGS] = {3, {4, 20, 100}},
     [KNOB_OPERATIONS] = {3, {8, 256, 4096}},

@@ -40,6 +40,7 @@
     X(SEGMENT_KIB, "segment-kib", 16, 16384, "of the log")                                         \
     X(MEMTABLE_KIB, "memtable-kib", 4, 32768, "that start a checkpoint")                           \
     X(MEMTABLE_KEYS, "memtable-keys", 2, 100000, "the same, in keys")                              \
+    X(STEP_BYTES, "step-bytes", 0, 1048576, "of a transaction of a checkpoint; 0: as a node's")    \
     X(DOT_LOG_KIB, "dot-log-kib", 1, 16384, "budget of the dot log")                               \
     X(SIBLINGS, "siblings", 2, 1000, "above which writes are refused")                             \
     X(OPERATIONS, "operations", 4, 4096, "in flight at a node")                                    \

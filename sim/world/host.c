@@ -226,6 +226,8 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->segment_bytes = settings->segment_bytes;
     out->memtable_bytes = settings->memtable_bytes;
     out->memtable_keys = settings->memtable_keys;
+    if (settings->step_bytes)
+        out->step_bytes = settings->step_bytes;
     out->dot_log_bytes = settings->dot_log_bytes;
     out->retry_ms = 200;
     out->recount_ms = 10000;

@@ -74,11 +74,11 @@ busy_ms() {
 
 disk_bytes() { du -sc --block-size=1 "$@" | awk 'END { print $1 }'; }
 
-# begin NODES SHARDS: a cluster with default settings.
+# begin NODES SHARDS [SETTING...]
 begin() {
     progress "starting $1 nodes, $2 shards"
     cluster_init=(--shards "$2")
-    cluster_start scale "$1"
+    cluster_start scale "$1" "${@:3}"
 }
 
 fill() {
@@ -133,8 +133,7 @@ part_memory() {
     say
     head_row --memory 'PUT /s' 'CPU us' 'p99 ms' failed MiB 'tree B'
     for memory in ${MEMORIES:-64M 256M 1G}; do
-        cluster_init=(--shards 256)
-        cluster_start scale 3 --memory "$memory"
+        begin 3 256 --memory "$memory"
         fill "$count" 100 "${bulk[@]}"
         bench_aside put --workload write --w 2 --keys "$count" --connections 64 --depth 16 \
             --duration $((duration * 5))
@@ -386,7 +385,7 @@ watch_trees() {
 part_checkpoint() {
     local peak ended seconds=${full:+120}
     seconds=${CHECKPOINT:-${seconds:-30}}
-    begin 3 256
+    begin 3 256 --memory "${MEMORY:-256M}" # with more they are too rare
     fill "${KEYS:-300000}" 100 "${bulk[@]}"
     progress 'checkpoints: peak'
     bench peak --workload write --w 2 --keys "${KEYS:-300000}" "${small[@]}" --duration "$((duration * 2))"
@@ -400,7 +399,7 @@ part_checkpoint() {
         --rate "$(calc "$peak / 2" %.0f)" --duration "$seconds"
     ended=$(date +%s.%N)
     bench_stop "$watcher"
-    say "**Checkpoints** (3 nodes, ${KEYS:-300000} keys of 100 B): PUT w=2 at half of the"
+    say "**Checkpoints** (3 nodes, ${KEYS:-300000} keys of 100 B, --memory ${MEMORY:-256M}): PUT w=2 at half of the"
     say "peak, $(calc "$peak / 2" %.0f)/s for $seconds s. A second counts as with a checkpoint when a"
     say 'tree was written in it or in the one after it. Medians over the seconds.'
     say

@@ -42,6 +42,8 @@ void random_open(struct world *world, uint64_t seed)
     world->settings = store_settings_default();
     world->settings.segment_bytes = RANDOM_SEGMENT_BYTES;
     world->settings.memtable_bytes = 24 << 10;
+    if (seed % 2) // checkpoints of some objects at a time
+        world->settings.step_bytes = 1 + seed % 997;
     world->settings.retry_ms = 5;
     if (random_below(world, 4) == 0)
         world->settings.interval_ms = 3;

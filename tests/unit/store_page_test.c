@@ -11,17 +11,15 @@
 
 #include <cmocka.h>
 
-// What a checkpoint changes in a large tree is a page for each key: so many bytes of memory.
+// What a checkpoint changes in a large tree is a page for each key.
 static void pages_are_counted_in_the_trees_own_size(void **state)
 {
     static const uint32_t sizes[] = {4 << 10, 16 << 10, 64 << 10};
-    static const uint32_t budgets[] = {0, 1, 7};
     struct kit kit;
     char name[16];
 
     (void)state;
     kit_init(&kit, 1 << 20);
-    kit.store->settings.memtable_bytes = 4 << 20;
     for (int i = 0; i < 1000; i++) {
         kit_key_number(i, name);
         assert_int_equal(kit_put(&kit, name, slice_of_text("v")), 0);
@@ -29,7 +27,7 @@ static void pages_are_counted_in_the_trees_own_size(void **state)
     kit.store->tree_bytes = (uint64_t)1 << 40;
     for (int i = 0; i < 3; i++) {
         kit.tree->page_bytes = sizes[i];
-        assert_int_equal(checkpoint_pages(kit.store), budgets[i]);
+        assert_int_equal(room_copied(kit.store, kit.store->active), 999 * (uint64_t)sizes[i]);
     }
     kit_done(&kit);
 }
