@@ -237,3 +237,12 @@ void request_init(struct request *request, enum method method)
                                 .shards = method == METHOD_CLUSTER_INIT ? SHARDS_DEFAULT : 0,
                                 .replicas = REPLICAS_DEFAULT};
 }
+
+size_t reply_values_size(const struct reply *reply)
+{
+    size_t size = versions_size(reply->versions, reply->version_count);
+
+    for (uint32_t i = 0; i < reply->item_count; i++)
+        size += versions_size(reply->items[i].versions, reply->items[i].version_count);
+    return size;
+}

@@ -477,4 +477,7 @@ struct message {
     struct slice encoded; // applied, when it was read: more of them (node/wire/acks.h)
 };
 
+// Bytes of all values that it has, those of its items too.
+size_t reply_values_size(const struct reply *reply);
+
 #endif

@@ -74,15 +74,6 @@ static void refuse(struct conn *conn, uint32_t id, int err, const char *text)
 
 // --- Replies -------------------------------------------------------------------------------------
 
-static size_t reply_size(const struct reply *reply)
-{
-    size_t size = versions_size(reply->versions, reply->version_count);
-
-    for (uint32_t i = 0; i < reply->item_count; i++)
-        size += versions_size(reply->items[i].versions, reply->items[i].version_count);
-    return size;
-}
-
 // True when there is no room for a reply with so many bytes of values: the client does not read
 // what it asked for.
 static bool has_no_room(const struct conn *conn, size_t size)
@@ -102,7 +93,7 @@ static const char no_memory[] =
 
 static void send_reply(struct conn *conn, uint32_t id, const struct reply *reply)
 {
-    if (!has_no_room(conn, reply_size(reply))) {
+    if (!has_no_room(conn, reply_values_size(reply))) {
         reply_encode(id, reply, stream_output(&conn->stream));
         return;
     }
@@ -368,24 +359,15 @@ static uint32_t take_gets(struct conn *conn, struct slice rest, size_t *out_size
     return count;
 }
 
-// The size of the put in front of the bytes; 0: there is none that can be read in place.
-static size_t read_put(const struct rpc_scan *scan, struct slice rest, struct quick_put *out)
-{
-    size_t size = rpc_scan_is_inside(scan) ? 0 : quick_put_read(rest, out);
-
-    return size <= scan->size_max ? size : 0;
-}
-
 static bool take_put(struct conn *conn, struct slice rest, size_t *out_size)
 {
-    struct wire_request wire;
+    struct wire_request wire = {.refused = 0};
     struct quick_put put;
 
-    *out_size = read_put(&conn->scan, rest, &put);
+    *out_size = quick_put_next(&conn->scan, rest, &put);
     if (!*out_size)
         return false;
     wire.id = put.id;
-    wire.notification = false;
     quick_put_request(&put, &wire.request);
     note_asked(conn);
     start_request(conn, &wire);
@@ -409,23 +391,9 @@ static int take_some(struct conn *conn, struct slice rest, uint32_t *out_gets, s
 static uint32_t look_ahead(const struct conn *conn, struct slice rest)
 {
     struct key keys[STORE_EXPECT_MAX];
-    struct rpc_scan scan = conn->scan;
-    uint32_t requests = 0;
-    size_t count = 0;
+    size_t count = STORE_EXPECT_MAX;
+    uint32_t requests = requests_keys(conn->scan, rest, keys, &count);
 
-    while (rest.size && count < STORE_EXPECT_MAX) {
-        struct quick_put put;
-        size_t size = read_put(&scan, rest, &put);
-
-        if (size)
-            keys[count++] = (struct key){.bucket = put.bucket, .key = put.key};
-        else if (rpc_scan_more(&scan, rest, &size) == 0)
-            count += request_key(slice_of(rest.data, size), &keys[count]);
-        else
-            break;
-        rest = slice_of(rest.data + size, rest.size - size);
-        requests += 1;
-    }
     loop_expect(conn->clients->loop, keys, count);
     return requests;
 }

@@ -27,7 +27,7 @@ int change_begin(struct store *store, const struct key *key, struct arena *arena
     struct change change = change_of(store, key, arena);
     struct store_item item;
     struct lookup found;
-    int err = object_of_key(store, key, change.tree_key, &found, arena, &item);
+    int err = object_of_key(store, key, &found, arena, &item);
 
     if (err)
         return err;

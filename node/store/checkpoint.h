@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkpoint brings the tree up to a log position: in one sorted, synced transaction, or where that
-// would be large in steps (checkpoint_job.h). Each is a job that is running or waiting:
+// A checkpoint brings the tree up to a log position: in one sorted, synced transaction, or where
+// that would be large in steps (checkpoint_job.h). Each is a job that is running or waiting:
 //
 //     idle ─▶ frozen ─(log synced up to it)─▶ running ─▶ idle
 //                                              ▲  │ map full: grown; disk full: ballast released

@@ -126,8 +126,8 @@ static int voids_purge(const struct checkpoint *checkpoint)
     return err;
 }
 
-// The last of the records. With a spool it names that, and so is refused by programs that would miss
-// its objects.
+// The last of the records. With a spool it names that, and so is refused by programs that would
+// miss its objects.
 static int position_write(struct tree *tree, const struct checkpoint_load *load,
                           const struct spool *spool)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the tree's thread does for a checkpoint. One transaction holds a copy of each page that it
-// changes, in memory and then in the file, and the disk is busy with all of them at once. So a large
-// checkpoint goes in steps:
+// changes, in memory and then in the file, and the disk is busy with all of them at once. So a
+// large checkpoint goes in steps:
 //
 //     head: the spool; then position, clocks, dots ─▶ objects ─▶ ... ─▶ objects ─▶ tidy
 //                                                     each with the sums of its blocks

@@ -49,8 +49,8 @@ struct store_settings {
     void *watch_data;
 };
 
-// Mode sync, 16 MiB segments, 32 MiB or 100,000 keys a memtable, 2 MiB a step, 64 MiB of dots, 1 GiB map, 64 MiB
-// reserve, 1000 ms, a round an hour, 256 pieces; actor 0.
+// Mode sync, 16 MiB segments, 32 MiB or 100,000 keys a memtable, 2 MiB a step, 64 MiB of dots,
+// 1 GiB map, 64 MiB reserve, 1000 ms, a round an hour, 256 pieces; actor 0.
 struct store_settings store_settings_default(void);
 
 enum { STORE_ERROR_SIZE = 1024 };

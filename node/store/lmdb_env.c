@@ -319,3 +319,21 @@ void lmdb_env_close(struct lmdb_env *env)
         mdb_env_close(env->env);
     *env = (struct lmdb_env){0};
 }
+
+void lmdb_env_use(const struct lmdb_env *env, struct tree_room *out)
+{
+    enum { META_PAGES = 2 };
+    uint64_t tables[TREE_TABLES];
+    uint64_t used = lmdb_env_tables(env, tables);
+    uint64_t page_bytes;
+    MDB_envinfo info;
+
+    *out = (struct tree_room){0};
+    if (!used || mdb_env_info(env->env, &info) != 0)
+        return;
+    page_bytes = lmdb_env_page_bytes(env);
+    used += META_PAGES * page_bytes;
+    out->small = tree_small_bytes(tables);
+    if ((info.me_last_pgno + 1) * page_bytes > used)
+        out->free = (info.me_last_pgno + 1) * page_bytes - used;
+}

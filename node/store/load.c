@@ -437,10 +437,11 @@ int store_load(struct store *store, struct store_found *found)
         found->torn_bytes = recovered.torn_bytes;
         log_drop(&store->log, store->covered);
         store->checkpoint.requested =
-            store->spool.bytes || store->log.segments.size > LIVES_MAX * sizeof(struct log_segment);
+            store->log.segments.size > LIVES_MAX * sizeof(struct log_segment);
         // The last life may have ended before it stripped what it could.
         store->strip_again = true;
     }
+    store->checkpoint.requested |= store->spool.bytes > 0;
     views_end(store);
     log_recovered_done(&recovered);
     return err;

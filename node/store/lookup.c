@@ -123,15 +123,19 @@ static bool is_collision(const struct key *key, const struct store_item *item)
            (!slice_equal(item->bucket, key->bucket) || !slice_equal(item->key, key->key));
 }
 
-int object_of_key(struct store *store, const struct key *key, const uint8_t tree_key[TREE_KEY_SIZE],
-                  struct lookup *found, struct arena *arena, struct store_item *out)
+int object_of_key(struct store *store, const struct key *key, struct lookup *found,
+                  struct arena *arena, struct store_item *out)
 {
-    int err = object_find(store, tree_key, found);
+    uint8_t tree_key[TREE_KEY_SIZE];
+    int err;
 
+    key_tree(key, tree_key);
+    err = object_find(store, tree_key, found);
     if (err)
         return err;
     if (!found->body.size) {
         out->object = (struct object){.rest = clock_in(arena)};
+        memcpy(out->tree_key, tree_key, TREE_KEY_SIZE);
         return 0;
     }
     err = object_read(store, tree_key, found, arena, out);

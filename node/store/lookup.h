@@ -20,10 +20,10 @@ int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
 int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *found,
                 struct arena *arena, struct store_item *out);
 
-// Both of these for a key that somebody names: where it has no record the object is empty, and
-// nothing else of the item is set. ERR_COLLISION: the record is another key's.
-int object_of_key(struct store *store, const struct key *key, const uint8_t tree_key[TREE_KEY_SIZE],
-                  struct lookup *found, struct arena *arena, struct store_item *out);
+// Both of these for a key that somebody names: where it has no record the item has a tree key,
+// an empty object and nothing else. ERR_COLLISION: the record is another key's.
+int object_of_key(struct store *store, const struct key *key, struct lookup *found,
+                  struct arena *arena, struct store_item *out);
 
 // What is given out has all in its rest that the key has seen beyond the shard's clock.
 void object_widen(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],

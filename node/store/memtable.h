@@ -82,8 +82,8 @@ struct memtable_order {
 size_t memtable_list(const struct memtable *table, struct memtable_order *out);
 void memtable_sort(struct memtable_order *order, size_t count);
 
-// In the order of their keys entries lie far apart. For who is at the first of these: some that come
-// next are fetched into the processor's cache, and the records of the nearer ones.
+// In the order of their keys entries lie far apart. For who is at the first of these: some that
+// come next are fetched into the processor's cache, and the records of the nearer ones.
 void memtable_expect_next(const struct memtable_order *order, size_t count);
 
 #endif

@@ -12,19 +12,17 @@
 int store_read(struct store *store, const struct key *key, struct arena *arena,
                struct store_view *out)
 {
-    uint8_t tree_key[TREE_KEY_SIZE];
     struct store_item item;
     struct lookup found;
     int err;
 
     check(key->shard < store->shards);
-    key_tree(key, tree_key);
-    err = object_of_key(store, key, tree_key, &found, arena, &item);
+    err = object_of_key(store, key, &found, arena, &item);
     if (err)
         return err;
     *out = (struct store_view){item.object, found.position};
     if (store->replicas[key->shard].fill_count)
-        object_widen(store, tree_key, &out->object);
+        object_widen(store, item.tree_key, &out->object);
     return 0;
 }
 

@@ -524,23 +524,9 @@ static uint64_t lmdb_used(struct tree *tree)
     return (uint64_t)lmdb_env_status(&lmdb_of(tree)->env).st_blocks * 512;
 }
 
-// Pages that the last transaction freed count as free, and are used again from the second one after
-// it on. Nothing is free when nobody can tell.
 static void lmdb_room(struct tree *tree, struct tree_room *out)
 {
-    enum { META_PAGES = 2 };
-    const struct lmdb_env *env = &lmdb_of(tree)->env;
-    uint64_t tables[TREE_TABLES];
-    uint64_t used = lmdb_env_tables(env, tables);
-    MDB_envinfo info;
-
-    *out = (struct tree_room){0};
-    if (!used || mdb_env_info(env->env, &info) != 0)
-        return;
-    used += (uint64_t)META_PAGES * tree->page_bytes;
-    out->small = tree_small_bytes(tables);
-    if ((info.me_last_pgno + 1) * tree->page_bytes > used)
-        out->free = (info.me_last_pgno + 1) * tree->page_bytes - used;
+    lmdb_env_use(&lmdb_of(tree)->env, out);
 }
 
 static void lmdb_close(struct tree *tree)

@@ -9,6 +9,7 @@
 
 #include "node/data/message.h"
 #include "node/wire/decoder.h"
+#include "node/wire/rpc.h"
 
 // A request as it arrived.
 struct wire_request {
@@ -31,6 +32,10 @@ int request_decode(struct slice frame, struct wire_decoder *decoder, struct wire
 // Whether a frame that came whole seems to ask for something of one key; its name then. Good for a
 // guess and nothing else: with another method it may be anything.
 bool request_key(struct slice frame, struct key *out);
+
+// The same of the frames in front of the bytes, until there are *count names, which then tells how
+// many. Returns how many frames those are.
+uint32_t requests_keys(struct rpc_scan scan, struct slice bytes, struct key *keys, size_t *count);
 
 // Appends a response frame. With reply->err: "CODE text" in the error slot; the result beside it
 // tells what is known of a get, put or delete (counts, explain), and is nil when nothing is.

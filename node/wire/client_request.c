@@ -278,3 +278,24 @@ bool request_key(struct slice frame, struct key *out)
     *out = key;
     return true;
 }
+
+uint32_t requests_keys(struct rpc_scan scan, struct slice bytes, struct key *keys, size_t *count)
+{
+    uint32_t requests = 0;
+    size_t named = 0;
+
+    for (; bytes.size && named < *count; requests++) {
+        struct quick_put put;
+        size_t size = quick_put_next(&scan, bytes, &put);
+
+        if (size)
+            keys[named++] = (struct key){.bucket = put.bucket, .key = put.key};
+        else if (rpc_scan_more(&scan, bytes, &size) == 0)
+            named += request_key(slice_of(bytes.data, size), &keys[named]);
+        else
+            break;
+        bytes = slice_of(bytes.data + size, bytes.size - size);
+    }
+    *count = named;
+    return requests;
+}

@@ -5,7 +5,6 @@
 
 #include "node/data/key.h"
 #include "node/wire/flat.h"
-#include "node/wire/rpc.h"
 
 enum { FRAME_SIZE = 128 }; // at most, without names, value and token
 
@@ -109,6 +108,13 @@ size_t quick_put_read(struct slice bytes, struct quick_put *out)
         return 0;
     *out = put;
     return (size_t)(reader.at - bytes.data);
+}
+
+size_t quick_put_next(const struct rpc_scan *scan, struct slice bytes, struct quick_put *out)
+{
+    size_t size = rpc_scan_is_inside(scan) ? 0 : quick_put_read(bytes, out);
+
+    return size <= scan->size_max ? size : 0;
 }
 
 void quick_put_request(const struct quick_put *put, struct request *out)

@@ -6,6 +6,7 @@
 
 #include "base/buffer.h"
 #include "node/data/message.h"
+#include "node/wire/rpc.h"
 
 // A put with no more options than these.
 struct quick_put {
@@ -25,6 +26,9 @@ bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *ou
 
 // The frame in front of the bytes. Returns its size; 0: it is no quick put, or is not complete.
 size_t quick_put_read(struct slice bytes, struct quick_put *out);
+
+// The same within a stream: 0 as well while its scan is inside a frame, or beyond its limit.
+size_t quick_put_next(const struct rpc_scan *scan, struct slice bytes, struct quick_put *out);
 
 void quick_put_request(const struct quick_put *put, struct request *out);
 

@@ -131,7 +131,7 @@ part_memory() {
     say "**Against the memory** (3 nodes, $count keys of 100 B): PUT w=2, 64 x 16, for $((duration * 5)) s."
     say 'CPU is of all nodes; MiB is the most RssAnon that a node had meanwhile.'
     say
-    head_row --memory 'PUT /s' 'CPU us' 'p99 ms' failed MiB 'tree B'
+    head_row --memory 'PUT /s' 'CPU us' 'p99 ms' refusals MiB 'tree B'
     for memory in ${MEMORIES:-64M 256M 1G}; do
         begin 3 256 --memory "$memory"
         fill "$count" 100 "${bulk[@]}"
@@ -140,7 +140,7 @@ part_memory() {
         most=$(for ((i = 0; i < duration * 20; i++)); do anonymous && echo && sleep 0.25; done | sort -n | tail -n 1)
         bench_wait put
         row "$memory" "$(got put rate | cut -d. -f1)" "$(got put watched_together.us_each)" \
-            "$(calc "$(got put latency.all.p99_us) / 1000" %.0f)" "$(got put failed)" "$most" \
+            "$(calc "$(got put latency.all.p99_us) / 1000" %.0f)" "$(errors_of put)" "$most" \
             "$(calc "$(disk_bytes "$cluster_dir"/n?/tree) / $count / 3" %.0f)"
         cluster_stop
     done
