@@ -154,7 +154,7 @@ static inline uint8_t *flat_bin(uint8_t *at, struct slice bytes)
     return at + bytes.size;
 }
 
-// "actor:counter"
+// "actor:counter", or nil for none
 static inline uint8_t *flat_dot(uint8_t *at, struct dot dot)
 {
     uint8_t digits[20];
@@ -162,6 +162,10 @@ static inline uint8_t *flat_dot(uint8_t *at, struct dot dot)
     uint64_t left = dot.counter;
     size_t size;
 
+    if (left == 0) {
+        *at = FLAT_NIL;
+        return at + 1;
+    }
     do {
         *--first = (uint8_t)('0' + left % 10);
         left /= 10;
