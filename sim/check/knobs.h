@@ -48,7 +48,7 @@
     X(REPAIR_KEYS, "repair-keys", 1, 1000000, "a second, the same in keys")                        \
     X(PAGE_KEYS, "page-keys", 0, 512, "of a fill while clients ask, where that is fewer; 0: no")   \
     X(DISK_US, "disk-us", 0, 1000000, "a write and its sync")                                      \
-    X(TREE_US, "tree-us", 0, 10000000, "a checkpoint")                                             \
+    X(TREE_US, "tree-us", 0, 10000000, "a checkpoint; each of its steps takes 2000 at most")       \
     X(DELAY_US, "delay-us", 1, 1000000, "of a message")                                            \
     X(TAIL_US, "tail-us", 0, 10000000, "of one message of 64, more than that")                     \
     X(BREAK_MS, "break-ms", 50, 60000, "until a silent link is given up")                          \

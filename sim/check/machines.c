@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/check/machines.h"
 
+// A checkpoint in steps may have hundreds. If each took as long as a slow checkpoint, writers would
+// rightly wait for longer than the checker allows.
+static uint32_t tree_job_us(const uint64_t *at)
+{
+    enum { STEP_US_MAX = 2000 };
+
+    return at[KNOB_STEP_BYTES] && at[KNOB_TREE_US] > STEP_US_MAX ? STEP_US_MAX
+                                                                 : (uint32_t)at[KNOB_TREE_US];
+}
+
 void machines_make(const struct knobs *knobs, struct sim_settings *out)
 {
     const uint64_t *at = knobs->at;
@@ -20,7 +30,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->fill_page_items_shared = (uint32_t)at[KNOB_PAGE_KEYS];
     out->operations_max = (uint32_t)at[KNOB_OPERATIONS];
     out->disk_us = (uint32_t)at[KNOB_DISK_US];
-    out->tree_us = (uint32_t)at[KNOB_TREE_US];
+    out->tree_us = tree_job_us(at);
     out->delay_us = (uint32_t)at[KNOB_DELAY_US];
     out->delay_tail_us = (uint32_t)at[KNOB_TAIL_US];
     out->loss = (uint32_t)at[KNOB_LOSS];
