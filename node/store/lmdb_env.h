@@ -52,8 +52,8 @@ struct stat lmdb_env_status(const struct lmdb_env *env);
 // tell.
 uint64_t lmdb_env_tables(const struct lmdb_env *env, uint64_t tables[TREE_TABLES]);
 
-// Pages that the last transaction freed count as free, and are used again from the second one after
-// it on. Nothing is free when nobody can tell.
+// How its file is used. Pages that the last transaction freed count as free, and are used again
+// from the second one after it on. Nothing is free when nobody can tell.
 void lmdb_env_use(const struct lmdb_env *env, struct tree_room *out);
 
 // Bytes of its pages: that of the kernel under which the file was made, 4, 16 or 64 KiB.
