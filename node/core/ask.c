@@ -123,3 +123,44 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
     trace(poll, "asks %s", node_name_of(node, answer->node));
     node_send(node, answer->node, &message);
 }
+
+int ask_next(const struct node *node, const struct poll *poll)
+{
+    int own = poll_rank(poll, node->settings.self.id);
+
+    if (own >= 0 && poll->answers[own].state == ANSWER_UNASKED)
+        return own;
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (poll->answers[rank].state == ANSWER_UNASKED)
+            return (int)rank;
+    }
+    return -1;
+}
+
+static uint32_t answers_expected(const struct poll *poll)
+{
+    uint32_t count = 0;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        count += (answer->state == ANSWER_WAITING && !answer->busy) || answer->state == ANSWER_OK;
+    }
+    return count;
+}
+
+void ask_enough(struct node *node, struct poll *poll)
+{
+    uint32_t wanted = poll->quorum.needed > poll->quorum.needed_owners ? poll->quorum.needed
+                                                                       : poll->quorum.needed_owners;
+    int rank;
+
+    while (answers_expected(poll) < wanted) {
+        rank = ask_next(node, poll);
+        if (rank < 0)
+            rank = guest_take(node, poll);
+        if (rank < 0)
+            break;
+        ask(node, poll, (uint32_t)rank);
+    }
+}

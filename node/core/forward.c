@@ -3,6 +3,7 @@
 // this node as a guest.
 #include "node/core/forward.h"
 
+#include "node/core/behind.h"
 #include "node/core/bucket.h"
 #include "node/core/confirm.h"
 #include "node/core/copies.h"
@@ -49,7 +50,7 @@ void request_coordinate(struct node *node, const struct origin *origin,
         read_start(node, origin, request, key, &properties);
     else if (request->method == METHOD_EXPIRE)
         expire_start(node, origin, request, key, &properties);
-    else
+    else if (!behind_read_first(node, origin, request, key, &properties))
         put_start(node, origin, request, key, &properties);
 }
 

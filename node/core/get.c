@@ -12,6 +12,7 @@
 #include "node/core/guest.h"
 #include "node/core/operation.h"
 #include "node/core/owners.h"
+#include "node/core/park.h"
 #include "node/core/peers.h"
 #include "node/core/poll.h"
 #include "node/core/range.h"
@@ -36,6 +37,7 @@ struct get {
     bool replied;         // it stays for late answers
     struct buffer merged; // what was replied, for those
     get_fetched *fetched; // of the system's own key: who wants it
+    uint64_t parked;      // .. or the request that waits for it
     get_followed *follow; // a write rests on it
     struct buffer write;  // struct request of that
 };
@@ -167,49 +169,6 @@ static void get_late(struct node *node, struct get *get)
 }
 
 // ---- asking -------------------------------------------------------------------------------------
-
-// The next replica to ask: our own first, then by rank. -1: none is left.
-static int next_unasked(const struct node *node, const struct poll *poll)
-{
-    int own = poll_rank(poll, node->settings.self.id);
-
-    if (own >= 0 && poll->answers[own].state == ANSWER_UNASKED)
-        return own;
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        if (poll->answers[rank].state == ANSWER_UNASKED)
-            return (int)rank;
-    }
-    return -1;
-}
-
-static uint32_t answers_expected(const struct poll *poll)
-{
-    uint32_t count = 0;
-
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        const struct answer *answer = &poll->answers[rank];
-
-        count += (answer->state == ANSWER_WAITING && !answer->busy) || answer->state == ANSWER_OK;
-    }
-    return count;
-}
-
-// Owners first; others only when no owner is left that has not failed.
-static void ask_enough(struct node *node, struct poll *poll)
-{
-    uint32_t wanted = poll->quorum.needed > poll->quorum.needed_owners ? poll->quorum.needed
-                                                                       : poll->quorum.needed_owners;
-    int rank;
-
-    while (answers_expected(poll) < wanted) {
-        rank = next_unasked(node, poll);
-        if (rank < 0)
-            rank = guest_take(node, poll);
-        if (rank < 0)
-            break;
-        ask(node, poll, (uint32_t)rank);
-    }
-}
 
 // Whether an owner has nothing to tell for now, and nobody knows for how long: it is away, does not
 // answer reads yet, or its record is damaged.
@@ -389,7 +348,7 @@ static bool busy_ask(struct node *node, struct poll *poll)
 void get_look(struct node *node, struct op *op)
 {
     struct poll *poll = (struct poll *)op;
-    int rank = next_unasked(node, poll);
+    int rank = ask_next(node, poll);
     bool busy, early;
 
     if (((struct get *)op)->replied)
@@ -474,7 +433,7 @@ void get_start_known(struct node *node, const struct origin *origin, const struc
     }
     op_look_at(node, &poll->op, node->now_us + node->get_hedge.delay_us);
     settle(node, get);
-    rank = known->is_late && op_find(node, id) == &poll->op ? next_unasked(node, poll) : -1;
+    rank = known->is_late && op_find(node, id) == &poll->op ? ask_next(node, poll) : -1;
     if (rank >= 0)
         hedge_ask(node, poll, (uint32_t)rank);
 }
@@ -571,19 +530,41 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
 }
 
 // A quorum, or as many as there are, of owners: nobody stands in.
-void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
-                        get_fetched *fetched, uint64_t *out_id)
+static void internal_begin(struct node *node, struct get *get, get_fetched *fetched)
 {
-    struct get *get = get_new(node, NULL, key, timeout_ms);
     uint32_t quorum = replicas_count(node) / 2 + 1;
-    uint32_t reachable = owners_reachable(node, key->shard);
+    uint32_t reachable = owners_reachable(node, get->poll.key.shard);
 
     if (reachable > 0 && reachable < quorum)
         quorum = reachable;
     get->fetched = fetched;
     get->poll.levels[0] = LEVEL_QUORUM;
-    *out_id = get->poll.op.id;
     get_begin(node, get, quorum, 0);
+}
+
+void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
+                        get_fetched *fetched, uint64_t *out_id)
+{
+    struct get *get = get_new(node, NULL, key, timeout_ms);
+
+    *out_id = get->poll.op.id;
+    internal_begin(node, get, fetched);
+}
+
+static void parked_fetched(struct node *node, const struct poll *poll, int err,
+                           const struct object *merged)
+{
+    (void)err;
+    (void)merged;
+    parked_resume(node, ((const struct get *)poll)->parked);
+}
+
+void get_start_for(struct node *node, const struct key *key, uint32_t timeout_ms, uint64_t parked)
+{
+    struct get *get = get_new(node, NULL, key, timeout_ms);
+
+    get->parked = parked;
+    internal_begin(node, get, parked_fetched);
 }
 
 void get_timed_out(struct node *node, struct op *op)

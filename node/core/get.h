@@ -43,6 +43,10 @@ typedef void get_fetched(struct node *node, const struct poll *poll, int err,
 void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
                         get_fetched *fetched, uint64_t *out_id);
 
+// The same for a parked request (park.h), which is resumed when the read has ended in whatever way.
+// Our own replica has been repaired by then.
+void get_start_for(struct node *node, const struct key *key, uint32_t timeout_ms, uint64_t parked);
+
 // What happens to it (kinds.c).
 void get_answered(struct node *node, struct op *op, uint64_t from, const struct message *message);
 void get_durable(struct node *node, struct op *op); // our own replica's part

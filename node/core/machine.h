@@ -38,6 +38,7 @@ struct peer {
     uint32_t features;          // FEATURE_* that both sides have; 0: no link stands
     uint32_t build;             // the same, when a link last stood
     uint64_t linked_epoch;      // of its record when the link came up
+    uint64_t changed_us;        // when it last came or went, by its link or by gossip; 0: never
     uint64_t forwarded_us;      // since when it owes an answer to a forwarded request
     uint64_t received_us;       // when it last said something, or its link came up
     uint64_t topology_asked_us; // when we last asked it for its record

@@ -15,6 +15,12 @@
 #include "node/core/send.h"
 #include "node/core/users.h"
 
+static void peer_came_or_went(struct node *node, struct peer *peer)
+{
+    peer->changed_us = node->now_us;
+    repair_link(node, peer->id, node_reachable(node, peer->id));
+}
+
 void peer_member(struct node *node, const struct event *event)
 {
     struct peer *peer = peer_take(node, event->member->member.id);
@@ -30,7 +36,7 @@ void peer_member(struct node *node, const struct event *event)
     if (!state_is_gone(before) && state_is_gone(peer->view.state))
         op_peer_gone(node, peer->id);
     if (state_is_gone(before) != state_is_gone(peer->view.state))
-        repair_link(node, peer->id, node_reachable(node, peer->id));
+        peer_came_or_went(node, peer);
     // Its disk was set back to an older copy: it may not be able to ask.
     if (peer->view.epoch < epoch && node->topology && peer->view.epoch < node->topology->epoch)
         cluster_differs(node, peer->id, true);
@@ -64,5 +70,5 @@ void peer_link(struct node *node, const struct event *event)
     } else {
         op_peer_gone(node, peer->id);
     }
-    repair_link(node, peer->id, node_reachable(node, peer->id));
+    peer_came_or_went(node, peer);
 }

@@ -14,6 +14,8 @@ enum {
     ROOM_WAITS_SHARE = 4  // of all that may be in flight, and of their memory, so much may wait
 };
 
+static const uint64_t NO_OPERATION = UINT64_MAX; // none has this id
+
 // The write that has waited for room longest; NULL: none waits.
 static struct parked *room_first(const struct node *node)
 {
@@ -86,6 +88,17 @@ void park_request(struct node *node, const struct origin *origin, const struct r
         return;
     }
     parked_new(node, origin, request, waits_for);
+}
+
+uint64_t park_until_resumed(struct node *node, const struct origin *origin,
+                            const struct request *request)
+{
+    return parked_new(node, origin, request, NO_OPERATION)->id;
+}
+
+void parked_resume(struct node *node, uint64_t id)
+{
+    woken_add(node, id, 0, NULL);
 }
 
 // The ids of those that wait for this operation, in the order in which they came; in the arena.

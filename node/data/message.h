@@ -213,6 +213,8 @@ struct request {
     // status, topology, within the node: the node itself asks, about this member; 0: somebody else
     uint64_t about;
 
+    bool has_read; // a write, within the node: its key has been read for it (core/behind.c)
+
     // expire, within the node: the value as it was read, on its way to be written again
     uint32_t reads;     // how often, beyond the first time
     uint64_t stamp;     // 0: that of now

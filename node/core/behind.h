@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+// A coordinator that may have missed writes reads a key of a type before it writes it.
+#ifndef NODE_CORE_BEHIND_H
+#define NODE_CORE_BEHIND_H
+
+#include "node/core/machine.h"
+
+// True when the write has been parked: it begins anew when our copy has what a quorum of owners
+// knows of its key, or when they have not told in a quarter of its time. False: it may go on.
+bool behind_read_first(struct node *node, const struct origin *origin,
+                       const struct request *request, const struct key *key,
+                       const struct bucket_properties *properties);
+
+#endif
