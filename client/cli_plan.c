@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <uv.h>
 
 enum {
     POLL_MS = 250,
@@ -361,6 +362,21 @@ static bool step_write(const struct cli *cli, struct buffer *out)
     return words;
 }
 
+// Gossip shows a node that has just been started a moment before it is connected.
+static int step_stage(struct quorate_client *client, const char *step, struct quorate_result **out)
+{
+    enum { PAUSE_MS = 100, PATIENCE_MS = 5000 };
+    uint64_t until_ns = uv_hrtime() + PATIENCE_MS * UINT64_C(1000000);
+    int err = quorate_plan_add(client, step, out);
+
+    while (err == ERR_UNAVAILABLE && uv_hrtime() < until_ns) {
+        quorate_result_free(*out);
+        cli_pause(PAUSE_MS);
+        err = quorate_plan_add(client, step, out);
+    }
+    return err;
+}
+
 static int step_add(struct cli *cli, struct quorate_client *client, struct quorate_result **out)
 {
     struct buffer step = {0};
@@ -369,7 +385,7 @@ static int step_add(struct cli *cli, struct quorate_client *client, struct quora
     if (!step_write(cli, &step)) {
         complain("cluster plan: a name or label has no line's end");
         code = err_exit(ERR_INVALID);
-    } else if (quorate_plan_add(client, (const char *)step.data, out)) {
+    } else if (step_stage(client, (const char *)step.data, out)) {
         code = complain_result(*out);
     }
     buffer_done(&step);

@@ -73,49 +73,66 @@ bool plan_is_staged(const struct node *node)
     return staged->id && staged->id != node->topology->plan && staged->text.size;
 }
 
-// Nodes that are there and no members, by id.
-static struct member *joiners_list(struct node *node, uint32_t *out_count)
+static struct joiner joiner_of(struct node *node, const struct peer *peer)
 {
-    struct member *members = arena_alloc(&node->arena, node->peers.count * sizeof *members);
     uint32_t needed = FEATURE_CHANGES | (typed_is_used(node) ? FEATURE_TYPES : 0);
+    struct joiner joiner = {.member = peer->view.member};
+
+    if (peer->cluster && peer->cluster != node->topology->cluster) {
+        joiner.obstacle = "belongs to another cluster";
+    } else if (!node_reachable(node, peer->id)) {
+        joiner.obstacle = "is seen but not connected yet: try again; if that stays, see its log";
+        joiner.passes = true;
+    } else if (!peer_has(node, peer->id, needed)) {
+        joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
+    }
+    return joiner;
+}
+
+// Nodes that are there and no members, by id.
+static struct joiner *joiners_list(struct node *node, uint32_t *out_count)
+{
+    struct joiner *joiners = arena_alloc(&node->arena, node->peers.count * sizeof *joiners);
     const struct peer *peer;
     uint32_t count = 0;
     size_t at = 0;
 
     while ((peer = table_next(&node->peers, &at))) {
-        if (!member_is(node, peer->id) && node_reachable(node, peer->id) &&
-            peer_has(node, peer->id, needed) &&
-            (!peer->cluster || peer->cluster == node->topology->cluster))
-            members[count++] = peer->view.member;
+        if (!member_is(node, peer->id) && !state_is_gone(peer->view.state))
+            joiners[count++] = joiner_of(node, peer);
     }
-    ids_sort(members, count, sizeof *members);
+    ids_sort(joiners, count, sizeof *joiners);
     *out_count = count;
-    return members;
+    return joiners;
 }
 
-struct topology *plan_make(struct node *node, struct slice text, uint32_t *out_shared_hosts,
-                           const char **out_why)
+struct planned plan_make(struct node *node, struct slice text)
 {
-    struct topology *next = topology_next(node->topology);
+    struct planned planned = {.next = topology_next(node->topology)};
     struct steps steps = {.text = text};
 
     steps.seen = joiners_list(node, &steps.seen_count);
-    if (steps_apply(&steps, next, &node->arena, out_shared_hosts, out_why) == 0)
-        return next;
-    topology_free(next);
-    return NULL;
+    planned.err =
+        steps_apply(&steps, planned.next, &node->arena, &planned.shared_hosts, &planned.why);
+    if (planned.err) {
+        topology_free(planned.next);
+        planned.next = NULL;
+    }
+    return planned;
 }
 
 void plan_tell(struct node *node, struct reply *reply)
 {
     struct staged *staged = &node->staged;
-    const char *why;
 
     topology_free(staged->preview);
     staged->preview = NULL;
     if (plan_is_staged(node)) {
+        struct planned planned = plan_make(node, buffer_slice(&staged->text));
+
         reply->steps = arena_copy(&node->arena, buffer_slice(&staged->text));
-        staged->preview = plan_make(node, reply->steps, &reply->shared_hosts, &why);
+        reply->shared_hosts = planned.shared_hosts;
+        staged->preview = planned.next;
     }
     reply->topology = staged->preview ? staged->preview : node->topology;
 }

@@ -20,9 +20,15 @@ void plan_read(struct node *node, const struct key *key);
 // Steps wait to be committed.
 bool plan_is_staged(const struct node *node);
 
-// The next record with these steps made; NULL, and *out_why says which of them cannot be.
-struct topology *plan_make(struct node *node, struct slice steps, uint32_t *out_shared_hosts,
-                           const char **out_why);
+struct planned {
+    struct topology *next; // the caller's; NULL with an error
+    uint32_t shared_hosts;
+    int err;
+    const char *why; // which step cannot be made, in the arena
+};
+
+// The next record with these steps made.
+struct planned plan_make(struct node *node, struct slice steps);
 
 // Fills the reply with the steps that are staged and with what they would lead to.
 void plan_tell(struct node *node, struct reply *reply);

@@ -50,10 +50,8 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
 {
     bool more = plan_is_staged(node);
     struct buffer text = {0};
-    struct topology *next;
+    struct planned planned;
     struct slice steps;
-    uint32_t shared_hosts;
-    const char *why;
 
     if (more)
         buffer_add_slice(&text, buffer_slice(&node->staged.text));
@@ -61,12 +59,12 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
     buffer_add_u8(&text, '\n');
     steps = arena_copy(&node->arena, buffer_slice(&text));
     buffer_done(&text);
-    next = plan_make(node, steps, &shared_hosts, &why);
-    topology_free(next);
-    if (next)
-        plan_store(node, origin, request, more ? node->staged.id : rng_u64(&node->rng) | 1, steps);
+    planned = plan_make(node, steps);
+    topology_free(planned.next);
+    if (planned.err)
+        refuse(node, origin, planned.err, planned.why);
     else
-        refuse(node, origin, ERR_INVALID, why);
+        plan_store(node, origin, request, more ? node->staged.id : rng_u64(&node->rng) | 1, steps);
 }
 
 // ---- committing ---------------------------------------------------------------------------------
@@ -125,16 +123,14 @@ static void record_commit(struct node *node, const struct origin *origin,
 static void plan_commit(struct node *node, const struct origin *origin,
                         const struct request *request, struct slice steps, uint64_t id)
 {
-    uint32_t shared_hosts;
-    const char *why;
-    struct topology *next = plan_make(node, steps, &shared_hosts, &why);
+    struct planned planned = plan_make(node, steps);
 
-    if (!next) {
-        refuse(node, origin, ERR_INVALID, why);
+    if (planned.err) {
+        refuse(node, origin, planned.err, planned.why);
         return;
     }
-    next->plan = id;
-    record_commit(node, origin, request, next);
+    planned.next->plan = id;
+    record_commit(node, origin, request, planned.next);
 }
 
 static void moves_abort(struct node *node, const struct origin *origin,

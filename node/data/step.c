@@ -46,11 +46,20 @@ static int member_find(struct applying *applying, const char *name, uint16_t *ou
                   arena_text(applying->arena, "%s is no member: see quorate cluster status", name));
 }
 
+static int joiner_refuse(struct applying *applying, const struct joiner *joiner)
+{
+    int err = refuse(applying,
+                     arena_text(applying->arena, "%s %s", joiner->member.name, joiner->obstacle));
+
+    return joiner->passes ? ERR_UNAVAILABLE : err;
+}
+
 // The member of that name, also one that is about to leave; or a node that is there joins.
 static int member_join(struct applying *applying, const char *name, uint16_t *out)
 {
     const struct steps *steps = applying->steps;
     struct topology *next = applying->next;
+    const struct joiner *hindered = NULL;
     int at;
 
     if (member_find(applying, name, out) == 0) {
@@ -64,10 +73,14 @@ static int member_join(struct applying *applying, const char *name, uint16_t *ou
         return 0;
     }
     for (uint32_t i = 0; i < steps->seen_count; i++) {
-        struct member member = steps->seen[i];
+        struct member member = steps->seen[i].member;
 
         if (strcmp(member.name, name) != 0)
             continue;
+        if (steps->seen[i].obstacle) { // another one may have the same name
+            hindered = &steps->seen[i];
+            continue;
+        }
         member.role = ROLE_MEMBER;
         at = next_add(next, &member);
         if (at < 0)
@@ -75,6 +88,8 @@ static int member_join(struct applying *applying, const char *name, uint16_t *ou
         *out = (uint16_t)at;
         return 0;
     }
+    if (hindered)
+        return joiner_refuse(applying, hindered);
     return refuse(applying, arena_text(applying->arena,
                                        "no node called %s is seen: start it with --join, then see "
                                        "quorate cluster status",

@@ -12,14 +12,23 @@
 
 enum { STEP_SIZE_MAX = 256, STEPS_SIZE_MAX = 16 << 10 }; // bytes of a step, of all of them
 
+// A node that is no member, and that gossip knows of.
+struct joiner {
+    struct member member;
+    const char
+        *obstacle; // NULL: it can join. Else the rest of a sentence that begins with its name
+    bool passes;   // that obstacle does by itself
+};
+
 struct steps {
-    struct slice text;         // lines; empty ones are passed over
-    const struct member *seen; // nodes that could join: by gossip, not in the record
+    struct slice text; // lines; empty ones are passed over
+    const struct joiner *seen;
     uint32_t seen_count;
 };
 
 // Makes all changes to the next record (data/next.h), heirs included. ERR_INVALID: *out_why says
 // which step is wrong and what would be right, in the arena; `next` is then good for nothing.
+// ERR_UNAVAILABLE: the same, but it may be right in a moment.
 int steps_apply(const struct steps *steps, struct topology *next, struct arena *arena,
                 uint32_t *out_shared_hosts, const char **out_why);
 

@@ -80,12 +80,8 @@ status_sum() {
 # Keys that repair has brought to all nodes so far.
 copied() { status_sum 'repair[.]pulled_items$'; }
 
-plan() { quorate cluster plan "$@" >"$bench_dir/plan" 2>&1; }
-
-# Gossip shows a new node a moment before the link to it is up, which a join needs.
 stage() {
-    if [ "$1" = join ]; then bench_await plan "$@"; else plan "$@"; fi ||
-        bench_fail "$*" "$bench_dir/plan"
+    quorate cluster plan "$@" >"$bench_dir/plan" 2>&1 || bench_fail "$*" "$bench_dir/plan"
 }
 
 # change STEP...: carries it out, with what is staged; sets seconds and brought.

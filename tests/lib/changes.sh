@@ -20,17 +20,6 @@ end() {
 }
 trap end EXIT
 
-# Gossip shows a new node a moment before its links are up, which a join needs. A node that has just
-# been killed counts as alive too, so this ends after five seconds.
-links_await() {
-    local alive
-    alive=$("$quorate" cluster status 2>&1 | grep -c '^n[0-9]* .*alive')
-    for _ in {1..50}; do
-        [ "$(grep -c 'link to .* is up' "$1.log")" -lt $((alive - 1)) ] || return 0
-        sleep 0.1
-    done
-}
-
 # node_join NAME: starts a node and waits until the others see it.
 node_join() {
     "$QUORATE_BIN/quorate-node" --data "$1" --name "$1" --listen 127.0.0.1:0 --gossip 127.0.0.1:0 \
@@ -44,7 +33,6 @@ node_join() {
         }
         sleep 0.1
     done
-    links_await "$1"
 }
 
 # Keys are written and read from now on. A disk that others keep busy may stall for seconds.
