@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 enum { PIECE = 256 << 10 }; // bytes of one call
 
@@ -48,6 +49,7 @@ static void memory_take(struct direct *direct)
 int direct_write(struct direct *direct, int fd, struct slice bytes, uint64_t offset, bool sync)
 {
     size_t kept = (size_t)(offset % DIRECT_BLOCK);
+    bool at_once = kept + bytes.size <= PIECE; // else one sync follows all pieces
     int err = 0;
 
     check(offset == 0 || (offset == direct->end && direct->memory));
@@ -59,13 +61,15 @@ int direct_write(struct direct *direct, int fd, struct slice bytes, uint64_t off
 
         memcpy(direct->memory + kept, bytes.data, some);
         memset(direct->memory + size, 0, whole - size);
-        err = blocks_write(direct, fd, whole, offset - kept, sync ? RWF_DSYNC : 0);
+        err = blocks_write(direct, fd, whole, offset - kept, sync && at_once ? RWF_DSYNC : 0);
         bytes = slice_of(bytes.data + some, bytes.size - some);
         offset += some;
         kept = (size_t)(offset % DIRECT_BLOCK);
         memmove(direct->memory, direct->memory + (size - kept), kept);
     }
     direct->end = offset;
+    if (!err && sync && !at_once && fdatasync(fd) != 0)
+        err = os_err(errno);
     return err;
 }
 

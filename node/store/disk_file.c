@@ -26,7 +26,7 @@
 
 enum {
     NAME_MAX_SIZE = 32,
-    SPARES_MAX = 4 // what a checkpoint of up to 32 MiB drops: none is filled with zeros anew
+    SPARES_FEW = 4 // those that a start keeps, and that the reserve must leave if it can
 };
 
 #define BALLAST "ballast"
@@ -45,6 +45,7 @@ struct file_job {
 struct disk_file {
     struct disk disk;
     uint64_t ballast_bytes; // 0: none
+    uint32_t spares_max;    // what a checkpoint drops: none of it is filled with zeros anew
     bool no_sync;
     bool wants_direct; // segments go past the page cache, where the file system lets them
     int directory;
@@ -330,7 +331,7 @@ static int drop_do(struct disk_file *file, uint64_t id)
     if (is_reusable(file, name) ? renameat(file->directory, name, file->directory, to) != 0
                                 : !file_remove(file, name))
         return os_err(errno);
-    spares_remove(file, SPARES_MAX);
+    spares_remove(file, file->spares_max);
     return sync_directory(file);
 }
 
@@ -347,7 +348,7 @@ static int ballast_do(struct disk_file *file)
     if (size == old)
         return 0;
     more = size < old ? 0 : size - old;
-    for (uint32_t keep = SPARES_MAX; keep > 0 && !room_for(file, more);)
+    for (uint32_t keep = SPARES_FEW + 1; keep > 0 && !room_for(file, more);)
         spares_remove(file, --keep);
     if (!room_for(file, more))
         return ERR_DISK_FULL;
@@ -454,7 +455,7 @@ static int stock_take(struct disk_file *file)
             atomic_fetch_add(&file->used, (uint64_t)status.st_size);
     }
     buffer_done(&names);
-    spares_remove(file, SPARES_MAX);
+    spares_remove(file, SPARES_FEW);
     return err;
 }
 
@@ -466,6 +467,8 @@ int disk_file_open(const char *path, const struct engine_place *place,
 
     file->disk = (struct disk){&file_calls, settings->segment_bytes};
     file->ballast_bytes = settings->ballast_bytes;
+    file->spares_max =
+        (uint32_t)(LOG_MEMTABLES * settings->memtable_bytes / settings->segment_bytes) + SPARES_FEW;
     file->no_sync = place->no_sync;
     file->open_fd = -1;
     // The last block of a segment must not reach beyond it.

@@ -54,6 +54,7 @@ struct store_settings {
 struct store_settings store_settings_default(void);
 
 enum { STORE_ERROR_SIZE = 1024 };
+enum { LOG_MEMTABLES = 4 }; // a log as long as so many memtables calls for a checkpoint
 
 // What a start found.
 struct store_found {

@@ -81,7 +81,7 @@ uint64_t room_due_ms(const struct store *store)
 
 // How often the log may outgrow the memtable before the tree catches up, and how large a memtable
 // counts as at least.
-enum { LOG_BUDGETS = 4, LOG_MEMTABLE_MIN = 32 << 20 };
+enum { LOG_MEMTABLE_MIN = 32 << 20 };
 
 bool checkpoint_full(const struct store *store)
 {
@@ -97,7 +97,7 @@ static uint64_t log_max(const struct store *store)
     uint64_t held = memtable_bytes(store->active);
 
     held = held > LOG_MEMTABLE_MIN ? held : LOG_MEMTABLE_MIN;
-    return LOG_BUDGETS * (held < budget ? held : budget);
+    return LOG_MEMTABLES * (held < budget ? held : budget);
 }
 
 bool checkpoint_presses(const struct store *store)

@@ -15,9 +15,26 @@
 
 #include <cmocka.h>
 #include <fcntl.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 enum { FILE_SIZE = 4 << 20, WRITE_MAX = 600 << 10 };
+
+static bool is_unsynced; // something was written since the last sync
+
+// In the place of the C library's.
+ssize_t pwritev2(int fd, const struct iovec *pieces, int count, off_t offset, int flags)
+{
+    is_unsynced |= !(flags & RWF_DSYNC);
+    return (ssize_t)syscall(SYS_pwritev2, fd, pieces, count, offset, 0, flags);
+}
+
+int fdatasync(int fd)
+{
+    is_unsynced = false;
+    return (int)syscall(SYS_fdatasync, fd);
+}
 
 // -1: not on this file system. The file has no name any more, and two descriptors.
 static int file_make(int *out_plain)
@@ -68,6 +85,8 @@ static void test_pieces_of_any_size(void **state)
                 want[end + i] = (uint8_t)rng_u64(&rng);
             assert_int_equal(
                 direct_write(&direct, fd, slice_of(want + end, size), end, round % 2 == 0), 0);
+            assert_true(is_unsynced == (round % 2 != 0));
+            is_unsynced = false;
             end += size;
             assert_int_equal(direct.end, end);
         }

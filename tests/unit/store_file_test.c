@@ -352,8 +352,40 @@ static void test_what_is_read_is_written_again(void **state)
     site_done(&site);
 }
 
-// A new store is there after a power failure: every directory on the way is synced before the first
-// acknowledgement.
+static void job_await(struct disk *disk, enum disk_op op, uint64_t segment)
+{
+    struct disk_done done;
+
+    disk->calls->submit(disk, &(struct disk_job){.op = op, .segment = segment});
+    assert_true(disk->calls->wait(disk) && disk->calls->poll(disk, &done) && !done.err);
+}
+
+// As many as the log has between two checkpoints wait to be used again, and a start lets most go.
+static void test_dropped_segments_stay_as_spares(void **state)
+{
+    enum { SEGMENT = 4096, KEPT = LOG_MEMTABLES * 2 + 4, MADE = KEPT + 3 };
+    struct store_settings settings = {.segment_bytes = SEGMENT, .memtable_bytes = 2 * SEGMENT};
+    struct engine_place place = {.no_sync = true};
+    struct disk *disk;
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    assert_int_equal(disk_file_open(site.root, &place, &settings, &disk), 0);
+    for (uint64_t segment = 1; segment <= MADE; segment++)
+        job_await(disk, DISK_PREPARE, segment);
+    for (uint64_t segment = 1; segment <= MADE; segment++)
+        job_await(disk, DISK_DROP, segment);
+    assert_int_equal(disk->calls->used(disk), KEPT * SEGMENT);
+    job_await(disk, DISK_PREPARE, MADE + 1);
+    assert_int_equal(disk->calls->used(disk), KEPT * SEGMENT);
+    disk->calls->close(disk);
+    assert_int_equal(disk_file_open(site.root, &place, &settings, &disk), 0);
+    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
+    disk->calls->close(disk);
+    site_done(&site);
+}
+
 // Writes wait for the writer behind one that fails: none of them is done.
 static void test_nothing_is_written_behind_a_failed_write(void **state)
 {
@@ -385,6 +417,8 @@ static void test_nothing_is_written_behind_a_failed_write(void **state)
     site_done(&site);
 }
 
+// A new store is there after a power failure: every directory on the way is synced before the first
+// acknowledgement.
 static void test_new_directories_are_synced(void **state)
 {
     struct site site;
@@ -433,6 +467,7 @@ int main(void)
         cmocka_unit_test(test_erased_shards_leave_the_tree),
         cmocka_unit_test(test_large_checkpoints_use_freed_pages_at_once),
         cmocka_unit_test(test_what_is_read_is_written_again),
+        cmocka_unit_test(test_dropped_segments_stay_as_spares),
         cmocka_unit_test(test_nothing_is_written_behind_a_failed_write),
         cmocka_unit_test(test_new_directories_are_synced),
         cmocka_unit_test(test_mode_interval_writes_and_syncs),
