@@ -238,10 +238,14 @@ ifeq ($(COMPILER),clang)
 # for values of an enumeration there; the versions before it, and gcc, do not.
 WARNINGS += -Wno-enum-float-conversion
 endif
+ifeq ($(COMPILER) $(shell uname -m),gcc x86_64)
+# gcc clears and copies structs of some hundred bytes with `rep`, which is slow to start.
+TUNING := -mstringop-strategy=libcall
+endif
 LLHTTP_HEADERS := /usr/share/include/llhttp
 FLAGS    := -std=c17 -ffp-contract=off -D_GNU_SOURCE -DQUORATE_VERSION='"$(VERSION)"' -I. -Ibuild/gen \
             -isystem $(LLHTTP_HEADERS) $(WARNINGS) \
-            $(FLAGS_$(CFG)) $(SANITIZE_$(CFG)) -pthread $(CPPFLAGS) $(CFLAGS)
+            $(FLAGS_$(CFG)) $(TUNING) $(SANITIZE_$(CFG)) -pthread $(CPPFLAGS) $(CFLAGS)
 LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(LDFLAGS)
 
 # The node is optimized as a whole at link time (a tenth less time of its own; LTO= turns it off);

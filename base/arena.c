@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ARENA_ALIGN = 16, ARENA_CHUNK_MIN = 16 << 10, ARENA_KEEP_MAX = 256 << 10 };
+enum { ARENA_CHUNK_MIN = 16 << 10, ARENA_KEEP_MAX = 256 << 10 };
 
 struct arena_chunk {
     struct arena_chunk *older;
@@ -15,34 +15,30 @@ struct arena_chunk {
     _Alignas(ARENA_ALIGN) uint8_t data[];
 };
 
-static void chunk_add(struct arena *arena, size_t size)
+static void chunk_begin(struct arena *arena, struct arena_chunk *chunk)
 {
+    arena->chunk = chunk;
+    arena->next = chunk ? chunk->data : NULL;
+    arena->left = chunk ? chunk->size : 0;
+}
+
+void arena_grow(struct arena *arena, size_t size)
+{
+    size_t rounded = arena_rounded(size);
     size_t want = arena->chunk ? arena->chunk->size * 2 : ARENA_CHUNK_MIN;
     struct arena_chunk *chunk;
 
+    check(rounded >= size);
+    if (arena->chunk && rounded <= arena->left)
+        return;
     if (want > ARENA_KEEP_MAX)
         want = ARENA_KEEP_MAX;
-    if (want < size)
-        want = size;
+    if (want < rounded)
+        want = rounded;
     chunk = memory_grow(NULL, sizeof *chunk + want);
     chunk->older = arena->chunk;
     chunk->size = want;
-    arena->chunk = chunk;
-    arena->used = 0;
-}
-
-void *arena_alloc(struct arena *arena, size_t size)
-{
-    size_t rounded = (size + ARENA_ALIGN - 1) & ~(size_t)(ARENA_ALIGN - 1);
-    void *piece;
-
-    check(rounded >= size);
-    if (!arena->chunk || arena->chunk->size - arena->used < rounded)
-        chunk_add(arena, rounded);
-    piece = arena->chunk->data + arena->used;
-    arena->used += rounded;
-    arena->total += rounded;
-    return piece;
+    chunk_begin(arena, chunk);
 }
 
 void *arena_new(struct arena *arena, size_t size)
@@ -91,7 +87,6 @@ void arena_reset(struct arena *arena)
 {
     struct arena_chunk *newest = arena->chunk;
 
-    arena->used = 0;
     arena->total = 0;
     if (!newest)
         return;
@@ -99,8 +94,9 @@ void arena_reset(struct arena *arena)
     newest->older = NULL;
     if (newest->size > ARENA_KEEP_MAX) {
         free(newest);
-        arena->chunk = NULL;
+        newest = NULL;
     }
+    chunk_begin(arena, newest);
 }
 
 void arena_done(struct arena *arena)

@@ -6,19 +6,39 @@
 
 #include "base/slice.h"
 
+enum { ARENA_ALIGN = 16 };
+
 struct arena_chunk;
 
 struct arena {
     struct arena_chunk *chunk; // the one being filled; older ones are linked behind it
-    size_t used;               // bytes handed out of `chunk`
+    uint8_t *next;             // what has not been handed out of `chunk`
+    size_t left;               // bytes of that
     size_t total;              // bytes handed out since the last reset
 };
 
 // A zeroed arena is ready to use; no _init is needed.
 void arena_done(struct arena *arena);
 
+// Makes room for `size` bytes where there may be too little; arena_alloc calls it.
+void arena_grow(struct arena *arena, size_t size);
+
+static inline size_t arena_rounded(size_t size)
+{
+    return (size + ARENA_ALIGN - 1) & ~(size_t)(ARENA_ALIGN - 1);
+}
+
 // Aligned to 16 bytes, not zeroed, valid until the next reset. Never NULL.
-void *arena_alloc(struct arena *arena, size_t size);
+static inline void *arena_alloc(struct arena *arena, size_t size)
+{
+    if (size >= arena->left)
+        arena_grow(arena, size);
+    size = arena_rounded(size);
+    arena->next += size;
+    arena->left -= size;
+    arena->total += size;
+    return arena->next - size;
+}
 
 // The same, zeroed.
 void *arena_new(struct arena *arena, size_t size);

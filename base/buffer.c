@@ -51,21 +51,20 @@ void buffer_drop(struct buffer *buffer, size_t size)
     buffer->size -= size;
 }
 
-uint64_t reader_varint_long(struct reader *reader)
+struct varint varint_read(struct slice bytes)
 {
+    size_t size = bytes.size < VARINT_SIZE_MAX ? bytes.size : VARINT_SIZE_MAX;
     uint64_t value = 0;
 
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = reader_u8(reader);
-        bool overflow = shift == 63 && byte > 1;
-        bool padded = shift > 0 && byte == 0;
+    for (size_t i = 0; i < size; i++) {
+        uint8_t byte = bytes.data[i];
 
-        if (reader->failed || overflow || padded)
+        value |= (uint64_t)(byte & 0x7f) << (7 * i);
+        if (byte >= 0x80)
+            continue;
+        if ((i > 0 && byte == 0) || (i == VARINT_SIZE_MAX - 1 && byte > 1)) // padded, too large
             break;
-        value |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80)
-            return value;
+        return (struct varint){value, i + 1};
     }
-    reader->failed = true;
-    return 0;
+    return (struct varint){0};
 }

@@ -65,18 +65,15 @@ static inline void buffer_add_u64(struct buffer *buffer, uint64_t value)
     buffer->size += 8;
 }
 
-// 1..10 bytes.
+// What was written into reserved room, up to here, is in use.
+static inline void buffer_end_at(struct buffer *buffer, const uint8_t *end)
+{
+    buffer->size = (size_t)(end - buffer->data);
+}
+
 static inline void buffer_add_varint(struct buffer *buffer, uint64_t value)
 {
-    uint8_t *at = buffer_reserve(buffer, 10);
-    size_t size = 0;
-
-    while (value >= 0x80) {
-        at[size++] = (uint8_t)(value | 0x80);
-        value >>= 7;
-    }
-    at[size++] = (uint8_t)value;
-    buffer->size += size;
+    buffer_end_at(buffer, bytes_put_varint(buffer_reserve(buffer, VARINT_SIZE_MAX), value));
 }
 
 void buffer_add_format(struct buffer *buffer, const char *format, ...)
@@ -159,15 +156,27 @@ static inline uint64_t reader_u64(struct reader *reader)
     return piece.size ? bytes_u64(piece.data) : 0;
 }
 
-// The rest of reader_varint: whatever is not one byte.
-uint64_t reader_varint_long(struct reader *reader);
+struct varint {
+    uint64_t value;
+    size_t size; // bytes; 0: it is none
+};
 
-// Only the shortest spelling is accepted.
+// The one in front of the bytes. Only the shortest spelling is accepted.
+struct varint varint_read(struct slice bytes);
+
+// No call is given the reader, so that one in a variable can stay in registers.
 static inline uint64_t reader_varint(struct reader *reader)
 {
-    if (reader->at < reader->end && *reader->at < 0x80 && !reader->failed)
+    size_t left = reader->failed ? 0 : reader_left(reader);
+    struct varint varint;
+
+    if (left && *reader->at < 0x80)
         return *reader->at++; // most are one byte
-    return reader_varint_long(reader);
+    varint = varint_read(slice_of(reader->at, left));
+    reader->failed = varint.size == 0;
+    if (varint.size)
+        reader->at += varint.size;
+    return varint.value;
 }
 
 // True when nothing failed and nothing is left.

@@ -151,10 +151,22 @@ void text_add_json(struct buffer *out, struct slice utf8)
     buffer_add_u8(out, '"');
 }
 
+// Eight digits at once: each half of a byte moves into a byte of its own, and becomes a digit.
+static uint64_t hex_digits(uint32_t number)
+{
+    const uint64_t ones = 0x0101010101010101;
+    uint64_t halves = number;
+
+    halves = (halves | halves << 16) & 0x0000ffff0000ffff;
+    halves = (halves | halves << 8) & 0x00ff00ff00ff00ff;
+    halves = (halves | halves << 4) & 0x0f0f0f0f0f0f0f0f;
+    return halves + '0' * ones + ((halves + 6 * ones) >> 4 & ones) * ('a' - '9' - 1);
+}
+
 void text_write_id(uint64_t id, uint8_t out[TEXT_ID_SIZE])
 {
-    for (unsigned i = 0; i < TEXT_ID_SIZE; i++)
-        out[i] = (uint8_t) "0123456789abcdef"[id >> (60 - 4 * i) & 15];
+    bytes_put_u64_big(out, hex_digits((uint32_t)(id >> 32)));
+    bytes_put_u64_big(out + 8, hex_digits((uint32_t)id));
 }
 
 int text_read_id(struct slice text, uint64_t *out)

@@ -18,7 +18,8 @@ enum {
 void key_name(uint64_t key, uint8_t out[KEY_NAME_SIZE])
 {
     (void)memcpy(out, "user", 4);
-    for (unsigned i = KEY_NAME_SIZE; i > 4; i--) {
+    (void)memset(out + 4, '0', KEY_NAME_SIZE - 4);
+    for (unsigned i = KEY_NAME_SIZE; i > 4 && key; i--) {
         out[i - 1] = (uint8_t)('0' + key % 10);
         key /= 10;
     }

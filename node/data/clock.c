@@ -27,6 +27,9 @@
 
 enum { RUNS_MIN = 4, JOIN_FEW = 4 };
 
+// Most clocks have a run for each of three owners: so few are looked at one after the other.
+enum { SCAN_MAX = 4 };
+
 static_assert(sizeof(struct run) == 3 * sizeof(uint64_t), "runs are compared as bytes");
 
 struct clock clock_in(struct arena *arena)
@@ -48,13 +51,11 @@ int dot_compare(struct dot a, struct dot b)
     return a.counter < b.counter ? -1 : a.counter > b.counter;
 }
 
-static void runs_reserve(struct clock *clock, uint32_t need)
+static void runs_grow(struct clock *clock, uint32_t need)
 {
     uint32_t capacity = clock->capacity * 2;
     struct run *runs;
 
-    if (need <= clock->capacity)
-        return;
     if (capacity < need)
         capacity = need < RUNS_MIN ? RUNS_MIN : need;
     if (clock->arena) {
@@ -68,6 +69,12 @@ static void runs_reserve(struct clock *clock, uint32_t need)
     clock->capacity = capacity;
 }
 
+static inline void runs_reserve(struct clock *clock, uint32_t need)
+{
+    if (need > clock->capacity)
+        runs_grow(clock, need);
+}
+
 // True when the run ends before the dot.
 static inline bool run_before(const struct run *run, uint64_t actor, uint64_t counter)
 {
@@ -75,9 +82,9 @@ static inline bool run_before(const struct run *run, uint64_t actor, uint64_t co
 }
 
 // Of runs[low..high) the first that does not end before the dot, `high` when all do.
-static uint32_t run_find(const struct run *runs, uint32_t low, uint32_t high, struct dot dot)
+static inline uint32_t run_find(const struct run *runs, uint32_t low, uint32_t high, struct dot dot)
 {
-    while (low < high) {
+    while (high - low > SCAN_MAX) {
         uint32_t middle = low + (high - low) / 2;
 
         if (run_before(&runs[middle], dot.actor, dot.counter))
@@ -85,11 +92,13 @@ static uint32_t run_find(const struct run *runs, uint32_t low, uint32_t high, st
         else
             high = middle;
     }
+    while (low < high && run_before(&runs[low], dot.actor, dot.counter))
+        low += 1;
     return low;
 }
 
 // The same, for a walk in order: looks near `low` first, then twice as far each time.
-static uint32_t run_seek(const struct clock *clock, uint32_t low, struct dot dot)
+static uint32_t run_gallop(const struct clock *clock, uint32_t low, struct dot dot)
 {
     uint32_t step = 1;
     uint32_t at = low;
@@ -100,6 +109,13 @@ static uint32_t run_seek(const struct clock *clock, uint32_t low, struct dot dot
         step *= 2;
     }
     return run_find(clock->runs, low, at, dot);
+}
+
+static inline uint32_t run_seek(const struct clock *clock, uint32_t low, struct dot dot)
+{
+    if (clock->count - low > SCAN_MAX)
+        return run_gallop(clock, low, dot);
+    return run_find(clock->runs, low, clock->count, dot);
 }
 
 // How many runs are of lesser actors.
@@ -155,7 +171,7 @@ static inline bool run_reaches(const struct run *left, const struct run *right)
 }
 
 // Adds a run; `at` is the first run of the clock that does not end before the dot in front of it.
-static void run_insert(struct clock *clock, uint32_t at, struct run run)
+static void run_put(struct clock *clock, uint32_t at, struct run run)
 {
     uint32_t to = at;
 
@@ -171,6 +187,18 @@ static void run_insert(struct clock *clock, uint32_t at, struct run run)
     if (era_is_first(run.actor))
         runs_drop_below(clock, run.actor);
     check_slow(clock_valid(clock));
+}
+
+// The same. Nearly always it goes on where the only run of its actor ends.
+static inline void run_insert(struct clock *clock, uint32_t at, struct run run)
+{
+    struct run *there = at < clock->count ? &clock->runs[at] : NULL;
+
+    if (!there || there->actor != run.actor || there->first > run.first ||
+        (at + 1 < clock->count && there[1].actor == run.actor))
+        run_put(clock, at, run);
+    else if (there->last < run.last)
+        there->last = run.last;
 }
 
 bool clock_add(struct clock *clock, struct dot dot)
@@ -305,7 +333,9 @@ void clock_copy(struct clock *into, const struct clock *from)
 {
     into->count = 0;
     runs_reserve(into, from->count);
-    if (from->count)
+    if (from->count == 1)
+        into->runs[0] = from->runs[0];
+    else if (from->count)
         memcpy(into->runs, from->runs, from->count * sizeof *from->runs);
     into->count = from->count;
 }
@@ -369,42 +399,53 @@ uint64_t clock_last(const struct clock *clock, uint64_t actor)
     return at > 0 && clock->runs[at - 1].actor == actor ? clock->runs[at - 1].last : 0;
 }
 
-// How many runs from `at` on belong to the actor of runs[at].
-static uint32_t actor_runs(const struct clock *clock, uint32_t at)
+// Where the runs end that have the actor of this one.
+static inline const struct run *actor_end(const struct run *run, const struct run *end)
 {
-    uint32_t end = at + 1;
+    const struct run *next = run + 1;
 
-    while (end < clock->count && clock->runs[end].actor == clock->runs[at].actor)
-        end += 1;
-    return end - at;
+    while (next < end && next->actor == run->actor)
+        next += 1;
+    return next;
+}
+
+static uint8_t *actor_encode(const struct run *run, const struct run *end, uint8_t *at)
+{
+    uint64_t last = run->first == 1 ? run->last : 0;
+
+    bytes_put_u64(at, run->actor);
+    at = bytes_put_varint(at + 8, last);
+    run += last != 0;
+    at = bytes_put_varint(at, (uint64_t)(end - run));
+    for (; run < end; last = run++->last) {
+        at = bytes_put_varint(at, run->first - last - 2);
+        at = bytes_put_varint(at, run->last - run->first);
+    }
+    return at;
 }
 
 void clock_encode(const struct clock *clock, struct buffer *out)
 {
-    uint64_t actors = 0;
+    enum { RUN_SIZE_MAX = 8 + 4 * VARINT_SIZE_MAX }; // with an actor of its own
+    const struct run *run = clock->runs;
+    uint32_t count = clock->count;
+    uint8_t *at = buffer_reserve(out, VARINT_SIZE_MAX + (size_t)count * RUN_SIZE_MAX);
+    uint64_t actors = count > 0;
 
-    for (uint32_t i = 0; i < clock->count; i += actor_runs(clock, i))
-        actors += 1;
-    buffer_add_varint(out, actors);
-    for (uint32_t i = 0; i < clock->count;) {
-        uint32_t end = i + actor_runs(clock, i);
-        uint64_t last = clock->runs[i].first == 1 ? clock->runs[i].last : 0;
+    for (uint32_t i = 1; i < count; i++)
+        actors += run[i].actor != run[i - 1].actor;
+    at = bytes_put_varint(at, actors);
+    for (const struct run *end = count ? run + count : run; run != end;) {
+        const struct run *next = actor_end(run, end);
 
-        buffer_add_u64(out, clock->runs[i].actor);
-        buffer_add_varint(out, last);
-        i += last ? 1 : 0;
-        buffer_add_varint(out, end - i);
-        for (; i < end; i++) {
-            const struct run *run = &clock->runs[i];
-
-            buffer_add_varint(out, run->first - last - 2);
-            buffer_add_varint(out, run->last - run->first);
-            last = run->last;
-        }
+        at = actor_encode(run, next, at);
+        run = next;
     }
+    buffer_end_at(out, at);
 }
 
-static int run_decode(struct reader *reader, struct clock *out, uint64_t actor, uint64_t last)
+static inline int run_decode(struct reader *reader, struct clock *out, uint64_t actor,
+                             uint64_t last)
 {
     uint64_t gap = reader_varint(reader);
     uint64_t more = reader_varint(reader);
@@ -418,7 +459,7 @@ static int run_decode(struct reader *reader, struct clock *out, uint64_t actor, 
     return 0;
 }
 
-static int actor_decode(struct reader *reader, struct clock *out)
+static inline int actor_decode(struct reader *reader, struct clock *out)
 {
     uint64_t before = out->count ? out->runs[out->count - 1].actor : 0;
     uint64_t actor = reader_u64(reader);
@@ -442,16 +483,18 @@ static int actor_decode(struct reader *reader, struct clock *out)
 
 int clock_decode(struct reader *reader, struct clock *out)
 {
-    uint64_t actors = reader_varint(reader);
+    struct reader near = *reader; // which no store to a run can change
+    uint64_t actors = reader_varint(&near);
+    int err = near.failed ? ERR_PROTOCOL : 0;
 
     check(out->count == 0);
-    for (uint64_t i = 0; i < actors; i++) {
-        if (actor_decode(reader, out)) {
-            clock_done(out);
-            return ERR_PROTOCOL;
-        }
-    }
-    return reader->failed ? ERR_PROTOCOL : 0;
+    for (uint64_t i = 0; i < actors && !err; i++)
+        err = actor_decode(&near, out);
+    if (err)
+        clock_done(out);
+    reader->at = near.at;
+    reader->failed = near.failed;
+    return err;
 }
 
 bool clock_valid(const struct clock *clock)

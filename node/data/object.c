@@ -155,29 +155,40 @@ void object_copy(struct arena *arena, const struct object *from, struct object *
     *out = copy;
 }
 
+static void version_encode(const struct version *version, struct buffer *out)
+{
+    enum { HEAD_SIZE_MAX = 2 * 8 + 3 * VARINT_SIZE_MAX };
+    struct slice value = version->value;
+    uint8_t *at = buffer_reserve(out, HEAD_SIZE_MAX + value.size);
+
+    bytes_put_u64(at, version->dot.actor);
+    at = bytes_put_varint(at + 8, version->dot.counter);
+    bytes_put_u64(at, version->stamp);
+    at = bytes_put_varint(at + 8, version->expires_ms);
+    at = bytes_put_varint(at, value.size);
+    if (value.size)
+        memcpy(at, value.data, value.size);
+    buffer_end_at(out, at + value.size);
+}
+
 static void versions_encode(const struct version *versions, uint32_t count, struct buffer *out)
 {
     buffer_add_varint(out, count);
-    for (uint32_t i = 0; i < count; i++) {
-        buffer_add_u64(out, versions[i].dot.actor);
-        buffer_add_varint(out, versions[i].dot.counter);
-        buffer_add_u64(out, versions[i].stamp);
-        buffer_add_varint(out, versions[i].expires_ms);
-        buffer_add_varint(out, versions[i].value.size);
-        buffer_add_slice(out, versions[i].value);
-    }
+    for (uint32_t i = 0; i < count; i++)
+        version_encode(&versions[i], out);
 }
 
-static struct version version_decode(struct reader *reader)
+static void version_decode(struct reader *reader, struct version *out)
 {
-    struct version version;
+    struct reader near = *reader; // which no store to the version can change
 
-    version.dot.actor = reader_u64(reader);
-    version.dot.counter = reader_varint(reader);
-    version.stamp = reader_u64(reader);
-    version.expires_ms = reader_varint(reader);
-    version.value = reader_slice(reader, reader_varint(reader));
-    return version;
+    out->dot.actor = reader_u64(&near);
+    out->dot.counter = reader_varint(&near);
+    out->stamp = reader_u64(&near);
+    out->expires_ms = reader_varint(&near);
+    out->value = reader_slice(&near, reader_varint(&near));
+    reader->at = near.at;
+    reader->failed = near.failed;
 }
 
 static int versions_decode(struct reader *reader, struct arena *arena, struct version **out,
@@ -193,7 +204,7 @@ static int versions_decode(struct reader *reader, struct arena *arena, struct ve
     if (count)
         versions = arena_alloc(arena, count * sizeof *versions);
     for (uint64_t i = 0; i < count; i++) {
-        versions[i] = version_decode(reader);
+        version_decode(reader, &versions[i]);
         if (reader->failed || versions[i].dot.actor == 0 || versions[i].dot.counter == 0)
             return ERR_PROTOCOL;
         if (i > 0 && dot_compare(versions[i - 1].dot, versions[i].dot) >= 0)

@@ -44,6 +44,8 @@ static inline uint64_t flat_read_long(struct reader *reader)
         return first;
     reader->failed |= first < 0xcc || first > 0xcf;
     bytes = reader_slice(reader, (size_t)1 << (first & 3));
+    if (bytes.size == 8)
+        return bytes_u64_big(bytes.data);
     for (size_t i = 0; i < bytes.size; i++)
         number = number << 8 | bytes.data[i];
     return number;
@@ -120,10 +122,13 @@ static inline uint8_t *flat_text(uint8_t *at, const char *text)
 // The lowest `size` bytes of the number behind `first`.
 static inline uint8_t *flat_big(uint8_t *at, uint8_t first, uint64_t number, unsigned size)
 {
-    *at++ = first;
-    while (size--)
-        *at++ = (uint8_t)(number >> (8 * size));
-    return at;
+    uint64_t big = number << (64 - 8 * size);
+    uint8_t bytes[8];
+
+    bytes_put_u64_big(bytes, big);
+    *at = first;
+    memcpy(at + 1, bytes, size);
+    return at + 1 + size;
 }
 
 static inline uint8_t *flat_number(uint8_t *at, uint64_t number)

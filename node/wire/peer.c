@@ -513,7 +513,7 @@ struct head {
 
 // One spelling only, the one that is written above: then nobody has to walk through MessagePack
 // values to find where a message ends.
-static int read_head(struct slice bytes, struct head *out)
+static inline int read_head(struct slice bytes, struct head *out)
 {
     const uint8_t *at = bytes.data;
     size_t name;
@@ -552,7 +552,6 @@ int peer_message_size(struct slice bytes, size_t *out)
 
 int peer_message_decode(struct slice frame, struct wire_decoder *decoder, struct message *out)
 {
-    struct message message = {0};
     struct reader reader;
     struct slice body;
     struct head head;
@@ -565,23 +564,19 @@ int peer_message_decode(struct slice frame, struct wire_decoder *decoder, struct
     if (hash_64(body) != head.sum)
         return ERR_DAMAGED;
     reader = reader_of(body);
-    err = read_kind(head.name, reader_u8(&reader), &message.kind);
+    *out = (struct message){0};
+    err = read_kind(head.name, reader_u8(&reader), &out->kind);
     if (err)
         return err;
-    message.op = reader_varint(&reader);
-    message.err = peer_err_read(&reader);
-    err = read_body(&reader, decoder, &message);
-    if (err)
-        return err;
-    if (!reader_finished(&reader))
-        return ERR_PROTOCOL;
-    *out = message;
-    return 0;
+    out->op = reader_varint(&reader);
+    out->err = peer_err_read(&reader);
+    err = read_body(&reader, decoder, out);
+    return err ? err : reader_finished(&reader) ? 0 : ERR_PROTOCOL;
 }
 
 bool peer_message_key(struct slice frame, struct key *out)
 {
-    struct message message = {0};
+    struct message message; // only what is read here
     struct reader reader;
     struct head head;
 

@@ -25,7 +25,8 @@ int peer_message_size(struct slice bytes, size_t *out);
 bool peer_message_key(struct slice frame, struct key *out);
 
 // ERR_DAMAGED when the body does not have its sum; ERR_METHOD for a kind that this build does not
-// know (a newer peer: drop the message and go on); ERR_PROTOCOL for anything else.
+// know (a newer peer: drop the message and go on); ERR_PROTOCOL for anything else. It is read in
+// place: after a failure *out is good for nothing.
 int peer_message_decode(struct slice frame, struct wire_decoder *decoder, struct message *out);
 
 // An error as messages have it. One of a newer build is a fault that we know nothing about.

@@ -30,23 +30,22 @@ static void options_read(struct reader *reader, struct quick_get *out)
 size_t quick_get_read(struct slice bytes, struct quick_get *out)
 {
     struct reader reader = reader_of(bytes);
-    struct quick_get get = {.r = LEVEL_DEFAULT};
     uint8_t params;
 
+    *out = (struct quick_get){.r = LEVEL_DEFAULT};
     if (!flat_pass(&reader, 0x94) || !flat_pass(&reader, RPC_REQUEST))
         return 0;
-    get.id = flat_read_number(&reader);
+    out->id = flat_read_number(&reader);
     if (!flat_pass_text(&reader, "get"))
         return 0;
     params = reader_u8(&reader);
-    get.bucket = flat_read_name(&reader, BUCKET_SIZE_MAX);
-    get.key = flat_read_name(&reader, KEY_SIZE_MAX);
+    out->bucket = flat_read_name(&reader, BUCKET_SIZE_MAX);
+    out->key = flat_read_name(&reader, KEY_SIZE_MAX);
     if (params == 0x93)
-        options_read(&reader, &get);
+        options_read(&reader, out);
     if (reader.failed || (params != 0x92 && params != 0x93) ||
-        get.bucket.data[0] == BUCKET_SYSTEM_PREFIX)
+        out->bucket.data[0] == BUCKET_SYSTEM_PREFIX)
         return 0;
-    *out = get;
     return (size_t)(reader.at - bytes.data);
 }
 
@@ -78,31 +77,30 @@ static void version_read(struct reader *reader, struct quick_got *out)
 size_t quick_got_read(struct slice bytes, struct quick_got *out)
 {
     struct reader reader = reader_of(bytes);
-    struct quick_got got = {.found = false};
 
+    *out = (struct quick_got){.found = false};
     if (!flat_pass(&reader, 0x94) || !flat_pass(&reader, RPC_RESPONSE))
         return 0;
-    got.id = flat_read_number(&reader);
+    out->id = flat_read_number(&reader);
     if (!flat_pass(&reader, FLAT_NIL) || !flat_pass(&reader, 0x86))
         return 0;
     flat_expect_text(&reader, "found");
-    got.found = flat_read_bool(&reader);
+    out->found = flat_read_bool(&reader);
     flat_expect_text(&reader, "values");
-    flat_expect(&reader, got.found ? 0x91 : 0x90);
-    if (got.found && !reader.failed)
-        version_read(&reader, &got);
+    flat_expect(&reader, out->found ? 0x91 : 0x90);
+    if (out->found && !reader.failed)
+        version_read(&reader, out);
     flat_expect_text(&reader, "context");
     if (!flat_pass(&reader, FLAT_NIL))
-        got.token = flat_read_bin(&reader);
+        out->token = flat_read_bin(&reader);
     flat_expect_text(&reader, "replies");
-    got.replies = flat_read_number(&reader);
+    out->replies = flat_read_number(&reader);
     flat_expect_text(&reader, "r");
-    got.r = flat_read_number(&reader);
+    out->r = flat_read_number(&reader);
     flat_expect_text(&reader, "unanimous");
-    got.unanimous = flat_read_bool(&reader);
+    out->unanimous = flat_read_bool(&reader);
     if (reader.failed)
         return 0;
-    *out = got;
     return (size_t)(reader.at - bytes.data);
 }
 
@@ -129,7 +127,7 @@ static void version_write(const struct version *version, struct buffer *out)
         at = flat_number(at, version->expires_ms);
     else
         *at++ = FLAT_NIL;
-    out->size = (size_t)(at - out->data);
+    buffer_end_at(out, at);
 }
 
 void quick_get_ask(const struct quick_get *get, struct buffer *out)
@@ -148,7 +146,7 @@ void quick_get_ask(const struct quick_get *get, struct buffer *out)
         at = flat_number(flat_text(at, "r"), (uint64_t)get->r);
     if (get->timeout_ms)
         at = flat_number(flat_text(at, "timeout_ms"), get->timeout_ms);
-    out->size = (size_t)(at - out->data);
+    buffer_end_at(out, at);
 }
 
 static void values_write(uint32_t id, bool found, const struct version *versions, uint32_t count,
@@ -164,7 +162,7 @@ static void values_write(uint32_t id, bool found, const struct version *versions
     at = flat_text(at, "found");
     *at++ = found ? FLAT_TRUE : FLAT_FALSE;
     at = flat_array(flat_text(at, "values"), count);
-    out->size = (size_t)(at - out->data);
+    buffer_end_at(out, at);
     for (uint32_t i = 0; i < count; i++)
         version_write(&versions[i], out);
 }
@@ -182,7 +180,7 @@ static void rest_write(struct slice token, uint32_t replies, uint32_t r, bool un
     at = flat_number(flat_text(at, "r"), r);
     at = flat_text(at, "unanimous");
     *at++ = unanimous ? FLAT_TRUE : FLAT_FALSE;
-    out->size = (size_t)(at - out->data);
+    buffer_end_at(out, at);
 }
 
 void quick_get_answer(const struct quick_get *get, struct buffer *out)

@@ -11,7 +11,8 @@
 // Appends the frame that asks it, as request_encode does.
 void quick_get_ask(const struct quick_get *get, struct buffer *out);
 
-// The frame in front of the bytes. Returns its size; 0: it is no quick get, or is not complete.
+// The frame in front of the bytes. Returns its size; 0: it is no quick get, or is not complete,
+// and *out is good for nothing.
 size_t quick_get_read(struct slice bytes, struct quick_get *out);
 
 // The same as a request, for one that is not answered in place.
@@ -37,7 +38,8 @@ struct quick_got {
     bool unanimous;
 };
 
-// The frame in front of the bytes. Returns its size; 0: it is no such reply, or is not complete.
+// The frame in front of the bytes. Returns its size; 0: it is no such reply, or is not complete,
+// and *out is good for nothing.
 size_t quick_got_read(struct slice bytes, struct quick_got *out);
 
 #endif

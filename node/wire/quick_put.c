@@ -90,23 +90,22 @@ static void options_read(struct reader *reader, struct quick_put *out)
 size_t quick_put_read(struct slice bytes, struct quick_put *out)
 {
     struct reader reader = reader_of(bytes);
-    struct quick_put put = {.w = LEVEL_DEFAULT};
     uint8_t params;
 
+    *out = (struct quick_put){.w = LEVEL_DEFAULT};
     if (!flat_pass(&reader, 0x94) || !flat_pass(&reader, RPC_REQUEST))
         return 0;
-    put.id = flat_read_number(&reader);
+    out->id = flat_read_number(&reader);
     if (!flat_pass_text(&reader, "put"))
         return 0;
     params = reader_u8(&reader);
-    put.bucket = flat_read_name(&reader, BUCKET_SIZE_MAX);
-    put.key = flat_read_name(&reader, KEY_SIZE_MAX);
-    put.value = flat_read_bin(&reader);
+    out->bucket = flat_read_name(&reader, BUCKET_SIZE_MAX);
+    out->key = flat_read_name(&reader, KEY_SIZE_MAX);
+    out->value = flat_read_bin(&reader);
     if (params == 0x94)
-        options_read(&reader, &put);
+        options_read(&reader, out);
     if (reader.failed || (params != 0x93 && params != 0x94))
         return 0;
-    *out = put;
     return (size_t)(reader.at - bytes.data);
 }
 
@@ -149,7 +148,7 @@ bool quick_stored_write(uint32_t id, const struct reply *reply, struct buffer *o
     at = flat_bin(flat_text(at, "context"), reply->token);
     at = flat_number(flat_text(at, "acks"), reply->acks);
     at = flat_number(flat_text(at, "w"), reply->w);
-    out->size = (size_t)(at - out->data);
+    buffer_end_at(out, at);
     return true;
 }
 

@@ -24,7 +24,8 @@ struct quick_put {
 // Appends the frame that asks it. False: the request is no such put, and is not written.
 bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *out);
 
-// The frame in front of the bytes. Returns its size; 0: it is no quick put, or is not complete.
+// The frame in front of the bytes. Returns its size; 0: it is no quick put, or is not complete,
+// and *out is good for nothing.
 size_t quick_put_read(struct slice bytes, struct quick_put *out);
 
 // The same within a stream: 0 as well while its scan is inside a frame, or beyond its limit.
