@@ -33,6 +33,7 @@ enum {
 struct asked {
     struct origin origin;
     struct bucket_properties properties;
+    uint64_t low, high;  // the hash of its key
     uint64_t generation; // of its shard
     int r, pr;           // levels, as the request has them
     uint32_t timeout_ms;
@@ -155,6 +156,8 @@ bool confirm_start(struct node *node, const struct origin *origin, const struct 
 {
     struct asked get = {.origin = *origin,
                         .properties = *properties,
+                        .low = key->low,
+                        .high = key->high,
                         .generation = owners_generation(node, key->shard),
                         .r = request->r,
                         .pr = request->pr,
@@ -346,18 +349,18 @@ static bool gets_finish(struct node *node, struct confirming *confirming, struct
     struct asked *get = (struct asked *)(void *)confirming->gets.data;
     struct reader question = reader_of(buffer_slice(&confirming->question));
     struct reader answer = reader_of(answers);
-    struct named named;
+    struct confirm confirm;
 
-    while (names_next(node, &question, &named)) {
-        for (uint32_t i = 0; i < named.count; i++, get++) {
-            struct confirmed confirmed = confirmed_next(&answer);
+    for (; confirm_next(&question, &confirm); get++) {
+        struct confirmed confirmed = confirmed_next(&answer);
+        struct key key = {confirm.bucket, confirm.key, get->low, get->high,
+                          (uint32_t)(get->low & (node->topology->shards - 1))};
 
-            if (get->is_done)
-                continue;
-            if (confirming->is_late && !get_pay_hedge(node, confirming->owner))
-                return false;
-            get_finish(node, confirming, get, &named.keys[i], &confirmed);
-        }
+        if (get->is_done)
+            continue;
+        if (confirming->is_late && !get_pay_hedge(node, confirming->owner))
+            return false;
+        get_finish(node, confirming, get, &key, &confirmed);
     }
     check(get == (struct asked *)(void *)confirming->gets.data + confirming->count);
     return true;

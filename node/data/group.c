@@ -59,19 +59,24 @@ struct slice group_name(struct slice bucket, struct slice key)
     return group;
 }
 
-// CRC-16/XMODEM: polynomial 0x1021, nothing reversed, begins with 0. Four bits at a time: every
-// request for such a key needs it.
+// What is left of 16 bits with 16 zeros behind, divided by x^16 + x^12 + x^5 + 1. The quotient is
+// their product with x^32 over that polynomial, which is x^16 + x^12 + x^8 + x^5 + x^4 (Barrett).
+static uint32_t crc16_of(uint32_t bits)
+{
+    uint32_t quotient = bits ^ bits >> 4 ^ bits >> 8 ^ bits >> 11 ^ bits >> 12;
+
+    return (quotient << 12 ^ quotient << 5 ^ quotient) & 0xffff;
+}
+
+// CRC-16/XMODEM: nothing reversed, begins with 0, so a zero in front changes nothing. Two bytes at
+// a time: every request for such a key needs it.
 static uint32_t crc16(struct slice bytes)
 {
-    static const uint16_t table[16] = {0x0000, 0x1021, 0x2042, 0x3063, 0x4084, 0x50a5,
-                                       0x60c6, 0x70e7, 0x8108, 0x9129, 0xa14a, 0xb16b,
-                                       0xc18c, 0xd1ad, 0xe1ce, 0xf1ef};
-    uint32_t crc = 0;
+    size_t at = bytes.size % 2;
+    uint32_t crc = at ? crc16_of(bytes.data[0]) : 0;
 
-    for (size_t i = 0; i < bytes.size; i++) {
-        crc = (crc << 4 ^ table[crc >> 12 ^ bytes.data[i] >> 4]) & 0xffff;
-        crc = (crc << 4 ^ table[crc >> 12 ^ (bytes.data[i] & 15)]) & 0xffff;
-    }
+    for (; at < bytes.size; at += 2)
+        crc = crc16_of(crc ^ ((uint32_t)bytes.data[at] << 8 | bytes.data[at + 1]));
     return crc;
 }
 

@@ -6,7 +6,9 @@
 #include "node/io/admission.h"
 #include "node/io/links.h"
 #include "node/io/settings.h"
+#include "node/resp/ahead.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -141,6 +143,12 @@ static void ask(void *client, uint32_t id, const struct request *request)
         session_reply(&conn->session, id, &full);
 }
 
+static void expect(void *client, const struct key *named, size_t count)
+{
+    static_assert((int)AHEAD_KEYS_MAX <= (int)STORE_EXPECT_MAX, "they are fetched at one time");
+    loop_expect(((struct redis_conn *)client)->redis->loop, named, count);
+}
+
 static struct buffer *output(void *client)
 {
     return stream_output(&((struct redis_conn *)client)->stream);
@@ -165,6 +173,7 @@ static const char *address(void *client, uint64_t member)
 }
 
 static const struct session_calls session_calls = {.ask = ask,
+                                                   .expect = expect,
                                                    .output = output,
                                                    .has_room = has_room,
                                                    .address = address,

@@ -23,9 +23,7 @@ static struct slice from(struct slice bytes, size_t at)
 
 // ---- while it arrives ---------------------------------------------------------------------------
 
-// The line that begins with a type and ends with \r\n. Like Redis it does not look at what comes
-// behind the \r.
-static int number_read(struct slice bytes, int64_t *out, size_t *out_size)
+static int number_read_any(struct slice bytes, int64_t *out, size_t *out_size)
 {
     const uint8_t *end = bytes.size ? memchr(bytes.data, '\r', bytes.size) : NULL;
     size_t size = end ? (size_t)(end - bytes.data) : 0;
@@ -37,6 +35,23 @@ static int number_read(struct slice bytes, int64_t *out, size_t *out_size)
     if (size == 0 || !typed_integer(slice_of(bytes.data + 1, size - 1), out))
         return ERR_INVALID;
     *out_size = size + 2;
+    return 0;
+}
+
+// The line that begins with a type and ends with \r\n. Like Redis it does not look at what comes
+// behind the \r. Nearly all have a few digits, and no zero in front.
+static inline int number_read(struct slice bytes, int64_t *out, size_t *out_size)
+{
+    enum { DIGITS_FEW = 9 };
+    int64_t number = 0;
+    size_t at = 1;
+
+    for (; at <= DIGITS_FEW && at < bytes.size && (uint8_t)(bytes.data[at] - '0') <= 9; at++)
+        number = number * 10 + (bytes.data[at] - '0');
+    if (at == 1 || at + 2 > bytes.size || bytes.data[at] != '\r' || bytes.data[1] == '0')
+        return number_read_any(bytes, out, out_size);
+    *out = number;
+    *out_size = at + 2;
     return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/hash.h"
+#include "node/resp/ahead.h"
 #include "node/resp/task.h"
 
 #include <stdlib.h>
@@ -327,6 +328,10 @@ size_t session_take(struct session *session, struct slice bytes)
     while (size && taken < bytes.size && session_may_take(session)) {
         size = take_one(session, slice_of(bytes.data + taken, bytes.size - taken));
         taken += size;
+        if (size && session->ahead <= 1)
+            session->ahead = ahead_look(session, slice_of(bytes.data + taken, bytes.size - taken));
+        else if (size)
+            session->ahead -= 1;
         run_queued(session);
     }
     return session->is_over ? bytes.size : taken;

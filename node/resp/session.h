@@ -11,6 +11,7 @@
 #ifndef NODE_RESP_SESSION_H
 #define NODE_RESP_SESSION_H
 
+#include "node/data/key.h"
 #include "node/data/message.h"
 #include "node/resp/resp.h"
 
@@ -28,6 +29,8 @@ struct session_calls {
     // METHOD_LOGIN is answered without the store: `found` when the client is that user now. Where
     // nobody is asked who he is, a name that is no user's is no error, and changes nothing.
     void (*ask)(void *client, uint32_t id, const struct request *request);
+    // Requests for these keys are about to follow: only their names are set.
+    void (*expect)(void *client, const struct key *named, size_t count);
     // Where answers are collected.
     struct buffer *(*output)(void *client);
     // Whether there is memory for an answer of so many bytes.
@@ -91,6 +94,7 @@ struct session {
     uint32_t first;
     uint32_t count;
     uint32_t capacity;
+    uint32_t ahead;      // commands not yet taken whose keys are expected
     struct filter reads; // of all under way, and perhaps of earlier ones
     struct filter writes;
     enum session_multi multi;

@@ -198,20 +198,20 @@ void task_take(struct task *task, uint32_t part, const struct reply *reply)
 
 // ---- requests -----------------------------------------------------------------------------------
 
-static struct slice bucket_of(const struct task *task)
+struct slice database_bucket(uint8_t database)
 {
     static const char names[SESSION_DATABASES][sizeof "$redis.15"] = {
         "$redis.0",  "$redis.1",  "$redis.2",  "$redis.3", "$redis.4",  "$redis.5",
         "$redis.6",  "$redis.7",  "$redis.8",  "$redis.9", "$redis.10", "$redis.11",
         "$redis.12", "$redis.13", "$redis.14", "$redis.15"};
 
-    return slice_of_text(names[task->scope.database]);
+    return slice_of_text(names[database]);
 }
 
 void task_database(struct task *task, enum method method, struct request *out)
 {
     request_init(out, method);
-    out->bucket = bucket_of(task);
+    out->bucket = database_bucket(task->scope.database);
     if (method_writes(method) || method == METHOD_ADD) {
         out->w = task->scope.w;
         out->pw = task->scope.pw;

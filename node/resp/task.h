@@ -79,6 +79,8 @@ void task_keep_args(struct task *task);
 
 // ---- requests -----------------------------------------------------------------------------------
 
+struct slice database_bucket(uint8_t database);
+
 // For the text under a key, or for all of its group.
 void task_request(struct task *task, enum method method, struct slice key, struct request *out);
 

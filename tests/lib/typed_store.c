@@ -297,6 +297,20 @@ static void ask(void *client, uint32_t id, const struct request *request)
         answer(store, id, request);
 }
 
+static void expect(void *client, const struct key *named, size_t count)
+{
+    struct buffer *expected = &((struct typed_store *)client)->expected;
+    struct slice group, rest;
+
+    for (size_t i = 0; i < count; i++) {
+        check(group_decode(named[i].key, &group, &rest) == 0 && rest.size == 0);
+        buffer_add_slice(expected, named[i].bucket);
+        buffer_add_u8(expected, '/');
+        buffer_add_slice(expected, group);
+        buffer_add_slice(expected, slice_of_text(i + 1 < count ? " " : " | "));
+    }
+}
+
 static struct buffer *output(void *client)
 {
     return &((struct typed_store *)client)->output;
@@ -327,6 +341,7 @@ static void log_out(void *client)
 }
 
 static const struct session_calls calls = {.ask = ask,
+                                           .expect = expect,
                                            .output = output,
                                            .has_room = has_room,
                                            .address = address,
@@ -373,6 +388,7 @@ void typed_store_done(struct typed_store *store)
     free(store->held);
     free(store->records);
     buffer_done(&store->output);
+    buffer_done(&store->expected);
 }
 
 void typed_store_release(struct typed_store *store, uint32_t at)

@@ -25,6 +25,7 @@ struct typed_store {
     struct sessions all;
     struct session session;
     struct buffer output;
+    struct buffer expected;       // "bucket/name " of each key, and "| " behind those of one time
     struct typed_record *records; // in the order of the tree
     uint32_t count;
     struct topology *topology; // one node, 4 shards

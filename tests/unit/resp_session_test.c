@@ -81,6 +81,25 @@ static void test_reads_go_together(void **state)
     assert_string_equal(typed_store_heard(store), "$-1\r\n$-1\r\n*2\r\n$-1\r\n$-1\r\n");
 }
 
+// Each command is looked at once before its turn, also where one waits for the other.
+static void test_keys_of_later_commands_are_expected(void **state)
+{
+    static const char bytes[] =
+        "SET a 1\r\nSET a 2\r\nPING\r\n*2\r\n$3\r\nGET\r\n$1\r\nb\r\nGET \"\"\r\nGET c";
+    struct typed_store *store = *state;
+    size_t size;
+
+    expect(store, "GET alone\r\n", "$-1\r\n");
+    assert_int_equal(store->expected.size, 0);
+    store->holds = true;
+    size = session_take(&store->session, slice_of_text(bytes));
+    store->holds = false;
+    typed_store_release(store, 0);
+    expect(store, bytes + size, "+OK\r\n+OK\r\n+PONG\r\n$-1\r\n$-1\r\n");
+    buffer_add_u8(&store->expected, 0);
+    assert_string_equal(store->expected.data, "$redis.0/a $redis.0/b | ");
+}
+
 static void test_bound_of_commands(void **state)
 {
     struct typed_store *store = *state;
@@ -431,6 +450,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_order_of_answers, begin, end),
         cmocka_unit_test_setup_teardown(test_same_key_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_reads_go_together, begin, end),
+        cmocka_unit_test_setup_teardown(test_keys_of_later_commands_are_expected, begin, end),
         cmocka_unit_test_setup_teardown(test_bound_of_commands, begin, end),
         cmocka_unit_test_setup_teardown(test_one_after_another, begin, end),
         cmocka_unit_test_setup_teardown(test_pieces, begin, end),

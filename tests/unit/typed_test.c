@@ -36,6 +36,31 @@ static void test_slots(void **state)
     assert_int_equal(group_slot(slice_of_text("")), 0);
 }
 
+// The definition: one bit after the other.
+static uint32_t crc_by_bits(const uint8_t *bytes, size_t size)
+{
+    uint32_t crc = 0;
+
+    for (size_t bit = 0; bit < 8 * size; bit++) {
+        uint32_t out = (crc >> 15 ^ (uint32_t)bytes[bit / 8] >> (7 - bit % 8)) & 1;
+
+        crc = (crc << 1 ^ out * 0x1021) & 0xffff;
+    }
+    return crc;
+}
+
+// Names decide where records lie, so every pair of bytes is tried, at odd and even places.
+static void test_slots_of_all_pairs(void **state)
+{
+    (void)state;
+    for (uint32_t pair = 0; pair <= UINT16_MAX; pair++) {
+        uint8_t name[] = {(uint8_t)(pair >> 8), (uint8_t)pair, 'k', 0xff};
+
+        for (size_t size = 1; size <= sizeof name; size++)
+            assert_int_equal(group_slot(slice_of(name, size)), crc_by_bits(name, size) % SLOTS);
+    }
+}
+
 static void test_group_shares_its_place(void **state)
 {
     struct key text = key_of("$redis.0", "user:1", "");
@@ -242,6 +267,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_slots),
+        cmocka_unit_test(test_slots_of_all_pairs),
         cmocka_unit_test(test_group_shares_its_place),
         cmocka_unit_test(test_shards_are_runs_of_slots),
         cmocka_unit_test(test_keys_that_are_none),

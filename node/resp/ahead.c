@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Most commands are about the text that their first argument names. To fetch one in vain does no
+// harm, so no command is looked up.
+#include "node/resp/ahead.h"
+
+#include "node/resp/task.h"
+
+enum { BYTES_MAX = 8 << 10, SHORT_MAX = 127 }; // the size of a longer name takes two bytes
+
+uint32_t ahead_look(const struct session *session, struct slice bytes)
+{
+    uint8_t names[AHEAD_KEYS_MAX][1 + SHORT_MAX];
+    struct key keys[AHEAD_KEYS_MAX];
+    struct resp_scan scan = {.bulk_max = BYTES_MAX, .size_max = BYTES_MAX};
+    struct resp_args *args = &session->all->args;
+    uint32_t looked = 0, count = 0;
+    size_t at = 0, size;
+
+    bytes.size = bytes.size < BYTES_MAX ? bytes.size : BYTES_MAX;
+    for (; looked < AHEAD_KEYS_MAX && at < bytes.size; looked++, at += size) {
+        if (resp_scan_more(&scan, slice_of(bytes.data + at, bytes.size - at), &size) ||
+            resp_args_read(&scan, slice_of(bytes.data + at, size), args))
+            break;
+        if (args->count < 2 || args->items[1].size == 0 || args->items[1].size > SHORT_MAX)
+            continue;
+        names[count][0] = (uint8_t)args->items[1].size;
+        memcpy(names[count] + 1, args->items[1].data, args->items[1].size);
+        keys[count].bucket = database_bucket(session->scope.database);
+        keys[count].key = slice_of(names[count], 1 + args->items[1].size);
+        count += 1;
+    }
+    session->all->calls->expect(session->client, keys, count);
+    return looked;
+}
