@@ -22,12 +22,16 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
     NAME_MAX_SIZE = 32,
     SPARES_FEW = 4 // those that a start keeps, and that the reserve must leave if it can
 };
+
+// When a light write takes longer the kernel has held it up, and may hold up the next ones.
+enum { LIGHT_BYTES_MAX = 64 << 10, LIGHT_MS_MAX = 20, HEAVY_WRITES = 10000 };
 
 #define BALLAST "ballast"
 
@@ -40,6 +44,7 @@ struct file_job {
     struct disk_file *file;
     struct disk_job job;
     int err;
+    bool is_writers;
 };
 
 struct disk_file {
@@ -51,7 +56,9 @@ struct disk_file {
     int directory;
     struct workers workers;
     atomic_uint_fast64_t used;
-    // The writer's.
+    uint32_t writes; // that the writer has, or has done and are not polled
+    uint32_t heavy;  // so many more go to the writer, however light they seem
+    // The writer's while it has any.
     uint64_t open_id;
     int open_fd;    // -1: none
     bool is_direct; // written past the page cache
@@ -387,12 +394,50 @@ static void job_run(struct work *work)
     job->err = job_do(job->file, &job->job);
 }
 
+// A few bytes for the page cache, while the writer has nothing to do: to wake it and to be woken by
+// it costs several times the write. Behind a sync that hangs all is the writer's, and the loop's
+// thread goes on.
+static bool is_light(const struct disk_file *file, const struct disk_job *job)
+{
+    return job->op == DISK_WRITE && !job->sync && job->bytes.size <= LIGHT_BYTES_MAX &&
+           file->writes == 0 && file->heavy == 0 && !file->is_direct && file->open_fd >= 0 &&
+           file->open_id == job->segment;
+}
+
+static uint64_t now_ms(void)
+{
+    struct timespec now;
+
+    check(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+// False: it has failed, which the writer will tell as of any other.
+static bool write_here(struct disk_file *file, const struct disk_job *job)
+{
+    uint64_t began_ms = now_ms();
+    int err = write_do(file, job);
+
+    if (now_ms() - began_ms > LIGHT_MS_MAX)
+        file->heavy = HEAVY_WRITES;
+    return !err;
+}
+
 static void file_submit(struct disk *disk, const struct disk_job *job)
 {
     struct file_job *given = memory_new(sizeof *given);
+    struct disk_file *file = file_of(disk);
+    bool is_done = is_light(file, job) && write_here(file, job);
 
-    *given = (struct file_job){{.run = job_run}, file_of(disk), *job, 0};
-    workers_give(&given->file->workers, job->op == DISK_WRITE ? WRITER : KEEPER, &given->work);
+    *given = (struct file_job){.work.run = job_run, .file = file, .job = *job};
+    if (is_done) {
+        workers_ended(&file->workers, &given->work);
+        return;
+    }
+    given->is_writers = job->op == DISK_WRITE;
+    file->writes += given->is_writers;
+    file->heavy -= given->is_writers && file->heavy;
+    workers_give(&file->workers, given->is_writers ? WRITER : KEEPER, &given->work);
 }
 
 static bool file_poll(struct disk *disk, struct disk_done *out)
@@ -402,6 +447,7 @@ static bool file_poll(struct disk *disk, struct disk_done *out)
     if (!job)
         return false;
     *out = (struct disk_done){job->job.op, job->job.segment, job->job.tag, job->err};
+    job->file->writes -= job->is_writers;
     free(job);
     return true;
 }

@@ -143,6 +143,8 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     if (!store->fatal)
         store->fatal = relax_turn(store);
     log_submit(&store->log, now_ms);
+    if (store->settings.interval_ms) // a write without a sync may have ended already
+        (void)store_poll(store);
 }
 
 int store_poll(struct store *store)

@@ -99,6 +99,13 @@ void workers_give(struct workers *workers, uint32_t worker, struct work *work)
     pthread_cond_signal(&workers->each[worker].wanted); // outside, or it would wait for the mutex
 }
 
+void workers_ended(struct workers *workers, struct work *work)
+{
+    pthread_mutex_lock(&workers->mutex);
+    STAILQ_INSERT_TAIL(&workers->done, work, next);
+    pthread_mutex_unlock(&workers->mutex);
+}
+
 struct work *workers_poll(struct workers *workers)
 {
     struct work *work;

@@ -46,6 +46,9 @@ void workers_stop(struct workers *workers);
 // The work is the thread's until poll gives it back, or, a quiet one, until it has run.
 void workers_give(struct workers *workers, uint32_t worker, struct work *work);
 
+// Work that the loop's thread has done itself: poll gives it back, and nobody is woken.
+void workers_ended(struct workers *workers, struct work *work);
+
 // What has ended next; NULL: nothing now.
 struct work *workers_poll(struct workers *workers);
 

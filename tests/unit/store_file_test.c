@@ -42,6 +42,8 @@ int fsync(int fd)
 // Bytes written to segments since it was last 0.
 static size_t rewritten;
 
+static _Atomic pid_t writer; // the thread of the last write
+
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
 {
     char name[64];
@@ -52,6 +54,7 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
     length = readlink(name, path, sizeof path);
     if (length > 20 && memcmp(path + length - 20, "0000000000000001.seg", 20) == 0)
         rewritten += size;
+    writer = gettid();
     return (ssize_t)syscall(SYS_pwrite64, fd, data, size, offset);
 }
 
@@ -386,6 +389,50 @@ static void test_dropped_segments_stay_as_spares(void **state)
     site_done(&site);
 }
 
+static void write_give(struct disk *disk, uint64_t offset, size_t size, bool sync)
+{
+    static const uint8_t bytes[100 << 10];
+
+    disk->calls->submit(disk,
+                        &(struct disk_job){DISK_WRITE, 1, offset, {bytes, size}, sync, offset});
+}
+
+// Whether this thread has done the write that ends next.
+static bool is_written_here(struct disk *disk, uint64_t offset)
+{
+    struct disk_done done;
+
+    assert_true(disk->calls->wait(disk) && disk->calls->poll(disk, &done));
+    assert_true(!done.err && done.tag == offset);
+    return writer == gettid();
+}
+
+// Not the first one, which opens the segment, nor large ones, nor any that would overtake another.
+static void test_light_writes_need_no_thread(void **state)
+{
+    struct store_settings settings = {.segment_bytes = 1 << 20, .interval_ms = 1000};
+    struct engine_place place = {.no_sync = true};
+    struct disk *disk;
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    assert_int_equal(disk_file_open(site.root, &place, &settings, &disk), 0);
+    job_await(disk, DISK_PREPARE, 1);
+    write_give(disk, 0, 10, false);
+    assert_false(is_written_here(disk, 0));
+    write_give(disk, 10, 100 << 10, false);
+    assert_false(is_written_here(disk, 10));
+    write_give(disk, 200000, 10, true);
+    write_give(disk, 200010, 10, false);
+    assert_false(is_written_here(disk, 200000));
+    assert_false(is_written_here(disk, 200010));
+    write_give(disk, 200020, 10, false);
+    assert_true(is_written_here(disk, 200020));
+    disk->calls->close(disk);
+    site_done(&site);
+}
+
 // Writes wait for the writer behind one that fails: none of them is done.
 static void test_nothing_is_written_behind_a_failed_write(void **state)
 {
@@ -468,6 +515,7 @@ int main(void)
         cmocka_unit_test(test_large_checkpoints_use_freed_pages_at_once),
         cmocka_unit_test(test_what_is_read_is_written_again),
         cmocka_unit_test(test_dropped_segments_stay_as_spares),
+        cmocka_unit_test(test_light_writes_need_no_thread),
         cmocka_unit_test(test_nothing_is_written_behind_a_failed_write),
         cmocka_unit_test(test_new_directories_are_synced),
         cmocka_unit_test(test_mode_interval_writes_and_syncs),
