@@ -191,7 +191,7 @@ void checkpoint_freeze(struct store *store)
     views_end(store);
     *load = (struct checkpoint_load){.position = log_cut(&store->log)};
     store->frozen = store->active;
-    store->active = memtable_new();
+    store->active = memtable_new(&store->extents);
     voids_gather(store, load);
     objects_gather(store, load);
     dots_gather(store, load);
@@ -202,8 +202,11 @@ void checkpoint_freeze(struct store *store)
     load->spool.side = !store->spool.side;
     checkpoint->state = CHECKPOINT_FROZEN;
     checkpoint->step = is_for_steps(store) ? STEP_HEAD : STEP_WHOLE;
-    checkpoint->step_bytes = store->settings.step_bytes;
+    checkpoint->spread.step_bytes = store->settings.step_bytes;
+    checkpoint->spread.step_us = 0;
+    checkpoint_hurry(store);
     store->has_spools |= checkpoint->step == STEP_HEAD;
+    checkpoint->urgent = checkpoint->requested;
     checkpoint->requested = false;
     checkpoint->tree = store->tree;
 }
@@ -365,6 +368,23 @@ void checkpoint_begin(struct store *store)
     store->log.want_sync = true;
     if (store->log.synced >= checkpoint->load.position)
         run(store);
+}
+
+void checkpoint_hurry(struct store *store)
+{
+    atomic_store(&store->checkpoint.spread.filled, SPREAD_WHOLE);
+}
+
+void checkpoint_spread(struct store *store)
+{
+    struct checkpoint *checkpoint = &store->checkpoint;
+
+    if (checkpoint->state != CHECKPOINT_RUNNING)
+        return;
+    if (checkpoint->urgent || checkpoint->requested || room_is_short(store))
+        checkpoint_hurry(store);
+    else
+        atomic_store(&checkpoint->spread.filled, room_filled(store, checkpoint->load.position));
 }
 
 void store_checkpoint(struct store *store)

@@ -71,12 +71,13 @@ struct checkpoint {
     struct sums *sums; // NULL: the number of shards was not known yet
     enum checkpoint_state state;
     enum checkpoint_step step;
-    uint64_t step_bytes;
+    struct spread spread;
     struct checkpoint_load load;
     uint64_t retry_at_ms;
     bool requested;
-    bool clean; // the next one marks a clean end
-    bool tight; // of the running one: there is little room, see pages_free
+    bool urgent; // the running one was requested
+    bool clean;  // the next one marks a clean end
+    bool tight;  // of the running one: there is little room, see pages_free
 };
 
 struct store;
@@ -88,6 +89,10 @@ void checkpoint_freeze(struct store *store);
 // done, then whether another one begins. ERR_IO for ever.
 int checkpoint_poll(struct store *store, uint64_t now_ms);
 void checkpoint_begin(struct store *store);
+
+// Tells the running one how much time it has. Until then, and after the second call, it has none.
+void checkpoint_spread(struct store *store);
+void checkpoint_hurry(struct store *store);
 
 // Whether the tree lacks anything at all.
 bool checkpoint_is_behind(const struct store *store);

@@ -195,8 +195,8 @@ static int first_step(struct checkpoint *checkpoint)
         return err;
     memtable_sort(load->objects, load->object_count);
     if (checkpoint->step == STEP_HEAD) {
-        err = spool_write(tree, load->objects, load->object_count, checkpoint->step_bytes,
-                          &load->spool);
+        err =
+            spool_write(tree, load->objects, load->object_count, &checkpoint->spread, &load->spool);
         return err ? err : position_move(checkpoint, &load->spool);
     }
     err = position_move(checkpoint, NULL);
@@ -209,11 +209,13 @@ static int objects_step(struct checkpoint *checkpoint)
 {
     struct checkpoint_load *load = &checkpoint->load;
     struct tree *tree = checkpoint->tree;
+    uint32_t done = spread_placed(load->from, load->object_count);
+    uint64_t step_bytes = spread_step(&checkpoint->spread, tree, done);
     int err = tree->calls->begin(tree);
 
     if (err)
         return err;
-    err = objects_write(tree, load, checkpoint->step_bytes);
+    err = objects_write(tree, load, step_bytes);
     if (!err && load->to == load->object_count)
         err = position_write(tree, load, NULL);
     if (!err)

@@ -22,7 +22,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -31,7 +30,7 @@ enum {
 };
 
 // When a light write takes longer the kernel has held it up, and may hold up the next ones.
-enum { LIGHT_BYTES_MAX = 64 << 10, LIGHT_MS_MAX = 20, HEAVY_WRITES = 10000 };
+enum { LIGHT_BYTES_MAX = 64 << 10, LIGHT_US_MAX = 20000, HEAVY_WRITES = 10000 };
 
 #define BALLAST "ballast"
 
@@ -404,21 +403,13 @@ static bool is_light(const struct disk_file *file, const struct disk_job *job)
            file->open_id == job->segment;
 }
 
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-
-    check(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 // False: it has failed, which the writer will tell as of any other.
 static bool write_here(struct disk_file *file, const struct disk_job *job)
 {
-    uint64_t began_ms = now_ms();
+    uint64_t began_us = os_clock_us();
     int err = write_do(file, job);
 
-    if (now_ms() - began_ms > LIGHT_MS_MAX)
+    if (os_clock_us() - began_us > LIGHT_US_MAX)
         file->heavy = HEAVY_WRITES;
     return !err;
 }

@@ -82,6 +82,7 @@ static void store_free(struct store *store)
     checkpoint_done(&store->checkpoint);
     memtable_free(store->active);
     memtable_free(store->frozen);
+    extent_pool_drain(&store->extents);
     buffer_done(&store->scratch);
     arena_done(&store->arena);
     free(store);
@@ -103,7 +104,7 @@ int store_open(const struct store_settings *settings, struct disk *disk, struct 
     store->actor = settings->actor;
     store->disk = disk;
     store->tree = tree;
-    store->active = memtable_new();
+    store->active = memtable_new(&store->extents);
     dot_log_init(&store->dot_log, settings->dot_log_bytes);
     err = store_load(store, &report);
     if (err) {
@@ -140,6 +141,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     index_turn(store);
     views_end(store);
     store->fatal = tree_turn(store, now_ms);
+    checkpoint_spread(store);
     if (!store->fatal)
         store->fatal = relax_turn(store);
     log_submit(&store->log, now_ms);
@@ -196,6 +198,7 @@ static int checkpoint_drain(struct store *store)
 {
     int err = store_flush(store);
 
+    checkpoint_hurry(store);
     while (!err && store->checkpoint.state != CHECKPOINT_IDLE) {
         store->tree->calls->wait(store->tree);
         views_end(store);
@@ -238,6 +241,7 @@ void store_abandon(struct store *store)
         return;
     views_end(store);
     atomic_store(&store->compact.stop, true);
+    checkpoint_hurry(store);
     store->tree->calls->wait(store->tree);
     store->tree->calls->poll(store->tree);
     // The writer may still hold our buffers.

@@ -50,9 +50,8 @@ struct slot {
 };
 
 struct memtable {
-    struct arena arena;                         // the first entries and records, and large ones
-    struct buffer pages;                        // of the others: pointers to huge pages
-    size_t page_used;                           // bytes of the last one
+    struct arena arena;                         // the first entries and records
+    struct extents extents;                     // the others
     struct buffer replaced;                     // in this turn: struct replaced
     struct spare *spares[SPARE_GRAINS_MAX + 1]; // by their grains
     struct slot *slots;
@@ -66,20 +65,11 @@ struct memtable {
     STAILQ_HEAD(, memtable_entry) rests;
 };
 
-static size_t pages_count(const struct memtable *table)
-{
-    return table->pages.size / sizeof(void *);
-}
-
-static uint8_t *page_at(const struct memtable *table, size_t index)
-{
-    return ((uint8_t **)(void *)table->pages.data)[index];
-}
-
-struct memtable *memtable_new(void)
+struct memtable *memtable_new(struct extent_pool *pool)
 {
     struct memtable *table = memory_new(sizeof *table);
 
+    table->extents.pool = pool;
     table->slot_count = MEMTABLE_SLOTS_MIN;
     table->slots = huge_new(table->slot_count * sizeof *table->slots);
     STAILQ_INIT(&table->rests);
@@ -92,9 +82,7 @@ void memtable_free(struct memtable *table)
         return;
     arena_done(&table->arena);
     buffer_done(&table->replaced);
-    for (size_t i = 0; i < pages_count(table); i++)
-        huge_free(page_at(table, i), HUGE_PAGE);
-    buffer_done(&table->pages);
+    extents_done(&table->extents);
     huge_free(table->slots, table->slot_count * sizeof *table->slots);
     free(table->order);
     free(table);
@@ -106,16 +94,9 @@ static void *grains_new(struct memtable *table, uint32_t grains)
 {
     size_t size = (size_t)grains * GRAIN;
 
-    if (table->arena.total < HUGE_PAGE || grains > SPARE_GRAINS_MAX)
+    if (table->arena.total < HUGE_PAGE)
         return arena_alloc(&table->arena, size);
-    if (!pages_count(table) || table->page_used + size > HUGE_PAGE) {
-        void *page = huge_new(HUGE_PAGE);
-
-        buffer_add(&table->pages, &page, sizeof page);
-        table->page_used = 0;
-    }
-    table->page_used += size;
-    return page_at(table, pages_count(table) - 1) + table->page_used - size;
+    return extents_alloc(&table->extents, size);
 }
 
 // Not zeroed.
@@ -335,9 +316,7 @@ uint32_t memtable_keys(const struct memtable *table)
 
 uint64_t memtable_bytes(const struct memtable *table)
 {
-    size_t paged = pages_count(table) ? (pages_count(table) - 1) * HUGE_PAGE + table->page_used : 0;
-
-    return table->arena.total + paged + table->capacity * sizeof *table->order +
+    return table->arena.total + table->extents.used + table->capacity * sizeof *table->order +
            table->slot_count * sizeof *table->slots;
 }
 

@@ -7,6 +7,7 @@
 #define NODE_STORE_MEMTABLE_H
 
 #include "base/arena.h"
+#include "node/store/extents.h"
 #include "node/store/keys.h"
 
 #include <sys/queue.h>
@@ -28,7 +29,8 @@ struct memtable_entry {
 
 struct memtable;
 
-struct memtable *memtable_new(void);
+// Most of its memory comes from the pool, and goes back there.
+struct memtable *memtable_new(struct extent_pool *pool);
 void memtable_free(struct memtable *table); // accepts NULL
 
 // NULL when there is none.

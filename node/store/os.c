@@ -168,3 +168,13 @@ uint64_t os_clock_us(void)
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
+
+uint64_t os_pause(uint64_t since_us, uint32_t times)
+{
+    enum { PAUSE_US_MAX = 100000 };
+    uint64_t pause_us = (os_clock_us() - since_us) * times;
+
+    if (pause_us)
+        (void)usleep(pause_us < PAUSE_US_MAX ? (useconds_t)pause_us : PAUSE_US_MAX);
+    return os_clock_us();
+}

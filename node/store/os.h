@@ -31,4 +31,8 @@ int os_replace_file(int directory, const char *name, struct slice bytes, bool no
 // Of a clock that never goes back.
 uint64_t os_clock_us(void);
 
+// Sleeps so many times as long as has passed by that clock, a tenth of a second at most. Returns
+// what it shows then.
+uint64_t os_pause(uint64_t since_us, uint32_t times);
+
 #endif

@@ -4,9 +4,10 @@
 #include "node/store/state.h"
 
 enum {
-    LOOK_MS = 10000,   // how often
-    LARGE_KEYS = 4096, // that a checkpoint writes: some ten MiB of pages
-    CALM_KEYS = 1000   // so many new ones between two looks are hardly any
+    LOOK_MS = 10000,     // how often
+    LARGE_KEYS = 4096,   // that a checkpoint writes: some ten MiB of pages
+    CALM_KEYS = 1000,    // so many new ones between two looks are hardly any,
+    CALM_BYTES = 8 << 20 // and so much of the log
 };
 
 // A larger one takes too long to open: its pages in memory are let go one by one.
@@ -16,28 +17,33 @@ static void look_later(struct store *store)
 {
     store->relax.due_ms = store->now_ms + LOOK_MS;
     store->relax.keys = memtable_keys(store->active);
+    store->relax.position = log_end(&store->log);
 }
 
 void relax_later(struct store *store, size_t keys)
 {
-    if (keys < LARGE_KEYS && !store->relax.wanted)
-        return;
-    store->relax.wanted = store->tree_bytes <= TREE_BYTES_MAX;
+    struct relax *relax = &store->relax;
+
+    if (keys >= LARGE_KEYS || relax->reopens)
+        relax->reopens = store->tree_bytes <= TREE_BYTES_MAX;
+    relax->wanted = relax->reopens || store->extents.spare.size > 0;
     look_later(store);
 }
 
 int relax_turn(struct store *store)
 {
     struct relax *relax = &store->relax;
-    bool busy;
+    bool busy, reopens = relax->reopens;
 
     if (!relax->wanted || store->now_ms < relax->due_ms)
         return 0;
     busy = store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store) ||
-           memtable_keys(store->active) >= relax->keys + CALM_KEYS;
+           memtable_keys(store->active) >= relax->keys + CALM_KEYS ||
+           log_end(&store->log) >= relax->position + CALM_BYTES;
     look_later(store);
     if (busy)
         return 0;
-    relax->wanted = false;
-    return store->tree->calls->reopen(store->tree);
+    relax->wanted = relax->reopens = false;
+    extent_pool_drain(&store->extents);
+    return reopens ? store->tree->calls->reopen(store->tree) : 0;
 }

@@ -3,7 +3,8 @@
 // one: up to twice a memtable, where values are large. A node that is hardly written to any more
 // gives it back, by opening the tree anew. That takes milliseconds, and reads find the pages of the
 // file less quickly for a moment; so a node that is written to leaves it, and so does one with a
-// large tree, where it would take longer and save little of all.
+// large tree, where it would take longer and save little of all. What memtables have left for
+// the next ones (extents.h) goes back at the same time.
 #ifndef NODE_STORE_RELAX_H
 #define NODE_STORE_RELAX_H
 
@@ -12,9 +13,11 @@
 #include <stdint.h>
 
 struct relax {
-    bool wanted;     // a large transaction has been made
-    uint64_t due_ms; // when to look next; with wanted
-    uint32_t keys;   // in the memtable at the last look
+    bool wanted;       // there is something to give back
+    bool reopens;      // a large transaction has been made
+    uint64_t due_ms;   // when to look next; with wanted
+    uint32_t keys;     // in the memtable at the last look
+    uint64_t position; // of the log then
 };
 
 struct store;

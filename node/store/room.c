@@ -105,6 +105,18 @@ bool checkpoint_presses(const struct store *store)
     return checkpoint_full(store) || log_end(&store->log) - store->covered >= log_max(store);
 }
 
+uint32_t room_filled(const struct store *store, uint64_t position)
+{
+    uint64_t bytes = memtable_bytes(store->active) * SPREAD_WHOLE / store->settings.memtable_bytes;
+    uint64_t keys =
+        (uint64_t)memtable_keys(store->active) * SPREAD_WHOLE / store->settings.memtable_keys;
+    uint64_t log = (log_end(&store->log) - position) * SPREAD_WHOLE / log_max(store);
+    uint64_t most = bytes > keys ? bytes : keys;
+
+    most = log > most ? log : most;
+    return most < SPREAD_WHOLE ? (uint32_t)most : SPREAD_WHOLE;
+}
+
 // Deletes and repairs go on for a while, so that a full disk or a slow checkpoint can be left
 // again; and so do puts until a copy of the tree has been given up.
 static bool is_over(const struct store *store)

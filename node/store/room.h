@@ -46,6 +46,9 @@ bool checkpoint_full(const struct store *store);
 // True when what holds up checkpoints must end now.
 bool checkpoint_presses(const struct store *store);
 
+// How near the next checkpoint is, in thousandths, when the last one has the log up to there.
+uint32_t room_filled(const struct store *store, uint64_t position);
+
 // Bytes of the tree's pages that the keys of a memtable fall on. A transaction copies each.
 uint64_t room_copied(const struct store *store, const struct memtable *table);
 

@@ -92,14 +92,17 @@ static int step_write(struct tree *tree, struct writing *writing, uint64_t step_
 }
 
 int spool_write(struct tree *tree, const struct memtable_order *objects, size_t count,
-                uint64_t step_bytes, struct spool *spool)
+                struct spread *spread, struct spool *spool)
 {
     struct writing writing = {.objects = objects, .count = count, .spool = spool};
     int err = 0;
 
     spool->bytes = 0;
-    while (!err && writing.count)
-        err = step_write(tree, &writing, step_bytes);
+    while (!err && writing.count) {
+        uint32_t done = spread_spooled(count - writing.count, count);
+
+        err = step_write(tree, &writing, spread_step(spread, tree, done));
+    }
     buffer_done(&writing.bytes);
     return err;
 }

@@ -10,7 +10,7 @@
 #define NODE_STORE_SPOOL_H
 
 #include "node/store/memtable.h"
-#include "node/store/tree.h"
+#include "node/store/spread.h"
 
 struct spool {
     uint64_t bytes; // 0: there is none
@@ -21,10 +21,10 @@ struct store;
 
 // ---- in a job, without a transaction
 
-// Writes it on its side, in transactions of about step_bytes, and sets its bytes. Errors of a
+// Writes it on its side, in steps, and sets its bytes. Errors of a
 // commit; until a position names the spool nothing has changed.
 int spool_write(struct tree *tree, const struct memtable_order *objects, size_t count,
-                uint64_t step_bytes, struct spool *spool);
+                struct spread *spread, struct spool *spool);
 
 // Removes what there is of spools, when the position names none.
 int spools_remove(struct tree *tree);

@@ -73,6 +73,7 @@ struct store {
     uint32_t meta_count;
     struct acceptor_entry **acceptors; // by shard; NULL: no leader has ever asked
 
+    struct extent_pool extents; // that memtables have left
     struct memtable *active;
     struct memtable *frozen; // NULL unless a checkpoint is under way
     struct checkpoint checkpoint;

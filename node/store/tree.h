@@ -141,6 +141,9 @@ static inline uint64_t tree_small_bytes(const uint64_t tables[TREE_TABLES])
 struct tree {
     const struct tree_calls *calls;
     uint32_t page_bytes; // what a changed record costs at least; the kernel's page when it was made
+    // In a job: waits so many times as long as has passed, and returns the time. NULL: the tree
+    // has no disk, and its jobs take no time of their own.
+    uint64_t (*pause)(uint64_t since_us, uint32_t times);
 };
 
 // Ends a transaction: commits it unless there was an error. Returns that, or the commit's.

@@ -23,6 +23,7 @@
 #include "node/store/lmdb_fault.h"
 #include "node/store/lmdb_guard.h"
 #include "node/store/lmdb_keys.h"
+#include "node/store/os.h"
 #include "node/store/worker.h"
 
 #include <malloc.h>
@@ -575,6 +576,7 @@ int tree_lmdb_open(const char *path, const struct engine_place *place,
     int err;
 
     lmdb->tree.calls = &lmdb_calls;
+    lmdb->tree.pause = os_pause;
     lmdb->path = memory_text(path);
     lmdb->flags = place->no_sync ? MDB_NOSYNC : 0;
     err = env_open(lmdb, settings->map_bytes, flaw);

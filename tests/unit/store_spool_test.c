@@ -292,6 +292,62 @@ static void test_the_file_hardly_grows(void **state)
     site_done(&site);
 }
 
+static int pauses, hurries; // steps with a pause before them, and without
+
+static uint64_t pause_count(uint64_t since_us, uint32_t times)
+{
+    *(times ? &pauses : &hurries) += 1;
+    return since_us + 1;
+}
+
+// One that nobody has asked for, over a tree whose steps take time.
+static void kit_spreads(struct kit *kit)
+{
+    kit_changed(kit);
+    kit->tree->pause = pause_count;
+    kit->store->checkpoint.requested = false;
+    checkpoint_freeze(kit->store);
+    turn_until(kit, STEP_OBJECTS);
+    pauses = hurries = 0;
+}
+
+static void turn_twice(struct kit *kit, int want_pauses, int want_hurries)
+{
+    kit_turn(kit); // the step that this begins may not know yet
+    pauses = hurries = 0;
+    kit_turn(kit);
+    kit_turn(kit);
+    assert_int_equal(pauses, want_pauses);
+    assert_int_equal(hurries, want_hurries);
+}
+
+static void test_steps_pause_while_there_is_time(void **state)
+{
+    static uint8_t value[1000];
+    struct kit kit;
+
+    (void)state;
+    kit_spreads(&kit);
+    turn_twice(&kit, 2, 0);
+    store_checkpoint(kit.store); // somebody waits for the next one
+    turn_twice(&kit, 0, 2);
+    turn_until(&kit, STEP_TIDY);
+    all_is_right(&kit);
+    kit_done(&kit);
+
+    kit_spreads(&kit);
+    assert_int_equal(kit_put(&kit, "more", slice_of(value, sizeof value)), 0);
+    kit.store->settings.memtable_bytes = memtable_bytes(kit.store->active) * 5 / 3;
+    turn_twice(&kit, 0, 2);
+    kit_done(&kit);
+
+    kit_spreads(&kit);
+    assert_int_equal(store_close(kit.store), 0);
+    kit.store = NULL;
+    assert_true(pauses == 0 && hurries > 2);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +358,7 @@ int main(void)
         cmocka_unit_test(test_a_damaged_spool_stops_the_start),
         cmocka_unit_test(test_a_new_index_has_spooled_names),
         cmocka_unit_test(test_the_file_hardly_grows),
+        cmocka_unit_test(test_steps_pause_while_there_is_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+static struct extent_pool pool;
+
 static struct memtable_entry *memtable_write(struct memtable *table, uint64_t number, size_t size)
 {
     uint8_t key[TREE_KEY_SIZE] = {0};
@@ -23,7 +25,7 @@ static struct memtable_entry *memtable_write(struct memtable *table, uint64_t nu
 
 static void test_memtable_uses_replaced_records_again_after_the_turn(void **state)
 {
-    struct memtable *table = memtable_new();
+    struct memtable *table = memtable_new(&pool);
     const uint8_t *read = memtable_write(table, 1, 100)->record;
     uint64_t bytes;
 
@@ -45,7 +47,7 @@ static void test_memtable_uses_replaced_records_again_after_the_turn(void **stat
 static void test_a_large_memtable_holds_each_record(void **state)
 {
     enum { KEYS = 100000 };
-    struct memtable *table = memtable_new();
+    struct memtable *table = memtable_new(&pool);
     uint8_t key[TREE_KEY_SIZE] = {0};
 
     (void)state;
@@ -65,6 +67,39 @@ static void test_a_large_memtable_holds_each_record(void **state)
         assert_int_equal(entry->record[entry->size - 1], entry->record[0]);
     }
     memtable_free(table);
+    extent_pool_drain(&pool);
+}
+
+// Fills so many pieces, and returns how many bytes the pool has when they are given up.
+static size_t pool_after(size_t count, size_t size)
+{
+    struct extents extents = {.pool = &pool};
+    const struct extent *spare;
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < count; i++)
+        memset(extents_alloc(&extents, size), 1, size);
+    assert_int_equal(extents.used, count * size);
+    extents_done(&extents);
+    spare = (const void *)pool.spare.data;
+    for (size_t i = 0; i < pool.spare.size / sizeof *spare; i++)
+        bytes += spare[i].size;
+    return bytes;
+}
+
+// Also where the size of records changes, the pool has no more than the largest memtable had.
+static void test_extents_are_used_again(void **state)
+{
+    enum { MIB = 1 << 20 };
+
+    (void)state;
+    assert_int_equal(pool_after(16 * 1024, 1024), 16 * MIB);
+    assert_int_equal(pool_after(4 * 1024, 1024), 16 * MIB);
+    assert_int_equal(pool_after(16, MIB), 16 * MIB);
+    assert_int_equal(pool_after(16 * 1024, 1024), 16 * MIB);
+    assert_int_equal(pool_after(17, MIB), 24 * MIB);
+    extent_pool_drain(&pool);
+    assert_int_equal(pool.spare.size, 0);
 }
 
 // A shard with more dots than are noted has some in the index, and one with few has none there.
@@ -107,6 +142,7 @@ int main(void)
         cmocka_unit_test(test_memtable_uses_replaced_records_again_after_the_turn),
         cmocka_unit_test(test_a_large_memtable_holds_each_record),
         cmocka_unit_test(test_dot_log_has_dots_whether_noted_or_indexed),
+        cmocka_unit_test(test_extents_are_used_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
