@@ -16,12 +16,20 @@ static bool pool_take(struct extent_pool *pool, struct extent *out)
     return true;
 }
 
-void extent_pool_drain(struct extent_pool *pool)
+bool extent_pool_shrink(struct extent_pool *pool)
 {
     struct extent extent;
 
-    while (pool_take(pool, &extent))
-        huge_free(extent.bytes, extent.size);
+    if (!pool_take(pool, &extent))
+        return false;
+    huge_free(extent.bytes, extent.size);
+    return true;
+}
+
+void extent_pool_drain(struct extent_pool *pool)
+{
+    while (extent_pool_shrink(pool))
+        continue;
     buffer_done(&pool->spare);
 }
 

@@ -17,7 +17,8 @@ struct extent_pool {
     struct buffer spare; // struct extent
 };
 
-// Gives them back to the kernel; the pool stays good.
+// Gives one back to the kernel, or all; the pool stays good. False: there was none.
+bool extent_pool_shrink(struct extent_pool *pool);
 void extent_pool_drain(struct extent_pool *pool);
 
 // Zeroed but for the pool it is empty.

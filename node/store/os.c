@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <time.h>
@@ -159,6 +160,19 @@ bool os_is_copied(int directory, const char *path)
              ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && !(flags & FS_NOCOW_FL);
     close(fd);
     return copied;
+}
+
+void os_read_ahead(struct slice mapped)
+{
+    enum { MANY = 32 << 10, PIECE = 128 << 10 }; // the kernel may read no more for one call
+    uintptr_t end = (uintptr_t)mapped.data + mapped.size;
+    uintptr_t at;
+
+    if (mapped.size < MANY)
+        return;
+    at = (uintptr_t)mapped.data & ~(uintptr_t)(sysconf(_SC_PAGESIZE) - 1);
+    for (; at < end; at += PIECE)
+        (void)madvise((void *)at, end - at < PIECE ? end - at : PIECE, MADV_WILLNEED);
 }
 
 uint64_t os_clock_us(void)

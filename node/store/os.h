@@ -28,6 +28,10 @@ bool os_is_copied(int directory, const char *path);
 // Puts a small file in place of another or none: both it and its name are synced (unless no_sync).
 int os_replace_file(int directory, const char *name, struct slice bytes, bool no_sync);
 
+// These bytes of a mapped file are about to be read. Where they are many, those that are not in
+// memory come from the disk together: else each page would be waited for in turn.
+void os_read_ahead(struct slice mapped);
+
 // Of a clock that never goes back.
 uint64_t os_clock_us(void);
 

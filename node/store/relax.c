@@ -5,6 +5,7 @@
 
 enum {
     LOOK_MS = 10000,     // how often
+    SHRINK_MS = 5,       // between two extents that are given back
     LARGE_KEYS = 4096,   // that a checkpoint writes: some ten MiB of pages
     CALM_KEYS = 1000,    // so many new ones between two looks are hardly any,
     CALM_BYTES = 8 << 20 // and so much of the log
@@ -27,23 +28,31 @@ void relax_later(struct store *store, size_t keys)
     if (keys >= LARGE_KEYS || relax->reopens)
         relax->reopens = store->tree_bytes <= TREE_BYTES_MAX;
     relax->wanted = relax->reopens || store->extents.spare.size > 0;
+    relax->is_calm = false;
     look_later(store);
+}
+
+static bool is_busy(const struct store *store)
+{
+    return store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store) ||
+           memtable_keys(store->active) >= store->relax.keys + CALM_KEYS ||
+           log_end(&store->log) >= store->relax.position + CALM_BYTES;
 }
 
 int relax_turn(struct store *store)
 {
     struct relax *relax = &store->relax;
-    bool busy, reopens = relax->reopens;
+    bool reopens = relax->reopens;
 
     if (!relax->wanted || store->now_ms < relax->due_ms)
         return 0;
-    busy = store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store) ||
-           memtable_keys(store->active) >= relax->keys + CALM_KEYS ||
-           log_end(&store->log) >= relax->position + CALM_BYTES;
-    look_later(store);
-    if (busy)
+    if (!relax->is_calm && is_busy(store)) {
+        look_later(store);
         return 0;
-    relax->wanted = relax->reopens = false;
-    extent_pool_drain(&store->extents);
+    }
+    relax->is_calm = true;
+    relax->reopens = false;
+    relax->wanted = extent_pool_shrink(&store->extents);
+    relax->due_ms = store->now_ms + SHRINK_MS;
     return reopens ? store->tree->calls->reopen(store->tree) : 0;
 }

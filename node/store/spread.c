@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A pause is some times as long as the step before it, so that a slow disk is left as large a share
-// as a fast one. (PostgreSQL spreads its checkpoints to the same end, by time and length of the log.)
+// as a fast one. (PostgreSQL spreads its checkpoints to the same end.)
 #include "node/store/spread.h"
 
 enum {

@@ -15,8 +15,8 @@ struct spread {
     uint64_t step_us;    // the job's: since when it has not paused; 0: it has yet to begin
 };
 
-// In a job, before each transaction: pauses if there is time. Returns how many bytes the transaction
-// is to write. `done`: so much of the checkpoint is.
+// In a job, before each transaction: pauses if there is time. Returns how many bytes that is
+// to write. `done`: so much of the checkpoint is.
 uint64_t spread_step(struct spread *spread, const struct tree *tree, uint32_t done);
 
 // How far a checkpoint is when so many of its objects are in the spool; in their places.

@@ -138,6 +138,7 @@ static int object_get(struct tree_lmdb *lmdb, struct slice key, struct slice *ou
     if (code)
         return lmdb_err(lmdb, code);
     *out = value_of(lmdb, &value);
+    os_read_ahead(*out);
     if (lmdb->ahead.places && !lmdb_value_is_large(value.mv_data, lmdb->aligned_bytes))
         lmdb_places_add(lmdb->ahead.places, snapshot, key.data, value.mv_data);
     return 0;

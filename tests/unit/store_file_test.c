@@ -14,6 +14,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -355,6 +356,45 @@ static void test_what_is_read_is_written_again(void **state)
     site_done(&site);
 }
 
+static long waits_for_disk(void)
+{
+    struct rusage usage;
+
+    assert_int_equal(getrusage(RUSAGE_THREAD, &usage), 0);
+    return usage.ru_majflt;
+}
+
+// A file system in memory forgets no pages, and passes.
+static void test_a_large_value_comes_from_the_disk_at_once(void **state)
+{
+    enum { SIZE = 1 << 20 };
+    char path[FILES_PATH_SIZE + 32];
+    char *value = calloc(1, SIZE + 1);
+    struct site site;
+    long before;
+    int fd;
+
+    (void)state;
+    site_make(&site);
+    memset(value, 'v', SIZE);
+    site.settings.segment_bytes = site.settings.memtable_bytes = 4 * SIZE;
+    assert_int_equal(site_open(&site), 0);
+    site_declare(&site);
+    site_fill(&site, 1, value);
+    assert_int_equal(store_close(site.store), 0);
+    assert_int_equal(site_open(&site), 0);
+    snprintf(path, sizeof path, "%s/tree/data.mdb", site.path);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_true(fd >= 0 && fdatasync(fd) == 0 && !posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED));
+    close(fd);
+    before = waits_for_disk();
+    assert_int_equal(site_value_is(&site, 0, value), 1);
+    assert_in_range(waits_for_disk() - before, 0, 32); // of 256 pages
+    assert_int_equal(store_close(site.store), 0);
+    site_done(&site);
+    free(value);
+}
+
 static void job_await(struct disk *disk, enum disk_op op, uint64_t segment)
 {
     struct disk_done done;
@@ -514,6 +554,7 @@ int main(void)
         cmocka_unit_test(test_erased_shards_leave_the_tree),
         cmocka_unit_test(test_large_checkpoints_use_freed_pages_at_once),
         cmocka_unit_test(test_what_is_read_is_written_again),
+        cmocka_unit_test(test_a_large_value_comes_from_the_disk_at_once),
         cmocka_unit_test(test_dropped_segments_stay_as_spares),
         cmocka_unit_test(test_light_writes_need_no_thread),
         cmocka_unit_test(test_nothing_is_written_behind_a_failed_write),

@@ -6,6 +6,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -19,10 +20,22 @@ static uint64_t relax_due_ms(const struct site *site)
     return relax->wanted ? relax->due_ms : UINT64_MAX;
 }
 
+static void checkpoint_await(struct site *site)
+{
+    enum { PATIENCE_MS = 20000 };
+
+    store_checkpoint(site->store);
+    for (int ms = 0; relax_due_ms(site) == UINT64_MAX; ms++) {
+        site_turn(site);
+        assert_true(ms < PATIENCE_MS);
+        usleep(1000);
+    }
+}
+
 // A store with a large checkpoint behind it, which knows that it holds memory for the next.
 static void large_checkpoint(struct site *site)
 {
-    enum { KEYS = 6000, PATIENCE_MS = 20000 };
+    enum { KEYS = 6000 };
 
     site_make(site);
     site->settings.segment_bytes = 1 << 20;
@@ -30,12 +43,7 @@ static void large_checkpoint(struct site *site)
     assert_int_equal(site_open(site), 0);
     site_declare(site);
     site_fill(site, KEYS, "value");
-    store_checkpoint(site->store);
-    for (int ms = 0; relax_due_ms(site) == UINT64_MAX; ms++) {
-        site_turn(site);
-        assert_true(ms < PATIENCE_MS);
-        usleep(1000);
-    }
+    checkpoint_await(site);
 }
 
 static void test_memory_is_given_back_when_nobody_writes(void **state)
@@ -64,6 +72,41 @@ static void test_memory_is_given_back_when_nobody_writes(void **state)
     assert_int_equal(site_value_is(&site, 998, "newest"), 1);
     assert_int_equal(store_close(site.store), 0);
     site_done(&site);
+}
+
+// A few large values are no large checkpoint, and no calm either.
+static void test_memory_of_memtables_goes_back_piece_by_piece(void **state)
+{
+    enum { SIZE = 200 << 10, VALUES = 45 };
+    char *value = calloc(1, SIZE + 1);
+    struct site site;
+    size_t spare;
+
+    (void)state;
+    site_make(&site);
+    memset(value, 'v', SIZE);
+    site.settings.segment_bytes = 4 << 20;
+    site.settings.memtable_bytes = 32 << 20;
+    site.settings.indexed = false; // which would ask for checkpoints of its own
+    assert_int_equal(site_open(&site), 0);
+    site_declare(&site);
+    site_fill(&site, 3 * VALUES, value);
+    checkpoint_await(&site);
+    site_fill(&site, VALUES, value);
+    spare = site.store->extents.spare.size;
+    assert_true(spare > 2 * sizeof(struct extent));
+    store_turn_end(site.store, relax_due_ms(&site));
+    assert_int_equal(site.store->extents.spare.size, spare);
+    for (; spare; spare -= sizeof(struct extent)) {
+        assert_int_equal(site.store->extents.spare.size, spare);
+        store_turn_end(site.store, relax_due_ms(&site));
+    }
+    store_turn_end(site.store, relax_due_ms(&site));
+    assert_true(relax_due_ms(&site) == UINT64_MAX);
+    assert_int_equal(site_value_is(&site, VALUES - 1, value), 1);
+    assert_int_equal(store_close(site.store), 0);
+    site_done(&site);
+    free(value);
 }
 
 // It goes on in the file that is open.
@@ -120,6 +163,7 @@ int main(void)
         cmocka_unit_test(test_memory_is_given_back_when_nobody_writes),
         cmocka_unit_test(test_tree_that_was_moved_is_kept_open),
         cmocka_unit_test(test_tree_that_cannot_be_opened_anew_ends_all),
+        cmocka_unit_test(test_memory_of_memtables_goes_back_piece_by_piece),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
