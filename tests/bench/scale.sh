@@ -6,8 +6,8 @@
 #   make bench-scale            short, some eight minutes
 #   BENCH=full make bench-scale larger and longer: an hour
 #   make bench-scale WRITE=1    writes docs/measurements.md as well
-# PARTS (size memory shards nodes values beside overload checkpoint sustained) chooses; the last one is run when
-# SUSTAINED, its seconds, is given. KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
+# PARTS (size memory shards nodes cores values beside overload checkpoint sustained) chooses; the last one is
+# run when SUSTAINED, its seconds, is given. KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -16,7 +16,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 full=$([ "${BENCH:-}" = full ] && echo 1)
 sustained=${SUSTAINED:-}
-parts=${PARTS:-size memory shards nodes values beside overload checkpoint${sustained:+ sustained}}
+parts=${PARTS:-size memory shards nodes cores values beside overload checkpoint${sustained:+ sustained}}
 duration=${DURATION:-${full:+10}}
 duration=${duration:-2}
 keys=${KEYS:-100000}
@@ -70,6 +70,14 @@ busy_ms() {
     for pid in "${cluster_pids[@]}"; do
         sed 's/.*) //' "/proc/$pid/stat"
     done | awk '{ sum += $12 + $13 } END { print sum * 10 }'
+}
+
+# Calls of read and write that all nodes have made.
+calls_so_far() {
+    local pid
+    for pid in "${cluster_pids[@]}"; do
+        cat "/proc/$pid/io"
+    done | awk '/^sysc/ { sum += $2 } END { printf "%.0f", sum }'
 }
 
 disk_bytes() { du -sc --block-size=1 "$@" | awk 'END { print $1 }'; }
@@ -153,7 +161,7 @@ idle_seconds=${IDLE:-5}
 
 # one_shape NODES SHARDS: a row.
 one_shape() {
-    local nodes=$1 before fresh idle
+    local nodes=$1 before fresh idle calls
     local wide=(--value-size 100 --connections $((connections * nodes / 3)))
     begin "$nodes" "$2"
     sleep 3
@@ -164,21 +172,26 @@ one_shape() {
     fill "$keys" 100 "${bulk[@]}"
     progress "$nodes nodes, $2 shards"
     bench get --workload read --r 1 --keys "$keys" "${wide[@]}" --duration "$duration"
-    bench put --workload write --w 2 --keys "$keys" "${wide[@]}" --duration "$duration"
+    calls=$(calls_so_far)
+    bench put --workload write --w 2 --keys "$keys" "${wide[@]}" --duration "$duration" --warm-up 0
+    calls=$(calc "($(calls_so_far) - $calls) / $(got put rate) / $duration" %.1f)
+    bench deep --workload write --w 2 --keys "$keys" "${wide[@]}" --duration "$duration" --depth 16
     row "$nodes" "$2" "$fresh" "$idle" "$(got get rate | cut -d. -f1)" \
         "$(got get watched_together.us_each)" "$(got put rate | cut -d. -f1)" \
-        "$(got put watched_together.us_each)" "$(anonymous)"
+        "$(got put watched_together.us_each)" "$calls" "$(got deep watched_together.us_each)" \
+        "$(anonymous)"
     cluster_stop
 }
 
 shape_head() {
-    head_row nodes shards 'idle MiB' 'idle ms/s' 'GET r=1 /s' 'CPU us' 'PUT w=2 /s' 'CPU us' 'MiB after'
+    head_row nodes shards 'idle MiB' 'idle ms/s' 'GET r=1 /s' 'CPU us' 'PUT w=2 /s' 'CPU us' \
+        calls 'CPU us, depth 16' 'MiB after'
 }
 
 part_shards() {
     local count
     say "**Against the number of shards** (3 nodes, $keys keys of 100 B). Idle: RssAnon and"
-    say 'processor time of a node without keys.'
+    say 'processor time of a node without keys. Calls: of read and write, by all nodes, for a PUT.'
     say
     shape_head
     for count in ${SHARDS:-64 256 4096 ${full:+65536}}; do
@@ -197,6 +210,51 @@ part_nodes() {
         one_shape "$count" 256
     done
     say
+}
+
+# ---- processors ---------------------------------------------------------------------------------
+
+# on_cores COUNT OPTION...: the rate of so many nodes and threads of the client, on as many processors.
+on_cores() {
+    local count=$1
+    shift
+    taskset -c "0-$((count - 1))" "$bench_bin/quorate" bench --endpoint "${of_cores[count]}" --format json \
+        --keys "$keys" --threads "$count" --connections $((connections * count)) --depth 16 \
+        --warm-up 0.3 --duration 1 "$@" | awk -f tests/bench/flat.awk | awk '$1 == "rate" { print $2 }'
+}
+
+# cores_row TITLE OPTION...
+cores_row() {
+    local title=$1 round
+    shift
+    for round in 1 2 3 4 5; do
+        progress "$title, round $round"
+        echo "$(on_cores 1 "$@") $(on_cores 2 "$@")"
+    done | awk '{ printf "%.2f %.0f %.0f\n", $2 / $1, $1, $2 }' | sort -n >"$bench_dir/cores"
+    read -r ratio one two < <(sed -n 3p "$bench_dir/cores")
+    row "$title" "$one" "$two" "$ratio" "$(cut -d ' ' -f 1 "$bench_dir/cores" | sed -n '1p;$p' | paste -sd -)"
+}
+
+part_cores() {
+    local count of_cores=() pids=() ratio one two
+    [ "$(nproc)" -ge 2 ] || return 0
+    cluster_init=(--replicas 1)
+    for count in 1 2; do
+        cluster_wrap=(taskset -c "0-$((count - 1))")
+        cluster_start "cores$count" "$count"
+        fill "$keys" 100 "${bulk[@]}"
+        of_cores[count]=$cluster_endpoints pids+=("${cluster_pids[@]}")
+    done
+    cluster_wrap=()
+    say '**Against the number of processors**: for each a node and a thread of the client with 64 x 16,'
+    say 'and one copy of each key. Of five rounds the one with the median ratio.'
+    say
+    head_row work 'one /s' 'two /s' ratio 'of all rounds'
+    cores_row GET --workload read
+    cores_row PUT --workload write
+    say
+    bench_stop "${pids[@]}"
+    rm -rf "$bench_dir"/cores?
 }
 
 # ---- values -------------------------------------------------------------------------------------
@@ -254,10 +312,11 @@ small_get() {
         --duration "$((duration * 2))"
 }
 
+# beside TITLE ENDPOINTS WORKLOAD...: the large values go to those.
 beside() {
-    local what=$1
-    shift
-    bench_aside big --workload "$@" --bucket big --keys 100 --value-size 1048576 --warm-up 0 \
+    local what=$1 endpoints=$2
+    shift 2
+    cluster_endpoints=$endpoints bench_aside big --workload "$@" --bucket big --keys 100 --value-size 1048576 --warm-up 0 \
         --duration "$((duration * 2 + 4))"
     sleep 1
     small_get beside
@@ -268,25 +327,41 @@ beside() {
         "$(mb_per_s big 1048576)"
 }
 
+# Large values are written until the memtables have had all of their memory once: the first use of a page
+# costs a virtual machine more than all the rest.
+big_fill() {
+    bench_load --endpoint "$cluster_endpoints" --bucket big --keys 100 --value-size 1048576 --connections 4
+    bench warm --workload write --bucket big --keys 100 --value-size 1048576 --connections 4 --warm-up 0 \
+        --operations 600
+    bench_await tree_is_calm
+}
+
 part_beside() {
+    local other others
+    cluster_start other 3
+    big_fill
+    other=$cluster_endpoints others=("${cluster_pids[@]}")
     begin 3 256
     fill 10000 100
-    bench_load --endpoint "$cluster_endpoints" --bucket big --keys 100 --value-size 1048576 \
-        --connections 4
-    bench_await tree_is_calm
+    big_fill
     say '**Small reads beside large values**: 2,000 GET r=1 of 100 B a second, from a client of their'
-    say 'own, while another moves values of 1 MiB over so many connections.'
+    say 'own, while another moves values of 1 MiB over so many connections. *Elsewhere*: to another'
+    say 'cluster on this machine, which shows what the shared processors alone do to the small ones.'
     say
     head_row beside 'p50 ms' 'p99 ms' 'to alone' 'MB/s beside'
     small_get alone
     row nothing "$(calc "$(got alone latency.all.p50_us) / 1000")" \
         "$(calc "$(got alone latency.all.p99_us) / 1000")" 1.0 -
-    beside 'GET, 1 connection' read --r 1 --connections 1
-    beside 'GET, 8 connections' read --r 1 --connections 8
-    beside 'PUT, 1 connection' write --w 2 --connections 1
-    beside 'PUT, 8 connections' write --w 2 --connections 8
+    beside 'GET, 1 connection' "$cluster_endpoints" read --r 1 --connections 1
+    beside 'the same elsewhere' "$other" read --r 1 --connections 1
+    beside 'PUT, 1 connection' "$cluster_endpoints" write --w 2 --connections 1
+    beside 'the same elsewhere' "$other" write --w 2 --connections 1
+    beside 'GET, 8 connections' "$cluster_endpoints" read --r 1 --connections 8
+    beside 'PUT, 8 connections' "$cluster_endpoints" write --w 2 --connections 8
     say
     cluster_stop
+    bench_stop "${others[@]}"
+    rm -rf "$bench_dir/other"
 }
 
 # ---- overload -----------------------------------------------------------------------------------
@@ -304,9 +379,9 @@ errors_of() {
          END { if (!sep) printf "none" }' "$bench_dir/$1.flat"
 }
 
-# The median over the seconds of a run of their p99, in us.
-usual_p99() {
-    awk '$1 ~ /^seconds\.[0-9]+\.p99_us$/ { print $2 }' "$bench_dir/$1.flat" | sort -n |
+# usual FIELD NAME: its median over the seconds of a run.
+usual() {
+    awk -v field="$1" '$1 ~ "^seconds[.][0-9]+[.]" field "$" { print $2 }' "$bench_dir/$2.flat" | sort -n |
         awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] + 0 }'
 }
 
@@ -330,7 +405,7 @@ overload_row() {
     bench_await tree_is_calm
     bench calm --workload "$@" --keys "$keys" "${small[@]}" --depth 16 --rate "$modest" \
         --duration "$((duration * 2 + 1))"
-    normal=$(usual_p99 calm)
+    normal=$(usual p99_us calm)
     dead=$(said_of_members 'is dead') suspected=$(said_of_members 'does not answer')
     progress "$work: overload"
     bench_aside over --workload "$@" --keys "$keys" --value-size 100 --connections 1024 --depth 128 \
@@ -382,6 +457,14 @@ watch_trees() {
     done
 }
 
+# floor_at RATE: a row for plain servers that only append to logs.
+floor_at() {
+    "$bench_bin/quorate" bench --workload write --floor fanout-log "${small[@]}" --rate "$1" --format json \
+        --duration $((duration * 5)) | awk -f tests/bench/flat.awk >"$bench_dir/floor.flat"
+    row 'of fanout-log at that rate' $((duration * 5)) "$(calc "$(usual p99_us floor) / 1000")" \
+        "$(calc "$(usual max_us floor) / 1000")"
+}
+
 part_checkpoint() {
     local peak ended seconds=${full:+120}
     seconds=${CHECKPOINT:-${seconds:-30}}
@@ -427,8 +510,9 @@ part_checkpoint() {
             printf "| without | %d | %.2f | %.2f |\n", k, b, median(x, k)
             printf "| ratio | | %.1f | |\n", b ? a / b : 0
         }' "$bench_dir/trees" "$bench_dir/half.flat" | tee -a "$output"
-    say
     cluster_stop
+    floor_at "$(calc "$peak / 2" %.0f)"
+    say
 }
 
 # ---- for long -----------------------------------------------------------------------------------
@@ -479,7 +563,7 @@ say "$(awk -v l="$load" -v n="$(nproc)" 'BEGIN {
     else print "The machine was busy with other things when this began (load " l "): rates are too low" \
         " and p99 too high by an unknown factor; CPU, memory and bytes of the disk are good." }')"
 say
-for part in size memory shards nodes values beside overload checkpoint sustained; do
+for part in size memory shards nodes cores values beside overload checkpoint sustained; do
     wanted "$part" || continue
     [ "$part" != sustained ] || [ -n "$sustained" ] || continue
     "part_$part"
