@@ -4,7 +4,7 @@
 // (first.c). An owner that comes back is the first one at once, and has yet to fetch what was
 // written meanwhile: its counters would go back, and its deletes would spare what it has missed.
 //
-// So while there is any doubt the key is read first, which repairs our copy (read_repair.c). A read
+// So while there is any doubt the key is read first, and our copy repaired by that. A read
 // that fails holds nothing up: a counter goes on counting on both sides of a partition.
 #include "node/core/behind.h"
 
@@ -14,6 +14,9 @@
 #include "node/core/owners.h"
 #include "node/core/park.h"
 #include "node/core/peers.h"
+#include "node/core/read_repair.h"
+
+#include <stdlib.h>
 
 enum {
     // An offer tells what was durable a turn or two ago: those that come sooner after an owner has
@@ -49,22 +52,79 @@ static bool may_be_behind(const struct node *node, uint32_t shard)
     return first_owner_is_another(node, shard); // who asked us has given up on that one
 }
 
+static uint64_t line_of(const struct key *key)
+{
+    return key->low ^ key->high;
+}
+
+static void line_free(struct buffer *line)
+{
+    buffer_done(line);
+    free(line);
+}
+
+// Our own copy need not be among those that have answered: it may not count yet.
+static void line_resume(struct node *node, const struct poll *poll, int err,
+                        const struct object *merged)
+{
+    struct buffer *line = table_remove(&node->behind, line_of(&poll->key));
+    int refusal =
+        !err && node_holds(node, poll->key.shard) ? own_repair(node, &poll->key, merged) : 0;
+    const char *text = NULL;
+
+    if (refusal == ERR_DAMAGED) // the write has it rebuilt by the others
+        refusal = 0;
+    if (refusal)
+        text = arena_text(&node->arena,
+                          "%s has missed writes of this key and cannot take them now (%s): nothing "
+                          "was written; retry",
+                          node->settings.self.name, err_text(refusal));
+    for (size_t at = 0; at < line->size; at += sizeof(uint64_t))
+        parked_resume(node, bytes_u64(line->data + at), refusal, text);
+    line_free(line);
+}
+
+// Who reads one copy has chosen to do without the others.
+static bool wants_read(const struct node *node, const struct key *key,
+                       const struct bucket_properties *properties)
+{
+    return level_resolve(properties->r, replicas_count(node)) != 1 &&
+           node_holds(node, key->shard) && may_be_behind(node, key->shard) &&
+           owners_reachable(node, key->shard) > 1;
+}
+
 bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct bucket_properties *properties)
 {
     struct request parked;
+    struct buffer *line;
+    uint64_t read;
 
-    // A token says itself what was seen. Who reads one copy has chosen to do without the others.
-    if (!bucket_is_typed(key->bucket) || request->has_token || request->has_read ||
-        level_resolve(properties->r, replicas_count(node)) == 1)
+    // A token says itself what was seen.
+    if (!bucket_is_typed(key->bucket) || request->has_token || request->has_read)
         return false;
-    if (!node_holds(node, key->shard) || !may_be_behind(node, key->shard) ||
-        owners_reachable(node, key->shard) < 2)
+    line = table_find(&node->behind, line_of(key));
+    if (!line && !wants_read(node, key, properties))
         return false;
+    if (!line) {
+        line = memory_new(sizeof *line);
+        table_set(&node->behind, line_of(key), line);
+    }
     parked = *request;
     parked.has_read = true;
-    get_start_for(node, key, request->timeout_ms / READ_SHARE + 1,
-                  park_until_resumed(node, origin, &parked));
+    buffer_add_u64(line, park_until_resumed(node, origin, &parked));
+    if (line->size == sizeof(uint64_t))
+        get_start_internal(node, key, request->timeout_ms / READ_SHARE + 1, line_resume, &read);
     return true;
+}
+
+void behind_done(struct node *node)
+{
+    struct buffer *line;
+    size_t at = 0;
+
+    while ((line = table_next(&node->behind, &at)))
+        line_free(line);
+    table_done(&node->behind);
 }

@@ -6,9 +6,12 @@
 #include "node/core/machine.h"
 
 // True when the write has been parked: it begins anew when our copy has what a quorum of owners
-// knows of its key, or when they have not told in a quarter of its time. False: it may go on.
+// knows of its key, or when they have not told in a quarter of its time. Where our copy cannot take
+// that it is refused. Writes of one key keep their order. False: it may go on.
 bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct bucket_properties *properties);
+
+void behind_done(struct node *node);
 
 #endif

@@ -12,7 +12,6 @@
 #include "node/core/guest.h"
 #include "node/core/operation.h"
 #include "node/core/owners.h"
-#include "node/core/park.h"
 #include "node/core/peers.h"
 #include "node/core/poll.h"
 #include "node/core/range.h"
@@ -36,8 +35,7 @@ struct get {
     struct poll poll;
     bool replied;         // it stays for late answers
     struct buffer merged; // what was replied, for those
-    get_fetched *fetched; // of the system's own key: who wants it
-    uint64_t parked;      // .. or the request that waits for it
+    get_fetched *fetched; // of the node itself: who wants it
     get_followed *follow; // a write rests on it
     struct buffer write;  // struct request of that
 };
@@ -530,41 +528,19 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
 }
 
 // A quorum, or as many as there are, of owners: nobody stands in.
-static void internal_begin(struct node *node, struct get *get, get_fetched *fetched)
+void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
+                        get_fetched *fetched, uint64_t *out_id)
 {
+    struct get *get = get_new(node, NULL, key, timeout_ms);
     uint32_t quorum = replicas_count(node) / 2 + 1;
-    uint32_t reachable = owners_reachable(node, get->poll.key.shard);
+    uint32_t reachable = owners_reachable(node, key->shard);
 
     if (reachable > 0 && reachable < quorum)
         quorum = reachable;
     get->fetched = fetched;
     get->poll.levels[0] = LEVEL_QUORUM;
-    get_begin(node, get, quorum, 0);
-}
-
-void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
-                        get_fetched *fetched, uint64_t *out_id)
-{
-    struct get *get = get_new(node, NULL, key, timeout_ms);
-
     *out_id = get->poll.op.id;
-    internal_begin(node, get, fetched);
-}
-
-static void parked_fetched(struct node *node, const struct poll *poll, int err,
-                           const struct object *merged)
-{
-    (void)err;
-    (void)merged;
-    parked_resume(node, ((const struct get *)poll)->parked);
-}
-
-void get_start_for(struct node *node, const struct key *key, uint32_t timeout_ms, uint64_t parked)
-{
-    struct get *get = get_new(node, NULL, key, timeout_ms);
-
-    get->parked = parked;
-    internal_begin(node, get, parked_fetched);
+    get_begin(node, get, quorum, 0);
 }
 
 void get_timed_out(struct node *node, struct op *op)

@@ -35,17 +35,13 @@ struct get_first {
 void get_start_first(struct node *node, const struct origin *origin, const struct request *request,
                      const struct key *key, const struct get_first *first);
 
-// How a read of the system's own key has ended: `merged` without an error only.
+// How a read of the node itself has ended: `merged` without an error only.
 typedef void get_fetched(struct node *node, const struct poll *poll, int err,
                          const struct object *merged);
 
 // Begins one. It may end before this returns: the id of the operation is there before.
 void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
                         get_fetched *fetched, uint64_t *out_id);
-
-// The same for a parked request (park.h), which is resumed when the read has ended in whatever way.
-// Our own replica has been repaired by then.
-void get_start_for(struct node *node, const struct key *key, uint32_t timeout_ms, uint64_t parked);
 
 // What happens to it (kinds.c).
 void get_answered(struct node *node, struct op *op, uint64_t from, const struct message *message);

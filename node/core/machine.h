@@ -364,6 +364,8 @@ struct node {
     bool clock_heard;         // .. somebody has answered for its clock
     struct buffer turns;      // ids of those whose turn has come in this step
 
+    struct table behind; // key -> struct buffer: ids of writes that wait for its read (behind.c)
+
     struct kin kin[KIN_MAX]; // by the last bits of `low`
 
     struct hedge get_hedge;

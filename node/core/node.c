@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The machine's one entry: an event goes to whoever it concerns; what they decide becomes actions.
 #include "node/core/acceptor.h"
+#include "node/core/behind.h"
 #include "node/core/bucket.h"
 #include "node/core/clocks.h"
 #include "node/core/cluster.h"
@@ -101,6 +102,7 @@ void node_free(struct node *node)
     met_done(node);
     access_done(&node->access);
     buckets_done(node);
+    behind_done(node);
     topology_free(node->topology);
     buffer_done(&node->proposal);
     buffer_done(&node->waiting);

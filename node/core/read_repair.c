@@ -30,7 +30,16 @@ static bool answer_behind(struct node *node, const struct object *answer,
 }
 
 // The repair is an apply of the merged object and context that stands for no dots but those of the
-// versions it carries. The message may outlive the operation, and the operation this step.
+// versions it carries.
+static struct delta repair_delta(struct node *node, const struct object *merged)
+{
+    return (struct delta){.versions = merged->versions,
+                          .count = merged->count,
+                          .context = merged->rest,
+                          .dots = clock_in(&node->arena)};
+}
+
+// The message may outlive the operation, and the operation this step.
 static void repair_send(struct node *node, struct poll *poll, struct answer *answer,
                         const struct object *merged)
 {
@@ -38,10 +47,7 @@ static void repair_send(struct node *node, struct poll *poll, struct answer *ans
                               .generation = poll->generation,
                               .bucket = arena_copy(&node->arena, poll->key.bucket),
                               .key = arena_copy(&node->arena, poll->key.key),
-                              .delta = {.versions = merged->versions,
-                                        .count = merged->count,
-                                        .context = merged->rest,
-                                        .dots = clock_in(&node->arena)}};
+                              .delta = repair_delta(node, merged)};
     uint64_t position;
 
     answer->repaired = true;
@@ -67,4 +73,16 @@ void answers_repair(struct node *node, struct poll *poll, const struct object *m
         if (answer_behind(node, &stored, merged))
             repair_send(node, poll, answer, merged);
     }
+}
+
+int own_repair(struct node *node, const struct key *key, const struct object *merged)
+{
+    struct delta delta = repair_delta(node, merged);
+    struct store_view own;
+    uint64_t position;
+    int err = store_read(node->store, key, &node->arena, &own);
+
+    if (err || !answer_behind(node, &own.object, merged))
+        return err;
+    return store_apply(node->store, key, &delta, &node->arena, &position);
 }

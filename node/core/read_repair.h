@@ -11,4 +11,7 @@ struct object object_unexpired(struct node *node, const struct object *object);
 // Each owner whose answer lacks some of what was merged is sent that, once.
 void answers_repair(struct node *node, struct poll *poll, const struct object *merged);
 
+// The same for our own copy, whether it has answered or not. 0, or why the store does not take it.
+int own_repair(struct node *node, const struct key *key, const struct object *merged);
+
 #endif
