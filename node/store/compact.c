@@ -81,6 +81,7 @@ static void run(struct store *store)
 {
     struct compact *compact = &store->compact;
 
+    log_trim(&store->log);
     compact->phase = COMPACT_COPYING;
     compact->reported.bytes_before =
         store->tree->calls->used(store->tree); // the checkpoint is in it

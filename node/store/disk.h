@@ -17,6 +17,7 @@ enum disk_op {
     DISK_WRITE,   // bytes at an offset of a segment, then fdatasync if asked for
     DISK_PREPARE, // makes a segment: a dropped one renamed, else a new one of zeros; durably
     DISK_DROP,    // gives a segment up: kept for a later prepare, or removed
+    DISK_TRIM,    // removes dropped segments, but for a few
     DISK_BALLAST, // makes the reserve that disk_calls.release gave up; spare segments go for it
 };
 

@@ -26,7 +26,7 @@
 
 enum {
     NAME_MAX_SIZE = 32,
-    SPARES_FEW = 4 // those that a start keeps, and that the reserve must leave if it can
+    SPARES_FEW = 4 // that stay at a start, after a trim, and where room is getting short
 };
 
 // When a light write takes longer the kernel has held it up, and may hold up the next ones.
@@ -337,7 +337,9 @@ static int drop_do(struct disk_file *file, uint64_t id)
     if (is_reusable(file, name) ? renameat(file->directory, name, file->directory, to) != 0
                                 : !file_remove(file, name))
         return os_err(errno);
-    spares_remove(file, file->spares_max);
+    spares_remove(file, room_for(file, file->spares_max * file->disk.segment_size)
+                            ? file->spares_max
+                            : SPARES_FEW);
     return sync_directory(file);
 }
 
@@ -380,6 +382,9 @@ static int job_do(struct disk_file *file, const struct disk_job *job)
         return prepare_do(file, job->segment);
     case DISK_DROP:
         return drop_do(file, job->segment);
+    case DISK_TRIM:
+        spares_remove(file, SPARES_FEW);
+        return 0;
     case DISK_BALLAST:
         return ballast_do(file);
     }

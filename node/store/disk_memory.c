@@ -256,6 +256,8 @@ static int job_do(struct disk_memory *memory, const struct disk_job *job)
         return prepare_do(memory, job->segment);
     case DISK_DROP:
         return drop_do(memory, job->segment);
+    case DISK_TRIM: // it keeps no more than those
+        return 0;
     case DISK_BALLAST:
         return ballast_do(memory);
     }

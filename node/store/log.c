@@ -279,6 +279,11 @@ static void room_keep(struct log *log, uint64_t now_ms)
         op_submit(log, DISK_BALLAST, 0);
 }
 
+void log_trim(struct log *log)
+{
+    op_submit(log, DISK_TRIM, 0);
+}
+
 bool log_release_reserve(struct log *log)
 {
     log->reserve_there = false;
@@ -343,6 +348,8 @@ static void reserve_done(struct log *log, const struct disk_done *done)
 
 static void done_take(struct log *log, const struct disk_done *done)
 {
+    if (done->op == DISK_TRIM)
+        return;
     if (done->op == DISK_DROP) {
         if (log->segment_ms)
             log->segment_ms = 1; // the one given up can be used again at once

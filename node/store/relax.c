@@ -50,6 +50,8 @@ int relax_turn(struct store *store)
         look_later(store);
         return 0;
     }
+    if (!relax->is_calm)
+        log_trim(&store->log);
     relax->is_calm = true;
     relax->reopens = false;
     relax->wanted = extent_pool_shrink(&store->extents);

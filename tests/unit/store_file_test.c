@@ -403,7 +403,7 @@ static void job_await(struct disk *disk, enum disk_op op, uint64_t segment)
     assert_true(disk->calls->wait(disk) && disk->calls->poll(disk, &done) && !done.err);
 }
 
-// As many as the log has between two checkpoints wait to be used again, and a start lets most go.
+// As many as the log has between two checkpoints wait to be used again, until a trim or a start.
 static void test_dropped_segments_stay_as_spares(void **state)
 {
     enum { SEGMENT = 4096, KEPT = LOG_MEMTABLES * 2 + 4, MADE = KEPT + 3 };
@@ -422,9 +422,13 @@ static void test_dropped_segments_stay_as_spares(void **state)
     assert_int_equal(disk->calls->used(disk), KEPT * SEGMENT);
     job_await(disk, DISK_PREPARE, MADE + 1);
     assert_int_equal(disk->calls->used(disk), KEPT * SEGMENT);
+    job_await(disk, DISK_TRIM, 0);
+    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
+    job_await(disk, DISK_DROP, MADE + 1);
+    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
     disk->calls->close(disk);
     assert_int_equal(disk_file_open(site.root, &place, &settings, &disk), 0);
-    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
+    assert_int_equal(disk->calls->used(disk), 4 * SEGMENT);
     disk->calls->close(disk);
     site_done(&site);
 }
