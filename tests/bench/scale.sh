@@ -3,7 +3,7 @@
 #
 # What grows with keys, shards, nodes and values, and what overload, checkpoints and time do to a
 # cluster on this machine.
-#   make bench-scale            short, some eight minutes
+#   make bench-scale            short, some thirteen minutes
 #   BENCH=full make bench-scale larger and longer: an hour
 #   make bench-scale WRITE=1    writes docs/measurements.md as well
 # PARTS (size memory shards nodes cores values beside overload checkpoint sustained) chooses; the last one is
@@ -22,7 +22,7 @@ duration=${duration:-2}
 keys=${KEYS:-100000}
 connections=64
 small=(--value-size 100 --connections "$connections")
-bulk=(--connections 64 --depth 4) # for loading
+bulk=(--connections 64 --depth 4 --timeout 1m) # for loading: a checkpoint of a large tree takes long
 
 wanted() { [[ " $parts " == *" $1 "* ]]; }
 
@@ -117,7 +117,8 @@ part_size() {
         memory=$(anonymous)
         progress "$count keys: get, put"
         bench get --workload read --r 1 --keys "$count" "${small[@]}" --duration "$duration"
-        bench put --workload write --w 2 --keys "$count" "${small[@]}" --operations "$(writes_for "$count")"
+        bench put --workload write --w 2 --keys "$count" "${small[@]}" --timeout 1m \
+            --operations "$(writes_for "$count")"
         bench_await tree_is_calm
         rest=$(anonymous)
         "$bench_bin/quorate" compact --endpoint "$cluster_endpoints" --format json \
