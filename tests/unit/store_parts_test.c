@@ -440,10 +440,12 @@ static uint32_t memtable_steps(struct memtable *table, const struct key_range *r
     return steps;
 }
 
+static struct extent_pool pool; // these are too small to take from it
+
 // All orders of size: few entries and many, with equal fronts among them, added between walks.
 static void test_memtable_walks_in_order(void **state)
 {
-    struct memtable *table = memtable_new();
+    struct memtable *table = memtable_new(&pool);
     struct key_range all = shard_range(0, 1);
     uint8_t key[TREE_KEY_SIZE];
     uint64_t random = 1;
@@ -470,7 +472,7 @@ static void test_memtable_walks_pass_no_void_entries(void **state)
 
     (void)state;
     for (uint32_t i = 0; i < SIZES; i++) {
-        struct memtable *table = memtable_new();
+        struct memtable *table = memtable_new(&pool);
         struct key_range erased = shard_range(1, 2);
         uint8_t key[TREE_KEY_SIZE] = {0};
         uint32_t others = 0;
