@@ -7,7 +7,7 @@
 #   make bench                  the rows that the aims are about; five minutes
 #   BENCH=full make bench       all cells; hours
 #   make bench WRITE=1          writes docs/measurements.md as well
-# ROUNDS, DURATION (seconds), KEYS, PARTS (disk rates calls space), and in a full run NODES, MODES,
+# ROUNDS, DURATION (seconds) or OPERATIONS, KEYS, PARTS (disk rates calls space), and in a full run NODES, MODES,
 # SIZES, SHAPES, DISTRIBUTIONS and WORKS choose; BENCH_DIR is where data goes, the folder of temporary
 # files unless it is named.
 set -u
@@ -17,6 +17,8 @@ cd "$(dirname "$0")/../.." || exit 1
 
 rounds=${ROUNDS:-5}
 duration=${DURATION:-1.5}
+span=(--duration "$duration") span_text="$duration s"
+[ -z "${OPERATIONS:-}" ] || span=(--operations "$OPERATIONS") span_text="$OPERATIONS operations"
 keys=${KEYS:-100000}
 settle=${SETTLE:-1.5} # after writes: their checkpoint belongs to no other work
 parts=${PARTS:-disk rates calls space}
@@ -79,7 +81,7 @@ group() {
             progress "$title: round $round of $rounds, $(name_of "$work")"
             # shellcheck disable=SC2046,SC2086
             bench_run "$title" "$(name_of "$work")" "$round" $(target_of "$work") \
-                $(options_of "$work") $(shared_of "$work" "$shared") --duration "$duration"
+                $(options_of "$work") $(shared_of "$work" "$shared") "${span[@]}"
         done
     done
 }
@@ -295,7 +297,7 @@ full_groups() {
 times=$(bench_times)
 say "$(bench_machine)"
 say
-say "Medians of $rounds rounds of $duration s after $warm_up s of warm-up, $keys keys, client and" \
+say "Medians of $rounds rounds of $span_text after $warm_up s of warm-up, $keys keys, client and" \
     "servers on the same cores. Ratios are medians of ratios within a round."
 say
 if [ "${BENCH:-}" = full ]; then

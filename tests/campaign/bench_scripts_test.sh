@@ -37,8 +37,9 @@ printf 'a\n<!-- made: x -->\nold\n<!-- end: x -->\nb\n' >"$TMPDIR/table"
 echo new | awk -v name=y -f tests/bench/page.awk - "$TMPDIR/table" >/dev/null &&
     fail 'a page without the part is written all the same'
 
+# By their number: while a disk that others keep busy stalls, a short time may have no operation at all.
 BENCH=full PARTS=rates NODES=3 MODES=sync SIZES=100 SHAPES=4x1 DISTRIBUTIONS=uniform ROUNDS=1 \
-    WORKS='get1 put2 d' DURATION=0.2 SETTLE=0 KEYS=500 tests/bench/nodes.sh >"$TMPDIR/out" 2>&1 ||
+    WORKS='get1 put2 d' OPERATIONS=400 SETTLE=0 KEYS=500 tests/bench/nodes.sh >"$TMPDIR/out" 2>&1 ||
     fail "$(cat "$TMPDIR/out")"
 for work in echo fanout fanout-log 'GET r=1' 'PUT w=2' 'workload D, r=2 w=2'; do
     grep -q "^| $work  *|  *[1-9]" "$TMPDIR/out" || fail "$work is missing: $(cat "$TMPDIR/out")"
