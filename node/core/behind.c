@@ -4,8 +4,8 @@
 // (first.c). An owner that comes back is the first one at once, and has yet to fetch what was
 // written meanwhile: its counters would go back, and its deletes would spare what it has missed.
 //
-// So while there is any doubt the key is read first, and our copy repaired by that. A read
-// that fails holds nothing up: a counter goes on counting on both sides of a partition.
+// So while there is any doubt the key is read first, and our copy repaired by that. After a read
+// that fails the write goes on all the same: a counter counts on both sides of a partition.
 #include "node/core/behind.h"
 
 #include "node/core/copies.h"
@@ -15,6 +15,7 @@
 #include "node/core/park.h"
 #include "node/core/peers.h"
 #include "node/core/read_repair.h"
+#include "node/core/task.h"
 
 #include <stdlib.h>
 
@@ -50,11 +51,6 @@ static bool may_be_behind(const struct node *node, uint32_t shard)
             return true;
     }
     return first_owner_is_another(node, shard); // who asked us has given up on that one
-}
-
-static uint64_t line_of(const struct key *key)
-{
-    return key->low ^ key->high;
 }
 
 static void line_free(struct buffer *line)

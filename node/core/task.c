@@ -101,8 +101,7 @@ struct request task_wish(const struct task *task)
 
 // ---- tasks of one key ---------------------------------------------------------------------------
 
-// Two keys that share this wait for each other, and that is all.
-static uint64_t line_of(const struct key *key)
+uint64_t line_of(const struct key *key)
 {
     return key->low ^ key->high;
 }

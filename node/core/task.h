@@ -53,6 +53,9 @@ void task_opens(struct node *node, const struct leading *leading, struct accepto
 
 struct request task_wish(const struct task *task); // good as long as the task
 
+// What the line of a key is found by. Two keys that share it wait for each other, and that is all.
+uint64_t line_of(const struct key *key);
+
 // Behind all others of its key: the one in front of it, NULL: there is none.
 struct task *task_join(struct node *node, struct task *task);
 
