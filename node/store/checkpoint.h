@@ -90,7 +90,7 @@ void checkpoint_freeze(struct store *store);
 int checkpoint_poll(struct store *store, uint64_t now_ms);
 void checkpoint_begin(struct store *store);
 
-// Tells the running one how much time it has. Until then, and after the second call, it has none.
+// Tells the running one how much time it has, or that it has none. It begins with none.
 void checkpoint_spread(struct store *store);
 void checkpoint_hurry(struct store *store);
 

@@ -47,8 +47,8 @@ struct disk_calls {
     // Puts what `read` showed on stable storage, even if an earlier sync of it failed: then memory
     // may have what the disk has not, and pass for clean. Called at start only. ERR_IO.
     int (*sync)(struct disk *disk, uint64_t segment);
-    // Never fails and never waits for the disk: what goes wrong is told by the job's end. A write
-    // without a sync may have ended when this returns, and nobody is woken for it.
+    // Never fails: what goes wrong is told by the job's end. A small write without a sync may be
+    // done within this call, which then waits for the page cache; nobody is woken for it.
     void (*submit)(struct disk *disk, const struct disk_job *job);
     // The next job that has ended, in any order between the kinds. False: none now.
     bool (*poll)(struct disk *disk, struct disk_done *out);

@@ -2,7 +2,7 @@
 // The log's files in a directory:
 //
 //     0000000000000007.seg   segment 7
-//     spare-....seg          dropped ones, up to four, for reuse
+//     spare-....seg          dropped ones, for reuse
 //     new.seg                one being made (removed at start)
 //     ballast                reserve for a full disk
 //
