@@ -7,7 +7,8 @@
 // Writes are done in the order in which they were submitted. Behind one that failed none is done:
 // each fails, so that what is on the disk never tells of more than the disk has. Preparing and
 // dropping are done in order too, but beside the writes, so that zero-filling a new segment does
-// not hold up an acknowledgement.
+// not hold up an acknowledgement. Nor does DISK_SYNC. No other sync of its segment may be under way
+// with that one: the kernel might report a failure to one of them only.
 #ifndef NODE_STORE_DISK_H
 #define NODE_STORE_DISK_H
 
@@ -15,6 +16,7 @@
 
 enum disk_op {
     DISK_WRITE,   // bytes at an offset of a segment, then fdatasync if asked for
+    DISK_SYNC,    // puts what ended writes gave a segment on stable storage, beside later ones
     DISK_PREPARE, // makes a segment: a dropped one renamed, else a new one of zeros; durably
     DISK_DROP,    // gives a segment up: kept for a later prepare, or removed
     DISK_TRIM,    // removes dropped segments, but for a few

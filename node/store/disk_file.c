@@ -36,14 +36,14 @@ enum { LIGHT_BYTES_MAX = 64 << 10, LIGHT_US_MAX = 20000, HEAVY_WRITES = 10000 };
 
 struct disk_file;
 
-enum { WRITER, KEEPER };
+enum thread { WRITER, KEEPER, SYNCER };
 
 struct file_job {
     struct work work; // first: the work is the job
     struct disk_file *file;
     struct disk_job job;
     int err;
-    bool is_writers;
+    bool is_counted; // among `writes`
 };
 
 struct disk_file {
@@ -55,7 +55,7 @@ struct disk_file {
     int directory;
     struct workers workers;
     atomic_uint_fast64_t used;
-    uint32_t writes; // that the writer has, or has done and are not polled
+    uint32_t writes; // and syncs that threads have, or have done and are not polled
     uint32_t heavy;  // so many more go to the writer, however light they seem
     // The writer's while it has any.
     uint64_t open_id;
@@ -211,6 +211,24 @@ static int write_do(struct disk_file *file, const struct disk_job *job)
     if (!err)
         err = write_bytes(file, job);
     file->write_err = err;
+    return err;
+}
+
+// ---------------------------------------------------------------- the syncer
+
+// The writer keeps the file open, so the kernel has not forgotten a failure that nobody has seen.
+static int sync_do(struct disk_file *file, uint64_t id)
+{
+    char name[NAME_MAX_SIZE];
+    int fd;
+    int err;
+
+    name_make(current, id, name);
+    fd = openat(file->directory, name, O_WRONLY | O_CLOEXEC);
+    if (fd < 0)
+        return os_err(errno);
+    err = sync_data(file, fd);
+    close(fd);
     return err;
 }
 
@@ -378,6 +396,8 @@ static int job_do(struct disk_file *file, const struct disk_job *job)
     switch (job->op) {
     case DISK_WRITE:
         return write_do(file, job);
+    case DISK_SYNC:
+        return sync_do(file, job->segment);
     case DISK_PREPARE:
         return prepare_do(file, job->segment);
     case DISK_DROP:
@@ -399,8 +419,8 @@ static void job_run(struct work *work)
 }
 
 // A few bytes for the page cache, while the writer has nothing to do: to wake it and to be woken by
-// it costs several times the write. Behind a sync that hangs all is the writer's, and the loop's
-// thread goes on.
+// it costs several times the write. During a sync, which may hang, all is the writer's, and the
+// loop's thread goes on.
 static bool is_light(const struct disk_file *file, const struct disk_job *job)
 {
     return job->op == DISK_WRITE && !job->sync && job->bytes.size <= LIGHT_BYTES_MAX &&
@@ -423,6 +443,7 @@ static void file_submit(struct disk *disk, const struct disk_job *job)
 {
     struct file_job *given = memory_new(sizeof *given);
     struct disk_file *file = file_of(disk);
+    enum thread thread = job->op == DISK_WRITE ? WRITER : job->op == DISK_SYNC ? SYNCER : KEEPER;
     bool is_done = is_light(file, job) && write_here(file, job);
 
     *given = (struct file_job){.work.run = job_run, .file = file, .job = *job};
@@ -430,10 +451,11 @@ static void file_submit(struct disk *disk, const struct disk_job *job)
         workers_ended(&file->workers, &given->work);
         return;
     }
-    given->is_writers = job->op == DISK_WRITE;
-    file->writes += given->is_writers;
-    file->heavy -= given->is_writers && file->heavy;
-    workers_give(&file->workers, given->is_writers ? WRITER : KEEPER, &given->work);
+    check(thread < file->workers.count);
+    given->is_counted = thread != KEEPER;
+    file->writes += given->is_counted;
+    file->heavy -= thread == WRITER && file->heavy;
+    workers_give(&file->workers, thread, &given->work);
 }
 
 static bool file_poll(struct disk *disk, struct disk_done *out)
@@ -443,7 +465,7 @@ static bool file_poll(struct disk *disk, struct disk_done *out)
     if (!job)
         return false;
     *out = (struct disk_done){job->job.op, job->job.segment, job->job.tag, job->err};
-    job->file->writes -= job->is_writers;
+    job->file->writes -= job->is_counted;
     free(job);
     return true;
 }
@@ -524,7 +546,7 @@ int disk_file_open(const char *path, const struct engine_place *place,
         free(file);
         return err;
     }
-    workers_start(&file->workers, 2, place->wake, place->wake_data);
+    workers_start(&file->workers, settings->interval_ms ? 3 : 2, place->wake, place->wake_data);
     *out = &file->disk;
     return 0;
 }

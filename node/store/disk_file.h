@@ -6,7 +6,8 @@
 //     new.seg                one being made (removed at start)
 //     ballast                reserve for a full disk
 //
-// Two threads: one writes and syncs, in order, and nothing holds it up; one prepares and drops.
+// Two threads: one writes and syncs, in order, and nothing holds it up; one prepares and drops. In
+// mode interval a third one syncs.
 #ifndef NODE_STORE_DISK_FILE_H
 #define NODE_STORE_DISK_FILE_H
 

@@ -27,6 +27,7 @@ struct memory_write {
     uint64_t id;
     uint64_t offset;
     size_t size;
+    uint64_t number; // so many were before it
 };
 
 struct disk_memory {
@@ -40,6 +41,7 @@ struct disk_memory {
     uint64_t reserve; // of them the reserve takes so many
     struct memory_segment *segments;
     size_t segment_count;
+    uint64_t written;      // writes so far
     struct buffer writes;  // struct memory_write
     struct buffer waiting; // struct disk_job
     struct buffer done;    // struct disk_done
@@ -99,15 +101,16 @@ static int memory_read(struct disk *disk, uint64_t id, struct buffer *out)
     return 0;
 }
 
-// The two images differ in what the list names and nowhere else.
-static void segment_sync(struct disk_memory *memory, struct memory_segment *segment)
+// Of the first `before` writes. The two images differ in what the list names and nowhere else.
+static void segment_sync_some(struct disk_memory *memory, struct memory_segment *segment,
+                              uint64_t before)
 {
     struct memory_write *writes = (void *)memory->writes.data;
     size_t count = memory->writes.size / sizeof *writes;
     size_t kept = 0;
 
     for (size_t i = 0; i < count; i++) {
-        if (writes[i].id == segment->id)
+        if (writes[i].id == segment->id && writes[i].number < before)
             memcpy(segment->stable + writes[i].offset, segment->seen + writes[i].offset,
                    writes[i].size);
         else
@@ -116,24 +119,33 @@ static void segment_sync(struct disk_memory *memory, struct memory_segment *segm
     memory->writes.size = kept * sizeof *writes;
 }
 
-static int memory_sync(struct disk *disk, uint64_t id)
+static void segment_sync(struct disk_memory *memory, struct memory_segment *segment)
 {
-    struct disk_memory *memory = memory_of(disk);
+    segment_sync_some(memory, segment, memory->written);
+}
+
+static int sync_do(struct disk_memory *memory, uint64_t id, uint64_t before)
+{
     struct memory_segment *segment = segment_find(memory, id);
     int err = faults_next(&memory->faults);
 
     if (!err && !segment)
         err = ERR_NOT_FOUND;
     if (!err)
-        segment_sync(memory, segment);
+        segment_sync_some(memory, segment, before);
     return err;
+}
+
+static int memory_sync(struct disk *disk, uint64_t id)
+{
+    return sync_do(memory_of(disk), id, memory_of(disk)->written);
 }
 
 // The first `size` bytes of a write become visible.
 static void write_see(struct disk_memory *memory, const struct disk_job *job, size_t size)
 {
     struct memory_segment *segment = segment_find(memory, job->segment);
-    struct memory_write write = {job->segment, job->offset, size};
+    struct memory_write write = {job->segment, job->offset, size, memory->written++};
 
     check(segment && job->offset + size <= memory->disk.segment_size);
     if (size == 0)
@@ -252,6 +264,8 @@ static int job_do(struct disk_memory *memory, const struct disk_job *job)
     switch (job->op) {
     case DISK_WRITE:
         return write_do(memory, job);
+    case DISK_SYNC:
+        return sync_do(memory, job->segment, job->offset);
     case DISK_PREPARE:
         return prepare_do(memory, job->segment);
     case DISK_DROP:
@@ -267,8 +281,11 @@ static int job_do(struct disk_memory *memory, const struct disk_job *job)
 static void memory_submit(struct disk *disk, const struct disk_job *job)
 {
     struct disk_memory *memory = memory_of(disk);
+    struct disk_job given = *job;
 
-    buffer_add(&memory->waiting, job, sizeof *job);
+    if (given.op == DISK_SYNC)
+        given.offset = memory->written; // it is of no later ones
+    buffer_add(&memory->waiting, &given, sizeof given);
     if (memory->eager)
         disk_memory_complete(disk, UINT32_MAX);
 }
@@ -347,16 +364,29 @@ void disk_memory_eager(struct disk *disk, bool eager)
         disk_memory_complete(disk, UINT32_MAX);
 }
 
+// The oldest one; but a sync beside the writes is overtaken as often as not.
+static struct disk_job waiting_take(struct disk_memory *memory)
+{
+    struct disk_job *jobs = (void *)memory->waiting.data;
+    struct disk_job job = jobs[0];
+
+    if (job.op == DISK_SYNC && memory->waiting.size > sizeof job && rng_below(&memory->rng, 2)) {
+        job = jobs[1];
+        jobs[1] = jobs[0];
+    }
+    buffer_drop(&memory->waiting, sizeof job);
+    return job;
+}
+
 uint32_t disk_memory_complete(struct disk *disk, uint32_t jobs)
 {
     struct disk_memory *memory = memory_of(disk);
     uint32_t count = 0;
 
     for (; count < jobs && memory->waiting.size > 0; count++) {
-        struct disk_job job = *(const struct disk_job *)(void *)memory->waiting.data;
+        struct disk_job job = waiting_take(memory);
         struct disk_done done = {job.op, job.segment, job.tag, 0};
 
-        buffer_drop(&memory->waiting, sizeof job);
         done.err = job_do(memory, &job);
         buffer_add(&memory->done, &done, sizeof done);
     }
@@ -403,7 +433,7 @@ static void range_tear(struct disk_memory *memory, const struct memory_write *wr
 
     for (uint64_t at = write->offset; at < end;) {
         uint64_t next = (at / SECTOR_SIZE + 1) * SECTOR_SIZE;
-        struct memory_write sector = {write->id, at, 0};
+        struct memory_write sector = {.id = write->id, .offset = at};
 
         sector.size = (size_t)((next < end ? next : end) - at);
         if (rng_below(&memory->rng, 2))

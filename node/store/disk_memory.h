@@ -12,7 +12,8 @@ struct disk *disk_memory_new(uint64_t segment_size, uint64_t seed);
 // Not eager: jobs wait for disk_memory_complete.
 void disk_memory_eager(struct disk *disk, bool eager);
 
-// Does up to `jobs` waiting jobs, oldest first; returns how many. `wait` does one of them too.
+// Does up to `jobs` waiting jobs, oldest first, but a DISK_SYNC may be overtaken; returns how many.
+// `wait` does one of them too.
 uint32_t disk_memory_complete(struct disk *disk, uint32_t jobs);
 
 // How many jobs wait.

@@ -7,12 +7,17 @@
 // and that is what the room of spares is counted with. A write or sync that fails is fatal: after
 // a failed sync nobody knows what the disk holds (Rebello et al., "Can Applications Recover from
 // fsync Failures?", 2020), so nothing is tried again and nothing more becomes durable.
+//
+// In mode interval a sync begins a while before the oldest write is an interval old, and writes go
+// on beside it. They wait only where it has not ended by then, so that no more than an interval of
+// them is ever at stake; and at the end of a segment.
 #include "node/store/log.h"
 
 #include "base/check.h"
 #include "base/err.h"
 
 enum { LOG_GROUP_BYTES = 256 << 10, LOG_KEEP_BYTES = 4 << 20 };
+enum { SYNC_SHARE = 4 }; // of an interval so much is left for its sync
 
 // Tags of jobs: a write's is the position it ends at; a sync's the position it makes durable.
 #define LOG_TAG_SYNC (UINT64_C(1) << 63)
@@ -187,7 +192,7 @@ static void flying_send(struct log *log)
         uint64_t position = log->flying_from + log->flying_sent;
         size_t size = log->has_current ? groups_seal(log) : 0;
 
-        if (size == 0 && log->spare_count == 0)
+        if (size == 0 && (log->spare_count == 0 || log->is_beside))
             return;
         if (size == 0) {
             segment_begin(log, position);
@@ -218,21 +223,45 @@ static void buffers_swap(struct log *log)
     log->filling = empty;
 }
 
+static uint64_t sync_at_ms(const struct log *log)
+{
+    return log->sync_by_ms - log->settings.interval_ms / SYNC_SHARE;
+}
+
+// Writes wait for the sync that ends a segment, so little is left for that one.
+static bool sync_is_due(const struct log *log, uint64_t now_ms)
+{
+    uint64_t unsynced = log->written - log->synced;
+
+    return log->want_sync || now_ms >= sync_at_ms(log) ||
+           (unsynced >= log->group_bytes && unsynced > log->capacity - log->current_used);
+}
+
 static void sync_submit(struct log *log, uint64_t now_ms)
 {
-    bool due = log->want_sync || (log->sync_at_ms && now_ms >= log->sync_at_ms);
+    struct disk_job job = {.op = DISK_SYNC, .tag = log->written};
 
-    if (!log->settings.interval_ms || log->synced == log->written) {
-        log->sync_at_ms = 0; // it may have been set while the last sync was under way
+    if (!log->settings.interval_ms || log->written <= log->syncing) {
+        log->sync_by_ms = 0;
         return;
     }
-    if (!log->sync_at_ms)
-        log->sync_at_ms = now_ms + log->settings.interval_ms;
-    if (!due || log->syncing > log->synced)
+    if (!log->sync_by_ms)
+        log->sync_by_ms = now_ms + log->settings.interval_ms;
+    if (log->syncing > log->synced || !sync_is_due(log, now_ms))
         return;
     log->want_sync = false;
-    log->sync_at_ms = 0;
-    job_submit(log, segment_newest(log)->id, 0, (struct slice){0}, log->written | LOG_TAG_SYNC);
+    log->is_beside = true;
+    log->hold_at_ms = log->sync_by_ms;
+    log->sync_by_ms = 0;
+    log->syncing = log->written;
+    job.segment = segment_newest(log)->id;
+    log->disk->calls->submit(log->disk, &job);
+}
+
+static bool takes_writes(const struct log *log, uint64_t now_ms)
+{
+    return log->writes == 0 && log->flying_sent == log->flying.size &&
+           !(log->is_beside && now_ms >= log->hold_at_ms);
 }
 
 // ---------------------------------------------------------------- room
@@ -303,12 +332,11 @@ void log_submit(struct log *log, uint64_t now_ms)
         return;
     room_keep(log, now_ms);
     flying_send(log);
-    // The writer is idle.
-    if (log->writes == 0 && log->flying_sent == log->flying.size && log->filling.size > 0) {
+    sync_submit(log, now_ms);
+    if (log->filling.size > 0 && takes_writes(log, now_ms)) {
         buffers_swap(log);
         flying_send(log);
     }
-    sync_submit(log, now_ms);
 }
 
 // ---------------------------------------------------------------- what the disk has done
@@ -324,6 +352,13 @@ static void write_done(struct log *log, const struct disk_done *done)
     if ((done->tag & LOG_TAG_SYNC) && position > log->synced)
         log->synced = position;
     check(log->synced <= log->written && log->written <= log->flying_from + log->flying_sent);
+}
+
+static void sync_done(struct log *log, const struct disk_done *done)
+{
+    check(log->is_beside && done->tag == log->syncing && done->tag <= log->written);
+    log->is_beside = false;
+    log->synced = done->tag;
 }
 
 static void prepare_done(struct log *log, const struct disk_done *done)
@@ -355,12 +390,15 @@ static void done_take(struct log *log, const struct disk_done *done)
             log->segment_ms = 1; // the one given up can be used again at once
         return;                  // a file that stays is met again at the next start
     }
-    if (done->err && (done->op == DISK_WRITE || done->err != ERR_DISK_FULL)) {
+    if (done->err &&
+        (done->op == DISK_WRITE || done->op == DISK_SYNC || done->err != ERR_DISK_FULL)) {
         log->fatal = ERR_IO;
         return;
     }
     if (done->op == DISK_WRITE)
         write_done(log, done);
+    if (done->op == DISK_SYNC)
+        sync_done(log, done);
     if (done->op == DISK_PREPARE)
         prepare_done(log, done);
     if (done->op == DISK_BALLAST)
@@ -395,8 +433,8 @@ uint64_t log_deadline(const struct log *log)
 {
     uint64_t deadline = UINT64_MAX;
 
-    if (log->sync_at_ms && log->syncing <= log->synced) // else the disk ends the wait
-        deadline = log->sync_at_ms;
+    if (log->sync_by_ms && log->syncing <= log->synced) // else the disk ends the wait
+        deadline = sync_at_ms(log);
     if (log->segment_ms && wants_segment(log) && log->segment_ms < deadline)
         deadline = log->segment_ms;
     if (log->reserve_ms && wants_reserve(log) && log->reserve_ms < deadline)

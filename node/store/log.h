@@ -57,7 +57,9 @@ struct log {
     uint64_t synced;
     uint64_t syncing;    // a sync up to here is under way
     bool want_sync;      // of all that was written, soon (mode interval; else it is anyway)
-    uint64_t sync_at_ms; // interval: when the next sync is due; 0: nothing to sync
+    bool is_beside;      // interval: the sync under way lets writes go on,
+    uint64_t hold_at_ms; // .. until then
+    uint64_t sync_by_ms; // interval: when the next sync is to have ended; 0: nothing to sync
 
     bool full;          // no room for another segment
     bool reserve_short; // .. or for the reserve: it was released, or could not be made

@@ -17,7 +17,7 @@ struct work {
 
 STAILQ_HEAD(work_list, work);
 
-enum { WORKERS_MAX = 2 };
+enum { WORKERS_MAX = 3 };
 
 struct workers {
     void (*wake)(void *data); // called from a thread when poll has something

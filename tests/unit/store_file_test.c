@@ -10,6 +10,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -40,10 +41,20 @@ int fsync(int fd)
     return (int)syscall(SYS_fsync, fd);
 }
 
+static pthread_mutex_t sync_gate = PTHREAD_MUTEX_INITIALIZER; // syncs hang while it is locked
+
+int fdatasync(int fd)
+{
+    pthread_mutex_lock(&sync_gate);
+    pthread_mutex_unlock(&sync_gate);
+    return (int)syscall(SYS_fdatasync, fd);
+}
+
 // Bytes written to segments since it was last 0.
 static size_t rewritten;
 
-static _Atomic pid_t writer; // the thread of the last write
+static _Atomic pid_t writer;     // the thread of the last write
+static atomic_bool write_stalls; // the next one takes 25 ms
 
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
 {
@@ -55,6 +66,8 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
     length = readlink(name, path, sizeof path);
     if (length > 20 && memcmp(path + length - 20, "0000000000000001.seg", 20) == 0)
         rewritten += size;
+    if (atomic_exchange(&write_stalls, false))
+        usleep(25000);
     writer = gettid();
     return (ssize_t)syscall(SYS_pwrite64, fd, data, size, offset);
 }
@@ -451,7 +464,8 @@ static bool is_written_here(struct disk *disk, uint64_t offset)
     return writer == gettid();
 }
 
-// Not the first one, which opens the segment, nor large ones, nor any that would overtake another.
+// Not the first one, which opens the segment, nor large ones, nor any that would overtake another,
+// nor those behind one that the kernel has held up.
 static void test_light_writes_need_no_thread(void **state)
 {
     struct store_settings settings = {.segment_bytes = 1 << 20, .interval_ms = 1000};
@@ -473,6 +487,36 @@ static void test_light_writes_need_no_thread(void **state)
     assert_false(is_written_here(disk, 200010));
     write_give(disk, 200020, 10, false);
     assert_true(is_written_here(disk, 200020));
+    atomic_store(&write_stalls, true);
+    write_give(disk, 200030, 10, false);
+    assert_true(is_written_here(disk, 200030));
+    write_give(disk, 200040, 10, false);
+    assert_false(is_written_here(disk, 200040));
+    disk->calls->close(disk);
+    site_done(&site);
+}
+
+static void test_writes_pass_a_sync_that_hangs(void **state)
+{
+    struct store_settings settings = {.segment_bytes = 1 << 20, .interval_ms = 1000};
+    struct disk_done done;
+    struct disk *disk;
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    assert_int_equal(disk_file_open(site.root, &(struct engine_place){0}, &settings, &disk), 0);
+    job_await(disk, DISK_PREPARE, 1);
+    write_give(disk, 0, 10, false);
+    assert_false(is_written_here(disk, 0));
+    pthread_mutex_lock(&sync_gate);
+    disk->calls->submit(disk, &(struct disk_job){.op = DISK_SYNC, .segment = 1, .tag = 1});
+    write_give(disk, 10, 10, false);
+    assert_false(is_written_here(disk, 10));
+    assert_false(disk->calls->poll(disk, &done));
+    pthread_mutex_unlock(&sync_gate);
+    assert_true(disk->calls->wait(disk) && disk->calls->poll(disk, &done));
+    assert_true(done.op == DISK_SYNC && done.tag == 1 && !done.err);
     disk->calls->close(disk);
     site_done(&site);
 }
@@ -561,6 +605,7 @@ int main(void)
         cmocka_unit_test(test_a_large_value_comes_from_the_disk_at_once),
         cmocka_unit_test(test_dropped_segments_stay_as_spares),
         cmocka_unit_test(test_light_writes_need_no_thread),
+        cmocka_unit_test(test_writes_pass_a_sync_that_hangs),
         cmocka_unit_test(test_nothing_is_written_behind_a_failed_write),
         cmocka_unit_test(test_new_directories_are_synced),
         cmocka_unit_test(test_mode_interval_writes_and_syncs),
