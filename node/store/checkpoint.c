@@ -204,6 +204,7 @@ void checkpoint_freeze(struct store *store)
     checkpoint->step = is_for_steps(store) ? STEP_HEAD : STEP_WHOLE;
     checkpoint->spread.step_bytes = store->settings.step_bytes;
     checkpoint->spread.step_us = 0;
+    atomic_store(&checkpoint->spread.done, 0);
     checkpoint_hurry(store);
     store->has_spools |= checkpoint->step == STEP_HEAD;
     checkpoint->urgent = checkpoint->requested;

@@ -83,10 +83,14 @@ uint64_t room_due_ms(const struct store *store)
 // counts as at least.
 enum { LOG_MEMTABLE_MIN = 32 << 20 };
 
-bool checkpoint_full(const struct store *store)
+// Whether the memtable has so many thousandths of its budget.
+static bool is_filled(const struct store *store, uint64_t share)
 {
-    return memtable_bytes(store->active) >= store->settings.memtable_bytes ||
-           memtable_keys(store->active) >= store->settings.memtable_keys;
+    const struct store_settings *settings = &store->settings;
+    uint64_t keys = memtable_keys(store->active);
+
+    return memtable_bytes(store->active) * SPREAD_WHOLE >= settings->memtable_bytes * share ||
+           keys * SPREAD_WHOLE >= settings->memtable_keys * share;
 }
 
 // A checkpoint costs what the memtable holds, not what it may hold. So where few keys are written
@@ -102,7 +106,7 @@ static uint64_t log_max(const struct store *store)
 
 bool checkpoint_presses(const struct store *store)
 {
-    return checkpoint_full(store) || log_end(&store->log) - store->covered >= log_max(store);
+    return is_filled(store, SPREAD_WHOLE) || log_end(&store->log) - store->covered >= log_max(store);
 }
 
 uint32_t room_filled(const struct store *store, uint64_t position)
@@ -127,6 +131,16 @@ static bool is_over(const struct store *store)
            (store->frozen || compact_copying(store));
 }
 
+// Of a checkpoint in one transaction nobody knows how far it is.
+static bool is_ahead_of_checkpoint(const struct store *store)
+{
+    const struct checkpoint *checkpoint = &store->checkpoint;
+    bool has_steps = checkpoint->step != STEP_WHOLE;
+
+    return store->frozen &&
+           is_filled(store, has_steps ? spread_allows(&checkpoint->spread) : SPREAD_WHOLE);
+}
+
 int store_refusal(const struct store *store)
 {
     int refusal;
@@ -136,7 +150,7 @@ int store_refusal(const struct store *store)
     refusal = room_refusal(store);
     if (refusal)
         return refusal;
-    return (store->frozen && checkpoint_full(store)) || is_over(store) ? ERR_OVERLOADED : 0;
+    return is_ahead_of_checkpoint(store) || is_over(store) ? ERR_OVERLOADED : 0;
 }
 
 int store_admit(const struct store *store, enum log_use use)

@@ -40,9 +40,6 @@ uint64_t room_due_ms(const struct store *store);
 // Whether something may be written now; `use` as of the log.
 int store_admit(const struct store *store, enum log_use use);
 
-// True when the memtable is as full as it may become before the one in front of it is in the tree.
-bool checkpoint_full(const struct store *store);
-
 // True when what holds up checkpoints must end now.
 bool checkpoint_presses(const struct store *store);
 

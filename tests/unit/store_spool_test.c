@@ -348,6 +348,50 @@ static void test_steps_pause_while_there_is_time(void **state)
     kit_done(&kit);
 }
 
+// Puts new keys until one is refused; `number` is that of the next one.
+static void puts_until_refused(struct kit *kit, int *number)
+{
+    char name[16];
+    int err;
+
+    do {
+        kit_key_number(*number, name);
+        err = kit_put(kit, name, slice_of_text("third"));
+        *number += !err;
+    } while (!err);
+    assert_int_equal(err, ERR_OVERLOADED);
+}
+
+// Else they would fill the next memtable at once, and then wait for all that is left.
+static void test_writers_are_held_to_the_pace_of_the_steps(void **state)
+{
+    enum { ROOM = 1000 };
+    struct kit kit;
+    int number = KEYS;
+    int steps = 0;
+
+    (void)state;
+    kit_changed(&kit);
+    kit.store->settings.memtable_keys = ROOM;
+    tree_memory_eager(kit.tree, false);
+    turn_until(&kit, STEP_HEAD);
+    puts_until_refused(&kit, &number);
+    assert_int_equal(number - KEYS, 3 * ROOM / 10);
+    assert_int_equal(kit_delete(&kit, "key2"), 0);
+    for (; kit.store->checkpoint.step != STEP_TIDY; steps++) {
+        int before = number;
+
+        tree_memory_complete(kit.tree);
+        kit_turn(&kit);
+        puts_until_refused(&kit, &number);
+        assert_in_range(number - before, 0, ROOM / 4);
+    }
+    assert_true(steps > 5);
+    assert_in_range(number - KEYS, 9 * ROOM / 10, ROOM);
+    tree_memory_eager(kit.tree, true);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -359,6 +403,7 @@ int main(void)
         cmocka_unit_test(test_a_new_index_has_spooled_names),
         cmocka_unit_test(test_the_file_hardly_grows),
         cmocka_unit_test(test_steps_pause_while_there_is_time),
+        cmocka_unit_test(test_writers_are_held_to_the_pace_of_the_steps),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
