@@ -68,6 +68,9 @@ static int table_walk(struct walk *walk, const struct lmdb_table *table)
 
 // ---------------------------------------------------------------- the free list
 
+// To a program that sums in another way a seal tells of another commit.
+enum { SUM_VERSION = 1 };
+
 struct free_list {
     struct walk walk;
     uint64_t before;  // the transaction of the last record
@@ -80,22 +83,31 @@ static void sum_add(uint64_t *sum, uint64_t number)
     *sum = rng_mix(*sum ^ number);
 }
 
-// The numbers of a record's pages, the greatest first.
+static uint64_t free_number(const uint8_t *numbers, uint64_t index)
+{
+    uint64_t number;
+
+    memcpy(&number, numbers + index * sizeof number, sizeof number);
+    return number;
+}
+
+// The numbers of a record's pages, the greatest first. Each transaction reads all of them twice,
+// and a large tree has tens of thousands.
 static int free_numbers(struct free_list *list, const uint8_t *numbers, uint64_t count, uint64_t at)
 {
     const struct lmdb_view *view = list->walk.view;
+    uint64_t in_file = view->size / view->page_size;
     uint64_t above = view->meta.last + 1;
-    uint64_t number;
+    uint64_t i = 0;
 
-    for (uint64_t i = 0; i < count; i++) {
-        memcpy(&number, numbers + i * sizeof number, sizeof number);
-        if (number >= above || number < 2)
-            return lmdb_damaged(list->walk.flaw, at,
-                                "a page in the free list is none, or is there twice");
-        list->missing += (number + 1) * view->page_size > view->size;
-        sum_add(&list->sum, number);
-        above = number;
-    }
+    for (; i < count && free_number(numbers, i) < above; i++)
+        above = free_number(numbers, i);
+    if (i < count || above < 2)
+        return lmdb_damaged(list->walk.flaw, at,
+                            "a page in the free list is none, or is there twice");
+    for (i = 0; i < count && free_number(numbers, i) >= in_file; i++)
+        list->missing += 1;
+    sum_add(&list->sum, hash_64(slice_of(numbers, count * sizeof above)));
     return 0;
 }
 
@@ -152,7 +164,8 @@ static int free_check(struct lmdb_commit *commit, struct lmdb_flaw *flaw)
         return lmdb_damaged(flaw, view->size, "the file was cut short: it had more pages");
     if (commit->tables)
         sum_add(&list.sum, hash_64(slice_of(commit->tables, view->page_size)));
-    commit->seal = (struct lmdb_seal){hash_64(slice_of(&view->meta, sizeof view->meta)), list.sum};
+    commit->seal.commit = hash_64(slice_of(&view->meta, sizeof view->meta)) + SUM_VERSION;
+    commit->seal.sum = list.sum;
     return 0;
 }
 
