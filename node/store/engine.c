@@ -166,8 +166,8 @@ uint64_t store_deadline(const struct store *store)
         deadline = store->checkpoint.retry_at_ms;
     if (room_due_ms(store) < deadline)
         deadline = room_due_ms(store);
-    if (store->relax.wanted && store->relax.due_ms < deadline)
-        deadline = store->relax.due_ms;
+    if (relax_due(store) < deadline)
+        deadline = relax_due(store);
     if (count_due(store) < deadline)
         deadline = count_due(store);
     if (index_due(store) < deadline)

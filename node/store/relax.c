@@ -7,6 +7,7 @@ enum {
     LOOK_MS = 10000,     // how often
     SHRINK_MS = 5,       // between two extents that are given back
     LARGE_KEYS = 4096,   // that a checkpoint writes: some ten MiB of pages
+    LONG_LOG = 64 << 20, // leaves more spare segments than stay anyway
     CALM_KEYS = 1000,    // so many new ones between two looks are hardly any,
     CALM_BYTES = 8 << 20 // and so much of the log
 };
@@ -27,9 +28,15 @@ void relax_later(struct store *store, size_t keys)
 
     if (keys >= LARGE_KEYS || relax->reopens)
         relax->reopens = store->tree_bytes <= TREE_BYTES_MAX;
-    relax->wanted = relax->reopens || store->extents.spare.size > 0;
-    relax->is_calm = false;
+    if (relax->reopens || store->extents.spare.size > 0 ||
+        store->covered >= relax->trimmed + LONG_LOG)
+        relax->state = RELAX_WATCHING;
     look_later(store);
+}
+
+uint64_t relax_due(const struct store *store)
+{
+    return store->relax.state == RELAX_IDLE ? UINT64_MAX : store->relax.due_ms;
 }
 
 static bool is_busy(const struct store *store)
@@ -44,17 +51,18 @@ int relax_turn(struct store *store)
     struct relax *relax = &store->relax;
     bool reopens = relax->reopens;
 
-    if (!relax->wanted || store->now_ms < relax->due_ms)
+    if (store->now_ms < relax_due(store))
         return 0;
-    if (!relax->is_calm && is_busy(store)) {
-        look_later(store);
-        return 0;
-    }
-    if (!relax->is_calm)
+    if (relax->state == RELAX_WATCHING) {
+        if (is_busy(store)) {
+            look_later(store);
+            return 0;
+        }
         log_trim(&store->log);
-    relax->is_calm = true;
+        relax->trimmed = store->covered;
+    }
+    relax->state = extent_pool_shrink(&store->extents) ? RELAX_GIVING : RELAX_IDLE;
     relax->reopens = false;
-    relax->wanted = extent_pool_shrink(&store->extents);
     relax->due_ms = store->now_ms + SHRINK_MS;
     return reopens ? store->tree->calls->reopen(store->tree) : 0;
 }

@@ -4,7 +4,7 @@
 // gives it back, by opening the tree anew. That takes milliseconds, and reads find the pages of the
 // file less quickly for a moment; so a node that is written to leaves it, and so does one with a
 // large tree, where it would take longer and save little of all. What memtables have left for
-// the next ones (extents.h) goes back then too, piece by piece.
+// the next ones (extents.h) goes back then too, piece by piece, and so do spare segments.
 #ifndef NODE_STORE_RELAX_H
 #define NODE_STORE_RELAX_H
 
@@ -12,11 +12,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
+enum relax_state {
+    RELAX_IDLE,     // there is nothing to give back
+    RELAX_WATCHING, // whether writing has stopped
+    RELAX_GIVING,
+};
+
 struct relax {
-    bool wanted;       // there is something to give back
+    enum relax_state state;
     bool reopens;      // a large transaction has been made
-    bool is_calm;      // it is being given back
-    uint64_t due_ms;   // when to look next; with wanted
+    uint64_t trimmed;  // position of the log when its spare segments last went
+    uint64_t due_ms;   // when to look next, unless idle
     uint32_t keys;     // in the memtable at the last look
     uint64_t position; // of the log then
 };
@@ -25,6 +31,9 @@ struct store;
 
 // A checkpoint of so many keys has ended.
 void relax_later(struct store *store, size_t keys);
+
+// When relax_turn has something to do; UINT64_MAX: never.
+uint64_t relax_due(const struct store *store);
 
 // Between turns, when no tree slice is in use. ERR_IO for ever.
 int relax_turn(struct store *store);

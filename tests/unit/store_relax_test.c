@@ -12,20 +12,12 @@
 
 #include <cmocka.h>
 
-// When the store looks whether it may give memory back; UINT64_MAX: it holds none.
-static uint64_t relax_due_ms(const struct site *site)
-{
-    const struct relax *relax = &site->store->relax;
-
-    return relax->wanted ? relax->due_ms : UINT64_MAX;
-}
-
 static void checkpoint_await(struct site *site)
 {
     enum { PATIENCE_MS = 20000 };
 
     store_checkpoint(site->store);
-    for (int ms = 0; relax_due_ms(site) == UINT64_MAX; ms++) {
+    for (int ms = 0; relax_due(site->store) == UINT64_MAX; ms++) {
         site_turn(site);
         assert_true(ms < PATIENCE_MS);
         usleep(1000);
@@ -53,15 +45,15 @@ static void test_memory_is_given_back_when_nobody_writes(void **state)
 
     (void)state;
     large_checkpoint(&site);
-    first = relax_due_ms(&site);
+    first = relax_due(site.store);
     site_fill(&site, 1000, "newer");
-    assert_true(relax_due_ms(&site) == first);
+    assert_true(relax_due(site.store) == first);
     store_turn_end(site.store, first);
-    assert_true(relax_due_ms(&site) > first && relax_due_ms(&site) < UINT64_MAX);
+    assert_true(relax_due(site.store) > first && relax_due(site.store) < UINT64_MAX);
     site_fill(&site, 999, "newest"); // the keys are in the memtable already: no new ones
     assert_int_equal(site_value_is(&site, 5999, "value"), 1);
-    store_turn_end(site.store, relax_due_ms(&site));
-    assert_true(relax_due_ms(&site) == UINT64_MAX);
+    store_turn_end(site.store, relax_due(site.store));
+    assert_true(relax_due(site.store) == UINT64_MAX);
     assert_int_equal(store_poll(site.store), 0);
     assert_int_equal(site_value_is(&site, 5999, "value"), 1);
     assert_int_equal(site_value_is(&site, 998, "newest"), 1);
@@ -95,15 +87,46 @@ static void test_memory_of_memtables_goes_back_piece_by_piece(void **state)
     site_fill(&site, VALUES, value);
     spare = site.store->extents.spare.size;
     assert_true(spare > 2 * sizeof(struct extent));
-    store_turn_end(site.store, relax_due_ms(&site));
+    store_turn_end(site.store, relax_due(site.store));
     assert_int_equal(site.store->extents.spare.size, spare);
     for (; spare; spare -= sizeof(struct extent)) {
         assert_int_equal(site.store->extents.spare.size, spare);
-        store_turn_end(site.store, relax_due_ms(&site));
+        store_turn_end(site.store, relax_due(site.store));
     }
-    store_turn_end(site.store, relax_due_ms(&site));
-    assert_true(relax_due_ms(&site) == UINT64_MAX);
+    store_turn_end(site.store, relax_due(site.store));
+    assert_true(relax_due(site.store) == UINT64_MAX);
     assert_int_equal(site_value_is(&site, VALUES - 1, value), 1);
+    assert_int_equal(store_close(site.store), 0);
+    site_done(&site);
+    free(value);
+}
+
+// One key that is written again and again makes a long log and the smallest of checkpoints.
+static void test_spare_segments_go_when_nobody_writes(void **state)
+{
+    enum { SEGMENT = 1 << 20, SIZE = 1500, TIMES = 50000 };
+    char *value = calloc(1, SIZE + 1);
+    struct disk *disk;
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    memset(value, 'v', SIZE);
+    site.settings.segment_bytes = SEGMENT;
+    site.settings.memtable_bytes = 32 << 20;
+    site.settings.ballast_bytes = 0;
+    site.settings.indexed = false;
+    assert_int_equal(site_open(&site), 0);
+    site_declare(&site);
+    disk = site.store->disk;
+    for (int i = 0; i < TIMES; i++)
+        site_fill(&site, 1, value);
+    checkpoint_await(&site);
+    assert_true(disk->calls->used(disk) > (uint64_t)SIZE * TIMES);
+    store_turn_end(site.store, relax_due(site.store));
+    while (disk->calls->wait(disk))
+        assert_int_equal(store_poll(site.store), 0);
+    assert_in_range(disk->calls->used(disk), SEGMENT, (1 + LOG_SPARES + 4) * SEGMENT);
     assert_int_equal(store_close(site.store), 0);
     site_done(&site);
     free(value);
@@ -117,7 +140,7 @@ static void test_tree_that_was_moved_is_kept_open(void **state)
     (void)state;
     large_checkpoint(&site);
     site_command("mv '%s/data/tree' '%1$s/away' && mkdir '%1$s/data/tree'", site.root);
-    store_turn_end(site.store, relax_due_ms(&site));
+    store_turn_end(site.store, relax_due(site.store));
     assert_int_equal(store_poll(site.store), 0);
     assert_int_equal(site_value_is(&site, 1, "value"), 1);
     assert_int_equal(site_put(&site, 1, "newer"), 0);
@@ -145,7 +168,7 @@ static void test_tree_that_cannot_be_opened_anew_ends_all(void **state)
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     none.rlim_max = before.rlim_max;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-    store_turn_end(site.store, relax_due_ms(&site));
+    store_turn_end(site.store, relax_due(site.store));
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     assert_int_equal(store_poll(site.store), ERR_IO);
     assert_int_equal(site_value_is(&site, 1, "value"), ERR_IO);
@@ -161,6 +184,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_memory_is_given_back_when_nobody_writes),
+        cmocka_unit_test(test_spare_segments_go_when_nobody_writes),
         cmocka_unit_test(test_tree_that_was_moved_is_kept_open),
         cmocka_unit_test(test_tree_that_cannot_be_opened_anew_ends_all),
         cmocka_unit_test(test_memory_of_memtables_goes_back_piece_by_piece),
