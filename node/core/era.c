@@ -296,7 +296,8 @@ static int copy_fold(struct node *node, uint32_t shard, uint32_t era)
     return store_fold(node->store, shard, fold, &position);
 }
 
-// A disk was set back to when its node was the only member, or more than half of all were.
+// A disk was set back to when its node was the only member, or more than half of all were; or the
+// node had been declared dead, and went on alone.
 static void losses_alarm(struct node *node)
 {
     uint64_t actor = store_mint(node->store, 0).actor;
@@ -306,8 +307,9 @@ static void losses_alarm(struct node *node)
         any |= clock_last(store_clock(node->store, shard), actor) > 0;
     if (any)
         node_log(node, LOG_ALARM,
-                 "this disk is a copy from before a fold, and has taken writes before it could "
-                 "know: the other members take those for deleted; write them again");
+                 "this node has missed a fold (its disk is an older copy, or it was declared "
+                 "dead), and has taken writes before it could know: the other members take those "
+                 "for deleted; write them again");
 }
 
 // A crash or a full disk in the middle leaves some unfolded, and these receive full copies.
