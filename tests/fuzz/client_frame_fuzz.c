@@ -79,7 +79,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     look_quickly(slice_of(data, size), frame);
     look_at_put(slice_of(data, size), frame);
-    look_at_put(slice_of(data, size), frame);
     if (!frame || request_decode(slice_of(data, frame), &decoder, &request))
         return 0;
     if (request.refused) {

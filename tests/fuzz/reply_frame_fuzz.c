@@ -6,6 +6,27 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+// What the short ways read of replies to get and put is what the long one reads. That one takes a
+// frame whose array has a longer head.
+static void read_the_long_way(struct slice frame, enum method method, struct slice encoded)
+{
+    static const uint8_t long_head[] = {0xdc, 0, 4};
+    static struct wire_decoder decoder;
+    struct buffer longer = {0};
+    struct buffer again = {0};
+    struct reply reply;
+
+    if (frame.data[0] != 0x94)
+        return;
+    buffer_add(&longer, long_head, sizeof long_head);
+    buffer_add(&longer, frame.data + 1, frame.size - 1);
+    check(reply_decode(buffer_slice(&longer), method, &decoder, &reply) == 0);
+    reply_encode(7, &reply, &again);
+    check(slice_equal(buffer_slice(&again), encoded));
+    buffer_done(&longer);
+    buffer_done(&again);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct wire_decoder decoder;
@@ -26,6 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         reply_decode(slice_of(data + 1, frame), method, &decoder, &reply))
         return 0;
     reply_encode(7, &reply, &once);
+    read_the_long_way(slice_of(data + 1, frame), method, buffer_slice(&once));
     check(reply_decode(buffer_slice(&once), method, &other, &back) == 0);
     check(back.err == reply.err && back.version_count == reply.version_count);
     reply_encode(7, &back, &twice);
