@@ -58,6 +58,7 @@ struct memtable {
     size_t slot_count; // a power of two; a quarter at least are free
     size_t keys;       // entries ever added
     uint64_t grains;   // of their records
+    uint64_t large;    // bytes of large records, replaced ones too
     struct memtable_order *order;
     size_t count;
     size_t capacity;
@@ -233,6 +234,7 @@ static void record_replace(struct memtable *table, struct memtable_entry *entry,
     entry->size = (uint32_t)record.size;
     entry->grains = grains_of(record.size);
     table->grains = table->grains - old.grains + entry->grains;
+    table->large += entry->grains > SPARE_GRAINS_MAX ? record.size : 0;
     entry->record = NULL;
     if (record.size)
         entry->record = memcpy(grains_take(table, entry->grains), record.data, record.size);
@@ -323,6 +325,11 @@ uint64_t memtable_bytes(const struct memtable *table)
 uint64_t memtable_record_bytes(const struct memtable *table)
 {
     return table->grains * GRAIN;
+}
+
+uint64_t memtable_large_bytes(const struct memtable *table)
+{
+    return table->large;
 }
 
 // ---- in order -----------------------------------------------------------------------------------

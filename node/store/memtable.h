@@ -70,6 +70,9 @@ uint64_t memtable_bytes(const struct memtable *table);
 // Of those the bytes of the newest records, roughly.
 uint64_t memtable_record_bytes(const struct memtable *table);
 
+// Of those the bytes of records of more than 2 KiB, be they replaced or not.
+uint64_t memtable_large_bytes(const struct memtable *table);
+
 // The entry with the smallest tree key of a range. Sorts what was added since the last call. NULL
 // when there is none.
 struct memtable_entry *memtable_next(struct memtable *table, const struct key_range *range);

@@ -83,14 +83,19 @@ uint64_t room_due_ms(const struct store *store)
 // counts as at least.
 enum { LOG_MEMTABLE_MIN = 32 << 20 };
 
-// Whether the memtable has so many thousandths of its budget.
+// Large values have pages of their own in the tree, so more of them at once save nothing. Their
+// checkpoint is one transaction, which memory must hold and writers may have to wait for.
+enum { LARGE_BYTES_MAX = 32 << 20 };
+
+// Whether the memtable has so many thousandths of what it may have.
 static bool is_filled(const struct store *store, uint64_t share)
 {
     const struct store_settings *settings = &store->settings;
     uint64_t keys = memtable_keys(store->active);
 
     return memtable_bytes(store->active) * SPREAD_WHOLE >= settings->memtable_bytes * share ||
-           keys * SPREAD_WHOLE >= settings->memtable_keys * share;
+           keys * SPREAD_WHOLE >= settings->memtable_keys * share ||
+           memtable_large_bytes(store->active) * SPREAD_WHOLE >= LARGE_BYTES_MAX * share;
 }
 
 // A checkpoint costs what the memtable holds, not what it may hold. So where few keys are written
@@ -106,7 +111,8 @@ static uint64_t log_max(const struct store *store)
 
 bool checkpoint_presses(const struct store *store)
 {
-    return is_filled(store, SPREAD_WHOLE) || log_end(&store->log) - store->covered >= log_max(store);
+    return is_filled(store, SPREAD_WHOLE) ||
+           log_end(&store->log) - store->covered >= log_max(store);
 }
 
 uint32_t room_filled(const struct store *store, uint64_t position)
@@ -115,8 +121,10 @@ uint32_t room_filled(const struct store *store, uint64_t position)
     uint64_t keys =
         (uint64_t)memtable_keys(store->active) * SPREAD_WHOLE / store->settings.memtable_keys;
     uint64_t log = (log_end(&store->log) - position) * SPREAD_WHOLE / log_max(store);
+    uint64_t large = memtable_large_bytes(store->active) * SPREAD_WHOLE / LARGE_BYTES_MAX;
     uint64_t most = bytes > keys ? bytes : keys;
 
+    most = large > most ? large : most;
     most = log > most ? log : most;
     return most < SPREAD_WHOLE ? (uint32_t)most : SPREAD_WHOLE;
 }

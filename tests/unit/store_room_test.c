@@ -233,6 +233,31 @@ static void one_key_keeps_the_log_short(void **state)
     kit_done(&kit);
 }
 
+// More of them at once would save no page of the tree.
+static void large_values_fill_a_memtable_sooner(void **state)
+{
+    enum { MIB = 1 << 20 };
+    static const uint8_t value[MIB];
+    struct kit kit;
+    char name[16];
+    int count = 0;
+
+    (void)state;
+    kit_init(&kit, 16 * MIB);
+    kit.store->settings.memtable_bytes = 1024 * MIB;
+    tree_memory_eager(kit.tree, false);
+    for (int err = 0; !err && count < 100; count += !err) {
+        kit_key_number(count, name);
+        err = kit_put(&kit, name, slice_of(value, sizeof value));
+        kit_turn(&kit);
+    }
+    assert_int_equal(memtable_keys(kit.store->frozen), 32);
+    assert_int_equal(count, 2 * 32);
+    assert_int_equal(store_refusal(kit.store), ERR_OVERLOADED);
+    tree_memory_eager(kit.tree, true);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +266,7 @@ int main(void)
         cmocka_unit_test(others_take_the_rest),
         cmocka_unit_test(the_index_goes),
         cmocka_unit_test(one_key_keeps_the_log_short),
+        cmocka_unit_test(large_values_fill_a_memtable_sooner),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
