@@ -8,13 +8,17 @@
 // that fails the write goes on all the same: a counter counts on both sides of a partition.
 #include "node/core/behind.h"
 
+#include "node/core/answer.h"
 #include "node/core/copies.h"
 #include "node/core/first.h"
 #include "node/core/get.h"
+#include "node/core/operation.h"
 #include "node/core/owners.h"
 #include "node/core/park.h"
 #include "node/core/peers.h"
 #include "node/core/read_repair.h"
+#include "node/core/relay.h"
+#include "node/core/reply.h"
 #include "node/core/task.h"
 
 #include <stdlib.h>
@@ -66,18 +70,52 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
     struct buffer *line = table_remove(&node->behind, line_of(&poll->key));
     int refusal =
         !err && node_holds(node, poll->key.shard) ? own_repair(node, &poll->key, merged) : 0;
-    const char *text = NULL;
 
     if (refusal == ERR_DAMAGED) // the write has it rebuilt by the others
         refusal = 0;
-    if (refusal)
-        text = arena_text(&node->arena,
-                          "%s has missed writes of this key and cannot take them now (%s): nothing "
-                          "was written; retry",
-                          node->settings.self.name, err_text(refusal));
-    for (size_t at = 0; at < line->size; at += sizeof(uint64_t))
-        parked_resume(node, bytes_u64(line->data + at), refusal, text);
+    for (size_t at = 0; at < line->size; at += sizeof(uint64_t)) {
+        struct parked *parked = (struct parked *)op_find(node, bytes_u64(line->data + at));
+
+        if (!parked)
+            continue;
+        parked->request.repair_err = (int16_t)refusal;
+        parked_resume(node, parked->op.id, 0, NULL);
+    }
     line_free(line);
+}
+
+// Else a part of it would be written before it shows that our copy is needed.
+static bool others_suffice(struct node *node, const struct request *request, const struct key *key,
+                           const struct bucket_properties *properties)
+{
+    uint32_t others = owners_reachable(node, key->shard) - owner_is_self(node, key->shard);
+    uint32_t wanted[2];
+
+    return !levels_resolve(node, 'w', (int[]){request->w, request->pw},
+                           (int[]){properties->w, properties->pw}, wanted) &&
+           wanted[0] <= others && wanted[1] <= others;
+}
+
+// Our copy stays behind. As any write for which there is no room this one waits for some, or goes
+// to another owner; should it come back, it is read for anew.
+static void write_divert(struct node *node, const struct origin *origin,
+                         const struct request *request, const struct key *key,
+                         const struct bucket_properties *properties)
+{
+    struct request again = *request;
+    int err = request->repair_err;
+
+    again.has_read = false;
+    again.repair_err = 0;
+    if (err == ERR_OVERLOADED)
+        park_for_room(node, origin, &again);
+    else if (!others_suffice(node, request, key, properties) ||
+             !forward_refused(node, origin, &again, key, err))
+        reply_error(node, origin, request->method, err,
+                    arena_text(&node->arena,
+                               "%s has missed writes of this key and cannot take them now (%s): "
+                               "nothing was written; retry",
+                               node->settings.self.name, err_text(err)));
 }
 
 // Who reads one copy has chosen to do without the others.
@@ -97,6 +135,10 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     struct buffer *line;
     uint64_t read;
 
+    if (request->repair_err) {
+        write_divert(node, origin, request, key, properties);
+        return true;
+    }
     // A token says itself what was seen.
     if (!bucket_is_typed(key->bucket) || request->has_token || request->has_read)
         return false;

@@ -295,9 +295,8 @@ static void parked_restart(struct node *node, struct op *op)
     request_dispatch(node, &origin, &request);
 }
 
-// What it waited for has failed for a reason of this node's own, as a damaged record or a full
-// disk: another owner coordinates. A request that somebody forwarded goes back to him, and he does
-// the same.
+// The record is damaged here, and nobody can tell yet what it held: another owner coordinates. A
+// request that somebody forwarded goes back to him, and he does the same.
 static bool parked_elsewhere(struct node *node, struct op *op)
 {
     struct request request = request_again(node, op, &((struct parked *)op)->request);
@@ -325,7 +324,7 @@ void requests_resume(struct node *node)
             continue;
         if (!woken.err) {
             parked_restart(node, op);
-        } else if (!refusal_is_of_node(woken.err) || !parked_elsewhere(node, op)) {
+        } else if (woken.err != ERR_DAMAGED || !parked_elsewhere(node, op)) {
             reply_error(node, &op->origin, op->method, woken.err, woken.text);
             op_end(node, op);
         }

@@ -213,7 +213,10 @@ struct request {
     // status, topology, within the node: the node itself asks, about this member; 0: somebody else
     uint64_t about;
 
-    bool has_read; // a write, within the node: its key has been read for it (core/behind.c)
+    // a write, within the node (core/behind.c): its key has been read for it; and why the node's
+    // own copy has not taken what was read, or 0
+    bool has_read;
+    int16_t repair_err;
 
     // expire, within the node: the value as it was read, on its way to be written again
     uint32_t reads;     // how often, beyond the first time
