@@ -258,6 +258,18 @@ static void sync_submit(struct log *log, uint64_t now_ms)
     log->disk->calls->submit(log->disk, &job);
 }
 
+// Time in which no write was taken does not count for the next sync, or writers would wait for that
+// one from its beginning.
+static void hold_pass(struct log *log, uint64_t now_ms)
+{
+    if (log->hold_at_ms && now_ms > log->hold_at_ms) {
+        log->sync_by_ms += log->sync_by_ms ? now_ms - log->hold_at_ms : 0;
+        log->hold_at_ms = now_ms;
+    }
+    if (!log->is_beside)
+        log->hold_at_ms = 0;
+}
+
 static bool takes_writes(const struct log *log, uint64_t now_ms)
 {
     return log->writes == 0 && log->flying_sent == log->flying.size &&
@@ -332,6 +344,7 @@ void log_submit(struct log *log, uint64_t now_ms)
         return;
     room_keep(log, now_ms);
     flying_send(log);
+    hold_pass(log, now_ms);
     sync_submit(log, now_ms);
     if (log->filling.size > 0 && takes_writes(log, now_ms)) {
         buffers_swap(log);

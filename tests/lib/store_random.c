@@ -46,7 +46,7 @@ void random_open(struct world *world, uint64_t seed)
         world->settings.step_bytes = 1 + seed % 997;
     world->settings.retry_ms = 5;
     if (random_below(world, 4) == 0)
-        world->settings.interval_ms = 3;
+        world->settings.interval_ms = 3 + (uint32_t)(seed % 10);
     world->settings.dot_log_bytes = random_below(world, 2) ? 64 << 10 : 600;
     world->settings.sum_pieces = 1U << random_below(world, 4) * 2;
     world->model = calloc(1, sizeof *world->model);

@@ -107,9 +107,13 @@ static void test_writes_wait_when_the_oldest_is_an_interval_old(void **state)
         taken += 1;
     assert_int_equal(taken, INTERVAL_MS);
     assert_true(log_deadline(&kit.store->log) > kit.now_ms);
+    kit.now_ms += 10 * INTERVAL_MS;
     sync_end(&kit);
     assert_int_equal(store_poll(kit.store), 0);
-    assert_true(is_taken(&kit, 1));
+    // Those of the last quarter are at stake still, and the time of waiting does not count.
+    for (taken = 0; taken < 2 * INTERVAL_MS && is_taken(&kit, 1);)
+        taken += 1;
+    assert_in_range(taken, 3 * INTERVAL_MS / 4 - 2, 3 * INTERVAL_MS / 4);
     end(&kit);
 }
 
