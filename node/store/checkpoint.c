@@ -205,6 +205,7 @@ void checkpoint_freeze(struct store *store)
     checkpoint->spread.step_bytes = store->settings.step_bytes;
     checkpoint->spread.step_us = 0;
     atomic_store(&checkpoint->spread.done, 0);
+    checkpoint->moved_ms = store->now_ms;
     checkpoint_hurry(store);
     store->has_spools |= checkpoint->step == STEP_HEAD;
     checkpoint->urgent = checkpoint->requested;
@@ -301,6 +302,7 @@ static bool step_adopt(struct store *store)
     }
     store->spool.bytes = 0;
     checkpoint->step = STEP_TIDY;
+    atomic_store(&checkpoint->spread.done, SPREAD_WHOLE);
     return store->has_spools;
 }
 
@@ -379,9 +381,14 @@ void checkpoint_hurry(struct store *store)
 void checkpoint_spread(struct store *store)
 {
     struct checkpoint *checkpoint = &store->checkpoint;
+    uint32_t done;
 
     if (checkpoint->state != CHECKPOINT_RUNNING)
         return;
+    done = atomic_load(&checkpoint->spread.done);
+    if (done != checkpoint->done)
+        checkpoint->moved_ms = store->now_ms;
+    checkpoint->done = done;
     if (checkpoint->urgent || checkpoint->requested || room_is_short(store))
         checkpoint_hurry(store);
     else

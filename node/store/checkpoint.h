@@ -74,6 +74,8 @@ struct checkpoint {
     struct spread spread;
     struct checkpoint_load load;
     uint64_t retry_at_ms;
+    uint64_t moved_ms; // when it began, or was last seen to be further
+    uint32_t done;     // of `spread` then
     bool requested;
     bool urgent; // the running one was requested
     bool clean;  // the next one marks a clean end

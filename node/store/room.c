@@ -83,9 +83,15 @@ uint64_t room_due_ms(const struct store *store)
 // counts as at least.
 enum { LOG_MEMTABLE_MIN = 32 << 20 };
 
-// Large values have pages of their own in the tree, so more of them at once save nothing. Their
-// checkpoint is one transaction, which memory must hold and writers may have to wait for.
+// Large values have pages of their own in the tree, so more of them at once save little. Their
+// checkpoint is mostly one transaction, which memory must hold and writers may have to wait for.
 enum { LARGE_BYTES_MAX = 32 << 20 };
+
+// A compaction is not given up for them.
+static uint64_t large_bytes(const struct store *store)
+{
+    return compact_copying(store) ? 0 : memtable_large_bytes(store->active);
+}
 
 // Whether the memtable has so many thousandths of what it may have.
 static bool is_filled(const struct store *store, uint64_t share)
@@ -95,7 +101,7 @@ static bool is_filled(const struct store *store, uint64_t share)
 
     return memtable_bytes(store->active) * SPREAD_WHOLE >= settings->memtable_bytes * share ||
            keys * SPREAD_WHOLE >= settings->memtable_keys * share ||
-           memtable_large_bytes(store->active) * SPREAD_WHOLE >= LARGE_BYTES_MAX * share;
+           large_bytes(store) * SPREAD_WHOLE >= LARGE_BYTES_MAX * share;
 }
 
 // A checkpoint costs what the memtable holds, not what it may hold. So where few keys are written
@@ -121,7 +127,7 @@ uint32_t room_filled(const struct store *store, uint64_t position)
     uint64_t keys =
         (uint64_t)memtable_keys(store->active) * SPREAD_WHOLE / store->settings.memtable_keys;
     uint64_t log = (log_end(&store->log) - position) * SPREAD_WHOLE / log_max(store);
-    uint64_t large = memtable_large_bytes(store->active) * SPREAD_WHOLE / LARGE_BYTES_MAX;
+    uint64_t large = large_bytes(store) * SPREAD_WHOLE / LARGE_BYTES_MAX;
     uint64_t most = bytes > keys ? bytes : keys;
 
     most = large > most ? large : most;
@@ -139,17 +145,8 @@ static bool is_over(const struct store *store)
            (store->frozen || compact_copying(store));
 }
 
-// Of a checkpoint in one transaction nobody knows how far it is.
-static bool is_ahead_of_checkpoint(const struct store *store)
-{
-    const struct checkpoint *checkpoint = &store->checkpoint;
-    bool has_steps = checkpoint->step != STEP_WHOLE;
-
-    return store->frozen &&
-           is_filled(store, has_steps ? spread_allows(&checkpoint->spread) : SPREAD_WHOLE);
-}
-
-int store_refusal(const struct store *store)
+// The memtable may have so many thousandths while the one before it is written.
+static int refusal_from(const struct store *store, uint32_t share)
 {
     int refusal;
 
@@ -158,7 +155,25 @@ int store_refusal(const struct store *store)
     refusal = room_refusal(store);
     if (refusal)
         return refusal;
-    return is_ahead_of_checkpoint(store) || is_over(store) ? ERR_OVERLOADED : 0;
+    return (store->frozen && is_filled(store, share)) || is_over(store) ? ERR_OVERLOADED : 0;
+}
+
+// Of a checkpoint in one transaction nobody knows how far it is.
+int store_refusal(const struct store *store)
+{
+    const struct checkpoint *checkpoint = &store->checkpoint;
+    bool has_steps = store->frozen && checkpoint->step != STEP_WHOLE;
+
+    return refusal_from(store, has_steps ? spread_allows(&checkpoint->spread) : SPREAD_WHOLE);
+}
+
+int room_trouble(const struct store *store)
+{
+    enum { STEP_MS_MAX = 1000 };
+
+    return store->now_ms < store->checkpoint.moved_ms + STEP_MS_MAX
+               ? refusal_from(store, SPREAD_WHOLE)
+               : store_refusal(store);
 }
 
 int store_admit(const struct store *store, enum log_use use)

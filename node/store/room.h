@@ -34,6 +34,9 @@ bool room_is_short(const struct store *store);
 // will soon have made some.
 int room_refusal(const struct store *store);
 
+// As store_refusal, but to be held to the pace of a checkpoint that goes on is no trouble.
+int room_trouble(const struct store *store);
+
 // When a checkpoint is due for want of room (clock of the turns), UINT64_MAX: not at all.
 uint64_t room_due_ms(const struct store *store);
 

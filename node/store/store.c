@@ -253,7 +253,7 @@ void store_totals(const struct store *store, struct store_totals *out)
         .lacking = store->recount.lacking,
         .dots = store->dot_log.count,
         .dots_max = store->dot_log.count_max,
-        .refusal = store_refusal(store),
+        .refusal = room_trouble(store),
     };
 
     if (store->frozen)

@@ -173,6 +173,23 @@ static void test_puts_are_bounded_meanwhile(void **state)
     kit_done(&kit);
 }
 
+// They would call for a checkpoint, but the memtable has room for them.
+static void test_large_values_do_not_end_it(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    hold(&kit);
+    kit.store->settings.memtable_bytes = 64 << 20;
+    for (int i = 0; memtable_large_bytes(kit.store->active) < 33 << 20; i++) {
+        assert_int_equal(put_number(&kit, KEYS + i, 8000), 0);
+        kit_turn(&kit);
+    }
+    tree_memory_eager(kit.tree, true);
+    ends(&kit, COMPACTION_DONE, 0);
+    kit_done(&kit);
+}
+
 static void test_failures_change_nothing(void **state)
 {
     static const int errors[] = {ERR_DISK_FULL, ERR_IO, ERR_DAMAGED, ERR_READ_ONLY, ERR_NOT_FOUND};
@@ -256,6 +273,7 @@ int main(void)
         cmocka_unit_test(test_no_checkpoint_runs_beside_it),
         cmocka_unit_test(test_it_gives_way),
         cmocka_unit_test(test_puts_are_bounded_meanwhile),
+        cmocka_unit_test(test_large_values_do_not_end_it),
         cmocka_unit_test(test_failures_change_nothing),
         cmocka_unit_test(test_a_full_disk_ends_the_wait),
         cmocka_unit_test(test_the_store_is_closed_meanwhile),

@@ -362,6 +362,14 @@ static void puts_until_refused(struct kit *kit, int *number)
     assert_int_equal(err, ERR_OVERLOADED);
 }
 
+static int refusal_reported(const struct kit *kit)
+{
+    struct store_totals totals;
+
+    store_totals(kit->store, &totals);
+    return totals.refusal;
+}
+
 // Else they would fill the next memtable at once, and then wait for all that is left.
 static void test_writers_are_held_to_the_pace_of_the_steps(void **state)
 {
@@ -378,11 +386,16 @@ static void test_writers_are_held_to_the_pace_of_the_steps(void **state)
     puts_until_refused(&kit, &number);
     assert_int_equal(number - KEYS, 3 * ROOM / 10);
     assert_int_equal(kit_delete(&kit, "key2"), 0);
+    assert_int_equal(refusal_reported(&kit), 0);
+    kit.now_ms += 1000;
+    kit_turn(&kit);
+    assert_int_equal(refusal_reported(&kit), ERR_OVERLOADED); // it stands still
     for (; kit.store->checkpoint.step != STEP_TIDY; steps++) {
         int before = number;
 
         tree_memory_complete(kit.tree);
         kit_turn(&kit);
+        assert_int_equal(refusal_reported(&kit), 0);
         puts_until_refused(&kit, &number);
         assert_in_range(number - before, 0, ROOM / 4);
     }
