@@ -90,6 +90,14 @@ static bool take(struct early *early, uint32_t node, uint32_t shard, struct dot 
     return before;
 }
 
+static void take_all(struct early *early, uint32_t node, uint32_t shard, const struct clock *dots)
+{
+    for (uint32_t i = 0; i < dots->count; i++) {
+        for (uint64_t counter = dots->runs[i].first; counter <= dots->runs[i].last; counter++)
+            (void)take(early, node, shard, (struct dot){dots->runs[i].actor, counter});
+    }
+}
+
 // A damaged record was rebuilt from others that had the write, before it came here by itself; and
 // it may have been overwritten since.
 static bool is_rebuilt(struct store *store, const struct key *key, struct dot dot)
@@ -118,8 +126,10 @@ void early_applied(struct early *early, const struct sim *sim, uint32_t node, co
 
     pending.shard = topology && topology->doublings ? topology->shards + shard : shard;
     (void)pending_now(early, sim, node, &count);
-    if (clock_size(&delta->dots) != 1)
+    if (clock_size(&delta->dots) != 1) {
+        take_all(early, node, shard, &delta->dots);
         return; // a repair: what it brings is durable elsewhere
+    }
     pending.dot = (struct dot){delta->dots.runs[0].actor, delta->dots.runs[0].first};
     if (clock_contains(store_clock(store, shard), pending.dot))
         return; // the same again: it may be durable long since
