@@ -119,9 +119,12 @@ static void test_spare_segments_go_when_nobody_writes(void **state)
     assert_int_equal(site_open(&site), 0);
     site_declare(&site);
     disk = site.store->disk;
-    for (int i = 0; i < TIMES; i++)
+    for (int i = 0; i < TIMES; i++) {
         site_fill(&site, 1, value);
+        site_turn(&site);
+    }
     checkpoint_await(&site);
+    assert_true(!site.store->relax.reopens && site.store->extents.spare.size == 0);
     assert_true(disk->calls->used(disk) > (uint64_t)SIZE * TIMES);
     store_turn_end(site.store, relax_due(site.store));
     while (disk->calls->wait(disk))
