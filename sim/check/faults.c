@@ -165,6 +165,19 @@ static bool is_too_early(const struct faults *faults, uint32_t node)
     return early;
 }
 
+// The others write down only now and then how far a member has come (node/core/met.c). Started anew
+// they may know of nothing behind a recent image: such a disk is emptied, as the manual says.
+static void unknown_empty(struct faults *faults, uint32_t node)
+{
+    if (node != faults->victim || !faults->is_old || !is_decided(faults) || !faults->is_recent ||
+        faults->restarted_us < faults->restored_us)
+        return;
+    host_empty(faults->sim, node);
+    faults->is_old = false;
+    faults->restored_us = 0;
+    lose(faults, 0, true);
+}
+
 // Nothing goes wrong before the others have spoken to a disk that was set back.
 static void calm_begin(struct faults *faults)
 {
@@ -192,6 +205,9 @@ static void start_node(void *data, uint64_t number)
                                                       : now_us + RETRY_US);
         return;
     }
+    unknown_empty(faults, node);
+    if (node != faults->victim)
+        faults->restarted_us = now_us;
     err = host_start(faults->sim, node);
     if (err)
         start_failed(faults, node, err);
@@ -312,6 +328,7 @@ static void show(struct faults *faults)
 // The first time an image is taken, the next time it is put back.
 static void roll_back(struct faults *faults, const struct fault *fault)
 {
+    enum { RECENT_US = 11 * SECOND_US };
     uint64_t now_us = sim_now_us(faults->sim);
 
     if (!faults->saved_us) {
@@ -323,6 +340,7 @@ static void roll_back(struct faults *faults, const struct fault *fault)
     host_restore(faults->sim, faults->victim);
     lose(faults, faults->saved_us, false);
     faults->is_old = true;
+    faults->is_recent = now_us < faults->saved_us + RECENT_US;
     faults->restored_us = faults->saved_us;
     faults->saved_us = 0;
 }

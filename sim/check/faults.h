@@ -58,6 +58,8 @@ struct faults {
     uint64_t saved_us;      // when the victim's image was taken; 0: never
     uint64_t restored_us;   // the same of the one that was put back, until its node notices
     bool is_old;            // that one was put back, and its node has not been started since
+    bool is_recent;         // it was of the last seconds before that
+    uint64_t restarted_us;  // when another node was last started anew
     uint64_t calm_until_us; // until then no fault begins
     bool ended;
     uint64_t happened;
