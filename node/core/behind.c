@@ -96,8 +96,8 @@ static bool others_suffice(struct node *node, const struct request *request, con
            wanted[0] <= others && wanted[1] <= others;
 }
 
-// Our copy stays behind. As any write for which there is no room this one waits for some, or goes
-// to another owner; should it come back, it is read for anew.
+// Our copy stays behind. On a full disk the write goes to another owner; should it come back, it is
+// read for anew. It does not wait for room: later writes of its key would pass it.
 static void write_divert(struct node *node, const struct origin *origin,
                          const struct request *request, const struct key *key,
                          const struct bucket_properties *properties)
@@ -107,10 +107,8 @@ static void write_divert(struct node *node, const struct origin *origin,
 
     again.has_read = false;
     again.repair_err = 0;
-    if (err == ERR_OVERLOADED)
-        park_for_room(node, origin, &again);
-    else if (!others_suffice(node, request, key, properties) ||
-             !forward_refused(node, origin, &again, key, err))
+    if (!others_suffice(node, request, key, properties) ||
+        !forward_refused(node, origin, &again, key, err))
         reply_error(node, origin, request->method, err,
                     arena_text(&node->arena,
                                "%s has missed writes of this key and cannot take them now (%s): "
