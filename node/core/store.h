@@ -424,7 +424,7 @@ struct store_totals {
     uint64_t lacking;      // shards that had lost records when their sums were first taken
     uint64_t dots;         // entries in the dot log
     uint64_t dots_max;     // its budget
-    int refusal; // 0, or why puts are refused, and not just for a moment: ERR_DISK_FULL, ...
+    int refusal; // 0, or why puts are refused, but for a checkpoint's pace: ERR_DISK_FULL, ...
 };
 
 void store_totals(const struct store *store, struct store_totals *out);

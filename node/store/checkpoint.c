@@ -205,6 +205,7 @@ void checkpoint_freeze(struct store *store)
     checkpoint->spread.step_bytes = store->settings.step_bytes;
     checkpoint->spread.step_us = 0;
     atomic_store(&checkpoint->spread.done, 0);
+    checkpoint->done = 0;
     checkpoint->moved_ms = store->now_ms;
     checkpoint_hurry(store);
     store->has_spools |= checkpoint->step == STEP_HEAD;

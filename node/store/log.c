@@ -9,8 +9,8 @@
 // fsync Failures?", 2020), so nothing is tried again and nothing more becomes durable.
 //
 // In mode interval a sync begins a while before the oldest write is an interval old, and writes go
-// on beside it. They wait only where it has not ended by then, so that no more than an interval of
-// them is ever at stake; and at the end of a segment.
+// on beside it. They wait only where it has not ended by then, so that no more is ever at stake
+// than was taken in the time of one interval; and at the end of a segment.
 #include "node/store/log.h"
 
 #include "base/check.h"
@@ -242,7 +242,7 @@ static void sync_submit(struct log *log, uint64_t now_ms)
     struct disk_job job = {.op = DISK_SYNC, .tag = log->written};
 
     if (!log->settings.interval_ms || log->written <= log->syncing) {
-        log->sync_by_ms = 0;
+        log->sync_by_ms = log->held_ms = 0;
         return;
     }
     if (!log->sync_by_ms)
@@ -251,19 +251,19 @@ static void sync_submit(struct log *log, uint64_t now_ms)
         return;
     log->want_sync = false;
     log->is_beside = true;
-    log->hold_at_ms = log->sync_by_ms;
-    log->sync_by_ms = 0;
+    log->hold_at_ms = log->sync_by_ms + log->held_ms;
+    log->sync_by_ms = log->held_ms = 0;
     log->syncing = log->written;
     job.segment = segment_newest(log)->id;
     log->disk->calls->submit(log->disk, &job);
 }
 
-// Time in which no write was taken does not count for the next sync, or writers would wait for that
+// The next sync lets writes go on for as much longer as they were held, or they would wait for that
 // one from its beginning.
 static void hold_pass(struct log *log, uint64_t now_ms)
 {
     if (log->hold_at_ms && now_ms > log->hold_at_ms) {
-        log->sync_by_ms += log->sync_by_ms ? now_ms - log->hold_at_ms : 0;
+        log->held_ms += log->sync_by_ms ? now_ms - log->hold_at_ms : 0;
         log->hold_at_ms = now_ms;
     }
     if (!log->is_beside)

@@ -60,6 +60,7 @@ struct log {
     bool is_beside;      // interval: the sync under way lets writes go on,
     uint64_t hold_at_ms; // .. until then
     uint64_t sync_by_ms; // interval: when the next sync is to have ended; 0: nothing to sync
+    uint64_t held_ms;    // .. and how long writes have waited since that was set
 
     bool full;          // no room for another segment
     bool reserve_short; // .. or for the reserve: it was released, or could not be made

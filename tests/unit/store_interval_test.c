@@ -110,6 +110,8 @@ static void test_writes_wait_when_the_oldest_is_an_interval_old(void **state)
     kit.now_ms += 10 * INTERVAL_MS;
     sync_end(&kit);
     assert_int_equal(store_poll(kit.store), 0);
+    store_turn_end(kit.store, kit.now_ms);
+    assert_true(slow.has_sync);
     // Those of the last quarter are at stake still, and the time of waiting does not count.
     for (taken = 0; taken < 2 * INTERVAL_MS && is_taken(&kit, 1);)
         taken += 1;
