@@ -88,7 +88,7 @@ group() {
 
 # ---- what is counted in runs of its own ---------------------------------------------------------
 
-calls=(epoll_wait epoll_pwait read recvmsg write writev sendmsg futex pwrite64 fdatasync)
+calls=(epoll_wait epoll_pwait read recvmsg write writev sendmsg futex pwrite64 pwritev2 fdatasync)
 
 perf_events() {
     printf 'raw_syscalls:sys_enter'
@@ -117,7 +117,8 @@ count_calls() {
                   count[""] / rate, (count["epoll_wait"] + count["epoll_pwait"]) / rate,
                   (count["read"] + count["recvmsg"]) / rate,
                   (count["write"] + count["writev"] + count["sendmsg"]) / rate,
-                  count["futex"] / rate, (count["pwrite64"] + count["fdatasync"]) / rate }' \
+                  count["futex"] / rate,
+                  (count["pwrite64"] + count["pwritev2"] + count["fdatasync"]) / rate }' \
         "$bench_dir/perf" | tee -a "$output"
 }
 
