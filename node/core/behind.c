@@ -79,7 +79,7 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
         if (!parked)
             continue;
         parked->request.repair_err = (int16_t)refusal;
-        parked_resume(node, parked->op.id, 0, NULL);
+        parked_resume(node, parked->op.id);
     }
     line_free(line);
 }

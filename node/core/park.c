@@ -96,9 +96,9 @@ uint64_t park_until_resumed(struct node *node, const struct origin *origin,
     return parked_new(node, origin, request, NO_OPERATION)->id;
 }
 
-void parked_resume(struct node *node, uint64_t id, int err, const char *text)
+void parked_resume(struct node *node, uint64_t id)
 {
-    woken_add(node, id, err, text);
+    woken_add(node, id, 0, NULL);
 }
 
 // The ids of those that wait for this operation, in the order in which they came; in the arena.

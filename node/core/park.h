@@ -19,7 +19,7 @@ void park_request(struct node *node, const struct origin *origin, const struct r
 // The same for one that alone waits for something, and is woken by the id that is returned.
 uint64_t park_until_resumed(struct node *node, const struct origin *origin,
                             const struct request *request);
-void parked_resume(struct node *node, uint64_t id, int err, const char *text); // as parked_wake
+void parked_resume(struct node *node, uint64_t id); // it begins anew, as after parked_wake
 
 // A write for which the store has no room now: it starts again when there is some. Refused with
 // OVERLOADED after half of its time, so that its client can try elsewhere, and at once where many
