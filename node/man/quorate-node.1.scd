@@ -91,7 +91,8 @@ a comment behind it: _#_ or _;_ after a blank.
 *durability* _MODE_
 	*sync*: an acknowledgement means that the write is on stable storage.
 	*interval=*_MS_: it means written, and synced within so many milliseconds:
-	a power failure may lose that much. Default: sync.
+	a power failure may lose that much. Where the disk takes longer, writers
+	wait for it. Default: sync.
 
 *memory* _SIZE_
 	What the node takes at most for writes on their way to the tree; more makes
