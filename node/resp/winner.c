@@ -35,6 +35,7 @@ struct winner {
     int64_t at; // SETRANGE
     struct change change;
     bool is_there; // there was a value, which the token has seen
+    bool replaces; // SET, which takes the place of a hash or a set
     bool is_other; // SET: there is a hash or a set
     struct slice token;
     uint32_t tries;
@@ -89,14 +90,33 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
         out->token = winner->token;
 }
 
-// Who came between has left something else, which the reply shows.
+static bool is_in_the_way(const struct task *task, const struct reply *reply)
+{
+    const struct winner *winner = task->state;
+
+    return reply->err == ERR_KIND && task->kind == GROUP_TEXT && !winner->wish.gets;
+}
+
+static void other_found(struct task *task)
+{
+    struct winner *winner = task->state;
+
+    winner->is_other = true;
+    if (winner->wish.absent)
+        say_null(task);
+}
+
+// Who came between has left something else, which the reply shows. A failed write releases the
+// lock, so the next attempt can find a hash or a set, which SET replaces.
 static void write_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     static const char busy[] = "too much contention on this key: nothing was done";
     struct winner *winner = task->state;
 
     (void)part;
-    if (reply->err == ERR_PRECONDITION && ++winner->tries < TRIES_MAX)
+    if (winner->replaces && is_in_the_way(task, reply))
+        other_found(task);
+    else if (reply->err == ERR_PRECONDITION && ++winner->tries < TRIES_MAX)
         look(task, reply);
     else if (reply->err == ERR_PRECONDITION)
         task_fail(task, ERR_OVERLOADED, slice_of(busy, sizeof busy - 1));
@@ -107,6 +127,7 @@ static void write_take(struct task *task, uint32_t part, const struct reply *rep
 }
 
 static void write_change(struct task *task);
+static void replace_looked(struct task *task);
 
 static const struct round write_round = {
     .make = write_make, .take = write_take, .end = write_change, .wants_errors = true};
@@ -115,6 +136,10 @@ static void write_change(struct task *task)
 {
     const struct winner *winner = task->state;
 
+    if (winner->is_other) {
+        replace_looked(task);
+        return;
+    }
     if (winner->change.kind == CHANGE_NOTHING) {
         answer_change(task);
         return;
@@ -207,8 +232,8 @@ static void replace_found(struct task *task)
         say_null(task);
         return;
     }
-    if (winner->wish.keeps_ttl && first)
-        task->expires_ms = first->view.expires_ms;
+    if (winner->wish.keeps_ttl)
+        task->expires_ms = first ? first->view.expires_ms : 0;
     replace_other(task);
 }
 
@@ -218,13 +243,6 @@ static void replace_looked(struct task *task)
     const struct gather wish = {.arg = 1, .count = 1, .items_max = 1, .then = replace_found};
 
     gather_start(task, &wish);
-}
-
-static bool is_in_the_way(const struct task *task, const struct reply *reply)
-{
-    const struct winner *winner = task->state;
-
-    return reply->err == ERR_KIND && task->kind == GROUP_TEXT && !winner->wish.gets;
 }
 
 // ---- SET with a condition -----------------------------------------------------------------------
@@ -282,32 +300,19 @@ static void condition_start(struct task *task)
 
 static void set_take(struct task *task, uint32_t part, const struct reply *reply)
 {
-    struct winner *winner = task->state;
-
     (void)part;
-    winner->is_other = is_in_the_way(task, reply);
-    if (winner->is_other && winner->wish.absent)
-        say_null(task);
-    else if (reply->err && !winner->is_other)
+    if (is_in_the_way(task, reply))
+        other_found(task);
+    else if (reply->err)
         task_fail(task, reply->err, reply->text);
-    else if (!winner->is_other)
-        look(task, reply);
-}
-
-static void set_end(struct task *task)
-{
-    const struct winner *winner = task->state;
-
-    if (winner->is_other)
-        replace_looked(task);
     else
-        write_change(task);
+        look(task, reply);
 }
 
 static void set_start(struct task *task)
 {
     static const struct round round = {
-        .make = read_make, .take = set_take, .end = set_end, .wants_errors = true};
+        .make = read_make, .take = set_take, .end = write_change, .wants_errors = true};
     const struct winner *winner = task->state;
 
     if (task_lock(task, winner->wish.gets ? ACCESS_READ | ACCESS_WRITE : ACCESS_WRITE))
@@ -322,6 +327,7 @@ void winner_set(struct task *task, const struct set_wish *wish)
         return;
     winner->wish = *wish;
     winner->judge = set_judge;
+    winner->replaces = true;
     if (wish->gets || wish->keeps_ttl)
         set_start(task);
     else

@@ -209,6 +209,44 @@ static void test_refusal_is_no_failed_condition(void **state)
     typed_store_done(&store);
 }
 
+// The command reads nothing, and its write finds a hash that has 50 seconds to live.
+static struct text hash_comes_between(const char *command)
+{
+    struct typed_store store;
+    struct text answers;
+
+    typed_store_init(&store);
+    typed_store_say(&store, "HSET k f 1\r\n");
+    store.records[0].expires_ms = store.all.now_ms;
+    store.holds = true;
+    typed_store_say(&store, command);
+    typed_store_release(&store, 0);
+    assert_string_equal(typed_store_heard(&store), "");
+    store.records[0].expires_ms += 50000;
+    store.holds = false;
+    assert_int_equal(store.held_count, 1);
+    typed_store_release(&store, 0);
+    while (store.session.is_due)
+        session_work(&store.session);
+    answers = say(&store, "TYPE k\r\nTTL k\r\n");
+    typed_store_done(&store);
+    return answers;
+}
+
+static void test_hash_between_read_and_write(void **state)
+{
+    static const char wrong[] = "-WRONGTYPE Operation against a key holding the wrong kind of "
+                                "value\r\n+hash\r\n:50\r\n";
+
+    (void)state;
+    assert_string_equal(hash_comes_between("SET k v KEEPTTL\r\n").bytes,
+                        "+OK\r\n+string\r\n:50\r\n");
+    assert_string_equal(hash_comes_between("SET k v NX KEEPTTL\r\n").bytes,
+                        "$-1\r\n+hash\r\n:50\r\n");
+    assert_string_equal(hash_comes_between("SET k v GET\r\n").bytes, wrong);
+    assert_string_equal(hash_comes_between("APPEND k v\r\n").bytes, wrong);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +257,7 @@ int main(void)
         cmocka_unit_test(test_client_goes_away),
         cmocka_unit_test(test_checks_come_first),
         cmocka_unit_test(test_refusal_is_no_failed_condition),
+        cmocka_unit_test(test_hash_between_read_and_write),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
