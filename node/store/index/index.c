@@ -11,6 +11,7 @@
 #include "node/store/memory/room.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
+#include "node/store/read/walk.h"
 
 #include <stdlib.h>
 
@@ -26,6 +27,10 @@ enum {
 };
 
 static const uint64_t PARTS_LAST = UINT64_C(1) << 32;
+
+// Stands for an object of the tree in a note.
+static uint8_t some;
+static struct memtable_entry there = {.record = &some};
 
 // ---------------------------------------------------------------- the beginning
 
@@ -149,6 +154,23 @@ void index_note(struct store *store, const struct key *key, struct memtable_entr
     index_notes_add(&store->index->active, key, entry->tree_key, entry);
 }
 
+void index_note_range(struct store *store, const struct key_range *range)
+{
+    struct key_range left = *range;
+    struct arena arena = {0};
+    struct walk_item walk;
+    struct object object;
+    struct key key;
+
+    while (store->index->state != INDEX_OFF && walk_next(store, &left, &walk) == 0) {
+        arena_reset(&arena);
+        if (!walk.damaged && object_record_read(walk.found.body, &arena, &key, &object) == 0 &&
+            key_is_named(&key))
+            index_notes_add(&store->index->active, &key, walk.tree_key, &there);
+    }
+    arena_done(&arena);
+}
+
 void index_stale(struct store *store, struct slice name)
 {
     if (store->index->stale.count < STALE_MAX)
@@ -269,8 +291,6 @@ static void begin(struct store *store)
 // name to take, so the store must know of it: ordered reads fail there until it is rebuilt.
 static int object_gather(struct store *store)
 {
-    static uint8_t some;
-    static struct memtable_entry there = {.record = &some};
     struct index *index = store->index;
     struct key_range passed = index->left;
     uint8_t before[TREE_KEY_SIZE];

@@ -41,6 +41,10 @@ void index_open(struct store *store);
 // The key's first value came, or its record went.
 void index_note(struct store *store, const struct key *key, struct memtable_entry *entry);
 
+// Notes the names of all objects in a range. An index that was built while the tree hid some of
+// them lacks their names.
+void index_note_range(struct store *store, const struct key_range *range);
+
 // At the freezing of a checkpoint; in its job; when the tree has it.
 void index_gather(struct store *store, struct index_load *load);
 void index_write(struct index_load *load);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/store/index/index.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/count.h"
 #include "node/store/read/lookup.h"
@@ -140,6 +141,7 @@ int store_broken_whole(struct store *store, const struct store_broken *broken)
     if (err)
         return err;
     key_set_remove(&store->broken, block.keys.first);
+    index_note_range(store, &block.keys);
     shard_settle(store, broken->shard);
     return 0;
 }

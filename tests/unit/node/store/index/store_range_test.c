@@ -297,6 +297,37 @@ static void lost_records_fail_the_page(void **state)
     arena_done(&arena);
 }
 
+static void a_record_that_reappears_enters_the_index(void **state)
+{
+    struct arena arena = {0};
+    struct key key = key_numbered(&arena, 1);
+    struct store_range range = range_of(&key, 10);
+    uint8_t bytes[TREE_KEY_SIZE];
+    struct slice tree_key = slice_of(bytes, sizeof bytes);
+    struct store_broken broken;
+    struct store_page page;
+    struct kit kit;
+
+    (void)state;
+    key_tree(&key, bytes);
+    kit_indexed(&kit);
+    change(&kit, &key, true);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    assert_int_equal(tree_memory_hide(kit.tree, tree_key, tree_key), 1);
+    index_give_up(kit.store);
+    wait_ms(&kit, 100);
+    tree_memory_show(kit.tree);
+    assert_true(store_broken_next(kit.store, key.shard, NULL, &broken));
+    assert_int_equal(store_broken_whole(kit.store, &broken), 0);
+    assert_int_equal(store_range(kit.store, &range, &kit.arena, &page), 0);
+    assert_int_equal(page.count, 1);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    assert_int_equal(store_range(kit.store, &range, &kit.arena, &page), 0);
+    assert_int_equal(page.count, 1);
+    kit_done(&kit);
+    arena_done(&arena);
+}
+
 static void the_check_finds_a_missing_name(void **state)
 {
     struct arena arena = {0};
@@ -327,6 +358,7 @@ int main(void)
         cmocka_unit_test(deleted_names_are_purged),
         cmocka_unit_test(many_notes_stay_in_order),
         cmocka_unit_test(lost_records_fail_the_page),
+        cmocka_unit_test(a_record_that_reappears_enters_the_index),
         cmocka_unit_test(the_check_finds_a_missing_name),
     };
 
