@@ -27,8 +27,7 @@ struct record_question {
     uint64_t refused_tick; // when it was first deferred; 0: never
     struct request request;
     struct buffer bytes; // what the request points to
-    uint64_t expires_ms;
-    bool is_expiry_exact;
+    uint64_t expires_ms, ttl_ms;
     void (*then)(void *who, const struct dynamo_answer *answer);
     void *who;
     struct kept_requester client;
@@ -214,7 +213,7 @@ static void ask(struct dynamo_store *store, const struct dynamo_question *from)
     question->verb = from->verb;
     question->priority = from->priority;
     question->expires_ms = from->expires_ms;
-    question->is_expiry_exact = from->is_expiry_exact;
+    question->ttl_ms = from->ttl_ms;
     question->size_max = from->size_max;
     question->then = from->then;
     question->who = from->who;
@@ -368,13 +367,12 @@ void records_reply(struct record_question *question, const struct reply *reply)
 static void expiry_set(struct record_question *question, uint64_t now_ms)
 {
     struct request *request = &question->request;
-    uint64_t ttl_ms = question->expires_ms > now_ms ? question->expires_ms - now_ms : 1;
 
-    if (question->is_expiry_exact && ttl_ms < TTL_MS_MAX) {
+    if (question->expires_ms < now_ms + TTL_MS_MAX) {
         request->set = PUT_SET_EXPIRES;
         request->expires_ms = question->expires_ms;
     } else {
-        request->ttl_ms = ttl_ms < TTL_MS_MAX ? ttl_ms : TTL_MS_MAX;
+        request->ttl_ms = TTL_MS_MAX;
     }
 }
 
@@ -389,6 +387,8 @@ static void question_ask(struct records *records, struct record_question *questi
     }
     if (question->expires_ms)
         expiry_set(question, now_ms);
+    else if (question->ttl_ms)
+        question->request.ttl_ms = question->ttl_ms;
     TAILQ_INSERT_TAIL(&records->underway, question, entry);
     if (records->driver->ask(records, question, &question->request))
         return;

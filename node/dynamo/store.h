@@ -81,8 +81,7 @@ struct dynamo_question {
     uint32_t count_max;         // records in the answer; 0: no limit
     struct slice value;
     uint64_t expires_ms; // since 1970; 0: never. It may have passed: then there is nothing to see.
-    bool
-        is_expiry_exact; // it is stored as it is, instead of as a time to live by this node's clock
+    uint64_t ttl_ms; // instead of expires_ms; it counts in cluster time, not by this node's clock
     enum dynamo_condition condition;
     struct slice token;
     void (*then)(void *who, const struct dynamo_answer *answer);

@@ -186,7 +186,8 @@ static int change(struct dynamo_memory *memory, const struct dynamo_question *qu
     record->value.size = 0;
     buffer_add_slice(&record->value, question->value);
     record->version = ++memory->version;
-    record->expires_ms = question->expires_ms;
+    record->expires_ms =
+        question->ttl_ms ? memory->now_ms + question->ttl_ms : question->expires_ms;
     return 0;
 }
 

@@ -35,7 +35,7 @@ void marks_record_put(struct operation *op, const struct marks_record_write *wri
     question.value = buffer_slice(&value);
     question.condition = write->token.size ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
     question.token = write->token;
-    question.expires_ms = write->expires_ms;
+    question.ttl_ms = write->ttl_ms;
     question.priority = write->priority;
     operation_ask(op, &question, then, what);
     buffer_done(&value);
@@ -49,7 +49,6 @@ struct dynamo_question marks_finish(const struct place *place, struct slice toke
 
     question.value = image->value;
     question.expires_ms = image->value.size ? image->expires_ms : 0;
-    question.is_expiry_exact = true; // any node may finish a mark, even one with a wrong clock
     question.condition = DYNAMO_UNCHANGED;
     question.token = token;
     return question;

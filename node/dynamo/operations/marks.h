@@ -55,7 +55,7 @@ struct marks_record_write {
     struct slice key;
     struct transact_record record;
     struct slice token;
-    uint64_t expires_ms;
+    uint64_t ttl_ms;
     enum dynamo_priority priority;
 };
 void marks_record_put(struct operation *op, const struct marks_record_write *write,

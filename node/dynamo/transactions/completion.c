@@ -27,7 +27,7 @@ static void closed(struct operation *op, void *what, const struct dynamo_answer 
 static void record_close(struct operation *op, struct completion *completion)
 {
     struct marks_record_write done = {completion->key, completion->record, completion->token,
-                                      marks_now_ms(op) + TOKEN_MS, completion->priority};
+                                      TOKEN_MS, completion->priority};
     struct place place = marks_record_place(completion->key);
     enum transact_state state = completion->record.state;
 

@@ -132,7 +132,6 @@ static void expiry_fetched(struct operation *op, void *what, const struct dynamo
     }
     if (answer->found && (!answer->expires_ms || answer->expires_ms > question.expires_ms))
         question.expires_ms = answer->expires_ms;
-    question.is_expiry_exact = true; // like the item's, and like the one that was read
     question.condition = answer->found ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
     question.token = answer->token;
     entry->stored_ms = question.expires_ms;

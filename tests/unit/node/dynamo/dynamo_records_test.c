@@ -111,16 +111,17 @@ static void the_wait_is_bounded(void **state)
     assert_int_equal(requests, 10);
 }
 
-static void an_exact_expiry_ignores_the_local_clock(void **state)
+static void expiry_ignores_the_local_clock(void **state)
 {
-    struct dynamo_question put = {.verb = DYNAMO_PUT, .expires_ms = 5000, .then = answered};
+    struct dynamo_question put = {.verb = DYNAMO_PUT, .then = answered};
 
     (void)state;
     for (int exact = 0; exact < 2; exact++) {
-        put.is_expiry_exact = exact;
+        put.expires_ms = exact ? 5000 : 0;
+        put.ttl_ms = exact ? 0 : 700;
         records.store.ask(&records.store, &put);
         records_work(&records);
-        assert_int_equal(last.ttl_ms, exact ? 0 : 4999);
+        assert_int_equal(last.ttl_ms, exact ? 0 : 700);
         assert_int_equal(last.set & PUT_SET_EXPIRES ? last.expires_ms : 0, exact ? 5000 : 0);
     }
 }
@@ -130,7 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(background_work_is_paced, setup),
         cmocka_unit_test_setup(accepted_work_waits_out_overload_and_shutdown, setup),
-        cmocka_unit_test_setup(an_exact_expiry_ignores_the_local_clock, setup),
+        cmocka_unit_test_setup(expiry_ignores_the_local_clock, setup),
         cmocka_unit_test_setup(the_wait_is_bounded, setup)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
