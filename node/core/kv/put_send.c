@@ -3,6 +3,7 @@
 // that had no room, again.
 #include "node/core/kv/put_send.h"
 
+#include "base/rng.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
@@ -146,7 +147,8 @@ static void silent_replace(struct node *node, struct put *put, uint32_t rank, st
 }
 
 // The longer an owner has had no room, the later it is asked again, but not so late that those who
-// came after are served before; a large value is a lot to send in vain.
+// came after are served before; a large value is a lot to send in vain. The jitter spreads the
+// writes of one burst, which would otherwise overflow the owner together each time.
 static uint64_t offer_due_us(const struct node *node, const struct put *put,
                              const struct answer *answer)
 {
@@ -159,7 +161,7 @@ static uint64_t offer_due_us(const struct node *node, const struct put *put,
         pause_us = OFFER_US_MIN;
     if (pause_us > pause_us_max)
         pause_us = pause_us_max;
-    return answer->answered_us + pause_us;
+    return answer->answered_us + pause_us - rng_mix(put->poll.op.id) % (pause_us / 2);
 }
 
 // The write must not fail because a disk hangs: others can take it. How long a damaged record takes
