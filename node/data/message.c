@@ -151,7 +151,7 @@ int level_resolve(int level, uint32_t replicas)
     check(replicas <= REPLICAS_MAX);
     if (level == LEVEL_ONE)
         number = 1;
-    else if (level == LEVEL_QUORUM)
+    else if (level == LEVEL_QUORUM || level == LEVEL_LOCAL || level == LEVEL_EACH)
         number = replicas / 2 + 1;
     else if (level == LEVEL_ALL)
         number = replicas;
@@ -160,21 +160,27 @@ int level_resolve(int level, uint32_t replicas)
     return number <= replicas ? (int)number : -1;
 }
 
+const char *level_name(int level)
+{
+    static const char *const names[] = {[-LEVEL_DEFAULT] = "default", [-LEVEL_ONE] = "one",
+                                        [-LEVEL_QUORUM] = "quorum",   [-LEVEL_ALL] = "all",
+                                        [-LEVEL_LOCAL] = "local",     [-LEVEL_EACH] = "each"};
+
+    check(level <= LEVEL_DEFAULT && level >= LEVEL_LAST);
+    return names[-level];
+}
+
 int level_read(struct slice text, int *out_level)
 {
-    int number = 0;
-
-    if (slice_is(text, "one"))
-        number = LEVEL_ONE;
-    else if (slice_is(text, "quorum"))
-        number = LEVEL_QUORUM;
-    else if (slice_is(text, "all"))
-        number = LEVEL_ALL;
-    else if (text.size != 1 || text.data[0] < '0' || text.data[0] > '0' + REPLICAS_MAX)
+    for (int level = LEVEL_ONE; level >= LEVEL_LAST; level--) {
+        if (slice_is(text, level_name(level))) {
+            *out_level = level;
+            return 0;
+        }
+    }
+    if (text.size != 1 || text.data[0] < '0' || text.data[0] > '0' + REPLICAS_MAX)
         return ERR_INVALID;
-    else
-        number = text.data[0] - '0';
-    *out_level = number;
+    *out_level = text.data[0] - '0';
     return 0;
 }
 static_assert(REPLICAS_MAX < 10, "level_read takes one digit");
@@ -197,7 +203,7 @@ static int stored_level(struct reader *reader)
 {
     int level = (int8_t)reader_u8(reader);
 
-    if (level < LEVEL_ALL || level > REPLICAS_MAX)
+    if (level < LEVEL_LAST || level > REPLICAS_MAX)
         reader->failed = true;
     return level;
 }

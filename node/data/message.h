@@ -59,14 +59,21 @@ enum level {
     LEVEL_DEFAULT = -1, // the bucket's default, else quorum (r, w) or 0 (pr, pw)
     LEVEL_ONE = -2,
     LEVEL_QUORUM = -3, // N / 2 + 1
-    LEVEL_ALL = -4
+    LEVEL_ALL = -4,
+    LEVEL_LOCAL = -5, // a majority of the replicas in the coordinator's region
+    LEVEL_EACH = -6,  // writes only: a majority of the replicas in every region
+    LEVEL_LAST = LEVEL_EACH
 };
 
 // The number that a level stands for with `replicas` copies; -1 when it is beyond 0..replicas.
+// For `local` and `each`, these are the copies of one region.
 int level_resolve(int level, uint32_t replicas);
 
-// "one", "quorum", "all" or a number. ERR_INVALID otherwise.
+// "one", "quorum", "all", "local", "each" or a number. ERR_INVALID otherwise.
 int level_read(struct slice text, int *out_level);
+
+// The word for a level that is not a number, "default" included.
+const char *level_name(int level);
 
 // The longest time to live, 557 years: a sum with the time of day cannot wrap.
 #define TTL_MS_MAX ((uint64_t)1 << 44)

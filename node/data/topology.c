@@ -8,6 +8,7 @@
 #include "node/data/era.h"
 #include "node/data/hash.h"
 #include "node/data/key.h"
+#include "node/data/region.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -228,6 +229,7 @@ static bool text_valid(const char *text, size_t max)
 static bool member_valid(const struct member *member)
 {
     return member->id && member->name[0] && member->role <= ROLE_DEAD &&
+           (!member->region[0] || region_name_valid(slice_of_text(member->region))) &&
            text_valid(member->name, NAME_SIZE_MAX) && text_valid(member->zone, NAME_SIZE_MAX) &&
            text_valid(member->host, NAME_SIZE_MAX) &&
            text_valid(member->client_address, ADDRESS_SIZE_MAX) &&
@@ -338,5 +340,5 @@ bool topology_valid(const struct topology *topology)
         if (!owners_valid(topology, shard))
             return false;
     }
-    return changes_valid(topology);
+    return changes_valid(topology) && regions_valid(&topology->regions);
 }

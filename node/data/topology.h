@@ -11,10 +11,12 @@
 enum {
     MEMBERS_MAX = 1024,
     REPLICAS_MAX = 7,
-    PLAN_REPLICAS_MAX = 15, // that plan_table can place; studies ask for more than a record has
-    NAME_SIZE_MAX = 63,     // bytes of a name, zone or host label
-    ADDRESS_SIZE_MAX = 79,  // bytes of "host:port"
-    NEEDS_MAX = 14,         // members whose word one owner waits for
+    PLAN_REPLICAS_MAX = 15,     // that plan_table can place; studies ask for more than a record has
+    NAME_SIZE_MAX = 63,         // bytes of a name, zone or host label
+    REGIONS_MAX = REPLICAS_MAX, // that have replicas
+    REGION_SIZE_MAX = 31,       // bytes of the name of a region
+    ADDRESS_SIZE_MAX = 79,      // bytes of "host:port"
+    NEEDS_MAX = 14,             // members whose word one owner waits for
     MEMBER_NONE = UINT16_MAX
 };
 
@@ -27,6 +29,7 @@ enum member_role {
 struct member {
     uint64_t id; // random, for the life of the data directory
     char name[NAME_SIZE_MAX + 1];
+    char region[REGION_SIZE_MAX + 1];          // "" : no region
     char zone[NAME_SIZE_MAX + 1];              // "" : no zone
     char host[NAME_SIZE_MAX + 1];              // defaults to the id in hex
     char client_address[ADDRESS_SIZE_MAX + 1]; // as of the epoch; gossip has the current ones
@@ -53,6 +56,18 @@ struct row_change {
     bool ready; // by its own word
 };
 
+struct region {
+    char name[REGION_SIZE_MAX + 1];
+    uint32_t copies; // replicas of each shard that the region is to have; at least 1
+};
+
+// Replica counts by region (region.h). The first region is home: its owners come first in a shard's
+// row, and so lead conditional writes. A member of any other region than these is to own nothing.
+struct regions {
+    uint32_t count; // 0: replicas are placed without regard to regions
+    struct region at[REGIONS_MAX];
+};
+
 struct topology {
     uint64_t epoch;         // from 1; 0: none
     uint64_t parent_digest; // of the record before; 0 in epoch 1
@@ -73,6 +88,7 @@ struct topology {
     struct row_change *rows; // by shard; NULL: with `copies`, they are still to be planned
     uint32_t era;            // of the dots that are made now (era.h)
     uint32_t fold;           // the eras before this one are folded: `era`, or the one before
+    struct regions regions;
 };
 
 // A copy on the heap.
@@ -129,7 +145,8 @@ uint32_t topology_stand_ins(const struct topology *topology, uint32_t shard, uin
 bool topology_valid(const struct topology *topology);
 
 // Canonical encoding; the digest is XXH3-64 of it. The record is valid. Epoch 1 has layout 1, later
-// ones have layout 2, and from the first era on layout 3.
+// ones have layout 2, and from the first era on layout 3. Layout 4 wraps one of these in a topology
+// that names regions.
 //
 //   u8 layout, varint epoch, u64 parent digest, u64 cluster, u64 seed, varint shards,
 //   varint replicas, 2: varint split, u8 doublings, u64 plan,
@@ -141,7 +158,15 @@ bool topology_valid(const struct topology *topology);
 //          varint place, u16 heir, u8 needs, each: u16
 //   2: u8 copies, with these: u8 0 or 1, then with 1, per shard: u16 member, u8 ready
 //   3: all of 2, then varint era, varint fold, per member: u64 folded
+//   4: u8 4, a topology of layout 1, 2 or 3, then its regions: u8 count, per region: name,
+//          u8 copies; per member: region
 void topology_encode(const struct topology *topology, struct buffer *out);
+
+// The two parts of layout 4. Clients get them separately, because older ones know only the first.
+// Decoding adds the regions to a decoded topology, which is to be discarded after ERR_PROTOCOL.
+void topology_encode_without_regions(const struct topology *topology, struct buffer *out);
+void topology_encode_regions(const struct topology *topology, struct buffer *out);
+int topology_decode_regions(struct slice bytes, struct topology *topology);
 
 // Into the heap. ERR_PROTOCOL for anything but the canonical encoding of a valid record.
 int topology_decode(struct slice bytes, struct topology **out);

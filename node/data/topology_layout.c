@@ -8,12 +8,12 @@
 #include "node/data/era.h"
 #include "node/data/hash.h"
 #include "node/data/key.h"
-#include "node/data/topology.h"
+#include "node/data/region.h"
 
 #include <assert.h>
 
 // The first record of a cluster, and what clients are sent; all that can change later; eras too.
-enum { LAYOUT_FIRST = 1, LAYOUT_FULL = 2, LAYOUT_ERAS = 3 };
+enum { LAYOUT_FIRST = 1, LAYOUT_FULL = 2, LAYOUT_ERAS = 3, LAYOUT_REGIONS = 4 };
 
 enum { MEMBER_SIZE_MIN = 8 + 1 + 5 + 1, HANDOVER_SIZE_MIN = 1 + 2 + 1, ROW_SIZE = 2 + 1 };
 
@@ -113,9 +113,31 @@ static int layout_of(const struct topology *topology)
     return topology->era ? LAYOUT_ERAS : LAYOUT_FULL;
 }
 
-void topology_encode(const struct topology *topology, struct buffer *out)
+void topology_encode_without_regions(const struct topology *topology, struct buffer *out)
 {
     encode(topology, layout_of(topology), out);
+}
+
+void topology_encode_regions(const struct topology *topology, struct buffer *out)
+{
+    buffer_add_u8(out, (uint8_t)topology->regions.count);
+    for (uint32_t i = 0; i < topology->regions.count; i++) {
+        text_encode(topology->regions.at[i].name, out);
+        buffer_add_u8(out, (uint8_t)topology->regions.at[i].copies);
+    }
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        text_encode(topology->members[i].region, out);
+}
+
+void topology_encode(const struct topology *topology, struct buffer *out)
+{
+    bool has_regions = topology_names_regions(topology);
+
+    if (has_regions)
+        buffer_add_u8(out, LAYOUT_REGIONS);
+    topology_encode_without_regions(topology, out);
+    if (has_regions)
+        topology_encode_regions(topology, out);
 }
 
 void topology_encode_routes(const struct topology *topology, struct buffer *out)
@@ -297,16 +319,43 @@ static void parts_decode(struct reader *reader, int layout, struct topology *out
         eras_decode(reader, out);
 }
 
+static void regions_decode(struct reader *reader, struct topology *out)
+{
+    out->regions.count = reader_u8(reader);
+    reader->failed |= out->regions.count > REGIONS_MAX;
+    for (uint32_t i = 0; i < out->regions.count && !reader->failed; i++) {
+        text_decode(reader, REGION_SIZE_MAX, out->regions.at[i].name);
+        out->regions.at[i].copies = reader_u8(reader);
+    }
+    for (uint32_t i = 0; i < out->member_count && !reader->failed; i++)
+        text_decode(reader, REGION_SIZE_MAX, out->members[i].region);
+    if (!reader->failed && !topology_names_regions(out))
+        reader->failed = true;
+}
+
+int topology_decode_regions(struct slice bytes, struct topology *topology)
+{
+    struct reader reader = reader_of(bytes);
+
+    regions_decode(&reader, topology);
+    return reader_finished(&reader) && topology_valid(topology) ? 0 : ERR_PROTOCOL;
+}
+
 static int decode(struct slice bytes, bool routes, struct topology **out)
 {
     struct reader reader = reader_of(bytes);
     int layout = reader_u8(&reader);
+    bool has_regions = layout == LAYOUT_REGIONS && !routes;
     struct topology *topology;
 
+    if (has_regions)
+        layout = reader_u8(&reader);
     if (layout < LAYOUT_FIRST || layout > (routes ? LAYOUT_FIRST : LAYOUT_ERAS))
         return ERR_PROTOCOL;
     topology = memory_new(sizeof *topology);
     parts_decode(&reader, layout, topology);
+    if (has_regions && !reader.failed)
+        regions_decode(&reader, topology);
     if (!reader_finished(&reader) || (!routes && layout != layout_of(topology)) ||
         !topology_valid(topology)) {
         topology_free(topology);

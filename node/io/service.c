@@ -463,6 +463,7 @@ static void describe_self(struct service *service)
     meta->weight = (uint32_t)settings->weight;
     snprintf(meta->name, sizeof meta->name, "%s",
              settings->replace ? settings->replace : settings->name);
+    memcpy(meta->region, settings->region, sizeof meta->region);
     memcpy(meta->zone, settings->zone, sizeof meta->zone);
     meta->tls = settings->tls != TLS_OFF;
     memcpy(meta->host, settings->host, sizeof meta->host);

@@ -87,6 +87,9 @@ and may be followed by a comment, which begins with a space and _#_ or _;_.
 *redis* _HOST:PORT_
 	The address for Redis clients. The port defaults to 6379. Default: off.
 
+*region* _REGION_
+	The data centre of the node. Each region has its own number of replicas of every shard.
+
 *zone* _ZONE_
 	The replicas of a shard are placed in different zones if there are enough.
 

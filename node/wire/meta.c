@@ -10,13 +10,13 @@
 
 enum {
     META_VERSION = 1,
-    META_FIELDS = 16,
+    META_FIELDS = 17,
     META_VALUES_MAX = 128, // room for what later versions add
     TOLD_VALUES_MAX = META_VIEWS_MAX * 16 + META_VALUES_MAX,
     // What the limits allow at worst: keys of 3 bytes, integers of 9 or 5, texts with a length of
-    // up to 3 in front.
+    // up to 3 in front. The build gets what is left.
     WORST = 3 + META_FIELDS * 3 + 1 + 6 * 9 + 3 * 5 + 3 * (3 + META_NAME_MAX) +
-            2 * (3 + META_ADDRESS_MAX) + 3 + META_BUILD_MAX
+            2 * (3 + META_ADDRESS_MAX) + 1 + META_REGION_MAX + 3
 };
 static_assert((int)WORST <= (int)META_SIZE_MAX, "the meta fits what gossip carries");
 // A view at worst: five keys of 3 to 9 bytes, integers of 9.
@@ -35,6 +35,7 @@ static const struct {
     {"ho", offsetof(struct node_meta, host), META_NAME_MAX},
     {"ca", offsetof(struct node_meta, client_address), META_ADDRESS_MAX},
     {"pa", offsetof(struct node_meta, peer_address), META_ADDRESS_MAX},
+    {"re", offsetof(struct node_meta, region), META_REGION_MAX},
     {"bu", offsetof(struct node_meta, build), META_BUILD_MAX},
 };
 
@@ -112,7 +113,9 @@ static void encode_texts(const struct node_meta *meta, struct buffer *out, uint3
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text = (const char *)meta + texts[i].at;
         size_t size = strnlen(text, texts[i].max);
+        size_t room = META_SIZE_MAX - 3 - out->size - 3 - 3; // heads of map and text, and the key
 
+        size = size < room ? size : room;
         if (size == 0)
             continue;
         pack_key_raw(out, texts[i].key, slice_of(text, size));

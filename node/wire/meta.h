@@ -11,7 +11,7 @@
 //      ho  host label          ca  client address      pa  peer address
 //      we  weight              ep  topology epoch      di  topology digest
 //      sh  shards owned        bu  build               st  id of the disk's store
-//      tl  takes TLS
+//      tl  takes TLS           re  region
 //
 // A member whose meta is something else (a Go program, a Serf agent) is an observer: it takes part
 // in gossip and never holds data.
@@ -23,6 +23,7 @@
 enum {
     META_SIZE_MAX = 512, // bytes of the encoded map; kept by the limits below
     META_NAME_MAX = 63,  // name, zone, host
+    META_REGION_MAX = 31,
     META_ADDRESS_MAX = 64,
     META_BUILD_MAX = 32,
     META_VIEWS_MAX = 3072 // members in one user state
@@ -34,6 +35,7 @@ struct node_meta {
     uint64_t actor;
     uint64_t cluster; // 0: belongs to none yet
     char name[META_NAME_MAX + 1];
+    char region[META_REGION_MAX + 1];
     char zone[META_NAME_MAX + 1];
     char host[META_NAME_MAX + 1];
     char client_address[META_ADDRESS_MAX + 1]; // "host:port"; empty: none
@@ -47,7 +49,8 @@ struct node_meta {
     char build[META_BUILD_MAX + 1];
 };
 
-// Appends the encoded map, at most META_SIZE_MAX bytes whatever the values.
+// Appends the encoded map, at most META_SIZE_MAX bytes whatever the values. The build is cut short
+// if all other values are at their limits.
 void meta_encode(const struct node_meta *meta, struct buffer *out);
 
 // ERR_PROTOCOL when the bytes are no such map (the member is an observer), or a value is out of its

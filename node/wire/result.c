@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // docs/reference/protocol.md describes each of these maps.
 #include "node/wire/result.h"
+#include "node/data/region.h"
 
 #include "base/check.h"
 #include "base/err.h"
@@ -337,7 +338,7 @@ static const struct shape record = SHAPE(record_fields, topology);
 enum { RECORD_FIELDS = sizeof record_fields / sizeof *record_fields + 4 };
 
 // Strangers read `owners` and `ids`; our own client reads `record`, from which all the rest
-// follows, and where there is one `changes`: the whole record, whose XXH3-64 is the digest.
+// follows, and where there is one `changes`: the whole record but for its `regions`.
 static void record_write(const struct topology *topology, struct buffer *out)
 {
     struct buffer bytes = {0};
@@ -361,8 +362,14 @@ static void record_write(const struct topology *topology, struct buffer *out)
     write_bin(out, buffer_slice(&bytes));
     if (topology->epoch > 1) {
         bytes.size = 0;
-        topology_encode(topology, &bytes);
+        topology_encode_without_regions(topology, &bytes);
         write_name(out, "changes");
+        write_bin(out, buffer_slice(&bytes));
+    }
+    if (topology_names_regions(topology)) {
+        bytes.size = 0;
+        topology_encode_regions(topology, &bytes);
+        write_name(out, "regions");
         write_bin(out, buffer_slice(&bytes));
     }
     buffer_done(&bytes);
@@ -374,10 +381,13 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
     uint64_t epoch = pack_field_u64(fields, "epoch", UINT64_MAX);
     struct slice routes = pack_field_raw(fields, "record", SIZE_MAX);
     struct slice whole = pack_field_raw(fields, "changes", SIZE_MAX);
+    struct slice regions = pack_field_raw(fields, "regions", SIZE_MAX);
 
     if (epoch && (!routes.size || decoder->topology ||
                   (whole.size ? topology_decode(whole, &decoder->topology)
                               : topology_decode_routes(routes, &decoder->topology))))
+        fields->failed = true;
+    else if (epoch && regions.size && topology_decode_regions(regions, decoder->topology))
         fields->failed = true;
     out->topology = decoder->topology ? decoder->topology : &none;
 }
@@ -433,7 +443,8 @@ void result_write(const struct reply *reply, struct buffer *out)
         return;
     }
     if (reply->topology && reply->topology->epoch) {
-        pack_map(out, RECORD_FIELDS + (reply->topology->epoch > 1 ? 1U : 0U) + shape->count);
+        pack_map(out, RECORD_FIELDS + (reply->topology->epoch > 1 ? 1U : 0U) +
+                          (topology_names_regions(reply->topology) ? 1U : 0U) + shape->count);
         record_write(reply->topology, out);
     } else {
         pack_map(out, 1 + shape->count);

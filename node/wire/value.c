@@ -86,15 +86,11 @@ void write_dot(struct buffer *out, struct dot dot)
 
 void write_level(struct buffer *out, int level)
 {
-    static const char *const names[] = {"default", "one", "quorum", "all"};
-
     if (level >= 0)
         pack_u64(out, (uint64_t)level);
     else
-        pack_text(out, names[-level - 1]);
+        pack_text(out, level_name(level));
 }
-static_assert(LEVEL_DEFAULT == -1 && LEVEL_ONE == -2 && LEVEL_QUORUM == -3 && LEVEL_ALL == -4,
-              "the order of the names");
 
 void write_error(struct buffer *out, int err, struct slice text)
 {

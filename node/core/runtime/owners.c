@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/runtime/owners.h"
 
+#include "node/data/region.h"
+
 bool member_is(const struct node *node, uint64_t id)
 {
     return node->topology && topology_member(node->topology, id) >= 0;
@@ -150,4 +152,21 @@ int key_locate(const struct node *node, struct slice bucket, struct slice name, 
 struct key key_locate_tree(const struct node *node, const uint8_t tree_key[TREE_KEY_SIZE])
 {
     return key_of_tree(tree_key, node->topology->shards);
+}
+
+const char *region_own(const struct node *node)
+{
+    return node->self < 0 ? node->settings.self.region : node->topology->members[node->self].region;
+}
+
+uint32_t owners_local(const struct node *node, uint32_t shard)
+{
+    return topology_region_ranks(node->topology, shard, region_own(node));
+}
+
+bool member_is_remote(const struct node *node, uint64_t id)
+{
+    int member = cluster_has_regions(node) ? topology_member(node->topology, id) : -1;
+
+    return member >= 0 && strcmp(node->topology->members[member].region, region_own(node)) != 0;
 }

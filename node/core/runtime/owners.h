@@ -29,6 +29,21 @@ uint32_t replicas_count(const struct node *node);
 // are.
 uint32_t owners_list(const struct node *node, uint32_t shard, uint64_t out[REPLICAS_MAX]);
 
+// This node's region: the one in the topology, or the configured one if it is not a member.
+const char *region_own(const struct node *node);
+
+// Whether replicas are placed by region. If not, the whole cluster counts as this node's region.
+static inline bool cluster_has_regions(const struct node *node)
+{
+    return node->topology->regions.count > 0;
+}
+
+// One bit for each rank of the shard whose owner is in this node's region.
+uint32_t owners_local(const struct node *node, uint32_t shard);
+
+// Whether that node is a member in another region. False in a cluster without regions.
+bool member_is_remote(const struct node *node, uint64_t id);
+
 // -1: that node owns none of it, or was declared dead.
 int owner_rank(const struct node *node, uint32_t shard, uint64_t id);
 

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "node/data/topology.h"
+#include "node/data/region.h"
 #include "node/io/config/log_text.h"
 
 #include <stdlib.h>
@@ -33,6 +33,13 @@ static int set_label(const struct option_row *row, void *at, const char *text, s
                              row->size - 1);
     memcpy(at, text, strlen(text) + 1);
     return 0;
+}
+
+static int set_region(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    if (*text && !region_name_valid(slice_of_text(text)))
+        return option_refuse(why, REGION_NAME_RULE);
+    return set_label(row, at, text, why);
 }
 
 // Texts of a file do not stay where they are.
@@ -232,6 +239,8 @@ const struct option_row settings_table[] = {
     {"http-open", "PAGES",
      "HTTP pages that need no login while access is on: none, health, metrics (includes health)",
      option_word, AT(http_open), "health", .words = http_open_words, .rare = true, .later = true},
+    {"region", "REGION", "Region, such as a data centre; each has its own replica count",
+     set_region, AT(region), .later = true},
     {"zone", "ZONE", "Zone label; replicas are spread across zones", set_label, AT(zone)},
     {"host", "LABEL",
      "Host label; replicas of a shard never share one (default: unique to this node)", set_label,

@@ -8,6 +8,7 @@
 #include "gossip/settings.h"
 #include "node/data/log_level.h"
 #include "node/data/repair.h"
+#include "node/data/topology.h"
 #include "node/store/engine.h"
 
 enum {
@@ -75,6 +76,7 @@ struct durability {
 struct settings {
     char *data;
     char name[SETTINGS_LABEL_MAX + 1];
+    char region[REGION_SIZE_MAX + 1];
     char zone[SETTINGS_LABEL_MAX + 1];
     char host[SETTINGS_LABEL_MAX + 1]; // empty: the node's id stands for it
     uint64_t weight;

@@ -84,10 +84,8 @@ static void add_access(struct buffer *out, const struct request *request)
 
 static void add_level(struct buffer *out, const char *name, int level)
 {
-    static const char *const words[] = {"default", "one", "quorum", "all"};
-
-    if (level <= LEVEL_DEFAULT && level >= LEVEL_ALL)
-        buffer_add_format(out, " %s=%s", name, words[LEVEL_DEFAULT - level]);
+    if (level <= LEVEL_DEFAULT && level >= LEVEL_LAST)
+        buffer_add_format(out, " %s=%s", name, level_name(level));
     else
         buffer_add_format(out, " %s=%d", name, level);
 }

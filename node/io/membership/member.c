@@ -11,6 +11,7 @@ void member_of_meta(const struct node_meta *meta, struct member *out)
     out->weight = meta->weight;
     out->disk = meta->disk;
     memcpy(out->name, meta->name, sizeof meta->name);
+    memcpy(out->region, meta->region, sizeof meta->region);
     memcpy(out->zone, meta->zone, sizeof meta->zone);
     memcpy(out->host, meta->host, sizeof meta->host);
     memcpy(out->client_address, meta->client_address, sizeof meta->client_address);
@@ -20,3 +21,4 @@ void member_of_meta(const struct node_meta *meta, struct member *out)
 static_assert(sizeof(((struct member *)0)->name) >= META_NAME_MAX + 1, "member_of_meta copies");
 static_assert(sizeof(((struct member *)0)->peer_address) >= META_ADDRESS_MAX + 1,
               "member_of_meta copies");
+static_assert((int)REGION_SIZE_MAX == META_REGION_MAX, "member_of_meta copies");
