@@ -18,13 +18,9 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/common/os.h"
-#include "node/store/common/worker.h"
-#include "node/store/tree/lmdb_ahead.h"
 #include "node/store/tree/lmdb_copy.h"
-#include "node/store/tree/lmdb_env.h"
-#include "node/store/tree/lmdb_fault.h"
-#include "node/store/tree/lmdb_guard.h"
 #include "node/store/tree/lmdb_keys.h"
+#include "node/store/tree/lmdb_read.h"
 
 #include <malloc.h>
 #include <stdlib.h>
@@ -36,222 +32,6 @@ enum {
     MAP_MIN = 256 << 10,
     BEHIND = 5, // niceness of the thread that writes: requests come first
 };
-
-// An environment that the thread closes.
-struct old {
-    struct work work; // first: the work is the environment's end
-    struct lmdb_env env;
-};
-
-struct tree_lmdb {
-    struct tree tree;
-    char *path;
-    unsigned flags;       // of LMDB
-    size_t aligned_bytes; // pages of so many bytes begin at multiples of that in memory; 0: do not
-    struct lmdb_env env;
-    // The loop's.
-    MDB_txn *read; // NULL: none made yet
-    bool reading;  // it is live
-    MDB_cursor *cursors[TREE_TABLES];
-    bool cursor_live[TREE_TABLES];
-    uint8_t missed[TREE_KEY_SIZE]; // the last object that was not found in this turn; 0: none
-    struct lmdb_ahead ahead;       // of objects; without places: pages are not aligned
-    // The thread's.
-    MDB_txn *write;
-    uint64_t put_bytes; // by it
-    struct lmdb_guard guard;
-    struct lmdb_seal seal;            // of the last commit of this life
-    MDB_cursor *writers[TREE_TABLES]; // where the last put went; NULL: none yet
-    struct lmdb_env copy;             // made by a job, until it is adopted
-    int copy_err;                     // it has its place, but perhaps not durably
-    struct workers workers;
-    struct work work;     // that it is given:
-    struct tree_job *job; // until it is polled
-    struct old old;
-};
-
-static struct tree_lmdb *lmdb_of(struct tree *tree)
-{
-    return (struct tree_lmdb *)tree;
-}
-
-static int lmdb_err(const struct tree_lmdb *lmdb, int code)
-{
-    int err = lmdb_env_err(&lmdb->env, code);
-
-    if (err == ERR_DAMAGED)
-        lmdb_fault_end(lmdb->path, mdb_strerror(code), LMDB_FAULT_NOWHERE);
-    return err;
-}
-
-// ---------------------------------------------------------------- reading
-
-static int read_begin(struct tree_lmdb *lmdb)
-{
-    int code;
-
-    if (lmdb->reading)
-        return 0;
-    if (!lmdb->env.env)
-        return ERR_IO; // it could not be opened anew
-    code = lmdb->read ? mdb_txn_renew(lmdb->read)
-                      : mdb_txn_begin(lmdb->env.env, NULL, MDB_RDONLY, &lmdb->read);
-    lmdb->reading = code == 0;
-    return lmdb_err(lmdb, code);
-}
-
-static MDB_val val_of(struct slice slice)
-{
-    return (MDB_val){slice.size, (void *)(uintptr_t)slice.data};
-}
-
-// A value whose size leads out of its page is none: its record is damaged, and nothing else is.
-// (LMDB's pages may be larger than the kernel's, and then lie anywhere.)
-static struct slice value_of(const struct tree_lmdb *lmdb, const MDB_val *value)
-{
-    size_t page_bytes = lmdb->aligned_bytes;
-    size_t in_page = (uintptr_t)value->mv_data & (page_bytes - 1);
-    bool is_large = lmdb_value_is_large(value->mv_data, page_bytes);
-
-    if (!page_bytes || in_page + value->mv_size <= page_bytes ||
-        (is_large && value->mv_size <= lmdb->env.map_bytes))
-        return slice_of(value->mv_data, value->mv_size);
-    return slice_of(value->mv_data, 0);
-}
-
-// An object, which may have been found in this snapshot before.
-static int object_get(struct tree_lmdb *lmdb, struct slice key, struct slice *out)
-{
-    uint64_t snapshot = mdb_txn_id(lmdb->read);
-    MDB_val name = val_of(key);
-    MDB_val value;
-    int code;
-
-    if (lmdb->ahead.places && lmdb_places_find(lmdb->ahead.places, snapshot, key.data, out)) {
-        value = val_of(*out);
-        *out = value_of(lmdb, &value);
-        return 0;
-    }
-    code = mdb_get(lmdb->read, lmdb->env.tables[TREE_OBJECTS], &name, &value);
-    if (code == MDB_NOTFOUND)
-        memcpy(lmdb->missed, key.data, TREE_KEY_SIZE);
-    if (code)
-        return lmdb_err(lmdb, code);
-    *out = value_of(lmdb, &value);
-    os_read_ahead(*out);
-    if (lmdb->ahead.places && !lmdb_value_is_large(value.mv_data, lmdb->aligned_bytes))
-        lmdb_places_add(lmdb->ahead.places, snapshot, key.data, value.mv_data);
-    return 0;
-}
-
-static int lmdb_get(struct tree *tree, enum tree_table table, struct slice key, struct slice *out)
-{
-    struct tree_lmdb *lmdb = lmdb_of(tree);
-    MDB_val name = val_of(key);
-    MDB_val value;
-    int err = read_begin(lmdb);
-
-    if (!err && table == TREE_OBJECTS && key.size == TREE_KEY_SIZE)
-        return object_get(lmdb, key, out);
-    if (!err)
-        err = lmdb_err(lmdb, mdb_get(lmdb->read, lmdb->env.tables[table], &name, &value));
-    if (!err)
-        *out = value_of(lmdb, &value);
-    return err;
-}
-
-static void lmdb_expect(struct tree *tree, uint8_t (*tree_keys)[TREE_KEY_SIZE], size_t count)
-{
-    struct tree_lmdb *lmdb = lmdb_of(tree);
-
-    if (lmdb->ahead.places && count > 0 && !read_begin(lmdb))
-        lmdb_ahead_expect(&lmdb->ahead, &lmdb->env, mdb_txn_id(lmdb->read), tree_keys, count);
-}
-
-static int cursor_begin(struct tree_lmdb *lmdb, enum tree_table table)
-{
-    MDB_cursor **cursor = &lmdb->cursors[table];
-    int err = read_begin(lmdb);
-    int code = 0;
-
-    if (err)
-        return err;
-    if (!*cursor)
-        code = mdb_cursor_open(lmdb->read, lmdb->env.tables[table], cursor);
-    else if (!lmdb->cursor_live[table])
-        code = mdb_cursor_renew(lmdb->read, *cursor);
-    lmdb->cursor_live[table] = code == 0;
-    return lmdb_err(lmdb, code);
-}
-
-static int lmdb_next(struct tree *tree, enum tree_table table, struct slice after,
-                     struct slice out[2])
-{
-    struct tree_lmdb *lmdb = lmdb_of(tree);
-    MDB_val found[2] = {val_of(after)};
-    int err = cursor_begin(lmdb, table);
-    int code;
-
-    if (err)
-        return err;
-    code = lmdb_keys_go(lmdb->cursors[table], table, after, after.size ? MDB_SET_RANGE : MDB_FIRST,
-                        found);
-    if (code)
-        return lmdb_err(lmdb, code);
-    out[0] = slice_of(found[0].mv_data, found[0].mv_size);
-    out[1] = value_of(lmdb, &found[1]);
-    return 0;
-}
-
-static bool is_behind(const struct key_range *range, const MDB_val *key)
-{
-    return slice_compare(slice_of(key->mv_data, key->mv_size),
-                         slice_of(range->last, TREE_KEY_SIZE)) > 0;
-}
-
-// A key that is there and not found from the root is hidden by a branch. The sum is right then, and
-// yet nothing may be believed.
-static int lmdb_sum(struct tree *tree, const struct key_range *range, uint32_t keys_max,
-                    struct tree_sum *out)
-{
-    struct tree_lmdb *lmdb = lmdb_of(tree);
-    int err = cursor_begin(lmdb, TREE_OBJECTS);
-    int code;
-
-    if (err)
-        return err;
-    code = lmdb_keys_sum(lmdb->cursors[TREE_OBJECTS], range, keys_max, lmdb->missed, out);
-    if (code == MDB_KEYEXIST)
-        lmdb_fault_end(lmdb->path, "a branch page skips a key that exists", LMDB_FAULT_NOWHERE);
-    return lmdb_err(lmdb, code);
-}
-
-static void lmdb_turn_end(struct tree *tree)
-{
-    struct tree_lmdb *lmdb = lmdb_of(tree);
-
-    if (!lmdb->reading)
-        return;
-    mdb_txn_reset(lmdb->read);
-    lmdb->reading = false;
-    memset(lmdb->cursor_live, 0, sizeof lmdb->cursor_live);
-    memset(lmdb->missed, 0, sizeof lmdb->missed);
-}
-
-static void read_close(struct tree_lmdb *lmdb)
-{
-    for (int table = 0; table < TREE_TABLES; table++) {
-        if (lmdb->cursors[table])
-            mdb_cursor_close(lmdb->cursors[table]);
-        lmdb->cursors[table] = NULL;
-        lmdb->cursor_live[table] = false;
-    }
-    if (lmdb->read)
-        mdb_txn_abort(lmdb->read);
-    lmdb->read = NULL;
-    lmdb->reading = false;
-    lmdb_ahead_clear(&lmdb->ahead);
-}
 
 // ---------------------------------------------------------------- writing
 
@@ -331,6 +111,12 @@ static int lmdb_remove(struct tree *tree, enum tree_table table, struct slice ke
         code = mdb_del(lmdb->write, lmdb->env.tables[table], &name, NULL);
     }
     return code == MDB_NOTFOUND ? 0 : lmdb_err(lmdb, code);
+}
+
+static bool is_behind(const struct key_range *range, const MDB_val *key)
+{
+    return slice_compare(slice_of(key->mv_data, key->mv_size),
+                         slice_of(range->last, TREE_KEY_SIZE)) > 0;
 }
 
 static int lmdb_remove_some(struct tree *tree, enum tree_table table, const struct key_range *range,
@@ -423,7 +209,7 @@ static int lmdb_grow(struct tree *tree)
     size_t more = lmdb->env.map_bytes < MAP_STEP ? MAP_STEP : lmdb->env.map_bytes;
     size_t map_bytes = lmdb_env_map_bytes(lmdb->env.map_bytes + more);
 
-    read_close(lmdb);
+    lmdb_read_close(lmdb);
     return lmdb_env_grow(&lmdb->env, map_bytes);
 }
 
@@ -460,7 +246,7 @@ static int lmdb_adopt(struct tree *tree)
     struct tree_lmdb *lmdb = lmdb_of(tree);
 
     check(lmdb->copy.env != NULL);
-    read_close(lmdb);
+    lmdb_read_close(lmdb);
     check(lmdb->old.env.env == NULL); // the thread closed it before it took the job
     lmdb->old = (struct old){{.run = old_close, .quiet = true}, lmdb->env};
     workers_give(&lmdb->workers, 0, &lmdb->old.work);
@@ -478,7 +264,7 @@ static int lmdb_reopen(struct tree *tree)
 
     if (!lmdb_env_is_at(&lmdb->env, lmdb->path))
         return 0;
-    read_close(lmdb);
+    lmdb_read_close(lmdb);
     lmdb_env_close(&lmdb->env);
     if (lmdb_env_open(lmdb->path, map_bytes, lmdb->flags, &lmdb->env))
         return ERR_IO;
@@ -536,7 +322,7 @@ static void lmdb_close(struct tree *tree)
     struct tree_lmdb *lmdb = lmdb_of(tree);
 
     workers_stop(&lmdb->workers);
-    read_close(lmdb);
+    lmdb_read_close(lmdb);
     lmdb_env_close(&lmdb->copy);
     lmdb_env_close(&lmdb->env);
     lmdb_places_free(lmdb->ahead.places);
