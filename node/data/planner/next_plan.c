@@ -50,6 +50,38 @@ static uint16_t heir_left(const struct topology *next, uint32_t shard, const uin
     return MEMBER_NONE;
 }
 
+static bool is_beside(const struct topology *next, uint16_t a, uint16_t b)
+{
+    const struct member *one = &next->members[a], *other = &next->members[b];
+
+    return a != b && one->host[0] && strcmp(one->host, other->host) == 0 &&
+           strcmp(one->region, other->region) == 0;
+}
+
+// A new owner follows the owner that goes from its own host. Places change hands one by one, so in
+// any other place it would leave that host with two replicas for a while.
+static void heir_keep_on_host(struct topology *next, uint32_t shard, const uint16_t *wanted,
+                              uint16_t heir)
+{
+    uint32_t first = shard * next->replicas;
+    int rank = topology_heir_rank(next, shard, heir);
+
+    if (topology_rank(next, shard, heir) >= 0 ||
+        (rank >= 0 && is_beside(next, next->owners[first + (uint32_t)rank], heir)))
+        return;
+    for (uint32_t place = first; place < first + next->replicas; place++) {
+        uint16_t owner = next->owners[place];
+
+        if (is_among(wanted, copies_wanted(next), owner) || !is_beside(next, owner, heir) ||
+            is_beside(next, owner, place_goal(next, place)))
+            continue;
+        if (rank >= 0)
+            next_set_heir(next, first + (uint32_t)rank, MEMBER_NONE);
+        next_set_heir(next, place, heir);
+        return;
+    }
+}
+
 // Owners that are wanted stay, heirs too; each of the others gets one of those who are to come.
 static void shard_plan(struct topology *next, uint32_t shard, const uint16_t *wanted)
 {
@@ -62,6 +94,8 @@ static void shard_plan(struct topology *next, uint32_t shard, const uint16_t *wa
         if (is_among(wanted, count, next->owners[place]) || !is_among(wanted, count, goal))
             next_set_heir(next, place, MEMBER_NONE);
     }
+    for (uint32_t i = 0; i < count; i++)
+        heir_keep_on_host(next, shard, wanted, wanted[i]);
     for (uint32_t place = first; place < first + next->replicas; place++) {
         if (!is_among(wanted, count, next->owners[place]) &&
             place_goal(next, place) == next->owners[place])

@@ -25,14 +25,13 @@
 // 4. Ranks (rank.c): who is first owner of what.
 //
 // The only randomness is a generator seeded from the topology: one input, one table.
+#include "node/data/planner/plan.h"
+
 #include "base/check.h"
-#include "base/err.h"
 #include "base/rng.h"
-#include "node/data/key.h"
 #include "node/data/planner/chain.h"
 #include "node/data/planner/rank.h"
 #include "node/data/planner/share.h"
-#include "node/data/topology.h"
 
 #define NOBODY UINT16_MAX
 
@@ -330,11 +329,16 @@ static bool was_owner(const struct plan *plan, const uint16_t *old, uint32_t pla
 static void places_chain(struct plan *plan, const uint16_t *old)
 {
     uint32_t factor = (uint32_t)rng_u64(&plan->rng) | 1;
+    uint32_t power = 1;
 
+    while (power < plan->shards)
+        power *= 2;
     chains_init(&plan->places, &plan->arena, plan->shards * plan->replicas, plan->members);
-    for (uint32_t i = 0; i < plan->shards; i++) {
-        uint32_t start = (i * factor & (plan->shards - 1)) * plan->replicas;
+    for (uint32_t i = 0; i < power; i++) {
+        uint32_t start = (i * factor & (power - 1)) * plan->replicas;
 
+        if (start >= plan->shards * plan->replicas)
+            continue;
         for (uint32_t place = start; place < start + plan->replicas; place++) {
             if (was_owner(plan, old, place))
                 chain_add_last(&plan->places, plan->owners[place], place);
@@ -502,20 +506,11 @@ static uint32_t shared_hosts(const struct plan *plan)
     return shared;
 }
 
-int plan_table(struct topology *topology, const uint16_t *old, uint32_t *out_shared_hosts)
+uint32_t plan_rows(struct topology *topology, const uint16_t *old)
 {
     size_t size = (size_t)topology->shards * topology->replicas * sizeof *topology->owners;
-    bool power = topology->shards && (topology->shards & (topology->shards - 1)) == 0;
-    uint32_t takers = 0;
     struct plan plan;
-
-    if (!power || topology->shards > SHARDS_MAX || topology->replicas == 0 ||
-        topology->replicas > PLAN_REPLICAS_MAX || topology->member_count > MEMBERS_MAX)
-        return ERR_INVALID;
-    for (uint32_t i = 0; i < topology->member_count; i++)
-        takers += topology->members[i].weight > 0;
-    if (takers < topology->replicas)
-        return ERR_INVALID;
+    uint32_t shared;
 
     plan_init(&plan, topology);
     groups_number(&plan);
@@ -525,8 +520,7 @@ int plan_table(struct topology *topology, const uint16_t *old, uint32_t *out_sha
         table_make(&plan);
     rank_balance(&plan.arena, plan.owners, plan.shards, plan.replicas, plan.members);
     memcpy(topology->owners, plan.owners, size);
-    if (out_shared_hosts)
-        *out_shared_hosts = shared_hosts(&plan);
+    shared = shared_hosts(&plan);
     arena_done(&plan.arena);
-    return 0;
+    return shared;
 }

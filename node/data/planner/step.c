@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/planner/next.h"
+#include "node/data/process.h"
 
 #include <inttypes.h>
 
@@ -94,6 +95,92 @@ static int member_join(struct applying *applying, const char *name, uint16_t *ou
                                        "no node called %s " STEP_NOT_IN_POOL ": start it with "
                                        "--join, then see quorate cluster status",
                                        name));
+}
+
+// ---- nodes with several processes ---------------------------------------------------------------
+
+// The names of a node's processes in the topology, by number - 1; NULL where there is none.
+struct processes {
+    const char *names[PROCESSES_MAX];
+};
+
+static int processes_find(struct applying *applying, const char *node, struct processes *out)
+{
+    const struct topology *next = applying->next;
+    uint16_t first;
+    int err = member_find(applying, node, &first);
+
+    *out = (struct processes){0};
+    for (uint32_t i = 0; !err && i < next->member_count; i++) {
+        uint32_t number = process_number_of(&next->members[first], &next->members[i]);
+
+        if (number)
+            out->names[number - 1] = arena_text(applying->arena, "%s", next->members[i].name);
+    }
+    return err;
+}
+
+// A process joins only with its node. Returns the number of processes that the node runs now.
+static int processes_running(struct applying *applying, const char *node, uint32_t *out)
+{
+    *out = 1;
+    for (uint32_t i = 0; i < applying->steps->supervised_count; i++) {
+        const struct supervised *process = &applying->steps->supervised[i];
+        uint32_t number = process_number(process->name, node);
+
+        if (number == 1)
+            *out = process->processes;
+        else if (number && number <= process->processes)
+            return refuse(applying, arena_text(applying->arena,
+                                               "%s is a process of node %s: name the node instead",
+                                               node, process->name));
+    }
+    return 0;
+}
+
+// The process takes the labels that the topology has for its node, whatever it was started with.
+static int process_join(struct applying *applying, const char *node, uint32_t number)
+{
+    char name[NAME_SIZE_MAX + 1];
+    struct member *members;
+    uint16_t at, first;
+    int err;
+
+    if (!process_name_make(node, number, name) || member_find(applying, name, &at) == 0)
+        return refuse(applying,
+                      arena_text(applying->arena,
+                                 "process %" PRIu32 " of %s cannot join: its name %s belongs to a "
+                                 "member on another host",
+                                 number, node, name));
+    err = member_join(applying, name, &at);
+    if (!err)
+        err = member_find(applying, node, &first);
+    if (err)
+        return err;
+    members = applying->next->members;
+    memcpy(members[at].region, members[first].region, sizeof members[at].region);
+    memcpy(members[at].zone, members[first].zone, sizeof members[at].zone);
+    memcpy(members[at].host, members[first].host, sizeof members[at].host);
+    members[at].weight = members[first].weight;
+    return 0;
+}
+
+// Adds the node's processes that are not members yet; `out` then lists all of them.
+static int node_join(struct applying *applying, const char *node, struct processes *out)
+{
+    uint32_t running;
+    uint16_t first;
+    int err = processes_running(applying, node, &running);
+
+    if (!err)
+        err = member_join(applying, node, &first);
+    if (!err)
+        err = processes_find(applying, node, out);
+    for (uint32_t number = 2; !err && number <= running && number <= PROCESSES_MAX; number++) {
+        if (!out->names[number - 1])
+            err = process_join(applying, node, number);
+    }
+    return err ? err : processes_find(applying, node, out);
 }
 
 // ---- the steps ----------------------------------------------------------------------------------
@@ -232,6 +319,68 @@ static int step_fold(struct applying *applying, const struct words *words)
                         "the cluster has reached the maximum number of clock compactions");
 }
 
+// ---- the steps for whole nodes ------------------------------------------------------------------
+
+static int each_process(struct applying *applying, const struct words *words,
+                        int (*apply)(struct applying *applying, const struct words *words))
+{
+    struct words own = *words;
+    struct processes processes;
+    int err = processes_find(applying, words->at[1], &processes);
+
+    for (uint32_t i = 0; !err && i < PROCESSES_MAX; i++) {
+        own.at[1] = processes.names[i];
+        err = own.at[1] ? apply(applying, &own) : 0;
+    }
+    return err;
+}
+
+static int node_step_join(struct applying *applying, const struct words *words)
+{
+    struct processes processes;
+    int err = node_join(applying, words->at[1], &processes);
+
+    return err ? err : each_process(applying, words, step_join);
+}
+
+// Processes are paired by number. The new node gets the weight of the old one.
+static int node_step_replace(struct applying *applying, const struct words *words)
+{
+    struct processes old, by;
+    int err = processes_find(applying, words->at[1], &old);
+
+    if (!err)
+        err = node_join(applying, words->at[2], &by);
+    for (uint32_t i = 0; !err && i < PROCESSES_MAX; i++) {
+        const struct words pair = {{"", old.names[i], by.names[i]}, 3};
+        uint16_t member, first;
+
+        if (old.names[i])
+            err = by.names[i] ? step_replace(applying, &pair) : step_leave(applying, &pair);
+        else if (by.names[i] && !(err = member_join(applying, by.names[i], &member)) &&
+                 !(err = member_find(applying, by.names[0], &first)))
+            applying->next->members[member].weight = applying->next->members[first].weight;
+    }
+    return err;
+}
+
+static int node_step_label(struct applying *applying, const struct words *words)
+{
+    const struct topology *next = applying->next;
+    uint16_t member;
+    uint32_t first;
+    int err = member_find(applying, words->at[1], &member);
+
+    if (err)
+        return err;
+    first = process_first(next->members, next->member_count, member);
+    if (first != member)
+        return refuse(applying, arena_text(applying->arena,
+                                           "%s is a process of node %s: name the node instead",
+                                           words->at[1], next->members[first].name));
+    return each_process(applying, words, step_label);
+}
+
 // ---- all of them --------------------------------------------------------------------------------
 
 static const struct {
@@ -240,16 +389,17 @@ static const struct {
     int (*apply)(struct applying *applying, const struct words *words);
     const char *usage;
     bool moves;
+    bool for_each_process; // `apply` is called for every process of the named node
 } kinds[] = {
-    {"join", 2, 2, step_join, "join NAME", true},
-    {"leave", 2, 2, step_leave, "leave NAME", true},
-    {"replace", 3, 3, step_replace, "replace NAME BY", true},
-    {"remove", 2, 3, step_remove, "remove NAME --dead", true},
-    {"weight", 3, 3, step_weight, "weight NAME NUMBER", true},
-    {"label", 4, 6, step_label, "label NAME [--zone ZONE] [--host HOST]", true},
-    {"copies", 2, 2, step_copies, "copies NUMBER", true},
-    {"double", 1, 1, step_double, "double", false},
-    {"fold", 1, 1, step_fold, "fold", false},
+    {"join", 2, 2, node_step_join, "join NAME", true, false},
+    {"leave", 2, 2, step_leave, "leave NAME", true, true},
+    {"replace", 3, 3, node_step_replace, "replace NAME BY", true, false},
+    {"remove", 2, 3, step_remove, "remove NAME --dead", true, true},
+    {"weight", 3, 3, step_weight, "weight NAME NUMBER", true, true},
+    {"label", 4, 6, node_step_label, "label NAME [--zone ZONE] [--host HOST]", true, false},
+    {"copies", 2, 2, step_copies, "copies NUMBER", true, false},
+    {"double", 1, 1, step_double, "double", false, false},
+    {"fold", 1, 1, step_fold, "fold", false, false},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
@@ -305,7 +455,8 @@ static int step_apply(struct applying *applying, struct slice line)
         if (words.count < kinds[i].least || words.count > kinds[i].most)
             return refuse(applying, arena_text(applying->arena, "usage: %s", kinds[i].usage));
         applying->moves |= kinds[i].moves;
-        return kinds[i].apply(applying, &words);
+        return kinds[i].for_each_process ? each_process(applying, &words, kinds[i].apply)
+                                         : kinds[i].apply(applying, &words);
     }
     for (uint32_t i = 0; i < KINDS; i++)
         buffer_add_format(&text, "%s%s", i ? ", " : "unknown step; the steps are ", kinds[i].name);

@@ -4,7 +4,8 @@
 //     join n4 · leave n2 · replace n3 n7 · remove n3 --dead · weight n1 200 ·
 //     label n1 --zone b --host h2 · copies 3 · double · fold
 //
-// A name with blanks stands in double quotes: join "my node".
+// A name with blanks stands in double quotes: join "my node". The name of a node stands for all its
+// processes (node/data/process.h).
 #ifndef NODE_DATA_PLANNER_STEP_H
 #define NODE_DATA_PLANNER_STEP_H
 
@@ -23,10 +24,18 @@ struct joiner {
     bool passes;   // that obstacle does by itself
 };
 
+// A process, member or not, that reports by gossip how many processes its node runs.
+struct supervised {
+    const char *name;
+    uint32_t processes; // at least 2
+};
+
 struct steps {
     struct slice text; // lines; empty ones are passed over
     const struct joiner *seen;
     uint32_t seen_count;
+    const struct supervised *supervised;
+    uint32_t supervised_count;
 };
 
 // Makes all changes to the next record (data/next.h), heirs included. ERR_INVALID: *out_why says

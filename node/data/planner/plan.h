@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+// Placement without regard to processes, which plan_table (lanes.c) builds on.
+#ifndef NODE_DATA_PLANNER_PLAN_H
+#define NODE_DATA_PLANNER_PLAN_H
+
+#include "node/data/topology.h"
+
+// Like plan_table, for any number of shards from 1. At least `replicas` members have a weight.
+// Returns the number of shards with two replicas on one host.
+uint32_t plan_rows(struct topology *topology, const uint16_t *old);
+
+#endif
