@@ -71,6 +71,9 @@ struct quorate_status {
     uint32_t exposures; /* a bit for each finding of `quorate access check`; 0: not reported */
     uint32_t access_bypassable; /* 1: access is on, but the peer port is not authenticated */
     uint32_t oldest_release;    /* that any member may be running: N for 0.N; 0: unknown */
+    /* A line for each linked member whose round-trip time this node has measured: its id as 16 hex
+       digits, a space, microseconds. Releases 0.1 and 0.2 report none. */
+    const char *round_trips;
 };
 
 #endif

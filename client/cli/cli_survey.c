@@ -28,6 +28,8 @@ static void row_answered(void *data, const struct quorate_result *result)
         arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.waits_for);
     row->status.links_why =
         arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.links_why);
+    row->status.round_trips =
+        arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.round_trips);
     if (--row->survey->waiting == 0)
         quorate_close(row->survey->client);
 }

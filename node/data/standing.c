@@ -29,6 +29,28 @@ bool link_down_next(struct slice *rest, struct link_down *out)
     return false;
 }
 
+void round_trip_add(struct buffer *lines, struct round_trip trip)
+{
+    buffer_add_format(lines, "%016" PRIx64 " %" PRIu64 "\n", trip.peer, trip.us);
+}
+
+bool round_trip_next(struct slice *rest, struct round_trip *out)
+{
+    struct link_down line;
+
+    while (link_down_next(rest, &line)) {
+        char digits[16] = "";
+
+        if (line.why.size >= sizeof digits)
+            continue;
+        memcpy(digits, line.why.data, line.why.size);
+        out->peer = line.peer;
+        if (text_read_u64(digits, 1, UINT32_MAX, &out->us) == 0)
+            return true;
+    }
+    return false;
+}
+
 // The next member in `rest` that answers; NULL at the end.
 static struct reach *missed_next(const struct table *answering, struct slice *rest)
 {

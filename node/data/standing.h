@@ -16,6 +16,17 @@ void link_down_add(struct buffer *lines, uint64_t peer, const char *why);
 // Takes the next line from `rest`; false at the end. Malformed lines are skipped.
 bool link_down_next(struct slice *rest, struct link_down *out);
 
+// One line of status.round_trips.
+struct round_trip {
+    uint64_t peer;
+    uint64_t us;
+};
+
+void round_trip_add(struct buffer *lines, struct round_trip trip);
+
+// Takes the next line from `rest`; false at the end. Malformed lines are skipped.
+bool round_trip_next(struct slice *rest, struct round_trip *out);
+
 // A member's peer links, judged together with those of all other members.
 struct reach {
     uint64_t id;

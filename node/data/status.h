@@ -71,7 +71,8 @@
     X(vote_lost, U32, "", NONE, "1: its disk is new, and it cannot vote on topology changes yet")  \
     X(exposures, U32, "", NONE, "a bit for each finding of access check; 0: not reported")         \
     X(access_bypassable, U32, "", NODE, "1 if access is on and peers are not authenticated")       \
-    X(oldest_release, U32, "", NONE, "oldest release that a member may run: N for 0.N")
+    X(oldest_release, U32, "", NONE, "oldest release that a member may run: N for 0.N")            \
+    X(round_trips, TEXT, "", NONE, "a line for each linked member: its id, a space, microseconds")
 
 enum { STATUS_PING = 5 };
 

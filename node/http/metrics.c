@@ -27,7 +27,8 @@ static const bool left_out[STATUS_ROWS] = {
     [STATUS_ROW_get_p99_us] = true,
     [STATUS_ROW_put_p50_us] = true,
     [STATUS_ROW_put_p99_us] = true,
-    [STATUS_ROW_links_why] = true, // free text; links_down counts its lines
+    [STATUS_ROW_links_why] = true,   // free text; links_down counts its lines
+    [STATUS_ROW_round_trips] = true, // a line for each member
 };
 
 // ---- parts of a line ----------------------------------------------------------------------------

@@ -89,6 +89,21 @@ static void status_links(struct node *node, struct status *status)
     buffer_done(&lines);
 }
 
+static void status_round_trips(struct node *node, struct status *status)
+{
+    struct buffer lines = {0};
+
+    for (uint32_t i = 0; node->topology && i < members_count(node); i++) {
+        uint64_t id = member_at(node, i);
+        uint64_t us = peer_round_trip_us(node, id);
+
+        if (us && node_reachable(node, id))
+            round_trip_add(&lines, (struct round_trip){id, us});
+    }
+    status->round_trips = arena_copy(&node->arena, buffer_slice(&lines));
+    buffer_done(&lines);
+}
+
 void status_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct reply *reply = reply_new(node, request->method);
@@ -117,6 +132,7 @@ void status_request(struct node *node, const struct origin *origin, const struct
         users_status(node, status);
         status->oldest_release = node->release;
         status_links(node, status);
+        status_round_trips(node, status);
         status->ended_runs = fold_ended_lives(node);
     }
     reply_send(node, origin, reply);

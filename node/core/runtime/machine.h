@@ -24,6 +24,7 @@
 #include "node/core/runtime/stamp.h"
 #include "node/data/group.h"
 #include "node/data/latencies.h"
+#include "node/data/speed.h"
 #include "node/data/typed.h"
 
 // ---- who else is there (peers.c) ----------------------------------------------------------------
@@ -48,6 +49,7 @@ struct peer {
     uint64_t clock_due_us;      // when it is next asked for its wall clock
     uint64_t clock_asked_us;    // when it last was
     uint64_t clock_heard_us;    // when it was asked what it last answered, by the present link
+    struct speed speed;         // how fast it answers
     bool alarmed;               // that it has another record, or belongs to another cluster
     bool greeted;               // it has told us its record while we listened (greeted.c)
     bool cancelled;             // it was sent a CANCEL in this life of ours

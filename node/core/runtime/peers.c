@@ -74,6 +74,13 @@ void peer_received(struct node *node, uint64_t id)
     peer->mute = false;
 }
 
+uint64_t peer_round_trip_us(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer ? speed_round_trip_us(&peer->speed) : 0;
+}
+
 enum { STUCK_US = 500000, STUCK_US_MAX = 5000000 };
 
 // Members speak to each other regularly. A node that is no member hears from a peer only by asking

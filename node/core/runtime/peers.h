@@ -21,6 +21,10 @@ void peer_forwarded(struct node *node, uint64_t id);
 bool peer_is_mute(const struct node *node, uint64_t id);
 void peer_received(struct node *node, uint64_t id);
 
+// The network round-trip time to a peer: its fastest answer of about the last minute. 0 for this
+// node itself, and for a peer that has not answered yet.
+uint64_t peer_round_trip_us(const struct node *node, uint64_t id);
+
 // A link to it stands, and both sides have the feature (FEATURE_*): it may be sent what needs it.
 bool peer_has(const struct node *node, uint64_t node_id, uint32_t feature);
 

@@ -2,7 +2,7 @@
 // Members ask each other what their wall clocks show, every 20 seconds and as soon as a link
 // stands; what follows from the answers is wall.h. An answer brings back when it was asked for, by
 // the asker's clock: one that took long (it waited in a cut link, or this process stood still)
-// would tell a time that is over, and is dropped.
+// would tell a time that is over, and is dropped. The exchange also measures the round-trip time.
 //
 // The newest time by which something was stamped here is written to the disk now and then: a node
 // that starts with a clock behind it, and has nobody to ask, lets nothing expire.
@@ -182,7 +182,9 @@ void clocks_answered(struct node *node, uint64_t from, const struct message *mes
     }
     if (late || !peer || !member_is(node, from))
         return;
-    peer->clock_due_us = node->now_us + ASK_US;
+    speed_measure(&peer->speed, node->now_us, node->now_us - message->op);
+    if (speed_is_known(&peer->speed))
+        peer->clock_due_us = node->now_us + ASK_US;
     wall_receive(&node->time->wall, from, message->op, node->now_us, message->clock_ms);
     clocks_judge(node);
     wake(node);
