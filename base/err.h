@@ -41,7 +41,8 @@
     X(ERR_STALE, -28, "STALE", 8, "mismatched topology epoch, actor or format version")            \
     X(ERR_INTERNAL, -29, "INTERNAL", 8, "internal error in quorate")                               \
     X(ERR_KIND, -30, "KIND", 2, "the key holds another kind of value")                             \
-    X(ERR_DENIED, -31, "DENIED", 7, "permission denied")
+    X(ERR_DENIED, -31, "DENIED", 7, "permission denied")                                           \
+    X(ERR_GAP, -32, "GAP", 7, "the change feed cannot continue from this cursor")
 
 enum err {
     ERR_NONE = 0,

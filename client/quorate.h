@@ -59,7 +59,7 @@
  *
  * Conditional writes and quorate_update: quorate_if.h. Counters, sets and hashes: quorate_types.h.
  * Listing keys: quorate_keys.h. Topology changes: quorate_plan.h. Users and permissions:
- * quorate_access.h. TLS: quorate_tls.h.
+ * quorate_access.h. TLS: quorate_tls.h. The change feed: quorate_changes.h.
  *
  * Memory. The library aborts if malloc returns NULL.
  */
@@ -111,7 +111,8 @@ enum quorate_err {
     QUORATE_STALE          = -28, /* made with an older topology epoch or actor */
     QUORATE_INTERNAL       = -29, /* a bug in quorate */
     QUORATE_KIND           = -30, /* the key holds another kind of value */
-    QUORATE_DENIED         = -31  /* permission denied: see quorate_access.h */
+    QUORATE_DENIED         = -31, /* permission denied: see quorate_access.h */
+    QUORATE_GAP            = -32  /* the feed cannot continue: see quorate_changes.h */
 };
 /* clang-format on */
 
@@ -340,7 +341,8 @@ struct quorate_result {
     bool replaced;                      /* put, delete: the coordinator saw an existing value */
     const struct quorate_field *fields; /* more and after as for a scan */
     size_t field_count;
-    const struct quorate_access *access; /* of quorate_access.h */
+    const struct quorate_access *access;   /* of quorate_access.h */
+    const struct quorate_changes *changes; /* of quorate_changes.h */
 };
 
 /* Frees the result of a blocking call. Accepts NULL. */

@@ -106,6 +106,19 @@ static bool tries_are_used_up(const struct operation *operation)
            operation->attempts - operation->unreached >= RETRY_ATTEMPTS_MAX;
 }
 
+// The time that a feed has waited for events does not count against its timeout.
+static void operation_waited(struct operation *operation)
+{
+    uint32_t wait_ms = request_wait_ms(&operation->request);
+    uint64_t waited_ms = (turn_now_us() - operation->asked_us) / 1000;
+
+    if (!wait_ms)
+        return;
+    waited_ms = waited_ms < wait_ms ? waited_ms : wait_ms;
+    operation->request.feed.wait_ms -= (uint32_t)waited_ms;
+    operation->deadline_ms += waited_ms;
+}
+
 // Prepares the next attempt; false when there shall be none. `way`: how the way failed, NULL: the
 // node has answered. Where the way failed, or the node refuses for a reason of its own, the next
 // one is tried at once, and for free: that multiplies nothing, since each is tried once. What may
@@ -119,6 +132,7 @@ static bool operation_again(struct operation *operation, const struct outcome *w
         is_of_site && operation->attempts - operation->passed < client_choices(client, &wish);
     uint64_t due_ms = turn_now_ms();
 
+    operation_waited(operation);
     operation->unreached += way && !way->sent && elsewhere;
     if (!failure_is_retryable(&operation->failure) || client->options.no_retry)
         return false;
@@ -238,7 +252,8 @@ static void node_answered(struct operation *operation, const struct outcome *out
         way_failed(operation, &nonsense);
         return;
     }
-    if (bucket_is_redis(operation->request.bucket) && !operation->is_record)
+    if (bucket_is_redis(operation->request.bucket) && !operation->is_record &&
+        reply.method != METHOD_CHANGES)
         types_show_reply(&operation->request, &box->arena, &reply);
     site_answered(operation->site);
     if (operation->client->topology && reply.epoch > operation->client->topology->epoch)
@@ -324,6 +339,7 @@ static bool may_ask_another(const struct operation *operation)
         return false;
     return link_holds(&operation->question) ||
            (retry_is_read(retry_method(&operation->request)) && !wish.member &&
+            operation->request.method != METHOD_CHANGES &&
             operation->attempts < client_choices(client, &wish));
 }
 
@@ -334,7 +350,7 @@ static uint64_t patience_ends_ms(const struct operation *operation)
     uint64_t left_ms = operation->deadline_ms - now_ms;
 
     if (!may_ask_another(operation))
-        return operation->deadline_ms + CLIENT_GRACE_MS;
+        return operation->deadline_ms + request_wait_ms(&operation->request) + CLIENT_GRACE_MS;
     if (!link_holds(&operation->question))
         return now_ms +
                patience_ms(&operation->client->patience, CLIENT_SILENCE_MS_MIN, left_ms / 2);

@@ -2,6 +2,7 @@
 #include "client/lib/result.h"
 
 #include "base/err.h"
+#include "client/quorate_changes.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -28,6 +29,9 @@ static_assert((int)QUORATE_BUCKET_LWW == BUCKET_SET_CONFLICT &&
 static_assert((int)QUORATE_BLIND_SIBLINGS == (int)BLIND_SIBLINGS &&
                   (int)QUORATE_BLIND_OVERWRITE == (int)BLIND_OVERWRITE,
               "blind writes");
+static_assert((int)QUORATE_GAP == ERR_GAP && (int)QUORATE_EVENT_MARK == FEED_MARK &&
+                  (int)QUORATE_EVENT_SET == FEED_SET,
+              "the change feed");
 
 const char *quorate_err_name(int err)
 {
@@ -196,6 +200,36 @@ static void fill_fields(struct result_box *box, const struct reply *reply)
     box->result.field_count = reply->item_count;
     box->result.more = reply->more;
     box->result.after = bytes_of_slice(reply->after);
+}
+
+static void fill_changes(struct result_box *box, const struct reply *reply)
+{
+    struct quorate_event *events = arena_new(&box->arena, reply->feed.count * sizeof *events);
+    struct quorate_changes *changes = arena_new(&box->arena, sizeof *changes);
+
+    for (uint32_t i = 0; i < reply->feed.count; i++) {
+        const struct feed_event *from = &reply->feed.events[i];
+
+        events[i] = (struct quorate_event){
+            .kind = (enum quorate_event_kind)from->kind,
+            .item = {.key = {bytes_of_slice(from->bucket), bytes_of_slice(from->key)},
+                     .values = public_values(box, from->versions, from->version_count),
+                     .value_count = from->version_count,
+                     .context = bytes_of_slice(from->token)},
+            .type = (enum quorate_event_type)from->type,
+            .field = bytes_of_slice(from->field),
+            .hash = from->hash,
+            .first = from->first,
+            .last = from->last,
+            .reason = from->kind == FEED_RESET ? feed_reason_names[from->reason] : NULL,
+            .time_ms = from->time_ms};
+    }
+    *changes = (struct quorate_changes){.events = events,
+                                        .event_count = reply->feed.count,
+                                        .cursor = bytes_of_slice(reply->after),
+                                        .more = reply->more,
+                                        .time_ms = reply->feed.time_ms};
+    box->result.changes = changes;
 }
 
 static void fill_replicas(struct result_box *box, const struct reply *reply)
@@ -375,6 +409,9 @@ void result_fill(struct result_box *box, const struct reply *reply)
     switch (reply->method) {
     case METHOD_SCAN:
         fill_items(box, reply);
+        break;
+    case METHOD_CHANGES:
+        fill_changes(box, reply);
         break;
     case METHOD_GROUP:
         fill_fields(box, reply);

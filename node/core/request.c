@@ -233,6 +233,7 @@ static void request_dispatch(struct node *node, const struct origin *origin,
     case METHOD_ACCESS:
         users_request(node, origin, request);
         break;
+    case METHOD_CHANGES:
     case METHOD_LOGIN: // answered by the driver, which knows the connection
     case METHOD_COUNT:
         reply_error(node, origin, request->method, ERR_METHOD, "no such method");

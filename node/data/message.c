@@ -35,6 +35,7 @@ static const char *const method_names[] = {
     [METHOD_SIZES] = "sizes",
     [METHOD_TOP] = "top",
     [METHOD_SLOW] = "slow",
+    [METHOD_CHANGES] = "changes",
 };
 
 #define WORD(text)                                                                                 \
@@ -82,6 +83,8 @@ static const struct slice kind_words[] = {
     [MESSAGE_TALLIED] = WORD("tallied"),
     [MESSAGE_CONFIRM] = WORD("confirm"),
     [MESSAGE_CONFIRMED] = WORD("confirmed"),
+    [MESSAGE_FEED] = WORD("feed"),
+    [MESSAGE_FED] = WORD("fed"),
 };
 
 const char *const member_state_names[] = {"unknown", "alive", "suspect", "dead", "left", NULL};
@@ -245,6 +248,8 @@ void request_init(struct request *request, enum method method)
                                 .amount = method == METHOD_ADD,
                                 .shards = method == METHOD_CLUSTER_INIT ? SHARDS_DEFAULT : 0,
                                 .replicas = REPLICAS_DEFAULT};
+    if (method == METHOD_CHANGES)
+        request->feed = (struct feed_options){0};
 }
 
 size_t reply_values_size(const struct reply *reply)

@@ -6,6 +6,7 @@
 
 #include "node/data/access_key.h"
 #include "node/data/compaction.h"
+#include "node/data/feed.h"
 #include "node/data/key.h"
 #include "node/data/object.h"
 #include "node/data/observed.h"
@@ -40,12 +41,13 @@ enum method {
     METHOD_SIZES,    // keys and bytes of each bucket in the cluster
     METHOD_TOP,      // the recent load that the node asked has received
     METHOD_SLOW,     // its slow requests
+    METHOD_CHANGES,  // a page of the change feed
     METHOD_COUNT     // nodes tell each other these numbers
 };
 
 // The name on the wire: "ping", "get", "put", "delete", "scan", "bucket_set", "bucket_show",
 // "cluster_init", "topology", "status", "replicas", "held", "compact", "plan", "expire", "keys",
-// "add", "group", "login", "access", "sizes", "top", "slow".
+// "add", "group", "login", "access", "sizes", "top", "slow", "changes".
 const char *method_name(enum method method);
 
 // The same in sentences for people: the words of the command line ("cluster init").
@@ -230,7 +232,10 @@ struct request {
     // bucket_set
     uint32_t set; // BUCKET_SET_*
     bool reset;   // as if it had never been set; then `set` is 0. slow: empties the log
-    struct bucket_properties properties;
+    union {
+        struct bucket_properties properties;
+        struct feed_options feed; // changes
+    };
     // plan
     enum plan_action plan;
     struct slice steps; // lines
@@ -279,6 +284,12 @@ void request_init(struct request *request, enum method method);
 static inline uint64_t request_ttl_left(const struct request *request, uint64_t now_ms)
 {
     return request->expires_ms > now_ms ? request->expires_ms - now_ms : request->expires_ms != 0;
+}
+
+// How long the node may wait before the request's timeout begins to count.
+static inline uint32_t request_wait_ms(const struct request *request)
+{
+    return request->method == METHOD_CHANGES ? request->feed.wait_ms : 0;
 }
 
 static inline bool request_is_ordered(const struct request *request)
@@ -415,6 +426,7 @@ struct reply {
     // counting: ask again. With neither they do not agree, or do not know this: read the records,
     // which may be here already.
     bool has_count;
+    struct feed_page feed; // changes
     // replicas; `more`: ask on from the shard behind the last one
     struct replica_view *replicas;
     uint32_t replica_count;
@@ -525,6 +537,8 @@ enum message_kind {
     MESSAGE_TALLIED,      // err, or what it counts (data/tally.h)
     MESSAGE_CONFIRM,      // are your copies of these keys as mine are?
     MESSAGE_CONFIRMED,    // which are, and what the others are like (data/confirm.h)
+    MESSAGE_FEED,         // what has changed in these shards since this cursor?
+    MESSAGE_FED,          // err, or the changes (data/feed_ask.h)
     MESSAGE_KIND_COUNT
 };
 

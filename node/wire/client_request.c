@@ -55,6 +55,7 @@ static const struct {
     [METHOD_SIZES] = {{PARAM_NONE}, 0, "sizes({options})"},
     [METHOD_TOP] = {{PARAM_NONE}, 0, "top()"},
     [METHOD_SLOW] = {{PARAM_NONE}, 0, "slow({options})"},
+    [METHOD_CHANGES] = {{PARAM_BUCKET}, 1, "changes(bucket, {options})"},
 };
 
 static const char *const param_names[] = {

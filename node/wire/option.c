@@ -60,9 +60,18 @@ static const struct option options[] = {
     OPTION("from", BIN, from, 0, M(GROUP)),
     OPTION("to", BIN, to, 0, M(GROUP)),
     OPTION("reverse", BOOL, reverse, 0, M(GROUP)),
-    OPTION("prefix", BIN, prefix, 0, M(KEYS) | M(SIZES)),
+    OPTION("prefix", BIN, prefix, 0, M(KEYS) | M(SIZES) | M(CHANGES)),
     OPTION("behind", BIN, behind, 0, M(KEYS) | M(SIZES)),
     OPTION("start", BOOL, start, 0, M(COMPACT) | M(SIZES)),
+    OPTION("cursor", BIN, after, 0, M(CHANGES)),
+    {FIELD_WORDS("from", ENUM, request, feed.start, feed_start_names), M(CHANGES), 0},
+    OPTION("resync", BOOL, feed.resync, 0, M(CHANGES)),
+    OPTION("raw", BOOL, feed.raw, 0, M(CHANGES)),
+    OPTION("limit", U32, items_max, SCAN_ITEMS_MAX, M(CHANGES)),
+    OPTION("wait_ms", U32, feed.wait_ms, FEED_WAIT_MS_MAX, M(CHANGES)),
+    OPTION("mark_ms", U32, feed.mark_ms, FEED_MARK_MS_MAX, M(CHANGES)),
+    OPTION("part", U32, feed.part, SHARDS_MAX - 1, M(CHANGES)),
+    OPTION("parts", U32, feed.parts, SHARDS_MAX, M(CHANGES)),
     {FIELD_WORDS("do", ENUM, request, plan, plan_action_names), M(PLAN), 0},
     OPTION("steps", BIN, steps, 0, M(PLAN)),
     {FIELD_WORDS("do", ENUM, request, access, access_action_names), M(ACCESS), 0},
@@ -179,6 +188,7 @@ static const char *wanted(const struct field *field, struct arena *arena)
     case FIELD_ENUM:
         return field->more == blind_names         ? "siblings or overwrite"
                : field->more == condition_names   ? "absent, present, unchanged or any"
+               : field->more == feed_start_names  ? "now or snapshot"
                : field->more == plan_action_names ? "show, add, commit or abort"
                : field->more == access_action_names
                    ? "show, on, off, add, password, remove, grant, revoke, key, remove-key, seal, "

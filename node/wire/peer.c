@@ -114,11 +114,13 @@ static bool write_record(const struct message *message, struct buffer *out)
     case MESSAGE_DECIDE:
     case MESSAGE_CONFIRM:
     case MESSAGE_CONFIRMED:
+    case MESSAGE_FEED:
         buffer_add_varint(out, message->ballot);
         buffer_add_slice(out, message->record);
         return true;
     case MESSAGE_PROMISED: // these wait for the log as they were encoded
     case MESSAGE_LED:
+    case MESSAGE_FED:
         buffer_add_varint(out, message->ballot);
         buffer_add_slice(out, message->encoded);
         return true;
@@ -410,6 +412,8 @@ static bool read_record(struct reader *reader, struct message *out)
     case MESSAGE_DECIDE:
     case MESSAGE_CONFIRM:
     case MESSAGE_CONFIRMED:
+    case MESSAGE_FEED:
+    case MESSAGE_FED:
         out->ballot = reader_varint(reader);
         out->record = out->encoded = read_rest(reader);
         return true;

@@ -111,6 +111,63 @@ static const struct field group_fields[] = {
     FIELD_ITEMS("count", MAYBE, reply, number, has_count, &counts, 0),
 };
 
+// ---- the change feed ----------------------------------------------------------------------------
+
+static const struct field event_fields[] = {
+    FIELD_WORDS("event", ENUM, feed_event, kind, feed_event_names),
+    FIELD(BIN, feed_event, bucket),
+    FIELD(BIN, feed_event, key),
+    FIELD_WORDS("type", STATE, feed_event, type, feed_type_names),
+    FIELD(BIN, feed_event, field),
+    FIELD(U32, feed_event, hash),
+    FIELD_ITEMS("values", LIST, feed_event, versions, version_count, &versions,
+                OBJECT_VERSIONS_MAX),
+    FIELD_AS("context", TOKEN, feed_event, token),
+    FIELD(U32, feed_event, first),
+    FIELD(U32, feed_event, last),
+    FIELD_WORDS("reason", STATE, feed_event, reason, feed_reason_names),
+    FIELD(U64, feed_event, time_ms),
+};
+static const struct shape events = SHAPE(event_fields, feed_event);
+
+static const struct field changes_fields[] = {
+    FIELD_ITEMS("events", LIST, reply, feed.events, feed.count, &events, FEED_EVENTS_MAX),
+    FIELD_AS("cursor", BIN, reply, after),
+    FIELD(BOOL, reply, more),
+    FIELD_AS("time_ms", U64, reply, feed.time_ms),
+};
+
+// The rows of event_fields that an event has, as bits.
+static uint32_t event_rows(const struct feed_event *event)
+{
+    enum { KEY = 0x27, TYPE = 0x18, VALUES = 0xc0, RANGE = 0x301, REASON = 0x400, MARK = 0x801 };
+    static const uint32_t rows[] = {[FEED_PUT] = KEY | VALUES,
+                                    [FEED_DELETE] = KEY,
+                                    [FEED_RESET] = RANGE | REASON,
+                                    [FEED_SWEEP] = RANGE,
+                                    [FEED_MARK] = MARK};
+
+    return rows[event->kind] | (event->type == FEED_PLAIN ? 0 : TYPE);
+}
+
+static void changes_write(const struct reply *reply, struct buffer *out)
+{
+    const struct shape others = {changes_fields + 1, 3, sizeof *reply};
+
+    pack_map(out, 1 + others.count);
+    write_name(out, "events");
+    pack_array(out, reply->feed.count);
+    for (uint32_t i = 0; i < reply->feed.count; i++) {
+        uint32_t rows = event_rows(&reply->feed.events[i]);
+
+        pack_map(out, (uint32_t)__builtin_popcount(rows));
+        for (; rows; rows &= rows - 1)
+            shape_write_fields(&(struct shape){&event_fields[__builtin_ctz(rows)], 1, 0},
+                               &reply->feed.events[i], out);
+    }
+    shape_write_fields(&others, reply, out);
+}
+
 // ---- replicas -----------------------------------------------------------------------------------
 
 static const struct field replica_fields[] = {
@@ -418,6 +475,7 @@ static const struct shape shapes[METHOD_COUNT] = {
     [METHOD_SIZES] = SHAPE(sizes_fields, reply),
     [METHOD_TOP] = SHAPE(top_fields, reply),
     [METHOD_SLOW] = SHAPE(slow_fields, reply),
+    [METHOD_CHANGES] = SHAPE(changes_fields, reply),
 };
 
 static bool has_record(enum method method)
@@ -438,6 +496,10 @@ void result_write(const struct reply *reply, struct buffer *out)
 {
     const struct shape *shape = shape_of(reply);
 
+    if (reply->method == METHOD_CHANGES) {
+        changes_write(reply, out);
+        return;
+    }
     if (!has_record(reply->method)) {
         shape_write(shape, reply, out);
         return;

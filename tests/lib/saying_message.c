@@ -162,7 +162,8 @@ bool saying_to_the_end(enum message_kind kind)
     return kind == MESSAGE_TOPOLOGY || kind == MESSAGE_PREPARE || kind == MESSAGE_COMMIT ||
            kind == MESSAGE_ACCEPT || kind == MESSAGE_PROMISED || kind == MESSAGE_LEAD ||
            kind == MESSAGE_LED || kind == MESSAGE_DECIDE || kind == MESSAGE_ACCESS ||
-           kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED;
+           kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED || kind == MESSAGE_FEED ||
+           kind == MESSAGE_FED;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)

@@ -40,7 +40,7 @@ BUSY = {"OVERLOADED", "UNAVAILABLE"}
 # Complaints about the request, made before anything is done.
 WRONG = set("INVALID TOO_LARGE NOT_FOUND PRECONDITION CLUSTER_EXISTS CONFLICT "
             "WRONG_CLUSTER TOKEN METHOD SIBLINGS DISK_FULL DAMAGED COLLISION READ_ONLY "
-            "KIND DENIED".split())
+            "KIND DENIED GAP".split())
 
 
 def judge(is_read: bool, code: str, acks: int, sent: bool | None) -> tuple[bool, bool]:

@@ -52,6 +52,7 @@ static const struct rule rules[] = {
     [METHOD_SIZES] = {PLACE_ALL, ACCESS_READ},
     [METHOD_TOP] = {PLACE_ALL, ACCESS_READ},
     [METHOD_SLOW] = {PLACE_ALL, ACCESS_READ},
+    [METHOD_CHANGES] = {PLACE_LIST, ACCESS_READ},
 };
 static_assert(sizeof rules / sizeof *rules == METHOD_COUNT, "each method says what it needs");
 
@@ -69,6 +70,8 @@ static struct rule rule_of(const struct identity *who, const struct request *req
         return user;
     if (request->method == METHOD_SCAN && request->bucket.size)
         return listed;
+    if (request->method == METHOD_CHANGES && !request->bucket.size)
+        return rules[METHOD_SCAN];
     if (request->method == METHOD_SLOW && request->reset)
         return (struct rule){PLACE_ALL, ACCESS_ADMIN};
     check(request->method < METHOD_COUNT && rules[request->method].place != PLACE_UNSET);
@@ -80,7 +83,7 @@ static struct slice listed_name(const struct request *request)
 {
     struct slice group = {0}, rest;
 
-    if (!bucket_is_redis(request->bucket))
+    if (!bucket_is_redis(request->bucket) || request->method == METHOD_CHANGES)
         return request->prefix;
     (void)group_decode(request->prefix, &group, &rest);
     return group;

@@ -146,14 +146,27 @@ static struct scan_item *items_seal(struct seals *seals, const struct reply *rep
     return items;
 }
 
+static struct feed_event *events_seal(struct seals *seals, const struct feed_page *page)
+{
+    struct feed_event *events = arena_alloc(&seals->arena, page->count * sizeof *events);
+
+    for (uint32_t i = 0; i < page->count; i++) {
+        events[i] = page->events[i];
+        events[i].token = token_seal(seals, events[i].bucket, events[i].key, events[i].token);
+    }
+    return events;
+}
+
 const struct reply *seals_close(struct seals *seals, const struct reply *reply)
 {
-    if (!seals->count || (!reply->token.size && !reply->item_count))
+    if (!seals->count || (!reply->token.size && !reply->item_count && !reply->feed.count))
         return reply;
     arena_reset(&seals->arena);
     seals->sealed = *reply;
     seals->sealed.token = token_seal(seals, reply->bucket, reply->key, reply->token);
     if (reply->item_count)
         seals->sealed.items = items_seal(seals, reply);
+    if (reply->feed.count)
+        seals->sealed.feed.events = events_seal(seals, &reply->feed);
     return &seals->sealed;
 }

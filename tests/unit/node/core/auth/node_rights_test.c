@@ -36,7 +36,8 @@ static const struct {
     {METHOD_PLAN, 1, "-----y"},         {METHOD_ACCESS, 0, "-----y"},
     {METHOD_ACCESS, 1, "-----y"}, // eve's password; below: their own
     {METHOD_SIZES, 0, "-----y"},        {METHOD_TOP, 0, "-----y"},
-    {METHOD_SLOW, 0, "-----y"},
+    {METHOD_SLOW, 0, "-----y"},         {METHOD_CHANGES, 0, "--y-yy"},
+    {METHOD_CHANGES, 1, "-----y"}, // all buckets
 };
 
 static struct request request_of(enum method method, int variant)
@@ -44,8 +45,8 @@ static struct request request_of(enum method method, int variant)
     struct request request;
 
     request_init(&request, method);
-    if (!variant ||
-        !(method == METHOD_BUCKET_SET || method == METHOD_BUCKET_SHOW || method == METHOD_SCAN))
+    if (!variant || !(method == METHOD_BUCKET_SET || method == METHOD_BUCKET_SHOW ||
+                      method == METHOD_SCAN || method == METHOD_CHANGES))
         request.bucket = slice_of_text("b");
     if (method == METHOD_ACCESS) {
         request = people_wish(variant ? ACCESS_PASSWORD : ACCESS_SHOW, variant ? "someone" : "");
