@@ -4,6 +4,7 @@
 #include "sim/story/stage.h"
 #include "sim/world/inside.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static int member_compare(const void *a, const void *b)
@@ -66,4 +67,43 @@ bool cast_reads_well(const struct sim_settings *settings, uint32_t replicas)
 
     sim_free(sim);
     return well;
+}
+
+void cast_regions(struct stage *stage, struct phrase *words, struct sim_settings *settings)
+{
+    const char *list = phrase_value(words, "regions", NULL);
+    char *name = stage->region_text;
+    uint32_t count = 0, wan_us;
+
+    if (!list)
+        return;
+    snprintf(stage->region_text, sizeof stage->region_text, "%s", list);
+    for (; name && count < STAGE_NODES_MAX; count++) {
+        stage->regions[count] = name;
+        name = strchr(name, ',');
+        if (name)
+            *name++ = 0;
+    }
+    if (name)
+        stage_wrong(stage, "regions= names more than %d nodes", STAGE_NODES_MAX);
+    wan_us = (uint32_t)stage_time(stage, phrase_value(words, "wan", "5ms"));
+    for (uint32_t i = 0; i < count * count; i++) {
+        const char *from = stage->regions[i / count], *to = stage->regions[i % count];
+
+        stage->apart_us[i] = strcmp(from, to) ? wan_us : 0;
+    }
+    settings->nodes = count;
+    settings->regions = stage->regions;
+    settings->apart_us = stage->apart_us;
+    settings->copies = phrase_value(words, "copies", NULL);
+}
+
+void cast_tell(struct stage *stage)
+{
+    const struct topology *topology = stage->topology;
+
+    buffer_add_format(stage->out, "own the shard:");
+    for (uint32_t rank = 0; rank < topology->replicas; rank++)
+        buffer_add_format(stage->out, " %s", topology->members[topology->owners[rank]].name);
+    buffer_add_format(stage->out, "\n");
 }

@@ -3,9 +3,15 @@
 #ifndef SIM_STORY_CAST_H
 #define SIM_STORY_CAST_H
 
-#include "sim/world/sim.h"
+#include "sim/story/stage.h"
 
 // Whether this seed makes n1, n2, ... the owners and the others the fallback nodes, all in order.
 bool cast_reads_well(const struct sim_settings *settings, uint32_t replicas);
+
+// Reads regions=, copies= and wan= of the command `cluster`. The regions set the number of nodes.
+void cast_regions(struct stage *stage, struct phrase *words, struct sim_settings *settings);
+
+// Says who owns the only shard of a cluster with regions.
+void cast_tell(struct stage *stage);
 
 #endif

@@ -37,12 +37,12 @@ void scene_plan(struct stage *stage, struct phrase *words)
 {
     struct buffer steps = {0};
     struct request request;
-    const char *word;
+    const char *word = "";
     char between = 0;
 
     (void)phrase_flag(words, "async");
     (void)phrase_flag(words, "unsettled");
-    while ((word = phrase_next(words))) {
+    while ((word = strcmp(word, "copies") ? phrase_next(words) : phrase_after(words, word))) {
         size_t size = strlen(word);
         bool last = word[size - 1] == ',';
 

@@ -287,11 +287,11 @@ static void sim_make(struct stage *stage, struct sim_settings *settings, struct 
     uint32_t replicas =
         (uint32_t)stage_number(stage, phrase_value(words, "replicas", "3"), REPLICAS_MAX);
 
-    if (stage->wrong[0] || replicas < 1 || replicas > settings->founders) {
+    if (stage->wrong[0] || replicas < 1 || (replicas > settings->founders && !settings->copies)) {
         stage_wrong(stage, "give each shard a replica, and not more than there are nodes");
         return;
     }
-    while (shards == 1 && !cast_reads_well(settings, replicas))
+    while (shards == 1 && !settings->regions && !cast_reads_well(settings, replicas))
         settings->seed += 1;
     // A page of a fill is taken in one turn: it must fit.
     settings->segment_bytes = 512 << 10;
@@ -349,6 +349,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     sim_settings_init(&settings);
     settings.nodes =
         (uint32_t)stage_number(stage, phrase_value(words, "nodes", "3"), STAGE_NODES_MAX);
+    cast_regions(stage, words, &settings);
     settings.founders =
         (uint32_t)stage_number(stage, phrase_value(words, "founders", "0"), settings.nodes);
     settings.founders = settings.founders ? settings.founders : settings.nodes;
@@ -378,7 +379,9 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     stage->topology = topology_clone(node_topology(host_node(stage->sim, 0)));
     bucket_warm(stage);
     stage->event_count = 0;
-    if (stage->topology->shards == 1)
+    if (stage->topology->shards == 1 && settings.regions)
+        cast_tell(stage);
+    else if (stage->topology->shards == 1)
         placement_tell(stage, stage->topology->replicas);
 }
 

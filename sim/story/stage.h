@@ -74,6 +74,9 @@ struct caught {
 
 struct stage {
     struct sim *sim;
+    char region_text[PHRASE_SIZE_MAX]; // `regions` point into it
+    const char *regions[STAGE_NODES_MAX];
+    uint32_t apart_us[STAGE_NODES_MAX * STAGE_NODES_MAX];
     struct topology *topology; // the newest record that there was
     struct buffer *out;        // of the command
     struct arena arena;        // of the command

@@ -475,6 +475,9 @@ void host_init(struct sim *sim, uint32_t index)
              index + 1);
     if (sim->settings.names)
         snprintf(host->member.name, sizeof host->member.name, "%s", sim->settings.names[index]);
+    if (sim->settings.regions)
+        snprintf(host->member.region, sizeof host->member.region, "%s",
+                 sim->settings.regions[index]);
     if (sim->settings.zones)
         snprintf(host->member.zone, sizeof host->member.zone, "%s", sim->settings.zones[index]);
     host->disk = disk_memory_new(sim->settings.segment_bytes, rng_u64(&host->disk_rng));

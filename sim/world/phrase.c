@@ -61,3 +61,14 @@ const char *phrase_unused(const struct phrase *words)
     }
     return NULL;
 }
+
+const char *phrase_after(struct phrase *words, const char *word)
+{
+    for (uint32_t i = 1; i < words->count; i++) {
+        if (words->items[i - 1] != word)
+            continue;
+        words->used[i] = true;
+        return words->items[i];
+    }
+    return NULL;
+}

@@ -28,6 +28,9 @@ bool phrase_flag(struct phrase *words, const char *name);
 // The next bare word that nobody has used yet; NULL: there is none.
 const char *phrase_next(struct phrase *words);
 
+// The word after `word`, which phrase_next has returned, even if it contains '='; NULL: none.
+const char *phrase_after(struct phrase *words, const char *word);
+
 // The first word that nobody has used; NULL: there is none.
 const char *phrase_unused(const struct phrase *words);
 

@@ -88,7 +88,9 @@ struct sim_settings {
     uint32_t delay_tail_us;                       // and one of 64 up to so much more
     const struct delay *legs[MESSAGE_KIND_COUNT]; // of a kind of message in place of these, if set
     const struct delay *client_leg;               // of clients' requests and replies, if set
-    const char *const *zones; // the names of the nodes' zones, "" for none; NULL: there are none
+    const char *const *zones;   // the names of the nodes' zones, "" for none; NULL: there are none
+    const char *const *regions; // the same for regions
+    const char *copies;         // for sim_init, replicas by region: "eu=3,us=2"; NULL: by number
     const uint32_t *apart_us; // nodes x nodes, [from][to]: what a message takes besides; NULL: none
     bool unordered;           // each message takes its own time, whatever was sent before it
     uint32_t loss;
