@@ -55,9 +55,10 @@ static const struct quorate_share *share_find(const struct quorate_record *recor
 static void row_take_share(struct row *row, const struct quorate_share *share)
 {
     struct quorate_member *member = &row->member;
-    struct labels configured = {member->id, member->name, member->zone, member->host,
-                                member->weight};
-    struct labels recorded = {share->id, share->name, share->zone, share->host, share->weight};
+    struct labels configured = {member->id,   member->name,   member->zone,
+                                member->host, member->weight, NULL};
+    struct labels recorded = {share->id,   share->name,   share->zone,
+                              share->host, share->weight, NULL};
     struct buffer text = {0};
 
     if (strcmp(share->role, "member") == 0 && labels_explain(&configured, &recorded, &text))

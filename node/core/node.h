@@ -23,6 +23,7 @@ struct bootstrap {
     uint32_t founder_count;
     uint32_t shards;
     uint32_t replicas;
+    struct slice regions; // replica counts by region, which replace `replicas`; may be empty
     // With a name, the node refuses all clients until it has a user list. A cluster that this node
     // forms starts with access on and with this admin.
     struct slice admin;

@@ -117,7 +117,7 @@ static bool first_is_elsewhere(struct node *node, const struct request *request,
 {
     return bucket_is_typed(request->bucket) &&
            (method_writes(request->method) || request->lock.mode || asks_one(node, request)) &&
-           first_owner_is_another(node, key->shard);
+           first_owner_is_another(node, key->shard, locality_of(node, request, key->shard).first);
 }
 
 // The first owner that can leads the shard; one that was asked by another node is.
@@ -173,6 +173,8 @@ static void data_request(struct node *node, const struct origin *origin,
         count(node, request, &key);
     if (err)
         reply_error(node, origin, request->method, err, text);
+    else if (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard))
+        return;
     else if (coordinates(node, origin, request, &key))
         request_coordinate(node, origin, request, &key);
     else
@@ -312,7 +314,8 @@ static bool parked_elsewhere(struct node *node, struct op *op)
     struct key key;
 
     if (origin.kind != ORIGIN_CLIENT || request.method == METHOD_BUCKET_SET ||
-        key_locate(node, request.bucket, request.key, &key) || !forward_possible(node, key.shard))
+        key_locate(node, request.bucket, request.key, &key) ||
+        !forward_possible(node, &request, key.shard))
         return false;
     op_end(node, op);
     forward_start(node, &origin, &request, &key);

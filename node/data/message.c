@@ -169,14 +169,14 @@ const char *level_name(int level)
                                         [-LEVEL_QUORUM] = "quorum",   [-LEVEL_ALL] = "all",
                                         [-LEVEL_LOCAL] = "local",     [-LEVEL_EACH] = "each"};
 
-    check(level <= LEVEL_DEFAULT && level >= LEVEL_LAST);
+    check(level <= LEVEL_DEFAULT && level >= LEVEL_LAST && level != LEVEL_UNUSED);
     return names[-level];
 }
 
 int level_read(struct slice text, int *out_level)
 {
     for (int level = LEVEL_ONE; level >= LEVEL_LAST; level--) {
-        if (slice_is(text, level_name(level))) {
+        if (level != LEVEL_UNUSED && slice_is(text, level_name(level))) {
             *out_level = level;
             return 0;
         }
@@ -206,7 +206,7 @@ static int stored_level(struct reader *reader)
 {
     int level = (int8_t)reader_u8(reader);
 
-    if (level < LEVEL_LAST || level > REPLICAS_MAX)
+    if (level < LEVEL_LAST || level == LEVEL_UNUSED || level > REPLICAS_MAX)
         reader->failed = true;
     return level;
 }

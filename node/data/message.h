@@ -62,8 +62,9 @@ enum level {
     LEVEL_ONE = -2,
     LEVEL_QUORUM = -3, // N / 2 + 1
     LEVEL_ALL = -4,
-    LEVEL_LOCAL = -5, // a majority of the replicas in the coordinator's region
-    LEVEL_EACH = -6,  // writes only: a majority of the replicas in every region
+    LEVEL_UNUSED = -5, // the C interface, which shares these numbers, has QUORATE_LEVEL_NONE here
+    LEVEL_LOCAL = -6,  // a majority of the replicas in the coordinator's region
+    LEVEL_EACH = -7,   // writes only: a majority of the replicas in every region
     LEVEL_LAST = LEVEL_EACH
 };
 
@@ -238,7 +239,7 @@ struct request {
     };
     // plan
     enum plan_action plan;
-    struct slice steps; // lines
+    struct slice steps; // lines; in a cluster_init, the replica counts by region, if any
 
     // login, access
     struct slice user;

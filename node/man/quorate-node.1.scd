@@ -87,6 +87,9 @@ and may be followed by a comment, which begins with a space and _#_ or _;_.
 *redis* _HOST:PORT_
 	The address for Redis clients. The port defaults to 6379. Default: off.
 
+*bootstrap-regions* _COUNTS_
+	With *bootstrap*: the replicas in each region, such as _eu=3,us=3,ap=1_.
+
 *region* _REGION_
 	The data centre of the node. Each region has its own number of replicas of every shard.
 

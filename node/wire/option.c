@@ -91,6 +91,7 @@ static const struct option options[] = {
     OPTION("reset", BOOL, reset, 0, M(BUCKET_SET) | M(SLOW)),
     OPTION("nodes", U32, nodes, MEMBERS_MAX, M(CLUSTER_INIT)),
     OPTION("shards", U32, shards, SHARDS_MAX, M(CLUSTER_INIT) | M(REPLICAS) | M(HELD)),
+    OPTION("regions", BIN, steps, 0, M(CLUSTER_INIT)),
     OPTION("replicas", U32, replicas, REPLICAS_MAX, M(CLUSTER_INIT)),
 };
 

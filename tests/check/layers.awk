@@ -63,7 +63,7 @@ BEGIN {
     # A state.h in node/core is for the .c files of its own folder. These are the other headers
     # that define state, with the folders that may include them.
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
-    public("node/data/planner", "chain labels next step")
+    public("node/data/planner", "chain labels next regional step")
     public("node/store", "engine")
     public("node/store/tree", "tree tree_lmdb tree_memory lmdb_fault lmdb_version")
     public("node/store/wal", "disk disk_file disk_memory log record")

@@ -3,9 +3,11 @@
 #include "node/core/admin/bucket_request.h"
 
 #include "node/core/kv/api.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 
@@ -36,14 +38,43 @@ static bool level_allowed(const struct node *node, int level, int lowest)
     return level == LEVEL_DEFAULT || level_resolve(level, replicas_count(node)) >= lowest;
 }
 
+static const char *levels_wrong(const struct bucket_properties *properties)
+{
+    const char *why = levels_misuse('r', properties->r, properties->pr);
+
+    return why ? why : levels_misuse('w', properties->w, properties->pw);
+}
+
+// A node of an earlier release could not read properties that name `local` or `each`.
+static const char *regional_refusal(struct node *node, const struct bucket_properties *properties)
+{
+    const struct member *member = member_before(node, RELEASE_0_3);
+
+    if (levels_wrong(properties) || !member ||
+        (properties->r > LEVEL_LOCAL && properties->w > LEVEL_LOCAL))
+        return levels_wrong(properties);
+    return arena_text(
+        &node->arena, "the levels local and each need release 0.3 on every member, and %s %s",
+        member->name,
+        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
+                                         : "is down and not known to run it: start it");
+}
+
 static void properties_write(struct node *node, const struct origin *origin,
                              const struct request *request, const struct key *key,
                              struct bucket_properties *properties)
 {
     struct request write = *request;
     struct buffer value = {0};
+    const char *why;
 
     properties_change(request, properties);
+    why = regional_refusal(node, properties);
+    if (why) {
+        reply_error(node, origin, METHOD_BUCKET_SET,
+                    levels_wrong(properties) ? ERR_INVALID : ERR_PRECONDITION, why);
+        return;
+    }
     if (!level_allowed(node, properties->r, 1) || !level_allowed(node, properties->w, 1) ||
         !level_allowed(node, properties->pr, 0) || !level_allowed(node, properties->pw, 0)) {
         reply_error(node, origin, METHOD_BUCKET_SET, ERR_INVALID,
@@ -57,7 +88,10 @@ static void properties_write(struct node *node, const struct origin *origin,
     buffer_done(&value);
     write.has_token = true; // of the read just made: nothing set meanwhile is lost
     write.token = bucket_token(node, key);
-    write.w = LEVEL_QUORUM;
+    // Each region reads them from its own replicas as soon as it hears of the change.
+    write.w = cluster_has_regions(node) && levels_each_is_reachable(node, key->shard)
+                  ? LEVEL_EACH
+                  : LEVEL_QUORUM;
     write.pw = 0;
     write.strict = true; // where the strict reads will find it
     put_start(node, origin, &write, key, properties);

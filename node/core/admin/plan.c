@@ -14,11 +14,13 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/topology/api.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/step.h"
+#include "node/data/region.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -89,8 +91,10 @@ static void plan_fetched(struct node *node, const struct poll *poll, int err,
 static void plan_read(struct node *node, const struct key *key)
 {
     if (!node->admin->staged.fetching)
-        get_start_internal(node, key, FETCH_TIMEOUT_MS, plan_fetched,
-                           &node->admin->staged.fetching);
+        get_start_internal(
+            node, key,
+            (struct internal_read){.fetched = plan_fetched, .timeout_ms = FETCH_TIMEOUT_MS},
+            &node->admin->staged.fetching);
 }
 
 // Steps wait to be committed.
@@ -133,6 +137,19 @@ static struct joiner *joiners_list(struct node *node, uint32_t *out_count)
     return joiners;
 }
 
+// An earlier release cannot read a topology that names regions.
+static const char *regions_too_early(struct node *node, const struct topology *next)
+{
+    const struct member *member = member_before(node, RELEASE_0_3);
+
+    if (!member || topology_names_regions(node->topology) || !topology_names_regions(next))
+        return NULL;
+    return arena_text(
+        &node->arena, "regions need release 0.3 on every member, and %s %s", member->name,
+        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
+                                         : "is down and not known to run it: start it");
+}
+
 // The next record with these steps made.
 static struct planned plan_make(struct node *node, struct slice text)
 {
@@ -142,6 +159,8 @@ static struct planned plan_make(struct node *node, struct slice text)
     steps.seen = joiners_list(node, &steps.seen_count);
     planned.err =
         steps_apply(&steps, planned.next, &node->arena, &planned.shared_hosts, &planned.why);
+    if (!planned.err && (planned.why = regions_too_early(node, planned.next)))
+        planned.err = ERR_PRECONDITION;
     if (planned.err) {
         topology_free(planned.next);
         planned.next = NULL;
@@ -288,7 +307,7 @@ static void moves_abort(struct node *node, const struct origin *origin,
                         const struct request *request)
 {
     struct topology *next = topology_next(node->topology);
-    bool orphans = false;
+    bool orphans = node->topology->copies; // dead owners are being removed
 
     if (next_abort(next)) {
         record_commit(node, origin, request, next);

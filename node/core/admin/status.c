@@ -387,9 +387,11 @@ void scan_request(struct node *node, const struct origin *origin, const struct r
     if (shard_refused(node, origin, &request))
         return;
     key.shard = scan_shard(node, &request);
+    if (cluster_has_regions(node) && !locality_admit(node, origin, &request, key.shard))
+        return;
     // Whoever has just written to a typed bucket finds it there.
     first = origin->kind == ORIGIN_PEER || !bucket_is_typed(request.bucket) ||
-            !first_owner_is_another(node, key.shard);
+            !first_owner_is_another(node, key.shard, locality_of(node, &request, key.shard).first);
     if (first && takeover_refusal(node, key.shard) == 0)
         scan_local(node, origin, &request, key.shard);
     else

@@ -36,7 +36,8 @@ static bool wants_more(const struct node *node, const struct request *request, u
     for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
         int level = levels[i] == LEVEL_DEFAULT ? 0 : level_resolve(levels[i], count);
 
-        more |= level < 0 || level > level_resolve(LEVEL_QUORUM, count);
+        more |= level < 0 || level > level_resolve(LEVEL_QUORUM, count) ||
+                (levels[i] == LEVEL_EACH && node->topology->regions.count > 1);
     }
     return more;
 }

@@ -3,6 +3,7 @@
 #ifndef NODE_CORE_KV_API_H
 #define NODE_CORE_KV_API_H
 
+#include "node/core/kv/locality.h"
 #include "node/core/quorum/poll.h"
 
 // ---- bucket.c -----------------------------------------------------------------------------------
@@ -43,9 +44,16 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
 typedef void get_fetched(struct node *node, const struct poll *poll, int err,
                          const struct object *merged);
 
+struct internal_read {
+    get_fetched *fetched;
+    uint32_t timeout_ms;
+    bool is_local;         // at `local` instead of `quorum`
+    bool may_leave_region; // with is_local: at `quorum` after all if no local replica can answer
+};
+
 // Begins one. It may end before this returns: the id of the operation is there before.
-void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
-                        get_fetched *fetched, uint64_t *out_id);
+void get_start_internal(struct node *node, const struct key *key, struct internal_read read,
+                        uint64_t *out_id);
 
 // ---- put.c --------------------------------------------------------------------------------------
 

@@ -10,6 +10,8 @@
 // A delete is different: one that misses a write is acknowledged and removes nothing. A node cannot
 // know that it has just been cut off or paused, so a delete always reads first, from a majority of
 // the owners, and fails if that read fails.
+//
+// For a write at `local`, all of this concerns only the owners in the region.
 #include "node/core/kv/behind.h"
 
 #include "node/core/conditional/api.h"
@@ -17,6 +19,7 @@
 #include "node/core/kv/relay.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/quorum/read_repair.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -43,6 +46,12 @@ struct line {
     struct wait_queue parked;
 };
 
+// Local writes have a line of their own, so that they never wait for another region.
+static uint64_t line_name(const struct key *key, bool is_local)
+{
+    return is_local ? ~line_of(key) | 1 : line_of(key);
+}
+
 static bool may_have_more(const struct node *node, uint32_t shard, const struct peer_copy *other)
 {
     const struct peer *peer = peer_find(node, other->node);
@@ -55,7 +64,7 @@ static bool may_have_more(const struct node *node, uint32_t shard, const struct 
                              !clock_covers(store_clock(node->store, shard), &other->offer.clock));
 }
 
-static bool may_be_behind(const struct node *node, uint32_t shard)
+static bool may_be_behind(const struct node *node, uint32_t shard, struct locality locality)
 {
     const struct own_copy *own = own_copy_find(node, shard);
 
@@ -64,10 +73,13 @@ static bool may_be_behind(const struct node *node, uint32_t shard)
     for (uint32_t i = 0; i < own->other_count; i++) {
         const struct peer_copy *other = own->others[i];
 
-        if (other->owner && !other->heir && may_have_more(node, shard, other))
+        if (other->owner && !other->heir &&
+            (locality.allowed == RANKS_ALL || !member_is_remote(node, other->node)) &&
+            may_have_more(node, shard, other))
             return true;
     }
-    return first_owner_is_another(node, shard); // who asked us has given up on that one
+    // Who asked us has given up on that one.
+    return first_owner_is_another(node, shard, locality.first);
 }
 
 static void delete_refuse(struct node *node, struct op *op)
@@ -84,8 +96,10 @@ static void delete_refuse(struct node *node, struct op *op)
 static void line_resume(struct node *node, const struct poll *poll, int err,
                         const struct object *merged)
 {
-    struct line *line = table_remove(&node->kv->behind, line_of(&poll->key));
-    bool has_majority = !err && quorum_count(&poll->quorum) > replicas_count(node) / 2;
+    struct line *line =
+        table_remove(&node->kv->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
+    uint32_t owners = poll->owner_count - (uint32_t)__builtin_popcount(poll->quorum.remote);
+    bool has_majority = !err && quorum_count(&poll->quorum) > owners / 2;
     int refusal =
         !err && node_holds(node, poll->key.shard) ? own_repair(node, &poll->key, merged) : 0;
 
@@ -109,12 +123,17 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
 static bool others_suffice(struct node *node, const struct request *request, const struct key *key,
                            const struct bucket_properties *properties)
 {
-    uint32_t others = owners_reachable(node, key->shard) - owner_is_self(node, key->shard);
+    uint32_t ranks = locality_of(node, request, key->shard).allowed;
+    uint32_t others =
+        owners_reachable_among(node, key->shard, ranks) - owner_is_self(node, key->shard);
     uint32_t wanted[2];
 
-    return !levels_resolve(node, 'w', (int[]){request->w, request->pw},
-                           (int[]){properties->w, properties->pw}, wanted) &&
-           wanted[0] <= others && wanted[1] <= others;
+    if (levels_resolve(node, 'w', (int[]){request->w, request->pw},
+                       (int[]){properties->w, properties->pw}, wanted))
+        return false;
+    if (ranks != RANKS_ALL)
+        levels_local(node, key->shard, level_pick(request->pw, properties->pw, 0), wanted);
+    return wanted[0] <= others && wanted[1] <= others;
 }
 
 // Our copy stays behind. On a full disk the write goes to another owner; should it come back, it is
@@ -141,7 +160,7 @@ static void write_divert(struct node *node, const struct origin *origin,
 // handoff watermark may lack acknowledged writes, even as the only replica; its read waits for
 // them.
 static bool wants_read(const struct node *node, const struct key *key,
-                       const struct bucket_properties *properties)
+                       const struct bucket_properties *properties, struct locality locality)
 {
     bool reads_one = level_resolve(properties->r, replicas_count(node)) == 1;
 
@@ -149,7 +168,8 @@ static bool wants_read(const struct node *node, const struct key *key,
         return false;
     if (takeover_waits(node, key->shard))
         return !reads_one || replicas_count(node) == 1;
-    return !reads_one && may_be_behind(node, key->shard) && owners_reachable(node, key->shard) > 1;
+    return !reads_one && may_be_behind(node, key->shard, locality) &&
+           owners_reachable_among(node, key->shard, locality.allowed) > 1;
 }
 
 // A client that asks for one replica, by the bucket's r or by the request's w, accepts the risk.
@@ -166,9 +186,10 @@ bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct bucket_properties *properties)
 {
     struct request parked;
+    struct locality locality;
     struct line *line;
     uint64_t read;
-    bool must_read, is_first;
+    bool must_read, is_first, is_local;
 
     if (request->repair_err) {
         write_divert(node, origin, request, key, properties);
@@ -177,15 +198,17 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     // A token says itself what was seen.
     if (!bucket_is_typed(key->bucket) || request->has_token)
         return false;
-    line = table_find(&node->kv->behind, line_of(key));
+    locality = locality_of(node, request, key->shard);
+    is_local = locality.allowed != RANKS_ALL;
+    line = table_find(&node->kv->behind, line_name(key, is_local));
     must_read = !request->has_read && needs_majority(node, request, properties);
-    if (!line && !must_read && (request->has_read || !wants_read(node, key, properties)))
+    if (!line && !must_read && (request->has_read || !wants_read(node, key, properties, locality)))
         return false;
     is_first = !line;
     if (is_first) {
         line = memory_new(sizeof *line);
         line->started_us = node->now_us;
-        table_set(&node->kv->behind, line_of(key), line);
+        table_set(&node->kv->behind, line_name(key, is_local), line);
     }
     // A read that began before a delete arrived may miss what that delete must remove.
     parked = *request;
@@ -193,9 +216,14 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     parked.needs_majority = must_read && parked.has_read;
     park_in(node, origin, &parked, &line->parked);
     if (is_first)
-        get_start_internal(node, key,
-                           request->timeout_ms / (must_read ? READ_SHARE_DELETE : READ_SHARE) + 1,
-                           line_resume, &read);
+        get_start_internal(
+            node, key,
+            (struct internal_read){
+                .fetched = line_resume,
+                .timeout_ms =
+                    request->timeout_ms / (must_read ? READ_SHARE_DELETE : READ_SHARE) + 1,
+                .is_local = is_local},
+            &read);
     return true;
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Properties of buckets: ordinary objects in the system's own bucket, read at quorum when first
 // needed and remembered for some seconds. A change is reported to all members; who misses that
-// reads it again when what it remembers is no longer fresh.
+// reads it again when what it remembers is no longer fresh. In a cluster with regions they are read
+// at `local`, and only a change of them makes a separate read at `quorum`.
 //
 // The cluster's defaults are one more such object. That a bucket has none of its own is remembered
 // with the bucket, and what the defaults are with them: a change reaches all buckets at once.
@@ -30,9 +31,11 @@ struct bucket {
     struct bucket_properties properties;
     struct buffer token; // of the read that brought them: what a change has seen
     uint64_t fetched_us;
-    uint64_t read_us;  // when the read began that brought them
-    uint64_t tried_us; // when they were last asked for
-    uint64_t fetching; // operation that reads it; 0: none
+    uint64_t read_us;      // when the read began that brought them; 0: it was a local one
+    uint64_t tried_us;     // when they were last asked for
+    uint64_t fetching;     // operation that reads it; 0: none
+    uint64_t fetching_far; // the same two for a read beyond the region
+    uint64_t tried_far_us;
     bool known;
     bool set;      // somebody has set them: else the cluster's defaults hold
     bool stale;    // changed since they were read
@@ -98,7 +101,7 @@ static void bucket_evict(struct node *node)
     while ((bucket = table_next(&node->kv->buckets, &at))) {
         struct key key;
 
-        if (bucket->fetching || bucket_key(node, bucket->name, &key))
+        if (bucket->fetching || bucket->fetching_far || bucket_key(node, bucket->name, &key))
             continue;
         table_remove(&node->kv->buckets, key.low);
         bucket_free(bucket);
@@ -146,12 +149,14 @@ static void bucket_fetched(struct node *node, const struct poll *poll, int err,
                            const struct object *merged)
 {
     struct bucket *bucket = bucket_find(node, &poll->key);
+    bool is_far = bucket && bucket->fetching_far == poll->op.id;
 
-    if (bucket && bucket->fetching == poll->op.id) {
-        bucket->fetching = 0;
+    if (is_far || (bucket && bucket->fetching == poll->op.id)) {
+        *(is_far ? &bucket->fetching_far : &bucket->fetching) = 0;
         if (!err) {
             bucket_learn(node, bucket, merged);
-            bucket->read_us = poll->op.started_us;
+            bucket->read_us = poll->quorum.remote ? 0 : poll->op.started_us;
+            bucket->tried_far_us = is_far ? poll->op.started_us : 0;
         }
         if (bucket->known)
             err = 0; // what was known before stays good enough
@@ -166,7 +171,29 @@ static void bucket_fetch(struct node *node, struct bucket *bucket, const struct 
 {
     bucket->tried_us = node->now_us;
     bucket->outdated = false;
-    get_start_internal(node, key, FETCH_TIMEOUT_MS, bucket_fetched, &bucket->fetching);
+    get_start_internal(node, key,
+                       (struct internal_read){bucket_fetched, FETCH_TIMEOUT_MS, true, true},
+                       &bucket->fetching);
+}
+
+// For a change in a cluster with regions. Other requests do not wait for this read.
+static int bucket_fetch_far(struct node *node, struct bucket *bucket, uint64_t since_us,
+                            uint64_t *out_waits_for)
+{
+    struct key key;
+
+    if (!bucket->fetching_far && bucket->tried_far_us < since_us) {
+        check(bucket_key(node, bucket->name, &key) == 0);
+        bucket->tried_far_us = node->now_us;
+        get_start_internal(
+            node, &key,
+            (struct internal_read){.fetched = bucket_fetched, .timeout_ms = FETCH_TIMEOUT_MS},
+            &bucket->fetching_far);
+    }
+    *out_waits_for = bucket->fetching_far;
+    if (bucket->fetching_far)
+        return ERR_AGAIN;
+    return bucket->known && bucket->read_us >= since_us ? 0 : ERR_UNAVAILABLE;
 }
 
 static bool bucket_wants_fetch(const struct node *node, const struct bucket *bucket)
@@ -206,11 +233,13 @@ static int entry_lookup(struct node *node, struct slice name, uint64_t since_us,
         bucket = bucket_take(node, &key);
     if (name.size)
         node->kv->recent = bucket;
+    *out = bucket;
+    if (since_us && cluster_has_regions(node))
+        return bucket_fetch_far(node, bucket, since_us, out_waits_for);
     if (!bucket->fetching && (bucket->tried_us < since_us || bucket_wants_fetch(node, bucket))) {
         check(bucket_key(node, name, &key) == 0);
         bucket_fetch(node, bucket, &key);
     }
-    *out = bucket;
     *out_waits_for = bucket->fetching;
     good = since_us ? !bucket->fetching && bucket->read_us >= since_us
                     : !(bucket->fetching && bucket_is_stale(node, bucket));
@@ -251,6 +280,18 @@ int bucket_lookup(struct node *node, struct slice name, struct bucket_properties
                   uint64_t *out_waits_for)
 {
     return bucket_lookup_since(node, name, 0, out, out_waits_for);
+}
+
+const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name)
+{
+    const struct bucket *bucket = bucket_at_hand(node, name);
+    struct key key;
+
+    if (!bucket && bucket_key(node, name, &key) == 0)
+        bucket = bucket_find(node, &key);
+    if (!bucket || !bucket->set)
+        bucket = node->kv->defaults;
+    return bucket && bucket->known ? &bucket->properties : &bucket_properties_default;
 }
 
 enum properties_source bucket_source(const struct node *node, const struct key *key)

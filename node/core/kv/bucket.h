@@ -18,4 +18,7 @@ void bucket_forget(struct node *node, struct slice name);
 void bucket_changed(struct node *node, const struct poll *poll, bool is_set, struct reply *reply);
 void buckets_done(struct node *node);
 
+// The properties that the last lookup gave, however old they are. It starts no read.
+const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
+
 #endif

@@ -10,6 +10,7 @@
 
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/get.h"
+#include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/operation.h"
@@ -87,7 +88,7 @@ static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner
 
 // One that is asked in this turn anyway: gets that came together are then answered together, and
 // their client is written to once. Else the first, as get.c would; NULL: there is none.
-static struct peer *other_owner(const struct node *node, uint32_t shard)
+static struct peer *other_owner(const struct node *node, uint32_t shard, uint32_t ranks)
 {
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
@@ -95,11 +96,12 @@ static struct peer *other_owner(const struct node *node, uint32_t shard)
     for (uint32_t rank = 0; rank < count && node->kv->gathered.size; rank++) {
         struct peer *peer = peer_find(node, owners[rank]);
 
-        if (peer && peer->gathers && can_be_asked(node, shard, peer->id))
+        if (peer && peer->gathers && ranks >> rank & 1 && can_be_asked(node, shard, peer->id))
             return peer;
     }
     for (uint32_t rank = 0; rank < count; rank++) {
-        if (owners[rank] != node->settings.self.id && can_be_asked(node, shard, owners[rank]))
+        if (owners[rank] != node->settings.self.id && ranks >> rank & 1 &&
+            can_be_asked(node, shard, owners[rank]))
             return peer_find(node, owners[rank]);
     }
     return NULL;
@@ -164,7 +166,8 @@ bool confirm_start(struct node *node, const struct origin *origin, const struct 
                         .strict = request->strict};
     struct confirm confirm = {.generation = get.generation, .bucket = key->bucket, .key = key->key};
     struct at_hand found;
-    struct peer *peer = other_owner(node, key->shard);
+    struct peer *peer =
+        other_owner(node, key->shard, locality_of(node, request, key->shard).allowed);
 
     if (!peer || !at_hand_read(node, key, &found))
         return false;

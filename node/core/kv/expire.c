@@ -22,6 +22,7 @@
 #include "node/core/kv/api.h"
 #include "node/core/kv/get.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/read_repair.h"
@@ -152,6 +153,8 @@ static int read_level(const struct node *node, const struct request *request,
 
     if (request->r != LEVEL_DEFAULT)
         return request->r;
+    if (level_pick(request->w, properties->w, 0) == LEVEL_LOCAL && properties->r != LEVEL_ALL)
+        return LEVEL_LOCAL;
     return level_resolve(properties->r, replicas) > quorum ? properties->r : LEVEL_QUORUM;
 }
 

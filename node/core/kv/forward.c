@@ -97,10 +97,13 @@ static bool may_coordinate(const struct node *node, const struct request *reques
 static bool may_wait(const struct node *node, const struct forward *forward)
 {
     const struct op *op = &forward->poll.op;
+    uint32_t shard = forward->poll.key.shard;
+    uint32_t ranks =
+        locality_of(node, &forward->request, shard).allowed & ((1u << replicas_count(node)) - 1);
 
     return (request_is_led(&forward->request) || bucket_is_redis(forward->request.bucket)) &&
            op->origin.kind != ORIGIN_NONE && op_age_us(node, op) < op_time_us(op) / 4 * 3 &&
-           owners_reachable(node, forward->poll.key.shard) > replicas_count(node) / 2;
+           owners_reachable_among(node, shard, ranks) > (uint32_t)__builtin_popcount(ranks) / 2;
 }
 
 // No owner serves, as far as we can see: we coordinate, wait, or refuse. Ends the operation.
@@ -255,6 +258,7 @@ static void forward_renewed(struct node *node, struct op *op)
         if (poll_rank(poll, owners[i]) < 0)
             poll->answers[poll->answer_count++].node = owners[i];
     }
+    forward_keep_local(node, (struct forward *)op);
 }
 
 static void forward_timed_out(struct node *node, struct op *op)

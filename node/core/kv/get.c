@@ -31,11 +31,12 @@ enum {
 
 struct get {
     struct poll poll;
-    bool replied;         // it stays for late answers
-    struct buffer merged; // what was replied, for those
-    get_fetched *fetched; // of the node itself: who wants it
-    get_followed *follow; // a write rests on it
-    struct buffer write;  // struct request of that; or the question of an ordered read
+    bool replied;          // it stays for late answers
+    bool may_leave_region; // if no replica in it can answer
+    struct buffer merged;  // what was replied, for those
+    get_fetched *fetched;  // of the node itself: who wants it
+    get_followed *follow;  // a write rests on it
+    struct buffer write;   // struct request of that; or the question of an ordered read
 };
 
 static const struct op_form get_form; // at the end of this file
@@ -198,6 +199,16 @@ static void internal_make_do(struct node *node, struct get *get)
         poll->quorum.needed = (uint8_t)left;
 }
 
+static bool region_leave(struct node *node, struct get *get)
+{
+    if (!get->poll.quorum.remote || poll_verdict(node, &get->poll) != QUORUM_IMPOSSIBLE)
+        return false;
+    get->poll.levels[0] = LEVEL_QUORUM;
+    poll_renew(node, &get->poll);
+    op_look_at(node, &get->poll.op, node->now_us + node->get_hedge.delay_us);
+    return true;
+}
+
 static void settle(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
@@ -206,10 +217,12 @@ static void settle(struct node *node, struct get *get)
         get_late(node, get);
         return;
     }
-    internal_make_do(node, get);
-    if (poll_verdict(node, poll) == QUORUM_WAIT)
-        ask_enough(node, poll);
-    internal_make_do(node, get);
+    do {
+        internal_make_do(node, get);
+        if (poll_verdict(node, poll) == QUORUM_WAIT)
+            ask_enough(node, poll);
+        internal_make_do(node, get);
+    } while (get->may_leave_region && region_leave(node, get));
     switch (poll_verdict(node, poll)) {
     case QUORUM_MET:
         get_reply(node, get);
@@ -407,7 +420,8 @@ static void get_begin(struct node *node, struct get *get, uint32_t r, uint32_t p
 
     poll_begin(node, poll, r, pr);
     trace(poll, "get of shard %" PRIu32 ": r %" PRIu32 ", pr %" PRIu32 " of %" PRIu32 " replicas",
-          poll->key.shard, r, pr, poll->owner_count);
+          poll->key.shard, (uint32_t)poll->quorum.needed, (uint32_t)poll->quorum.needed_owners,
+          poll->owner_count);
     if (poll_verdict(node, poll) == QUORUM_WAIT) {
         op_look_at(node, &poll->op, node->now_us + node->get_hedge.delay_us);
         hedge_earn(&node->get_hedge);
@@ -507,17 +521,18 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
 }
 
 // A quorum, or as many as there are, of owners: nobody stands in.
-void get_start_internal(struct node *node, const struct key *key, uint32_t timeout_ms,
-                        get_fetched *fetched, uint64_t *out_id)
+void get_start_internal(struct node *node, const struct key *key, struct internal_read read,
+                        uint64_t *out_id)
 {
-    struct get *get = get_new(node, NULL, key, timeout_ms);
+    struct get *get = get_new(node, NULL, key, read.timeout_ms);
     uint32_t quorum = replicas_count(node) / 2 + 1;
     uint32_t reachable = owners_reachable(node, key->shard);
 
     if (reachable > 0 && reachable < quorum)
         quorum = reachable;
-    get->fetched = fetched;
-    get->poll.levels[0] = LEVEL_QUORUM;
+    get->fetched = read.fetched;
+    get->may_leave_region = read.may_leave_region;
+    get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     *out_id = get->poll.op.id;
     get_begin(node, get, quorum, 0);
 }

@@ -232,7 +232,7 @@ static void stand_in_self(struct node *node, struct poll *poll)
     for (uint32_t rank = 0; rank < guest; rank++) {
         struct answer *answer = &poll->answers[rank];
 
-        if (answer->state != ANSWER_FAILED)
+        if (answer->state != ANSWER_FAILED || member_is_remote(node, answer->node))
             continue;
         answer->replaced = true;
         break;
@@ -262,9 +262,9 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
         stand_in_self(node, poll);
     if (poll->explain)
         buffer_add_slice(&poll->trace, request->trace);
-    trace(poll, "%s in shard %" PRIu32 ": w %" PRIu32 ", pw %" PRIu32 " of %" PRIu32 " replicas%s",
-          method_title(op->method), poll->key.shard, write->wanted[0], write->wanted[1],
-          poll->owner_count, poll->sloppy ? "" : ", owners only");
+    trace(poll, "%s in shard %" PRIu32 ": w %u, pw %u of %" PRIu32 " replicas%s",
+          method_title(op->method), poll->key.shard, poll->quorum.needed,
+          poll->quorum.needed_owners, poll->owner_count, poll->sloppy ? "" : ", owners only");
     if (op->started_us < node->now_us && !request->stamp)
         trace(poll, "waited for memtable space or bucket properties: starts after %" PRIu64 " us",
               op_age_us(node, op));
@@ -523,7 +523,7 @@ static void put_acked(struct node *node, struct op *op, uint64_t from, int err)
     int rank = poll_rank(poll, from);
     struct answer *answer = &poll->answers[rank < 0 ? 0 : rank];
 
-    if (rank < 0 || answer->state == ANSWER_OK)
+    if (rank < 0 || answer->state == ANSWER_OK || !quorum_counts(&poll->quorum, (uint32_t)rank))
         return;
     answer->answered_us = node->now_us;
     if (err)

@@ -10,6 +10,8 @@
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/get.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/levels.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/types/api.h"
 
@@ -67,6 +69,8 @@ void read_start(struct node *node, const struct origin *origin, const struct req
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
         return;
     }
+    if (cluster_has_regions(node) && level_pick(request->r, properties->r, 0) == LEVEL_LOCAL)
+        levels_local(node, key->shard, level_pick(request->pr, properties->pr, 0), levels.wanted);
     if (is_plain_get(request, levels.wanted, 1) && get_at_once(node, origin, key, properties))
         return;
     if (is_plain_get(request, levels.wanted, 2) &&

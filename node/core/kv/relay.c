@@ -5,6 +5,7 @@
 // An owner whose disk is full forwards too: one full disk of three costs no client a write.
 #include "node/core/kv/relay.h"
 
+#include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
@@ -19,9 +20,10 @@
 
 #include <inttypes.h>
 
-bool forward_possible(const struct node *node, uint32_t shard)
+bool forward_possible(const struct node *node, const struct request *request, uint32_t shard)
 {
-    return owners_reachable(node, shard) > owner_is_self(node, shard);
+    return owners_reachable_among(node, shard, locality_of(node, request, shard).allowed) >
+           owner_is_self(node, shard);
 }
 
 // The coordinator must give up before we do: it knows the counts.
@@ -73,7 +75,11 @@ void forward_refuse(struct node *node, const struct origin *origin, const struct
     const char *strict = request->strict ? " and --strict excludes fallback nodes" : "";
     const char *title = method_title(request->method);
     const char *self = node->settings.self.name;
-    uint32_t reachable = owners_reachable(node, shard);
+    uint32_t ranks = locality_of(node, request, shard).allowed;
+    uint32_t reachable = owners_reachable_among(node, shard, ranks);
+    uint32_t owners =
+        ranks == RANKS_ALL ? replicas_count(node) : (uint32_t)__builtin_popcount(ranks);
+    const char *local = ranks == RANKS_ALL ? "" : "local ";
     int err = ERR_UNAVAILABLE;
     const char *text;
 
@@ -85,15 +91,16 @@ void forward_refuse(struct node *node, const struct origin *origin, const struct
                           "this request: nothing was done; upgrade them",
                           title, shard, self);
     } else if (reachable) {
-        text = arena_text(&node->arena,
-                          "%s: %s can reach %" PRIu32 " of the %" PRIu32 " owners of shard %" PRIu32
-                          ", and no reachable replica is ready: nothing was done; retry later",
-                          title, self, reachable, replicas_count(node), shard);
+        text =
+            arena_text(&node->arena,
+                       "%s: %s can reach %" PRIu32 " of the %" PRIu32 " %sowners of shard %" PRIu32
+                       ", and no reachable replica is ready: nothing was done; retry later",
+                       title, self, reachable, owners, local, shard);
     } else {
         text = arena_text(&node->arena,
-                          "%s: none of the %" PRIu32 " owners of shard %" PRIu32
+                          "%s: none of the %" PRIu32 " %sowners of shard %" PRIu32
                           " is reachable from %s%s: nothing was done; try another node",
-                          title, replicas_count(node), shard, self, strict);
+                          title, owners, local, shard, self, strict);
     }
     reply_error(node, origin, request->method, err, text);
 }
@@ -103,7 +110,11 @@ static struct answer *forward_first(const struct node *node, struct forward *for
 {
     struct poll *poll = &forward->poll;
     bool typed = bucket_is_typed(forward->request.bucket) && !request_is_led(&forward->request);
-    int rank = typed ? poll_rank(poll, first_owner(node, poll->key.shard)) : -1;
+    uint32_t shard = poll->key.shard;
+    int rank = typed
+                   ? poll_rank(poll, first_owner(node, shard,
+                                                 locality_of(node, &forward->request, shard).first))
+                   : -1;
 
     if (rank < 0 || poll->answers[rank].state != ANSWER_UNASKED ||
         poll->answers[rank].node == node->settings.self.id)
@@ -175,6 +186,10 @@ bool forward_next(struct node *node, struct forward *forward)
     }
     if (request->lock.mode && !peer_has(node, answer->node, FEATURE_0_3))
         request->lock = (struct lock_use){0};
+    if (!cluster_has_regions(node) && !peer_has(node, answer->node, FEATURE_0_3)) {
+        request->r = request->r == LEVEL_LOCAL ? LEVEL_QUORUM : request->r;
+        request->w = request->w <= LEVEL_LOCAL ? LEVEL_QUORUM : request->w;
+    }
     message.request = request;
     node_send(node, answer->node, &message);
     return true;
@@ -237,6 +252,20 @@ void forward_refuse_all(struct node *node, struct forward *forward)
     poll_end(node, &forward->poll);
 }
 
+void forward_keep_local(const struct node *node, struct forward *forward)
+{
+    struct poll *poll = &forward->poll;
+
+    if (locality_of(node, &forward->request, poll->key.shard).allowed == RANKS_ALL)
+        return;
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        struct answer *answer = &poll->answers[rank];
+
+        if (answer->state == ANSWER_UNASKED && member_is_remote(node, answer->node))
+            answer->state = ANSWER_FAILED;
+    }
+}
+
 static_assert(sizeof(struct forward) <= OP_COST, "no kind of operation is larger");
 
 struct forward *forward_new(struct node *node, const struct origin *origin,
@@ -251,6 +280,8 @@ struct forward *forward_new(struct node *node, const struct origin *origin,
     forward->poll.key.bucket = forward->request.bucket;
     forward->poll.key.key = forward->request.key;
     poll_set_owners(node, &forward->poll);
+    if (cluster_has_regions(node))
+        forward_keep_local(node, forward);
     return forward;
 }
 
@@ -260,7 +291,7 @@ bool forward_refused(struct node *node, const struct origin *origin, const struc
     struct forward *forward;
 
     if (!refusal_is_of_node(refusal) || origin->kind != ORIGIN_CLIENT ||
-        request->method == METHOD_BUCKET_SET || !forward_possible(node, key->shard))
+        request->method == METHOD_BUCKET_SET || !forward_possible(node, request, key->shard))
         return false;
     forward = forward_new(node, origin, request, key);
     forward->refusal = refusal;

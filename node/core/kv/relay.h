@@ -21,8 +21,9 @@ struct forward {
 bool forward_refused(struct node *node, const struct origin *origin, const struct request *request,
                      const struct key *key, int refusal);
 void forward_refuse(struct node *node, const struct origin *origin, const struct request *request,
-                    uint32_t shard);                            // no owner can take it
-bool forward_possible(const struct node *node, uint32_t shard); // another owner can be reached
+                    uint32_t shard); // no owner can take it
+bool forward_possible(const struct node *node, const struct request *request,
+                      uint32_t shard); // another owner can be reached
 
 // An operation for a request that another owner is to coordinate. Nobody has been asked yet.
 struct forward *forward_new(struct node *node, const struct origin *origin,
@@ -46,5 +47,8 @@ bool refusal_is_of_node(int err);
 
 // Every owner that can be reached has refused, this one first. Ends the operation.
 void forward_refuse_all(struct node *node, struct forward *forward);
+
+// Excludes the owners in other regions if the request is at `local`.
+void forward_keep_local(const struct node *node, struct forward *forward);
 
 #endif

@@ -3,25 +3,23 @@
 // object has its rest; merged when enough are there.
 #include "node/core/quorum/answer.h"
 
+#include "node/core/quorum/levels.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 
 #include <inttypes.h>
 
-static int level_pick(int request, int bucket, int otherwise)
-{
-    if (request != LEVEL_DEFAULT)
-        return request;
-    return bucket != LEVEL_DEFAULT ? bucket : otherwise;
-}
-
 const char *levels_resolve(struct node *node, char letter, const int request[2],
                            const int bucket[2], uint32_t out[2])
 {
     uint32_t replicas = replicas_count(node);
-    int all = level_resolve(level_pick(request[0], bucket[0], LEVEL_QUORUM), replicas);
-    int owners = level_resolve(level_pick(request[1], bucket[1], 0), replicas);
+    int level = level_pick(request[0], bucket[0], LEVEL_QUORUM);
+    int owners_level = level_pick(request[1], bucket[1], 0);
+    int all = level_resolve(level, replicas), owners = level_resolve(owners_level, replicas);
 
+    if ((level <= LEVEL_LOCAL || owners_level <= LEVEL_LOCAL) &&
+        levels_misuse(letter, level, owners_level))
+        return levels_misuse(letter, level, owners_level);
     if (all < 1 || owners < 0)
         return arena_text(&node->arena,
                           "%c must be 1..%" PRIu32 " and p%c 0..%" PRIu32

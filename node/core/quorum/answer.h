@@ -15,7 +15,8 @@ bool answers_merge(struct node *node, const struct poll *poll, struct object *me
 void answer_keep(struct node *node, struct poll *poll, uint32_t rank, struct slice object);
 
 // How many must answer (r or w: the letter), and how many of them as owners: by the request, else
-// by its bucket. NULL, or what is wrong with it.
+// by its bucket. NULL, or what is wrong with it. `local` and `each` give a majority of all
+// replicas here; poll_begin replaces it in a cluster with regions.
 const char *levels_resolve(struct node *node, char letter, const int request[2],
                            const int bucket[2], uint32_t out[2]);
 

@@ -6,6 +6,7 @@
 #include "node/core/quorum/poll.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -41,9 +42,12 @@ void poll_begin(struct node *node, struct poll *poll, uint32_t needed, uint32_t 
         poll->begun_us = node->now_us;
     poll_set_owners(node, poll);
     quorum_init(&poll->quorum, poll->answer_count, UINT32_MAX, needed, needed_owners);
+    if (cluster_has_regions(node))
+        levels_count_by_region(node, poll);
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         if (!node_reachable(node, poll->answers[rank].node) ||
-            member_is_dead(node, poll->answers[rank].node))
+            member_is_dead(node, poll->answers[rank].node) ||
+            (!quorum_counts(&poll->quorum, rank) && poll_reads(poll)))
             answer_fail(poll, rank, ERR_CLOSED);
     }
 }
@@ -67,7 +71,7 @@ void poll_renew(struct node *node, struct poll *poll)
 {
     uint32_t wanted[2] = {poll->quorum.needed, poll->quorum.needed_owners};
 
-    if (poll->owner_count != replicas_count(node))
+    if (poll->owner_count != replicas_count(node) || poll->quorum.remote)
         poll_levels(node, poll, wanted);
     poll->op.round = (uint8_t)(poll->op.round % UINT8_MAX + 1);
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {

@@ -57,7 +57,7 @@ struct poll {
 void poll_set_owners(struct node *node, struct poll *poll); // of its key: none is asked yet
 
 // Wants so many answers, and so many of them of owners. Whoever cannot be reached has failed before
-// being asked.
+// being asked, and so have the owners in other regions for a read at `local`.
 void poll_begin(struct node *node, struct poll *poll, uint32_t needed, uint32_t needed_owners);
 
 // How many answers, and of owners, its levels stand for now. A quorum of another number of copies

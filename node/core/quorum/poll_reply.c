@@ -6,6 +6,7 @@
 #include "node/core/quorum/quorum.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/pace.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
@@ -55,7 +56,8 @@ static void add_missing(const struct node *node, const struct poll *poll, struct
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         const struct answer *answer = &poll->answers[rank];
 
-        if (answer->state == ANSWER_OK || answer->state == ANSWER_UNASKED)
+        if (answer->state == ANSWER_OK || answer->state == ANSWER_UNASKED ||
+            !quorum_counts(&poll->quorum, rank))
             continue;
         buffer_add_format(out, "%s%s%s %s", before, answer_is_guest(poll, rank) ? "fallback " : "",
                           node_name_of(node, answer->node), answer_word(node, answer));
@@ -76,7 +78,7 @@ static uint32_t possible_count(const struct poll *poll, uint32_t ranks)
     uint32_t count = 0;
 
     for (uint32_t rank = 0; rank < ranks; rank++)
-        count += poll->answers[rank].state != ANSWER_FAILED;
+        count += poll->answers[rank].state != ANSWER_FAILED && quorum_counts(&poll->quorum, rank);
     return count;
 }
 
@@ -130,16 +132,41 @@ static void add_unavailable(const struct node *node, const struct poll *poll, bo
         buffer_add_format(out, ", or allow fallback nodes (omit --strict)");
 }
 
+// At `each`, the counts are those of the first region that falls short. Returns the name of the
+// region that the counts are about, or NULL if they are about the whole cluster.
+static const char *count_in_region(const struct node *node, const struct poll *poll, int err,
+                                   struct count *count)
+{
+    const struct quorum *quorum = &poll->quorum;
+    uint32_t possible = quorum->all & ~quorum->failed;
+    uint32_t ranks = err == ERR_UNAVAILABLE ? possible : quorum->ok;
+    uint32_t group = quorum_group_short(quorum, possible, quorum->spare);
+    int member;
+
+    if (quorum->remote)
+        return region_own(node);
+    group = group ? group : quorum_group_short(quorum, ranks, 0);
+    member = group ? topology_member(node->topology, poll->answers[__builtin_ctz(group)].node) : -1;
+    if (member < 0)
+        return NULL;
+    *count = (struct count){(uint32_t)__builtin_popcount(ranks & group),
+                            (uint32_t)__builtin_popcount(group) / 2 + 1};
+    return node->topology->members[member].region;
+}
+
 const char *reply_shortfall(struct node *node, const struct poll *poll, int err)
 {
     bool read = poll_reads(poll);
     bool owners = owners_bind(poll, err);
     struct count count = owners ? count_of_owners(poll, err) : count_of_all(poll, err);
+    const char *region = count_in_region(node, poll, err, &count);
     struct buffer text = {0};
     const char *kept;
 
     buffer_add_format(&text, "%s ", method_title(poll->op.method));
     key_add_shown(&text, &poll->key);
+    if (region)
+        buffer_add_format(&text, " in region %s", region);
     buffer_add_format(&text, ": %" PRIu32 " of %" PRIu32 " ", count.had, count.wanted);
     if (err == ERR_UNAVAILABLE) {
         buffer_add_format(&text, "%s reachable", owners ? "owners" : "replicas");
@@ -150,7 +177,8 @@ const char *reply_shortfall(struct node *node, const struct poll *poll, int err)
         add_missing(node, poll, &text);
         buffer_add_format(&text, ": %s", read ? "retry" : reply_advice(poll->op.method));
     }
-    add_knob(poll, owners, &count, &text);
+    if (!poll->quorum.groups[0])
+        add_knob(poll, owners, &count, &text);
     kept = arena_text(&node->arena, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);
     return kept;
@@ -221,7 +249,8 @@ void reply_explain(struct node *node, struct poll *poll, struct reply *reply)
         replica->repaired = answer->repaired;
         replica->answered_us =
             answer->state == ANSWER_OK ? (int64_t)(answer->answered_us - poll->op.started_us) : -1;
-        replica->outcome = answer_outcome(answer);
+        replica->outcome = quorum_counts(&poll->quorum, rank) ? answer_outcome(answer)
+                                                              : slice_of_text("other region");
         explain_dots(node, answer, replica);
     }
     explain_trace(node, poll, explain);

@@ -3,8 +3,6 @@
 
 #include "base/check.h"
 
-#include <stdbool.h>
-
 static uint32_t bits(uint32_t mask)
 {
     return (uint32_t)__builtin_popcount(mask);
@@ -31,6 +29,37 @@ void quorum_init(struct quorum *quorum, uint32_t ranks, uint32_t owners, uint32_
     check(quorum_valid(quorum));
 }
 
+void quorum_set_local(struct quorum *quorum, uint32_t local, uint32_t needed,
+                      uint32_t needed_owners)
+{
+    check(quorum->owners <= UINT8_MAX && !quorum->ok);
+    quorum->remote = (uint8_t)(quorum->owners & ~local);
+    quorum->needed = (uint8_t)needed;
+    quorum->needed_owners = (uint8_t)needed_owners;
+}
+
+void quorum_set_each(struct quorum *quorum, const uint8_t *groups, uint32_t count, uint32_t home)
+{
+    check(count <= QUORUM_GROUPS_MAX);
+    quorum->needed = 0;
+    quorum->home = (uint8_t)home;
+    for (uint32_t i = 0; i < count; i++) {
+        quorum->groups[i] = groups[i];
+        quorum->needed = (uint8_t)(quorum->needed + bits(groups[i]) / 2 + 1);
+    }
+}
+
+uint32_t quorum_group_short(const struct quorum *quorum, uint32_t ranks, uint32_t spare)
+{
+    for (const uint8_t *group = quorum->groups; *group; group++) {
+        uint32_t stand_ins = *group == quorum->home ? bits(ranks & ~quorum->owners) + spare : 0;
+
+        if (bits(ranks & *group) + stand_ins <= bits(*group) / 2)
+            return *group;
+    }
+    return 0;
+}
+
 uint32_t quorum_join(struct quorum *quorum)
 {
     uint32_t rank = quorum->ranks;
@@ -50,7 +79,7 @@ void quorum_set_spare(struct quorum *quorum, uint32_t spare)
 
 void quorum_add(struct quorum *quorum, uint32_t rank)
 {
-    check(quorum->all & 1u << rank);
+    check(quorum->all & ~(uint32_t)quorum->remote & 1u << rank);
     quorum->ok |= 1u << rank;
     quorum->failed &= ~(1u << rank);
     check(quorum_valid(quorum));
@@ -70,15 +99,17 @@ void quorum_forget(struct quorum *quorum, uint32_t rank)
 
 enum quorum_verdict quorum_verdict(const struct quorum *quorum)
 {
-    uint32_t possible = quorum->all & ~quorum->failed;
+    uint32_t possible = quorum->all & ~(quorum->failed | quorum->remote);
 
     // Any r answers and any w acknowledgements share a replica when r + w > N (Gifford, "Weighted
     // Voting for Replicated Data", SOSP 1979).
     if (quorum_count(quorum) >= quorum->needed &&
-        quorum_owner_count(quorum) >= quorum->needed_owners)
+        quorum_owner_count(quorum) >= quorum->needed_owners &&
+        !quorum_group_short(quorum, quorum->ok, 0))
         return QUORUM_MET;
     if (bits(possible) + quorum->spare < quorum->needed ||
-        bits(possible & quorum->owners) < quorum->needed_owners)
+        bits(possible & quorum->owners) < quorum->needed_owners ||
+        quorum_group_short(quorum, possible, quorum->spare))
         return QUORUM_IMPOSSIBLE;
     return QUORUM_WAIT;
 }

@@ -38,6 +38,8 @@ static inline bool cluster_has_regions(const struct node *node)
     return node->topology->regions.count > 0;
 }
 
+enum { RANKS_ALL = (1 << REPLICAS_MAX) - 1 };
+
 // One bit for each rank of the shard whose owner is in this node's region.
 uint32_t owners_local(const struct node *node, uint32_t shard);
 

@@ -175,11 +175,16 @@ void peers_done(struct node *node)
 
 uint32_t owners_reachable(const struct node *node, uint32_t shard)
 {
+    return owners_reachable_among(node, shard, RANKS_ALL);
+}
+
+uint32_t owners_reachable_among(const struct node *node, uint32_t shard, uint32_t ranks)
+{
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
     uint32_t reachable = 0;
 
     for (uint32_t rank = 0; rank < count; rank++)
-        reachable += node_reachable(node, owners[rank]);
+        reachable += ranks >> rank & 1 && node_reachable(node, owners[rank]);
     return reachable;
 }

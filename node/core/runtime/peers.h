@@ -41,5 +41,6 @@ bool state_is_gone(enum member_state state);
 
 // How many owners of a shard can be reached, this node included.
 uint32_t owners_reachable(const struct node *node, uint32_t shard);
+uint32_t owners_reachable_among(const struct node *node, uint32_t shard, uint32_t ranks);
 
 #endif

@@ -18,21 +18,22 @@ static bool owner_is_there(const struct node *node, uint32_t shard, uint64_t id)
            owner_is_complete(node, shard, id);
 }
 
-uint64_t first_owner(const struct node *node, uint32_t shard)
+uint64_t first_owner(const struct node *node, uint32_t shard, uint32_t ranks)
 {
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
 
     for (uint32_t rank = 0; rank < count; rank++) {
-        if (!member_is_dead(node, owners[rank]) && owner_is_there(node, shard, owners[rank]))
+        if (ranks >> rank & 1 && !member_is_dead(node, owners[rank]) &&
+            owner_is_there(node, shard, owners[rank]))
             return owners[rank];
     }
     return 0;
 }
 
-bool first_owner_is_another(const struct node *node, uint32_t shard)
+bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
 {
-    uint64_t first = first_owner(node, shard);
+    uint64_t first = first_owner(node, shard, ranks);
 
     return first && first != node->settings.self.id;
 }

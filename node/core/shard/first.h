@@ -5,11 +5,11 @@
 
 #include "node/core/runtime/machine.h"
 
-// The first owner in the shard's row that is there and complete; 0: there is none.
-uint64_t first_owner(const struct node *node, uint32_t shard);
+// The first owner among these ranks of the shard that is there and complete; 0: there is none.
+uint64_t first_owner(const struct node *node, uint32_t shard, uint32_t ranks);
 
 // There is one, and it is not this node.
-bool first_owner_is_another(const struct node *node, uint32_t shard);
+bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ranks);
 
 // Whether this node is to lead the shard: the first owner that can.
 bool leader_is_self(const struct node *node, uint32_t shard);

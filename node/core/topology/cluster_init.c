@@ -12,6 +12,7 @@
 #include "node/core/topology/bootstrap.h"
 #include "node/core/topology/cluster.h"
 #include "node/core/topology/state.h"
+#include "node/data/planner/regional.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -131,6 +132,8 @@ static const char *request_wrong(struct node *node, const struct request *reques
         (request->shards & (request->shards - 1)))
         return arena_text(&node->arena, "cluster init: shards must be a power of two up to %d",
                           SHARDS_MAX);
+    if (request->steps.size) // the counts by region are checked with the members
+        return request->nodes > MEMBERS_MAX ? "cluster init: too many nodes" : NULL;
     if (request->replicas < 1 || request->replicas > REPLICAS_MAX)
         return arena_text(&node->arena, "cluster init: replicas must be 1..%d", REPLICAS_MAX);
     if (request->nodes < request->replicas)
@@ -143,9 +146,9 @@ static const char *request_wrong(struct node *node, const struct request *reques
     return NULL;
 }
 
-// The record of epoch 1, encoded in the arena. 0 or an error of plan_table.
-static int record_make(struct node *node, struct init *init, const struct request *request,
-                       const struct member *members, struct slice *out)
+// The record of epoch 1, encoded in the arena. Returns NULL, or why there is none.
+static const char *record_make(struct node *node, struct init *init, const struct request *request,
+                               const struct member *members, struct slice *out)
 {
     uint64_t disk = store_id(node->store); // see bootstrap.c
     uint64_t cluster = init->is_bootstrap ? rng_mix(disk) : rng_u64(&node->rng);
@@ -155,16 +158,20 @@ static int record_make(struct node *node, struct init *init, const struct reques
                                 .shards = request->shards,
                                 .replicas = request->replicas,
                                 .member_count = request->nodes};
-    size_t table = (size_t)request->shards * request->replicas * sizeof *topology.owners;
-    int err;
+    const char *why;
 
     topology.members = arena_alloc(&node->arena, request->nodes * sizeof *members);
     memcpy(topology.members, members, request->nodes * sizeof *members);
-    topology.owners = arena_new(&node->arena, table);
-    err = plan_table(&topology, NULL, &init->shared_hosts);
-    if (!err)
-        *out = cluster_record(node, &topology);
-    return err;
+    why = regions_found(&topology, request->steps, &node->arena);
+    if (why)
+        return why;
+    topology.owners = arena_new(&node->arena, (size_t)topology.shards * topology.replicas *
+                                                  sizeof *topology.owners);
+    if (plan_regions(&topology, NULL, &init->shared_hosts))
+        return "cannot assign the shards: at least as many nodes as the replication factor need a "
+               "weight above 0";
+    *out = cluster_record(node, &topology);
+    return NULL;
 }
 
 static void init_expect_all(struct init *init, const struct member *members, uint32_t count)
@@ -240,14 +247,12 @@ static void init_start(struct node *node, const struct origin *origin,
     struct init *init =
         (struct init *)op_new(node, &init_form, origin, METHOD_CLUSTER_INIT, INIT_TIMEOUT_MS);
     struct slice record;
-    int err;
+    const char *why;
 
     init->is_bootstrap = origin->kind == ORIGIN_NONE;
-    err = record_make(node, init, request, members, &record);
-    if (err) {
-        init_fail(node, init, err,
-                  "cluster init: cannot assign the shards: at least as many nodes as the "
-                  "replication factor need a weight above 0");
+    why = record_make(node, init, request, members, &record);
+    if (why) {
+        init_fail(node, init, ERR_INVALID, arena_text(&node->arena, "cluster init: %s", why));
         return;
     }
     init_expect_all(init, members, request->nodes);
@@ -294,7 +299,8 @@ static void bootstrap_try(struct node *node)
         init_start(node, &(struct origin){.since_us = node->now_us},
                    &(struct request){.nodes = bootstrap->founder_count,
                                      .shards = bootstrap->shards,
-                                     .replicas = bootstrap->replicas},
+                                     .replicas = bootstrap->replicas,
+                                     .steps = bootstrap->regions},
                    founders);
 }
 

@@ -2,6 +2,7 @@
 #include "node/core/types/kind.h"
 
 #include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/shard/first.h"
 #include "node/core/types/api.h"
 #include "node/core/types/state.h"
@@ -101,7 +102,7 @@ void kind_tell(struct node *node, const struct key *key, const struct object *me
 
     if (bucket_is_redis(key->bucket) &&
         !clock_covers(store_clock(node->store, key->shard), &merged->rest) &&
-        first_owner_is_another(node, key->shard))
+        first_owner_is_another(node, key->shard, RANKS_ALL))
         reply->doubted_key = arena_copy(&node->arena, key->key);
     if (!neighbour.found || neighbour.kind == group_kind_of(key->key))
         return;

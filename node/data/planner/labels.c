@@ -9,7 +9,8 @@ enum { WEIGHT_DEFAULT = 100 };
 
 struct labels labels_of(const struct member *member)
 {
-    return (struct labels){member->id, member->name, member->zone, member->host, member->weight};
+    return (struct labels){member->id,   member->name,   member->zone,
+                           member->host, member->weight, member->region};
 }
 
 // The two halves of the sentence.
@@ -48,6 +49,8 @@ bool labels_explain(const struct labels *configured, const struct labels *record
     (void)snprintf(weights[0], sizeof weights[0], "%u", configured->weight);
     (void)snprintf(weights[1], sizeof weights[1], "%u", recorded->weight);
     (void)text_read_id(slice_of_text(configured->host), &id); // the default host is the node's id
+    if (configured->region && *configured->region)
+        difference_add(&text, "region", configured->region, recorded->region);
     if (*configured->zone)
         difference_add(&text, "zone", configured->zone, recorded->zone);
     if (*configured->host && id != configured->id)

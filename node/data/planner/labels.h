@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node's zone, host and weight settings enter the topology when the node joins. After that only a
-// plan changes them, so the settings of a restarted node may differ from what is in effect.
+// A node's region, zone, host and weight settings enter the topology when the node joins. After that
+// only a plan changes them, so the settings of a restarted node may differ from what is in effect.
 #ifndef NODE_DATA_PLANNER_LABELS_H
 #define NODE_DATA_PLANNER_LABELS_H
 
@@ -12,6 +12,7 @@ struct labels {
     const char *zone;
     const char *host;
     uint32_t weight;
+    const char *region;
 };
 
 struct labels labels_of(const struct member *member); // borrows its texts

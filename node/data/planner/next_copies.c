@@ -13,6 +13,7 @@
 #include "node/data/planner/next.h"
 
 #include "base/check.h"
+#include "node/data/planner/regional.h"
 
 #include <stdlib.h>
 
@@ -39,7 +40,7 @@ static bool handover_may_stay(const struct topology *next, const struct handover
     return handover->heir == MEMBER_NONE && topology_is_orphan(next, handover->place);
 }
 
-// How many words are needed in the shard, at most.
+// How many words are needed in the shard beside those of its owners, at most.
 static uint32_t row_needs(const struct topology *next, uint32_t shard)
 {
     uint32_t count = 0;
@@ -47,7 +48,8 @@ static uint32_t row_needs(const struct topology *next, uint32_t shard)
     for (uint32_t rank = 0; rank < next->replicas; rank++) {
         const struct handover *handover = topology_handover(next, shard, rank);
 
-        count += handover ? handover->need_count : 0;
+        for (uint32_t i = 0; handover && i < handover->need_count; i++)
+            count += topology_rank(next, shard, handover->needs[i]) < 0;
     }
     return count;
 }
@@ -149,6 +151,10 @@ bool next_resize(struct topology *next)
     next->since = table.since;
     next->replicas = table.replicas;
     next_set_copies(next, next->copies);
+    if (next->regions.count) {
+        next_order_by_region(next);
+        next_aim_at_regions(next);
+    }
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include "base/arena.h"
 #include "base/check.h"
 #include "node/data/planner/next.h"
+#include "node/data/planner/regional.h"
 
 // Whom the place will belong to when all heirs have followed.
 static uint16_t place_goal(const struct topology *next, uint32_t place)
@@ -27,7 +28,20 @@ void next_replace(struct topology *next, uint16_t member, uint16_t by)
 
 static uint32_t copies_wanted(const struct topology *next)
 {
+    if (next->regions.count)
+        return regions_copies(&next->regions);
     return next->copies ? next->copies : next->replicas;
+}
+
+// Whether the member may have a replica of this region. NULL stands for any region.
+static bool is_in(const struct topology *next, uint16_t member, const char *region)
+{
+    return !region || !next->regions.count || strcmp(next->members[member].region, region) == 0;
+}
+
+static const char *place_region(const struct topology *next, uint32_t place)
+{
+    return next->members[next->owners[place]].region;
 }
 
 static bool is_among(const uint16_t *owners, uint32_t count, uint16_t member)
@@ -40,10 +54,11 @@ static bool is_among(const uint16_t *owners, uint32_t count, uint16_t member)
 }
 
 // One of the wanted owners that neither owns the shard nor is an heir of it.
-static uint16_t heir_left(const struct topology *next, uint32_t shard, const uint16_t *wanted)
+static uint16_t heir_left(const struct topology *next, uint32_t shard, const uint16_t *wanted,
+                          const char *region)
 {
     for (uint32_t i = 0; i < copies_wanted(next); i++) {
-        if (topology_rank(next, shard, wanted[i]) < 0 &&
+        if (is_in(next, wanted[i], region) && topology_rank(next, shard, wanted[i]) < 0 &&
             topology_heir_rank(next, shard, wanted[i]) < 0)
             return wanted[i];
     }
@@ -91,7 +106,8 @@ static void shard_plan(struct topology *next, uint32_t shard, const uint16_t *wa
     for (uint32_t place = first; place < first + next->replicas; place++) {
         uint16_t goal = place_goal(next, place);
 
-        if (is_among(wanted, count, next->owners[place]) || !is_among(wanted, count, goal))
+        if (is_among(wanted, count, next->owners[place]) || !is_among(wanted, count, goal) ||
+            !is_in(next, goal, place_region(next, place)))
             next_set_heir(next, place, MEMBER_NONE);
     }
     for (uint32_t i = 0; i < count; i++)
@@ -99,7 +115,7 @@ static void shard_plan(struct topology *next, uint32_t shard, const uint16_t *wa
     for (uint32_t place = first; place < first + next->replicas; place++) {
         if (!is_among(wanted, count, next->owners[place]) &&
             place_goal(next, place) == next->owners[place])
-            next_set_heir(next, place, heir_left(next, shard, wanted));
+            next_set_heir(next, place, heir_left(next, shard, wanted, place_region(next, place)));
     }
 }
 
@@ -111,7 +127,7 @@ static uint16_t owner_left(const struct topology *next, uint32_t shard, const ui
     for (uint32_t rank = 0; rank < next->replicas; rank++) {
         uint32_t place = shard * next->replicas + rank;
 
-        if (is_among(wanted, next->copies, next->owners[place]) ||
+        if (is_among(wanted, copies_wanted(next), next->owners[place]) ||
             place_goal(next, place) != next->owners[place])
             continue;
         left = next->owners[place];
@@ -131,8 +147,8 @@ static bool row_stands(const struct topology *next, uint32_t shard, const uint16
         return false;
     if (next->copies > next->replicas)
         return rank < 0 && topology_heir_rank(next, shard, member) < 0 &&
-               is_among(wanted, next->copies, member);
-    if (rank < 0 || is_among(wanted, next->copies, member) ||
+               is_among(wanted, copies_wanted(next), member);
+    if (rank < 0 || is_among(wanted, copies_wanted(next), member) ||
         place_goal(next, shard * next->replicas + (uint32_t)rank) != member)
         return false;
     return next->members[member].role == ROLE_DEAD ||
@@ -142,13 +158,13 @@ static bool row_stands(const struct topology *next, uint32_t shard, const uint16
 static void row_plan(struct topology *next, uint32_t shard, const uint16_t *wanted)
 {
     struct row_change *row = &next->rows[shard];
-    bool more = next->copies > next->replicas;
+    uint16_t member = next->copies > next->replicas ? heir_left(next, shard, wanted, NULL)
+                                                    : owner_left(next, shard, wanted);
 
-    if (row_stands(next, shard, wanted))
-        return;
-    row->member = more ? heir_left(next, shard, wanted) : owner_left(next, shard, wanted);
-    row->ready = false;
-    check(row->member != MEMBER_NONE);
+    check(member != MEMBER_NONE);
+    // All shards change in the same region, unless a dead owner is to go.
+    if (!row_stands(next, shard, wanted) || !is_in(next, row->member, next->members[member].region))
+        *row = (struct row_change){.member = member};
 }
 
 static void rows_plan(struct topology *next, const uint16_t *wanted)
@@ -161,28 +177,40 @@ static void rows_plan(struct topology *next, const uint16_t *wanted)
             next->rows[shard].member = MEMBER_NONE;
     }
     for (uint32_t shard = 0; shard < next->shards; shard++)
-        row_plan(next, shard, &wanted[shard * next->copies]);
+        row_plan(next, shard, &wanted[shard * copies_wanted(next)]);
 }
 
-// Where the present plans lead, as a table with so many columns as there are to be copies.
+// Where the present plans lead the shard's replicas in a region, in `count` columns.
+static void goals_of_region(const struct topology *next, uint32_t shard, const char *region,
+                            uint32_t count, uint16_t *out)
+{
+    uint16_t goes =
+        next->rows && next->copies < next->replicas ? next->rows[shard].member : MEMBER_NONE;
+    uint16_t comes = topology_newcomer(next, shard);
+    uint32_t column = 0;
+
+    for (uint32_t rank = 0; rank < next->replicas && column < count; rank++) {
+        uint16_t goal = place_goal(next, shard * next->replicas + rank);
+
+        if (goal != goes && is_in(next, goal, region))
+            out[column++] = goal;
+    }
+    if (comes != MEMBER_NONE && is_in(next, comes, region) && column < count)
+        out[column++] = comes;
+    while (column < count)
+        out[column++] = MEMBER_NONE;
+}
+
+// The same as a table with so many columns as there are to be copies.
 static void goals_list(const struct topology *next, uint16_t *out)
 {
-    uint32_t count = copies_wanted(next);
-
     for (uint32_t shard = 0; shard < next->shards; shard++) {
-        uint16_t goes =
-            next->rows && count < next->replicas ? next->rows[shard].member : MEMBER_NONE;
-        uint32_t column = 0;
+        uint16_t *row = &out[shard * copies_wanted(next)];
 
-        for (uint32_t rank = 0; rank < next->replicas && column < count; rank++) {
-            uint16_t goal = place_goal(next, shard * next->replicas + rank);
-
-            if (goal != goes)
-                out[shard * count + column++] = goal;
-        }
-        for (; column < count; column++)
-            out[shard * count + column] =
-                column == next->replicas ? topology_newcomer(next, shard) : MEMBER_NONE;
+        if (!next->regions.count)
+            goals_of_region(next, shard, NULL, copies_wanted(next), row);
+        for (uint32_t i = 0; i < next->regions.count; row += next->regions.at[i++].copies)
+            goals_of_region(next, shard, next->regions.at[i].name, next->regions.at[i].copies, row);
     }
 }
 
@@ -203,7 +231,11 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts)
         if (next->members[i].role != ROLE_MEMBER)
             wish.members[i].weight = 0;
     }
-    err = plan_table(&wish, goals, out_shared_hosts);
+    err = plan_regions(&wish, goals, out_shared_hosts);
+    if (!err && next->regions.count) {
+        next_order_by_region(next);
+        next_aim_at_regions(next);
+    }
     for (uint32_t shard = 0; !err && shard < next->shards; shard++)
         shard_plan(next, shard, &wish.owners[shard * wish.replicas]);
     if (!err)
@@ -226,7 +258,7 @@ bool next_abort(struct topology *next)
 {
     bool any = next->copies;
 
-    if (orphan_is_to_go(next))
+    if (orphan_is_to_go(next) || (next->regions.count && !next_keep_regions(next)))
         return false;
     next_set_copies(next, next->replicas);
     for (uint32_t place = 0; place < next->shards * next->replicas; place++) {

@@ -7,11 +7,12 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/planner/next.h"
+#include "node/data/planner/regional.h"
 #include "node/data/process.h"
 
 #include <inttypes.h>
 
-enum { WORDS_MAX = 6 };
+enum { WORDS_MAX = 8 };
 
 // The words of one step, terminated, in the arena.
 struct words {
@@ -208,6 +209,7 @@ static int step_leave(struct applying *applying, const struct words *words)
 static int step_replace(struct applying *applying, const struct words *words)
 {
     struct topology *next = applying->next;
+    const char *region;
     uint16_t member, by;
     int err = member_find(applying, words->at[1], &member);
 
@@ -219,6 +221,13 @@ static int step_replace(struct applying *applying, const struct words *words)
         return err;
     if (member == by)
         return refuse(applying, "a member cannot replace itself");
+    region = next->regions.count ? next->members[member].region : region_of_owners(next);
+    if (region && *region && (next->regions.count || next->members[by].region[0]) &&
+        strcmp(region, next->members[by].region) != 0)
+        return refuse(applying,
+                      arena_text(applying->arena,
+                                 "a replica stays in its region: start %s with --region %s",
+                                 words->at[2], region));
     next->members[by].weight = next->members[member].weight;
     next_replace(next, member, by);
     if (next->members[member].role != ROLE_DEAD)
@@ -271,6 +280,23 @@ static int label_set(struct applying *applying, char out[NAME_SIZE_MAX + 1], con
     return 0;
 }
 
+static int region_set(struct applying *applying, uint16_t member, const char *region)
+{
+    struct member *to = &applying->next->members[member];
+
+    if (!region_name_valid(slice_of_text(region)))
+        return refuse(applying, REGION_NAME_RULE);
+    if (applying->next->regions.count && strcmp(to->region, region) != 0 &&
+        topology_owned(applying->next, member))
+        return refuse(applying, arena_text(applying->arena,
+                                           "%s owns replicas of region %s, and a replica stays in "
+                                           "its region: first commit the step weight %s 0",
+                                           to->name, to->region, to->name));
+    memset(to->region, 0, sizeof to->region);
+    memcpy(to->region, region, strlen(region));
+    return 0;
+}
+
 static int step_label(struct applying *applying, const struct words *words)
 {
     uint16_t member;
@@ -285,19 +311,45 @@ static int step_label(struct applying *applying, const struct words *words)
             err = label_set(applying, to->zone, words->at[i + 1]);
         else if (strcmp(words->at[i], "--host") == 0)
             err = label_set(applying, to->host, words->at[i + 1]);
+        else if (strcmp(words->at[i], "--region") == 0)
+            err = region_set(applying, member, words->at[i + 1]);
         else
-            err = refuse(applying, "labels are --zone and --host");
+            err = refuse(applying, "labels are --region, --zone and --host");
     }
+    if (!err && !applying->next->regions.count && !region_of_owners(applying->next))
+        err = refuse(applying, "the members that own replicas now must all get the same region: "
+                               "another region is added with new nodes and the step copies");
     return err;
+}
+
+static int regions_set(struct applying *applying, const struct regions *regions)
+{
+    return next_set_regions(applying->next, regions)
+               ? 0
+               : refuse(applying, "the replicas of dead members are being removed: try again when "
+                                  "that has finished");
 }
 
 static int step_copies(struct applying *applying, const struct words *words)
 {
+    struct regions regions = applying->next->regions;
+    const char *why;
     uint64_t copies;
 
+    if (strchr(words->at[1], '=')) {
+        why = regions_read(slice_of_text(words->at[1]), &regions);
+        return why ? refuse(applying, why) : regions_set(applying, &regions);
+    }
     if (text_read_u64(words->at[1], 1, REPLICAS_MAX, &copies))
         return refuse(applying, arena_text(applying->arena, "the replication factor must be 1..%d",
                                            REPLICAS_MAX));
+    if (regions.count > 1)
+        return refuse(
+            applying,
+            "the cluster has several regions: give a count for each, as in copies eu=3,us=3,ap=1");
+    regions.at[0].copies = (uint32_t)copies;
+    if (regions.count)
+        return regions_set(applying, &regions);
     next_set_copies(applying->next, (uint32_t)copies);
     return 0;
 }
@@ -396,8 +448,9 @@ static const struct {
     {"replace", 3, 3, node_step_replace, "replace NAME BY", true, false},
     {"remove", 2, 3, step_remove, "remove NAME --dead", true, true},
     {"weight", 3, 3, step_weight, "weight NAME NUMBER", true, true},
-    {"label", 4, 6, node_step_label, "label NAME [--zone ZONE] [--host HOST]", true, false},
-    {"copies", 2, 2, step_copies, "copies NUMBER", true, false},
+    {"label", 4, 8, node_step_label, "label NAME [--region REGION] [--zone ZONE] [--host HOST]",
+     true, false},
+    {"copies", 2, 2, step_copies, "copies NUMBER, or copies REGION=NUMBER,...", true, false},
     {"double", 1, 1, step_double, "double", false, false},
     {"fold", 1, 1, step_fold, "fold", false, false},
 };
@@ -475,6 +528,24 @@ static struct slice line_take(struct slice *text)
     return line;
 }
 
+static int replicas_place(struct applying *applying, uint32_t *out_shared_hosts)
+{
+    struct topology *next = applying->next;
+    const char *why = regions_refusal(next, applying->arena);
+
+    if (why)
+        return refuse(applying, why);
+    if (next_plan(next, out_shared_hosts) == 0)
+        return 0;
+    return refuse(
+        applying,
+        arena_text(applying->arena,
+                   "a replication factor of %" PRIu32
+                   " requires that many remaining members with a weight above 0%s",
+                   next->copies ? next->copies : next->replicas,
+                   topology_names_regions(next) ? ", in regions that have replicas" : ""));
+}
+
 int steps_apply(const struct steps *steps, struct topology *next, struct arena *arena,
                 uint32_t *out_shared_hosts, const char **out_why)
 {
@@ -493,12 +564,8 @@ int steps_apply(const struct steps *steps, struct topology *next, struct arena *
                                       applying.why);
     }
     *out_shared_hosts = 0;
-    if (!err && applying.moves && next_plan(next, out_shared_hosts))
-        err = refuse(&applying,
-                     arena_text(arena,
-                                "a replication factor of %" PRIu32
-                                " requires that many remaining members with a weight above 0",
-                                next->copies ? next->copies : next->replicas));
+    if (!err && applying.moves)
+        err = replicas_place(&applying, out_shared_hosts);
     *out_why = applying.why;
     return err;
 }

@@ -2,7 +2,7 @@
 // What people want of a cluster, one step a line, in the words of the command line:
 //
 //     join n4 · leave n2 · replace n3 n7 · remove n3 --dead · weight n1 200 ·
-//     label n1 --zone b --host h2 · copies 3 · double · fold
+//     label n1 --zone b --host h2 · copies 3 · copies eu=3,us=3 · double · fold
 //
 // A name with blanks stands in double quotes: join "my node". The name of a node stands for all its
 // processes (node/data/process.h).

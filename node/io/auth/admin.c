@@ -90,6 +90,7 @@ struct bootstrap admin_bootstrap(const struct admin *admin, const struct setting
                               .founder_count = settings->founder_count,
                               .shards = settings->bootstrap_shards,
                               .replicas = settings->bootstrap_replicas,
+                              .regions = slice_of_text(settings->bootstrap_regions),
                               .admin = buffer_slice(&admin->first_name),
                               .admin_secret = buffer_slice(&admin->first_secret)};
 }

@@ -42,6 +42,14 @@ static int set_region(const struct option_row *row, void *at, const char *text, 
     return set_label(row, at, text, why);
 }
 
+static int set_counts(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    struct regions regions;
+    const char *wrong = *text ? regions_read(slice_of_text(text), &regions) : NULL;
+
+    return wrong ? option_refuse(why, "%s", wrong) : set_label(row, at, text, why);
+}
+
 // Texts of a file do not stay where they are.
 static int set_path(const struct option_row *row, void *at, const char *text, struct buffer *why)
 {
@@ -231,6 +239,9 @@ const struct option_row settings_table[] = {
      AT(bootstrap_shards), "256", 1, SHARDS_MAX, .rare = true, .later = true},
     {"bootstrap-replicas", "N", "Replication factor of the new cluster", option_number,
      AT(bootstrap_replicas), "3", 1, REPLICAS_MAX, .rare = true, .later = true},
+    {"bootstrap-regions", "COUNTS",
+     "Replicas in each region of the new cluster, such as eu=3,us=3,ap=1", set_counts,
+     AT(bootstrap_regions), .rare = true, .later = true},
     {"http", "HOST:PORT",
      "Address for HTTP: status page, metrics, keys, DynamoDB API (default: off)", set_http,
      AT(http), .later = true},
@@ -517,7 +528,8 @@ int settings_verify(const struct settings *settings, struct buffer *why)
         buffer_add_format(why, "peer-proof: requires cluster-key or tls");
     else if (settings->bootstrap_shards & (settings->bootstrap_shards - 1))
         buffer_add_format(why, "bootstrap-shards: must be a power of two");
-    else if (settings->founder_count && settings->founder_count < settings->bootstrap_replicas)
+    else if (settings->founder_count && !settings->bootstrap_regions[0] &&
+             settings->founder_count < settings->bootstrap_replicas)
         buffer_add_format(why, "bootstrap: name at least %u nodes, or lower bootstrap-replicas",
                           settings->bootstrap_replicas);
     else if (!swim_timing_is_valid(&timing))

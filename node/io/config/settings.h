@@ -91,6 +91,7 @@ struct settings {
     uint32_t founder_count;
     uint32_t bootstrap_shards;
     uint32_t bootstrap_replicas;
+    char bootstrap_regions[REGIONS_MAX * (REGION_SIZE_MAX + 3)];
     char *bootstrap_admin; // file; NULL: none
     // Where others reach us. Not given, or port 0: as bound. The host of `advertise` is that of all
     // ports without a setting of their own, its port that of clients.

@@ -136,6 +136,8 @@ static void add_change(struct buffer *out, const struct request *request)
             request->nodes, request->shards, request->replicas);
     if (request->method == METHOD_PLAN && request->steps.size)
         add_text(out, "steps", request->steps);
+    if (request->method == METHOD_CLUSTER_INIT && request->steps.size)
+        add_text(out, "regions", request->steps);
 }
 
 // ---- changes ------------------------------------------------------------------------------------
