@@ -54,6 +54,12 @@ static const struct command commands[] = {
      "are escaped as \\t, \\n, \\r and \\\\. --after continues after a key. Exit code 3 if too few "
      "nodes answer for a complete list.",
      OPTIONS_KEYS, 0, 1, command_keys, NULL},
+    {"watch", "[PREFIX]",
+     "Follow the changes of keys that begin with PREFIX\v"
+     "Prints the current state of each changed key as a JSON line, at least once. Rapid changes of "
+     "a key merge into one event. With --cursor, a later run continues where this one stopped. "
+     "Exit code 7 (GAP) if the cursor is too old to continue and --resync is not given.",
+     OPTIONS_WATCH, 0, 1, command_watch, &watch_table},
     {"counter add", "KEY [AMOUNT]",
      "Add to a counter and print the new value\vAMOUNT defaults to 1 and may be negative. A key "
      "without a value starts at 0.",
@@ -239,7 +245,8 @@ static void command_line(const struct command *command, FILE *to)
 // Commands that share a line, so that all fit a screen: by their first words.
 static const struct family {
     const char *names[3], *text;
-} families[] = {{{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
+} families[] = {{{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
+                {{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
                 {{"top", "slow"}, "Find hot keys and slow requests"},
                 {{"user", "access", "cert"}, "Users, permissions and TLS certificates"}};
 enum { FAMILIES = sizeof families / sizeof *families, FAMILY = 3 };

@@ -12,6 +12,7 @@ int command_expire(struct cli *cli);
 int command_load(struct cli *cli);
 int command_dump(struct cli *cli);
 int command_keys(struct cli *cli);
+int command_watch(struct cli *cli);
 int command_bucket_set(struct cli *cli);
 int command_bucket_show(struct cli *cli);
 int command_bucket_list(struct cli *cli);
@@ -23,6 +24,7 @@ int command_verify(struct cli *cli);
 int command_compact(struct cli *cli);
 int command_ping(struct cli *cli);
 
+extern const struct option_table watch_table;
 extern const struct option_table bucket_list_table, bucket_drop_table, cluster_init_table;
 
 // ---- cli_types.c ----

@@ -105,6 +105,7 @@ enum {
     OPTIONS_FIELD_WRITE = 131072, // --w --pw --strict --bucket
     OPTIONS_USER = 1 << 24,       // those of user_right_table and user_password_table
     OPTIONS_DUMP = 1 << 25,       // --no-marks
+    OPTIONS_WATCH = 1 << 29,      // only those that ask nodes
     OPTIONS_CERT = 524288,        // none that ask nodes
     OPTIONS_AMOUNT = 262144       // an argument may be a negative number
 };

@@ -17,7 +17,7 @@ _quorate() {
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $command:$word in
-        :get | :put | :del | :expire | :load | :dump | :keys | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :user | :access | :bench | :demo | :ping) command=$word ;;
+        :get | :put | :del | :expire | :load | :dump | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :user | :access | :bench | :demo | :ping) command=$word ;;
         counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
             hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:status | cluster:plan | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
         esac
@@ -61,7 +61,10 @@ _quorate() {
     --watch)
         words=$(pgrep -d ' ' quorate-node)
         ;;
-    --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
+    --from)
+        words='now snapshot'
+        ;;
+    --cursor | --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
@@ -78,12 +81,12 @@ _quorate() {
     -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | \
         --replicas | --window | --shard | --wait | --keys | --theta | --hot-operations | --hot-keys | \
         --value-size | --seed | --connections | --depth | --threads | --rate | --warm-up | \
-        --duration | --operations | --days | --user | --prefix | --zone | --host | --limit | --after | --separator)
+        --part | --marks | --duration | --operations | --days | --user | --prefix | --zone | --host | --limit | --after | --separator)
         return
         ;;
     *)
         case $command:$sub in
-        :) words="get put del expire load dump keys counter set hash bucket cluster verify top slow compact cert user access bench demo ping $common" ;;
+        :) words="get put del expire load dump keys watch counter set hash bucket cluster verify top slow compact cert user access bench demo ping $common" ;;
         get:) words="$read --latest $common" ;;
         put:) words="$write --if-absent --if-present --if --ttl --literal $common" ;;
         del:) words="$write --if $common" ;;
@@ -93,6 +96,7 @@ _quorate() {
         top:) words="--limit --once $common" ;;
         slow:) words="--limit --reset $common" ;;
         keys:) words="--bucket --r --limit --after $common" ;;
+        watch:) words="--bucket --cursor --from --resync --part --marks --once --emit-cursors ${common/-f --format /}" ;;
         counter:) words='add get del' ;;
         set:) words='add remove has members' ;;
         hash:) words='put get add remove' ;;

@@ -173,6 +173,26 @@ key's causal context. Colour and progress appear only on terminals.
 	*quorate-node*(1). Exit code 3 means that too few owners answered for some keys. *--r one* lists what
 	is reachable.
 
+*watch* [PREFIX] [*--cursor* FILE] [*--from* now|snapshot] [*--resync*]
+	Follows the keys of one bucket (*--bucket*) that begin with PREFIX, and prints one JSON object per
+	event. A _put_ or _delete_ has the current state of a changed key. Delivery is at least once, and rapid
+	changes of a key merge into one event. Expiry has no event. After the first reply, the command waits
+	out unreachable nodes.
+
+	*--cursor* FILE continues from FILE if it exists. The command replaces FILE atomically after it has
+	written the events that the cursor covers. With *--emit-cursors* it prints each cursor as an event
+	instead, so that the reader can store the cursor after it has processed those events. Without a
+	cursor, the feed starts now, or with all existing keys if *--from snapshot* is given.
+
+	Exit code 7 (GAP) means that the feed cannot continue from the cursor. With *--resync*, the affected
+	keys are sent again instead: a _reset_ with a range of hashes, a _put_ for each key, and a _sweep_. At
+	the _sweep_, remove the keys in its range that were not sent. A snapshot has the same form.
+
+	*--part* I/N divides the keys among N consumers, numbered from 0. *--marks* TIME prints a _mark_ at that
+	interval: every write that a strict quorum read would have seen at the mark's time has been
+	delivered. *--once* exits when the feed has caught up with the time at which the command started, and
+	does not wait out unreachable nodes.
+
 *counter add* KEY [AMOUNT], *counter get* KEY..., *counter del* KEY...
 	Replicated counters (CRDTs), which accept concurrent increments, even on both sides of a partition.
 	*add* adds AMOUNT, which defaults to 1 and may be negative, and prints the total. A key without a

@@ -174,7 +174,8 @@ class Operation {
 
     // Another node may be asked meanwhile: for a read, and for what has not left.
     mayMove(now) {
-        return !this.only && (this.isRead || !this.link.isUp) && this.attempts < ATTEMPTS_MAX &&
+        const isHedged = this.isRead && this.method !== 'changes';
+        return !this.only && (isHedged || !this.link.isUp) && this.attempts < ATTEMPTS_MAX &&
             this.tried.length < this.cluster.sites.length && now + 2 * PATIENCE_MS <= this.deadline;
     }
 
@@ -331,16 +332,17 @@ class Line {
 }
 
 class Cluster {
-    constructor(endpoints, { valueMax, tls, login }) {
+    constructor(endpoints, { valueMax, tls, login }, way) {
         const words = [].concat(endpoints).join().split(/[\s,]+/);
         const addresses = [...new Set(words.filter(Boolean))];
         if (addresses.length === 0)
             throw new QuorateError('INVALID', 'no endpoint was given: use "host:port,host:port"');
-        this.way = wayOf(tls, login);
+        this.way = way || wayOf(tls, login);
         this.sites = addresses.map((address) => new Site(address, this.way));
         // Clients do not all begin with the same one.
         this.sites.push(...this.sites.splice(0, Math.floor(Math.random() * addresses.length)));
         this.members = []; // other sites, which are asked for what they hold themselves
+        this.branches = new Set();
         this.valueMax = valueMax;
         this.operations = new Set(); // under way
         this.line = new Line(); // those that wait for their turn
@@ -351,6 +353,14 @@ class Cluster {
         this.budget = 10; // repetitions that may still be made: a tenth of the requests, and a few
         this.mean = 0; // of what gets took lately, and
         this.deviation = 0;
+    }
+
+    // The same endpoints with new connections, which also close with this cluster.
+    branch() {
+        const other = new Cluster(this.sites.map(({ address }) => address), {}, this.way);
+        other.isClosed = this.isClosed;
+        this.branches.add(other);
+        return other;
     }
 
     // ---- nodes
@@ -494,6 +504,8 @@ class Cluster {
 
     close() {
         this.isClosed = true;
+        for (const other of this.branches)
+            other.close();
         const asked = [...this.line.all(), ...this.operations];
         this.line = new Line();
         for (const operation of asked) {

@@ -79,6 +79,52 @@ export interface KeysOptions {
     timeout?: number;
 }
 
+export interface WatchOptions {
+    /** Watches only keys that start with this prefix. */
+    prefix?: Bytes;
+    /** Continues from a 'cursor' event of a feed with the same bucket, prefix and part. */
+    cursor?: Uint8Array | null;
+    /** Where a new feed starts. 'snapshot' sends the existing keys first. Default: 'now'. */
+    from?: 'now' | 'snapshot';
+    /** After a gap, sends the affected keys again instead of failing with GAP. */
+    resync?: boolean;
+    /** `[i, n]` divides the keys among n consumers; this one is number i, from 0. */
+    part?: [number, number];
+    /** The interval between 'mark' events. Default: none are sent. */
+    marks?: number;
+    /** Ends the feed, which then throws the signal's reason. */
+    signal?: AbortSignal;
+}
+
+export interface KeyEvent {
+    /** A string, or a Buffer if the key is not UTF-8. */
+    key: string | Buffer;
+    /** From 0 to 65535, and constant for a key. */
+    hash: number;
+    /** In a typed bucket, where each field and member has its own events. */
+    type?: 'string' | 'hash' | 'set';
+    field?: string | Buffer;
+}
+
+export type FeedEvent =
+    /** The key now has these values. */
+    | KeyEvent & { kind: 'put'; entry: Entry }
+    /** The key now has no value. */
+    | KeyEvent & { kind: 'delete' }
+    /** The keys whose hash is from `first` to `last` are about to be sent again. */
+    | {
+        kind: 'reset';
+        first: number;
+        last: number;
+        reason: 'snapshot' | 'trimmed' | 'lost' | 'unreachable';
+    }
+    /** Remove the keys in this range that have had no put since their reset. */
+    | { kind: 'sweep'; first: number; last: number }
+    /** Every write that a strict quorum read would have seen at this time has been delivered. */
+    | { kind: 'mark'; time_ms: number }
+    /** Continues the feed after the events so far. */
+    | { kind: 'cursor'; cursor: Buffer };
+
 export interface LockOptions {
     /** How long to wait for a held lock; 0 tries once. Default: no limit. */
     wait?: number;
@@ -201,6 +247,12 @@ export class Bucket {
      * just deleted. Fails with UNAVAILABLE if too few replicas answer.
      */
     keys(options?: KeysOptions): AsyncGenerator<string | Buffer, void, void>;
+    /**
+     * Yields the current state of each changed key, without end. A new feed starts when the
+     * iteration does. After the first event, the feed waits out unreachable nodes instead of
+     * failing. Fails with GAP if the consumer has fallen too far behind and `resync` is not set.
+     */
+    watch(options?: WatchOptions): AsyncGenerator<FeedEvent, void, void>;
     /**
      * Reads the key, calls `change` with its value (undefined if it has none), and replaces what
      * was read with the result. If `change` returns undefined, nothing is written. Returns the

@@ -11,6 +11,7 @@ const {
     Counter, Members, Hash, Whole, askRecord, isTyped, listTyped, shownResult,
 } = require('./types');
 const { Lease, Update } = require('./update');
+const { watch } = require('./watch');
 const { QuorateError, checkBucket } = require('./wire');
 
 const MANY = 256; // requests under way for one getMany
@@ -24,6 +25,7 @@ const OPTIONS = {
     lock: ['wait', 'timeout'],
     deleteWhole: ['w', 'pw', 'strict', 'timeout'],
     keys: ['prefix', 'after', 'limit', 'r', 'timeout'],
+    watch: ['prefix', 'cursor', 'from', 'resync', 'part', 'marks', 'signal'],
     add: ['amount', 'w', 'pw', 'strict', 'timeout'],
     group: ['r', 'pr', 'strict', 'timeout'],
     range: ['from', 'to', 'reverse', 'limit', 'r', 'timeout'],
@@ -206,6 +208,11 @@ class Bucket {
 
     keys(options) {
         return (this.isTyped ? listTyped : listKeys)(this, optionsOf('keys', options));
+    }
+
+    watch(options) {
+        const entryOf = (result) => new Entry(result, this.options.merge);
+        return watch(this, optionsOf('watch', options), entryOf);
     }
 
     async deleteWhole(key, options) {

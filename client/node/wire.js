@@ -89,7 +89,7 @@ class Packer {
             this.bytes[this.at] = 0xcb;
             this.at = this.bytes.writeDoubleBE(value, this.at + 1);
         } else {
-            this.data(value, name, 0, 1 << 20);
+            this.data(value, name, 0, name === 'cursor' ? Infinity : 1 << 20);
         }
     }
 
@@ -129,6 +129,12 @@ const WIRE = {
     from: 'from',
     to: 'to',
     reverse: 'reverse',
+    cursor: 'cursor',
+    resync: 'resync',
+    part: 'part',
+    parts: 'parts',
+    marks: 'mark_ms',
+    waitMs: 'wait_ms',
 };
 
 // What stands before the options, with its least and most bytes.

@@ -371,7 +371,9 @@ void http_respond(const struct http_response *response, struct buffer *out)
     const char *type = response->type ? response->type : "text/plain; charset=utf-8";
 
     buffer_add_format(out, "HTTP/1.1 %d %s\r\n", response->status, reason_of(response->status));
-    if (response->status != HTTP_STATUS_NO_CONTENT)
+    if (response->is_stream)
+        buffer_add_format(out, "Content-Type: %s\r\n", type);
+    else if (response->status != HTTP_STATUS_NO_CONTENT)
         buffer_add_format(out, "Content-Type: %s\r\nContent-Length: %zu\r\n", type,
                           response->body.size);
     if (response->date)

@@ -27,6 +27,7 @@ enum {
     X(HEADER_TARGET, "x-amz-target")                                                               \
     X(HEADER_AMZ_DATE, "x-amz-date")                                                               \
     X(HEADER_CONTEXT, "quorate-context")                                                           \
+    X(HEADER_LAST_EVENT_ID, "last-event-id")                                                       \
     X(HEADER_IF_MATCH, "if-match")                                                                 \
     X(HEADER_IF_NONE_MATCH, "if-none-match")                                                       \
     X(HEADER_IF_UNMODIFIED_SINCE, "if-unmodified-since")
@@ -111,6 +112,7 @@ bool http_scan_continues(struct http_scan *scan);
     X(NOT_FOUND, "Not Found")                                                                      \
     X(METHOD_NOT_ALLOWED, "Method Not Allowed")                                                    \
     X(CONFLICT, "Conflict")                                                                        \
+    X(GONE, "Gone")                                                                                \
     X(PRECONDITION_FAILED, "Precondition Failed")                                                  \
     X(PAYLOAD_TOO_LARGE, "Content Too Large")                                                      \
     X(REQUEST_HEADER_FIELDS_TOO_LARGE, "Request Header Fields Too Large")                          \
@@ -128,7 +130,8 @@ struct http_response {
     struct slice headers; // further lines, each with its end
     struct slice body;
     bool keep_alive;
-    bool head; // the body's size is told, the body is not
+    bool head;      // the body's size is told, the body is not
+    bool is_stream; // the body follows later and ends with the connection
 };
 
 void http_respond(const struct http_response *response, struct buffer *out);

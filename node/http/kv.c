@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "node/data/feed_text.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
 #include "node/data/typed_text.h"
@@ -27,8 +28,7 @@ static int read_level(const struct param *param, const char *text, struct reques
     return level_read(slice_of_text(text), (int *)(void *)((char *)out + param->place));
 }
 
-// A number alone would be taken for seconds by some and for milliseconds by others.
-static int read_time(const char *text, uint64_t max_ms, uint64_t *out_ms)
+int kv_read_time(const char *text, uint64_t max_ms, uint64_t *out_ms)
 {
     size_t size = strlen(text);
     uint64_t ms;
@@ -43,7 +43,7 @@ static int read_time(const char *text, uint64_t max_ms, uint64_t *out_ms)
 static int read_ttl(const struct param *param, const char *text, struct request *out)
 {
     (void)param;
-    return read_time(text, TTL_MS_MAX, &out->ttl_ms);
+    return kv_read_time(text, TTL_MS_MAX, &out->ttl_ms);
 }
 
 static int read_timeout(const struct param *param, const char *text, struct request *out)
@@ -51,7 +51,7 @@ static int read_timeout(const struct param *param, const char *text, struct requ
     uint64_t ms;
 
     (void)param;
-    if (read_time(text, TIMEOUT_MS_MAX, &ms))
+    if (kv_read_time(text, TIMEOUT_MS_MAX, &ms))
         return ERR_INVALID;
     out->timeout_ms = (uint32_t)ms;
     return 0;
@@ -377,6 +377,8 @@ int kv_status(int err)
         return HTTP_STATUS_NOT_FOUND;
     case ERR_PRECONDITION:
         return HTTP_STATUS_PRECONDITION_FAILED;
+    case ERR_GAP:
+        return HTTP_STATUS_GONE;
     case ERR_TOO_LARGE:
         return HTTP_STATUS_PAYLOAD_TOO_LARGE;
     case ERR_SIBLINGS:
@@ -398,37 +400,12 @@ int kv_status(int err)
     }
 }
 
-static void add_version(const struct version *version, struct buffer *out)
-{
-    static const struct json_bytes how = {"value", "encoding", true};
-
-    json_open(out, NULL, '{');
-    json_bytes(out, how, version->value);
-    json_number(out, "stamp_ms", version->stamp >> STAMP_LOGICAL_BITS);
-    json_name(out, "dot");
-    buffer_add_format(out, "\"%016" PRIx64 ":%" PRIu64 "\"", version->dot.actor,
-                      version->dot.counter);
-    json_or_null(out, "expires_ms", version->expires_ms);
-    json_close(out, '}');
-}
-
 // The members that `quorate get --format json` has, too.
 static void add_json(const struct reply *reply, struct buffer *out)
 {
     json_open(out, NULL, '{');
     json_bool(out, "found", reply->version_count > 0);
-    json_open(out, "values", '[');
-    for (uint32_t i = 0; i < reply->version_count; i++)
-        add_version(&reply->versions[i], out);
-    json_close(out, ']');
-    json_name(out, "context");
-    if (reply->token.size) {
-        buffer_add_u8(out, '"');
-        text_add_base64url(out, reply->token);
-        buffer_add_u8(out, '"');
-    } else {
-        buffer_add_format(out, "null");
-    }
+    versions_json(reply->versions, reply->version_count, reply->token, out);
     json_number(out, "replies", reply->replies);
     json_number(out, "r", reply->r);
     json_close(out, '}');

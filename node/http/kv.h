@@ -29,6 +29,10 @@ unsigned kv_form(const struct http_request *http, const struct request *request)
 void kv_response(const struct reply *reply, unsigned form, struct buffer *headers,
                  struct buffer *body, struct http_response *out);
 
+// Reads a duration of 1 to max_ms. It needs a unit, because a number alone would be taken for
+// seconds by some and for milliseconds by others. ERR_INVALID.
+int kv_read_time(const char *text, uint64_t max_ms, uint64_t *out_ms);
+
 // The status that stands for an error of the machine.
 int kv_status(int err);
 

@@ -19,17 +19,19 @@ from __future__ import annotations
 
 import copy
 import ssl
-from collections.abc import Coroutine, Iterable, Iterator
+from collections.abc import Coroutine, Generator, Iterable, Iterator
 from typing import Any, TypeVar
 
 from quorate._async import AsyncClient
 from quorate._errors import Error
 from quorate._thread import Thread
 from quorate._update import AsyncLease, Update, run_here
+from quorate._watch import Event, feed_options
 from quorate._words import (Bytes, Change, Entry, Expired, JsonChange, Level, Login, Merge, Written,
                             json_change, json_dump, json_load)
 
-__all__ = ["AsyncClient", "AsyncLease", "Client", "Entry", "Error", "Expired", "Lease", "Written"]
+__all__ = ["AsyncClient", "AsyncLease", "Client", "Entry", "Error", "Event", "Expired", "Lease",
+           "Written"]
 
 T = TypeVar("T")
 
@@ -220,6 +222,24 @@ class Client:
         while behind is not None:
             names, behind = self._wait(self._calls.keys_page(prefix, behind, r, timeout))
             yield from names
+
+    def watch(self, *, prefix: Bytes = b"", cursor: bytes | None = None, snapshot: bool = False,
+              resync: bool = False, part: tuple[int, int] = (0, 1),
+              marks: float | None = None) -> Generator[Event, None, None]:
+        """Yields the current state of each changed key that starts with `prefix`, without end.
+
+        The feed continues from `cursor`, which a "cursor" event supplied. A new feed starts when
+        the iteration does, or with all existing keys if `snapshot` is set. A consumer that has
+        fallen too far behind gets GAP, or with `resync` the affected keys again. `part=(i, n)`
+        divides the keys among n consumers, and `marks` is the interval between "mark" events.
+        After the first event, the feed waits out unreachable nodes instead of raising an error."""
+        options = feed_options(prefix, cursor, snapshot, resync, part, marks)
+        feed = self._wait(self._calls._feed(options))
+        try:
+            while True:
+                yield from self._wait(feed.page())
+        finally:
+            feed.close()
 
     def status(self, address: str | None = None, *, timeout: float | None = None) -> dict[str, Any]:
         """Returns the counters of the node at "host:port", or of any endpoint. The protocol

@@ -6,7 +6,7 @@ import asyncio
 import copy
 import os
 import ssl
-from collections.abc import AsyncIterator, Coroutine, Iterable
+from collections.abc import AsyncGenerator, AsyncIterator, Coroutine, Iterable
 from typing import Any
 
 from quorate._cluster import Cluster, Clusters
@@ -16,6 +16,7 @@ from quorate._link import Way
 from quorate._types import (check, is_typed, parts_of, range_options, record_of, shown,
                             shown_reply, text_value)
 from quorate._update import AsyncLease, Update
+from quorate._watch import Event, Feed, feed_options
 from quorate._words import (Bytes, Change, Entry, Expired, JsonChange, Level, Login, Merge, Written,
                             bytes_of, json_change, json_dump, json_load, options_of)
 
@@ -195,6 +196,20 @@ class AsyncClient:
             options["behind"] = place or b""
         behind = list(names)[-1] if place is not None else None
         return [name for name in names if name.startswith(prefix)], behind
+
+    async def watch(self, *, prefix: Bytes = b"", cursor: bytes | None = None,
+                    snapshot: bool = False, resync: bool = False, part: tuple[int, int] = (0, 1),
+                    marks: float | None = None) -> AsyncGenerator[Event, None]:
+        feed = await self._feed(feed_options(prefix, cursor, snapshot, resync, part, marks))
+        try:
+            while True:
+                for event in await feed.page():
+                    yield event
+        finally:
+            feed.close()
+
+    async def _feed(self, options: dict[str, Any]) -> Feed:
+        return Feed(self._cluster, self._bucket, options, self._merge)
 
     async def status(self, address: str | None = None, *,
                      timeout: float | None = None) -> dict[str, Any]:

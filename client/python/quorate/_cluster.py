@@ -96,6 +96,7 @@ class Cluster:
         if not self.nodes:
             raise Error("INVALID", "no endpoint was given: use host:port,host:port")
         self.others: dict[str | Member, Node] = {}  # asked by their address
+        self.feeds: set[Cluster] = set()  # they close with this one
         self.timeout = seconds("timeout", timeout, 60)
         self.slots = asyncio.Semaphore(IN_FLIGHT_MAX)
         self.answered_at = 0.0  # when a node last answered a request
@@ -107,6 +108,8 @@ class Cluster:
     def close(self) -> None:
         """Requests under way end with CLOSED."""
         self.is_closed = True
+        for feed in self.feeds:
+            feed.close()
         for node in [*self.nodes, *self.others.values()]:
             if node.opening:
                 node.opening.cancel()
@@ -281,7 +284,7 @@ class Cluster:
     def _look_at(self, ask: Ask, now: float) -> float:
         """When to look for an answer again: a read may be asked of another node meanwhile."""
         left = ask.deadline - now
-        if not ask.is_read or len(ask.nodes) == 1 or left < 2 * PATIENCE:
+        if not ask.is_read or ask.method == "changes" or len(ask.nodes) == 1 or left < 2 * PATIENCE:
             return ask.deadline + GRACE
         patience = self.mean + 4 * self.deviation if self.mean else left
         return now + min(max(patience, PATIENCE), left / 2)

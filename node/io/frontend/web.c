@@ -59,6 +59,8 @@ void web_respond(struct web_conn *conn, struct http_response *response)
     response->keep_alive = conn->keep_alive && !conn->web->port.is_stopping;
     http_respond(response, stream_output(&conn->base.stream));
     response->date = NULL;
+    if (response->is_stream)
+        return;
     set_busy(conn, false);
     if (!response->keep_alive || (conn->base.stream.over && !conn->base.is_taking))
         stream_finish(&conn->base.stream);
@@ -303,6 +305,7 @@ static void conn_done(struct port_conn *base)
     struct web_conn *conn = (struct web_conn *)base;
 
     web_tables_forget(conn);
+    web_watch_forget(conn);
     survey_forget(&conn->reader);
     set_busy(conn, true); // takes it out of `resting`
     http_scan_done(&conn->scan);
@@ -359,7 +362,8 @@ static const struct protocol http = {.name = "http",
                                      .refuse = tell_full,
                                      .may_read = may_read,
                                      .is_busy = is_busy,
-                                     .logged_in = on_login};
+                                     .logged_in = on_login,
+                                     .cooled = web_watch_cooled};
 
 int web_open(struct web *web, const struct sockaddr *address, struct buffer *why)
 {
@@ -373,6 +377,7 @@ int web_open(struct web *web, const struct sockaddr *address, struct buffer *why
 void web_done(struct web *web)
 {
     web_tables_done(web);
+    watch_ids_done(&web->watch_ids);
     survey_free(&web->survey);
     survey_free(&web->loads);
     arena_done(&web->arena);

@@ -12,6 +12,7 @@
 #include "base/rng.h"
 #include "node/dynamo/records.h"
 #include "node/http/http.h"
+#include "node/http/watch.h"
 #include "node/io/frontend/port.h"
 #include "node/io/frontend/survey.h"
 #include "node/resp/session.h"
@@ -39,6 +40,7 @@ struct web {
     struct survey loads;          // the same for their load and history
     struct arena arena;           // of what is done at once
     struct web_tables tables;
+    struct watch_ids watch_ids;
     bool is_local; // listens on loopback
 };
 
@@ -59,12 +61,13 @@ struct web_conn {
     struct web *web;
     struct http_scan scan;
     web_finish *finish;
-    bool is_asked;         // it has waited: `user` is who he is
-    bool is_unchecked;     // its password was not looked at: see LOGIN_UNCHECKED
-    bool may_be_large;     // its head has shown credentials
-    bool is_page;          // it is no request for keys, and may be answered
-    bool sees_buckets;     // in /metrics
-    struct web_call *call; // of the DynamoDB API; NULL: none
+    bool is_asked;           // it has waited: `user` is who he is
+    bool is_unchecked;       // its password was not looked at: see LOGIN_UNCHECKED
+    bool may_be_large;       // its head has shown credentials
+    bool is_page;            // it is no request for keys, and may be answered
+    bool sees_buckets;       // in /metrics
+    struct web_call *call;   // of the DynamoDB API; NULL: none
+    struct web_watch *watch; // the stream of events; NULL: none
     struct survey_reader reader;
     uint64_t known; // the reader's: the digest of the record that it has
     bool is_busy;   // a request is under way
@@ -104,5 +107,12 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *request)
 
 // Its connection closes: the call goes on, and nobody hears of it.
 void web_tables_forget(struct web_conn *conn);
+
+// ---- the change feed ----------------------------------------------------------------------------
+
+// Serves a request below WATCH_PATH. The connection ends with the response.
+void web_watch_serve(struct web_conn *conn, const struct http_request *request);
+void web_watch_cooled(struct port_conn *conn); // see struct protocol
+void web_watch_forget(struct web_conn *conn);
 
 #endif

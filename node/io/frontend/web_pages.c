@@ -309,14 +309,27 @@ static void page_open(struct web_conn *conn, const struct http_request *http)
                "no such page: keys are at " KV_PATH "BUCKET/KEY");
 }
 
+static bool is_below(struct slice path, const char *folder)
+{
+    return path.size >= strlen(folder) && memcmp(path.data, folder, strlen(folder)) == 0;
+}
+
+static void watch_open(struct web_conn *conn, const struct http_request *http)
+{
+    if (http->method == HTTP_GET || http->method == HTTP_POST)
+        web_watch_serve(conn, http);
+    else
+        method_refuse(conn, "GET, POST", ERR_METHOD, "a feed allows only GET and POST");
+}
+
 void web_serve(struct web_conn *conn, const struct http_request *request)
 {
-    static const size_t size = sizeof KV_PATH - 1;
-
     if (request->method == HTTP_POST && slice_is(request->path, "/"))
         web_tables_serve(conn, request);
-    else if (request->path.size >= size && memcmp(request->path.data, KV_PATH, size) == 0)
+    else if (is_below(request->path, KV_PATH))
         kv_open(conn, request);
+    else if (is_below(request->path, WATCH_PATH))
+        watch_open(conn, request);
     else
         page_open(conn, request);
 }

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+// Drives a stream of server-sent events (node/http/watch.h). A stream is a series of `changes`
+// requests with the client's identity, so permissions are checked for every page. The next page is
+// requested only when the client has read most of the last one, so a slow reader costs one page.
+#include "node/io/frontend/web.h"
+
+#include "base/check.h"
+#include "base/err.h"
+#include "node/data/feed_text.h"
+#include "node/http/kv.h"
+
+#include <stdlib.h>
+
+enum {
+    CURSOR_MS = 1000, // between two cursors, at least
+    IDLE_MS = 10000   // a cursor is also the keep-alive, and a write detects a closed connection
+};
+
+struct web_watch {
+    struct loop_due due;
+    struct web_conn *conn;
+    struct request request;
+    struct arena arena;   // of the request
+    struct slice token;   // the bearer token, if the client authenticated with one
+    struct buffer cursor; // behind the events that were sent
+    uint64_t cursor_ms;   // when a cursor was last sent; 0: the response has not begun
+    bool owes_cursor;     // events have been sent since
+};
+
+static uint64_t now_ms(void)
+{
+    return loop_now_us() / 1000;
+}
+
+void web_watch_forget(struct web_conn *conn)
+{
+    struct web_watch *watch = conn->watch;
+
+    if (!watch)
+        return;
+    loop_forget(conn->base.port->loop, &watch->due);
+    arena_done(&watch->arena);
+    buffer_done(&watch->cursor);
+    free(watch);
+    conn->watch = NULL;
+}
+
+static void cursor_send(struct web_watch *watch)
+{
+    watch_add_cursor(&watch->conn->web->watch_ids, buffer_slice(&watch->cursor),
+                     stream_output(&watch->conn->base.stream));
+    watch->cursor_ms = now_ms();
+    watch->owes_cursor = false;
+}
+
+// Before the response has begun, an error is its status. Later it is the last event.
+static void watch_fail(struct web_watch *watch, int err, struct slice text)
+{
+    struct web_conn *conn = watch->conn;
+
+    if (watch->cursor_ms) {
+        if (watch->owes_cursor)
+            cursor_send(watch);
+        watch_add_error(err, text, stream_output(&conn->base.stream));
+        stream_finish(&conn->base.stream);
+    } else if (err == ERR_DENIED) {
+        web_deny(conn, text);
+    } else {
+        web_refuse(conn, kv_status(err), err_code(err),
+                   arena_text(&watch->arena, "%.*s", (int)text.size,
+                              text.size ? (const char *)text.data : ""));
+    }
+    web_watch_forget(conn);
+}
+
+static void response_begin(struct web_watch *watch)
+{
+    struct http_response response = {.status = HTTP_STATUS_OK,
+                                     .type = WATCH_TYPE,
+                                     .headers = slice_of_text("X-Accel-Buffering: no\r\n"),
+                                     .is_stream = true};
+
+    web_respond(watch->conn, &response);
+}
+
+static void page_take(struct web_conn *conn, const struct reply *reply)
+{
+    struct web_watch *watch = conn->watch;
+    bool is_first = !watch->cursor_ms;
+
+    if (reply->err && (is_first || !feed_error_is_transient(reply->err))) {
+        watch_fail(watch, reply->err, reply->text);
+        return;
+    }
+    if (is_first && stream_is_over_budget(&conn->base.stream)) {
+        watch_fail(watch, ERR_OVERLOADED, slice_of_text("no memory for the response now"));
+        return;
+    }
+    if (reply->err || stream_is_over_budget(&conn->base.stream)) {
+        port_conn_cool(&conn->base); // and asks for the same page again
+        return;
+    }
+    if (is_first)
+        response_begin(watch);
+    watch_add_events(&reply->feed, stream_output(&conn->base.stream));
+    watch->cursor.size = 0;
+    buffer_add_slice(&watch->cursor, reply->after);
+    watch->owes_cursor |= reply->feed.count > 0 || is_first;
+    if (is_first)
+        cursor_send(watch);
+    loop_soon(conn->base.port->loop, &watch->due);
+}
+
+static void page_ask(struct web_watch *watch)
+{
+    struct port_conn *base = &watch->conn->base;
+    uint64_t interval_ms = watch->owes_cursor ? CURSOR_MS : IDLE_MS;
+    uint64_t passed_ms = now_ms() - watch->cursor_ms;
+    struct event event = {
+        .kind = EVENT_REQUEST, .request = &watch->request, .who = web_who(watch->conn)};
+
+    if (passed_ms >= interval_ms)
+        cursor_send(watch);
+    watch->request.feed.wait_ms =
+        (uint32_t)(passed_ms >= interval_ms ? IDLE_MS : interval_ms - passed_ms);
+    watch->request.after = buffer_slice(&watch->cursor);
+    if (!port_conn_ask(base, &event, 0, false))
+        port_conn_cool(base);
+}
+
+// The node checks a password's validity with each request, but it knows nothing of tokens.
+static bool token_is_valid(const struct web_watch *watch)
+{
+    struct slice name;
+
+    return access_keys_read_token(&watch->conn->base.port->logins->keys, watch->token, &name);
+}
+
+static void watch_continue(struct loop_due *due)
+{
+    struct web_watch *watch = (struct web_watch *)due;
+    struct port_conn *base = &watch->conn->base;
+
+    if (base->stream.closing)
+        return;
+    if (base->port->is_stopping)
+        watch_fail(watch, ERR_SHUTDOWN, slice_of_text("this node is shutting down"));
+    else if (watch->token.size && !token_is_valid(watch))
+        watch_fail(watch, ERR_DENIED, slice_of_text("the bearer token was revoked"));
+    else if (port_conn_is_drained(base))
+        page_ask(watch);
+    else
+        port_conn_cool(base);
+}
+
+void web_watch_cooled(struct port_conn *base)
+{
+    struct web_watch *watch = ((struct web_conn *)base)->watch;
+
+    if (watch)
+        loop_soon(base->port->loop, &watch->due);
+}
+
+void web_watch_serve(struct web_conn *conn, const struct http_request *http)
+{
+    struct web_watch *watch = memory_new(sizeof *watch);
+    struct slice token;
+    const char *why;
+    int status = watch_request(http, &conn->web->watch_ids, &watch->arena, &watch->request, &why);
+
+    watch->due.run = watch_continue;
+    watch->conn = conn;
+    conn->watch = watch;
+    conn->keep_alive = false;
+    if (node_asks_who(conn->base.port->loop->turn.node) &&
+        http_read_bearer(http->headers[HEADER_AUTHORIZATION], &token) == 0)
+        watch->token = arena_copy(&watch->arena, token);
+    if (!status) {
+        web_ask(conn, &watch->request, page_take);
+        return;
+    }
+    web_refuse(conn, status, err_code(status == HTTP_STATUS_GONE ? ERR_GAP : ERR_INVALID), why);
+}
