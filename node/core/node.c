@@ -9,6 +9,7 @@
 #include "node/core/conditional/leftover.h"
 #include "node/core/conditional/task.h"
 #include "node/core/conditional/term.h"
+#include "node/core/feed/source.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
@@ -62,6 +63,7 @@ void node_settings_init(struct node_settings *settings)
                                        .ordered_part_items = 4096,
                                        .slow_us = 100000,
                                        .fold_lives = 6,
+                                       .feeds = true,
                                        .features = FEATURES_ALL,
                                        .build = "",
                                        .durability = "sync"};
@@ -182,6 +184,16 @@ static void name_message(struct node *node, uint64_t from, const struct message 
         damaged_named(node, from, message);
 }
 
+// The message answers a question of one of this node's operations.
+static bool is_answer(enum message_kind kind)
+{
+    return kind == MESSAGE_APPLIED || kind == MESSAGE_OBJECT || kind == MESSAGE_RANGED ||
+           kind == MESSAGE_TALLIED || kind == MESSAGE_FORWARDED || kind == MESSAGE_PREPARED ||
+           kind == MESSAGE_COMMITTED || kind == MESSAGE_PROMISED || kind == MESSAGE_ACCEPTED ||
+           kind == MESSAGE_DECIDED || kind == MESSAGE_ACCESSED || kind == MESSAGE_CONFIRMED ||
+           kind == MESSAGE_FED;
+}
+
 static void message_step(struct node *node, uint64_t from, const struct message *message)
 {
     peer_received(node, from);
@@ -195,19 +207,8 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_CONFIRM:
         replica_read(node, from, message);
         break;
-    case MESSAGE_APPLIED:
-    case MESSAGE_OBJECT:
-    case MESSAGE_RANGED:
-    case MESSAGE_TALLIED:
-    case MESSAGE_FORWARDED:
-    case MESSAGE_PREPARED:
-    case MESSAGE_COMMITTED:
-    case MESSAGE_PROMISED:
-    case MESSAGE_ACCEPTED:
-    case MESSAGE_DECIDED:
-    case MESSAGE_ACCESSED:
-    case MESSAGE_CONFIRMED:
-        op_answered(node, from, message);
+    case MESSAGE_FEED:
+        source_asked(node, from, message);
         break;
     case MESSAGE_LED:
         led_message(node, from, message);
@@ -248,7 +249,10 @@ static void message_step(struct node *node, uint64_t from, const struct message 
         clock_message(node, from, message);
         break;
     default:
-        cluster_message(node, from, message);
+        if (is_answer(message->kind))
+            op_answered(node, from, message);
+        else
+            cluster_message(node, from, message);
         break;
     }
 }

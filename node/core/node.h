@@ -48,8 +48,11 @@ struct node_settings {
     // How long all must have been well before dots of ended lives are adopted: longer than any
     // message or request of such a life can be under way.
     uint64_t repair_cool_down_us;
-    uint64_t slow_us;       // requests that take this long are kept in the slow log; at least 1
-    uint32_t fold_lives;    // so many ended lives in a clock begin a new era; 0: only people do
+    uint64_t slow_us;    // requests that take this long are kept in the slow log; at least 1
+    uint32_t fold_lives; // so many ended lives in a clock begin a new era; 0: only people do
+    // Keeps what the change feed relies on: every repair has a dot, and departures are remembered.
+    // Only tests and simulations without a feed turn it off.
+    bool feeds;
     uint32_t features;      // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;      // kept by reference
     const char *durability; // "sync", "interval=1000"; kept by reference

@@ -14,6 +14,7 @@
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users_request.h"
 #include "node/core/conditional/leader.h"
+#include "node/core/feed/changes.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/relay.h"
@@ -29,6 +30,14 @@
 #include "node/core/types/typed.h"
 
 #include <inttypes.h>
+
+// Feeds that wait for events are in flight, but no load.
+static uint32_t busy_count(const struct node *node)
+{
+    uint32_t waiting = node->counts.feed_waiting;
+
+    return node->client_ops > waiting ? node->client_ops - waiting : 0;
+}
 
 int admission_refusal(struct node *node, const struct origin *origin, const struct request *request,
                       const char **out_text)
@@ -49,7 +58,7 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
                                node->client_ops, node->memory);
         return ERR_OVERLOADED;
     }
-    if (!pace_allows(&node->pace, node->client_ops, request->timeout_ms) &&
+    if (!pace_allows(&node->pace, busy_count(node), request->timeout_ms) &&
         !request->is_continued) {
         *out_text = "this node has more requests in flight than it can answer in time: nothing was "
                     "done; retry with backoff"; // nothing to format: this must cost little
@@ -236,6 +245,8 @@ static void request_dispatch(struct node *node, const struct origin *origin,
         users_request(node, origin, request);
         break;
     case METHOD_CHANGES:
+        changes_request(node, origin, request);
+        break;
     case METHOD_LOGIN: // answered by the driver, which knows the connection
     case METHOD_COUNT:
         reply_error(node, origin, request->method, ERR_METHOD, "no such method");

@@ -306,6 +306,36 @@ bool store_prune(struct store *store, uint32_t shard, const struct clock *known,
 // can fill from them. Those of the others do: the oldest go when the budget is spent.
 uint64_t store_dots_room(const struct store *store);
 
+// ---------------------------------------------------------------- the change log
+
+enum store_change_kind {
+    STORE_CHANGE_KEY,      // the dots were applied to this key
+    STORE_CHANGE_NAMELESS, // to a key whose name this replica does not know
+    STORE_CHANGE_VOID,     // to no key of this shard
+    STORE_CHANGE_FOLD      // `fold` has replaced them
+};
+
+// An entry of the change log; valid only during the call that is given it.
+struct store_change {
+    enum store_change_kind kind;
+    uint32_t shards; // how many there were at the time
+    uint32_t low;    // the low 16 bits of the key's hash; for a fold, the shard
+    struct clock dots;
+    struct run fold;
+    struct slice bucket, key;
+};
+
+struct store_changes {
+    uint64_t from;    // a log position; some earlier entries may be given as well
+    size_t bytes_max; // of the change log to read
+    bool (*take)(void *data, const struct store_change *change); // false: stop before this entry
+    void *data;
+};
+
+// Gives the entries in order, except those that were trimmed or are corrupt. Returns the position
+// at which to continue, which is store_end + 1 after the last entry.
+uint64_t store_changes(struct store *store, const struct store_changes *ask);
+
 // ---------------------------------------------------------------- fill, as the receiver
 //
 //     begin(start clock) ─▶ item, item, ..., pass(upto)  (each page)  ─▶ end: born
@@ -414,6 +444,9 @@ uint64_t store_durable(const struct store *store);
 // The same without that exception.
 uint64_t store_synced(const struct store *store);
 
+// In mode `interval`, asks for a sync before the interval ends.
+void store_sync_soon(struct store *store);
+
 // The end of the last position given out: what is read now depends on nothing behind it.
 uint64_t store_end(const struct store *store);
 
@@ -437,6 +470,7 @@ struct store_totals {
     uint64_t disk_bytes;   // log segments and tree file
     uint64_t log_bytes;    // not yet checkpointed
     uint64_t memory_bytes; // memtables
+    uint64_t feed_bytes;   // of the change log
     uint64_t checkpoints;  // since start
     uint64_t unknown;      // damaged keys not yet rebuilt, and broken blocks
     uint64_t damaged;      // damaged records met since start

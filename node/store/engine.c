@@ -13,6 +13,7 @@
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compact.h"
 #include "node/store/checkpoint/relax.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
 #include "node/store/load.h"
 #include "node/store/read/count.h"
@@ -82,6 +83,7 @@ static void store_free(struct store *store)
     key_set_done(&store->damaged_keys);
     key_set_done(&store->broken);
     index_state_done(store);
+    feed_log_done(store);
     memtable_free(store->active);
     memtable_free(store->frozen);
     extent_pool_drain(&store->extents);
@@ -108,6 +110,7 @@ int store_open(const struct store_settings *settings, struct disk *disk, struct 
     store->tree = tree;
     read_state_init(store);
     index_state_init(store);
+    feed_log_init(store);
     write_state_init(store);
     checkpoint_state_init(store);
     store->active = memtable_new(&store->extents);

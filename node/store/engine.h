@@ -95,6 +95,7 @@ void store_abandon(struct store *store);
 //     DIR/tree/     LMDB
 //     DIR/tree-new/ a copy of it, while that is made
 //     DIR/index/    runs of the index of names; may go at any time
+//     DIR/feed/     the change log; may go at any time
 //     DIR/aside-.../ what was set aside, see aside.h
 //
 // Draws the actor. store_close (or store_abandon) releases everything. ERR_LOCKED: a process runs

@@ -15,6 +15,7 @@
 #include "node/data/hash.h"
 #include "node/store/common/os.h"
 #include "node/store/engine.h"
+#include "node/store/feed/feed_files.h"
 #include "node/store/memory/state.h"
 #include "node/store/tree/tree_lmdb.h"
 #include "node/store/wal/disk_file.h"
@@ -38,6 +39,7 @@ struct place {
     int directory;
     int lock;
     int index; // its folder; -1: there is none
+    struct feed_files *feed;
     struct disk *disk;
     struct tree *tree;
 };
@@ -96,6 +98,8 @@ static void place_release(void *owner)
         place->tree->calls->close(place->tree);
     if (place->disk)
         place->disk->calls->close(place->disk);
+    if (place->feed)
+        place->feed->calls->close(place->feed);
     if (place->index >= 0)
         close(place->index);
     if (place->lock >= 0)
@@ -345,6 +349,8 @@ int engine_open_directory(const struct engine_place *place, const struct store_s
     if (!err)
         index_open_folder(&opening, &own);
     if (!err) {
+        own.feed_files = opening.place->feed =
+            feed_files_open(opening.place->directory, place->no_sync);
         err = store_open(&own, opening.place->disk, opening.place->tree, out, &report);
         if (err == ERR_DAMAGED || err == ERR_IO)
             fail_data(&opening, err, report.error);

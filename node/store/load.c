@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/spool.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/sums.h"
@@ -268,6 +269,8 @@ static int tree_load(struct store *store, struct store_found *found)
     if (!err)
         index_open(store);
     if (!err)
+        feed_log_open(store);
+    if (!err)
         err = spool_load(store);
     if (!err)
         guests_relog(store, found->dots_damaged > 0);
@@ -295,7 +298,7 @@ static int apply_replay(struct store *store, uint64_t position, const struct log
         if (clock_size(&change.dots) > DELTA_DOTS_MAX)
             err = ERR_DAMAGED; // none of ours
         else if (change.damaged)
-            dots_enter(store, &change);
+            dots_enter(store, &change, position);
         else
             change_apply(store, &change, &record->delta, position);
     }
@@ -341,7 +344,7 @@ static int replay(void *data, uint64_t position, const struct log_record *record
         born_apply(store, record->number);
         return 0;
     case LOG_FOLD:
-        return fold_apply(store, record);
+        return fold_apply(store, record, position);
     case LOG_FILL_BEGIN:
         return fill_begin_replay(store, record);
     case LOG_FILL_PASS:

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/store/feed/feed_files.h"
 #include "node/store/index/index.h"
 #include "node/store/tree/tree_memory.h"
 
@@ -258,6 +259,8 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
         out->step_bytes = settings->step_bytes;
     out->dot_log_bytes = settings->dot_log_bytes;
     out->indexed = settings->indexed && rng_below(&host->process_rng, 4) > 0;
+    out->feed_bytes = settings->feed_bytes;
+    out->feed_files = host->feed;
     out->retry_ms = 200;
     out->recount_ms = 10000;
     out->sum_pieces = 1; // few keys: they share blocks
@@ -318,6 +321,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.fold_lives = sim->settings.fold_lives;
+    settings.feeds = sim->settings.feed_bytes > 0;
     settings.siblings_max = sim->settings.siblings_max;
     settings.operations_max = sim->settings.operations_max;
     if (sim->settings.indexed)
@@ -482,6 +486,7 @@ void host_init(struct sim *sim, uint32_t index)
         snprintf(host->member.zone, sizeof host->member.zone, "%s", sim->settings.zones[index]);
     host->disk = disk_memory_new(sim->settings.segment_bytes, rng_u64(&host->disk_rng));
     host->tree = tree_memory_new();
+    host->feed = feed_files_memory(NULL);
     host_place_disk(host, DISK_ROOM);
 }
 
@@ -489,6 +494,9 @@ void host_done(struct host *host)
 {
     host->disk->calls->close(host->disk);
     host->tree->calls->close(host->tree);
+    host->feed->calls->close(host->feed);
+    if (host->image_feed)
+        host->image_feed->calls->close(host->image_feed);
     if (host->image_disk)
         host->image_disk->calls->close(host->image_disk);
     if (host->image_tree)

@@ -124,6 +124,7 @@ struct host {
     char why[STORE_ERROR_SIZE]; // the last start failed
     struct disk *image_disk;    // of host_save
     struct tree *image_tree;
+    struct feed_files *feed, *image_feed; // the change log, and its copy in the image
 };
 
 struct sim {

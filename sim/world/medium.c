@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/store/feed/feed_files.h"
 #include "node/store/tree/tree_memory.h"
 
 #include <inttypes.h>
@@ -119,8 +120,10 @@ static void image_free(struct host *host)
         return;
     host->image_disk->calls->close(host->image_disk);
     host->image_tree->calls->close(host->image_tree);
+    host->image_feed->calls->close(host->image_feed);
     host->image_disk = NULL;
     host->image_tree = NULL;
+    host->image_feed = NULL;
 }
 
 void host_save(struct sim *sim, uint32_t node)
@@ -130,6 +133,7 @@ void host_save(struct sim *sim, uint32_t node)
     image_free(host);
     host->image_disk = disk_memory_clone(host->disk, rng_u64(&host->disk_rng));
     host->image_tree = tree_memory_clone(host->tree);
+    host->image_feed = feed_files_memory(host->feed);
     sim_mark(sim, 'd' << 8 | 'i', node, 0);
     sim_tell(sim, (int)node, "an image of the disk is kept");
 }
@@ -143,6 +147,9 @@ bool host_restore(struct sim *sim, uint32_t node)
         return false;
     host->disk->calls->close(host->disk);
     host->tree->calls->close(host->tree);
+    host->feed->calls->close(host->feed);
+    host->feed = host->image_feed;
+    host->image_feed = NULL;
     host->disk = host->image_disk;
     host->tree = host->image_tree;
     host->image_disk = NULL;
@@ -163,6 +170,8 @@ void host_empty(struct sim *sim, uint32_t node)
     host->tree->calls->close(host->tree);
     host->disk = disk_memory_new(sim->settings.segment_bytes, rng_u64(&host->disk_rng));
     host->tree = tree_memory_new();
+    host->feed->calls->close(host->feed);
+    host->feed = feed_files_memory(NULL);
     host_place_disk(host, DISK_ROOM);
     host->disk_slow = 1;
     host->stalled_until_us = 0;

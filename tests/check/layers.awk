@@ -46,15 +46,15 @@ BEGIN {
     # come last, except for its interface headers, which every subsystem may include.
     subsystems("node/data", ". planner", "")
     subsystems("node/core", "runtime quorum time auth shard topology types conditional repair " \
-               "observe kv admin .", "node event store")
-    subsystems("node/store", "common tree wal memory read index write checkpoint .", "")
+               "observe kv feed admin .", "node event store")
+    subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
     subsystems("node/resp", ". script", "script/api")
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
-    split("time auth topology types conditional repair observe kv admin", with_api, " ")
+    split("time auth topology types conditional repair observe kv feed admin", with_api, " ")
     for (i in with_api)
         public("node/core/" with_api[i], "api")
     # The dispatcher also calls the event handlers that the other headers declare.
@@ -69,6 +69,7 @@ BEGIN {
     public("node/store/wal", "disk disk_file disk_memory log record")
     public("node/store/read", "absence count lookup recount sums walk")
     public("node/store/index", "index")
+    public("node/store/feed", "feed_files feed_log")
     public("node/store/write", "acceptors change fill rebuild registry split strip sweep")
     public("node/store/checkpoint", "checkpoint compact relax spool")
     public("node/io/config", "address command_line known log_text places settings")

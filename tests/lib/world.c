@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/heap.h"
 #include "node/store/engine.h"
+#include "node/store/feed/feed_files.h"
 #include "node/store/tree/tree_memory.h"
 #include "node/store/wal/disk_memory.h"
 #include "node/wire/client.h"
@@ -217,6 +218,8 @@ static void node_up(struct world *world, uint32_t index)
 
     settings.actor = 0xac00 + ++world->lives;
     settings.segment_bytes = SEGMENT_BYTES;
+    settings.feed_bytes = world->settings.feed_bytes;
+    settings.feed_files = node->feed;
     settings.indexed = world->settings.indexed;
     if (world->settings.dot_log_bytes)
         settings.dot_log_bytes = world->settings.dot_log_bytes;
@@ -227,6 +230,7 @@ static void node_up(struct world *world, uint32_t index)
     }
     disk_memory_eager(node->disk, !world->settings.slow_disk);
     node_settings_init(&machine);
+    machine.feeds = world->settings.feed_bytes > 0;
     machine.self = node->member;
     machine.seed = rng_u64(&world->rng);
     if (world->settings.value_size_max)
@@ -277,6 +281,7 @@ struct world *world_new(const struct world_settings *settings)
                  7500 + i);
         node->disk = disk_memory_new(SEGMENT_BYTES, settings->seed + i);
         node->tree = tree_memory_new();
+        node->feed = feed_files_memory(NULL);
         node_up(world, i);
     }
     for (uint32_t i = 0; i < settings->nodes; i++)
@@ -307,6 +312,7 @@ void world_free(struct world *world)
         turn_done(&world->nodes[i].turn);
         world->nodes[i].disk->calls->close(world->nodes[i].disk);
         world->nodes[i].tree->calls->close(world->nodes[i].tree);
+        world->nodes[i].feed->calls->close(world->nodes[i].feed);
     }
     while ((item = heap_first(&world->flights))) {
         heap_remove(&world->flights, item);
@@ -523,6 +529,8 @@ void world_empty_disk(struct world *world, uint32_t node)
     at->tree->calls->close(at->tree);
     at->disk = disk_memory_new(SEGMENT_BYTES, rng_u64(&world->rng));
     at->tree = tree_memory_new();
+    at->feed->calls->close(at->feed);
+    at->feed = feed_files_memory(NULL);
 }
 
 int world_read(struct world *world, uint32_t node, const char *name, struct arena *arena,

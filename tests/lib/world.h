@@ -19,6 +19,7 @@ struct world_node {
     struct member member;
     struct disk *disk;
     struct tree *tree;
+    struct feed_files *feed;
     struct turn turn;       // without node and store: down
     bool tells;             // the others are to hear of its topology
     uint64_t wall_ahead_ms; // its own clock; may be set
@@ -42,6 +43,7 @@ struct world_settings {
     uint64_t calm_us;       // repair_cool_down_us; 0: the default
     uint32_t page_items;    // repair_page_items; 0: the default
     uint32_t shared_items;  // fill_page_items_shared
+    uint64_t feed_bytes;    // of each change log; 0: none, and repairs have no dots
     bool indexed;           // stores have an index of names
     // Sees every message that is sent, also those that a cut loses; may be NULL.
     void (*watch)(void *data, uint32_t from, uint32_t to, const struct message *message);

@@ -9,6 +9,7 @@
 #include "node/core/kv/confirm.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
+#include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
@@ -67,7 +68,9 @@ void replica_apply(struct node *node, uint64_t from, const struct message *messa
     if (!answer.err && era_is_late(node, key.shard, delta))
         answer.err = ERR_AGAIN; // repair may bring it
     if (!answer.err)
-        answer.err = store_apply(node->store, &key, delta, &node->arena, &position);
+        answer.err = !message->op && !delta->dots.count
+                         ? minted_repair(node, &key, delta)
+                         : store_apply(node->store, &key, delta, &node->arena, &position);
     if (answer.err == ERR_DAMAGED)
         rebuild_start(node, &key);
     check_slow(answer.err || clock_covers(store_clock(node->store, key.shard), &delta->dots));

@@ -4,6 +4,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
+#include "node/core/quorum/minted.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
@@ -48,13 +49,12 @@ static void repair_send(struct node *node, struct poll *poll, struct answer *ans
                               .bucket = arena_copy(&node->arena, poll->key.bucket),
                               .key = arena_copy(&node->arena, poll->key.key),
                               .delta = repair_delta(node, merged)};
-    uint64_t position;
 
     answer->repaired = true;
     node->counts.repairs += 1;
     trace(poll, "%s is stale: read repair sent", node_name_of(node, answer->node));
     if (answer->node == node->settings.self.id)
-        store_apply(node->store, &poll->key, &message.delta, &node->arena, &position);
+        (void)minted_repair(node, &poll->key, &message.delta);
     else
         node_send(node, answer->node, &message);
 }
@@ -79,10 +79,9 @@ int own_repair(struct node *node, const struct key *key, const struct object *me
 {
     struct delta delta = repair_delta(node, merged);
     struct store_view own;
-    uint64_t position;
     int err = store_read(node->store, key, &node->arena, &own);
 
     if (err || !answer_behind(node, &own.object, merged))
         return err;
-    return store_apply(node->store, key, &delta, &node->arena, &position);
+    return minted_repair(node, key, &delta);
 }

@@ -19,6 +19,7 @@
 // on, and a comparison of the copies (compare.c) would bring it back everywhere.
 #include "node/core/repair/broken.h"
 
+#include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/compare.h"
 #include "node/core/repair/page.h"
@@ -284,7 +285,6 @@ static void record_merge(struct node *node, const struct page *page, const struc
     const struct page_item *theirs = &nothing;
     struct key key = key_locate_tree(node, ours->tree_key);
     struct delta delta;
-    uint64_t position;
 
     for (uint32_t i = 0; i < page->count; i++) {
         if (memcmp(page->items[i].tree_key, ours->tree_key, TREE_KEY_SIZE) == 0)
@@ -295,7 +295,7 @@ static void record_merge(struct node *node, const struct page *page, const struc
         return;
     key.bucket = ours->bucket;
     key.key = ours->key;
-    if (store_apply(node->store, &key, &delta, &node->arena, &position) == 0)
+    if (minted_repair(node, &key, &delta) == 0)
         node->counts.rebuilt += 1;
 }
 

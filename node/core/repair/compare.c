@@ -7,6 +7,7 @@
 // context equals our clock; otherwise the comparison ends and is tried again in a quieter moment.
 #include "node/core/repair/compare.h"
 
+#include "node/core/quorum/minted.h"
 #include "node/core/repair/page.h"
 #include "node/core/repair/pull.h"
 #include "node/core/repair/state.h"
@@ -81,7 +82,9 @@ static bool still_equal(const struct node *node, const struct page *page)
     return clock_equal(&page->context, store_clock(node->store, page->shard));
 }
 
-static int item_compare(struct node *node, const struct page *page, struct page_item *item)
+// Appends the key to `changed` if it gains a version.
+static int item_compare(struct node *node, const struct page *page, struct page_item *item,
+                        struct buffer *changed)
 {
     struct object united;
     struct store_view view;
@@ -99,19 +102,35 @@ static int item_compare(struct node *node, const struct page *page, struct page_
     if (err || !versions_unite(node, &view.object, &item->object, &united))
         return err;
     node->counts.rebuilt += 1;
-    return store_rebuild(node->store, &key, &united, &position);
+    err = store_rebuild(node->store, &key, &united, &position);
+    if (!err)
+        buffer_add(changed, &key, sizeof key);
+    return err;
+}
+
+// New dots make the clocks differ, so they are issued after the whole page.
+static int page_compare(struct node *node, const struct page *page)
+{
+    struct buffer changed = {0};
+    int err = 0;
+
+    for (uint32_t i = 0; i < page->count && !err; i++)
+        err = item_compare(node, page, &page->items[i], &changed);
+    for (size_t at = 0; at < changed.size; at += sizeof(struct key))
+        minted_state(node, (const void *)(changed.data + at));
+    buffer_done(&changed);
+    return err;
 }
 
 void compare_taken(struct node *node, struct pull *pull, const struct page *page)
 {
-    int err = 0;
+    int err;
 
     if (!still_equal(node, page)) {
         pull_over(node, pull, 0);
         return;
     }
-    for (uint32_t i = 0; i < page->count && !err; i++)
-        err = item_compare(node, page, &page->items[i]);
+    err = page_compare(node, page);
     if (err || !page->has_upto) {
         if (!err)
             node_log(node, LOG_WARNING, "shard %" PRIu32 ": compared with %s key by key",

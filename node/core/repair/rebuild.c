@@ -21,6 +21,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
+#include "node/core/quorum/minted.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/api.h"
@@ -191,12 +192,11 @@ uint64_t rebuild_start(struct node *node, const struct key *key)
 
 static void rebuild_finish(struct node *node, struct poll *poll, const struct object *merged)
 {
-    uint64_t position;
     int err;
 
     // Never a guest's record: it may be of writes that the owners lack.
     check(copy_is_rebuilt(node, poll->key.shard));
-    err = store_rebuild(node->store, &poll->key, merged, &position);
+    err = minted_rebuild(node, &poll->key, merged);
     if (!err)
         node->counts.rebuilt += 1;
     else if (err != ERR_OVERLOADED) // that passes, and it is tried again
@@ -209,9 +209,8 @@ static void rebuild_finish(struct node *node, struct poll *poll, const struct ob
 
 int rebuild_mend(struct node *node, const struct key *key, const struct object *object)
 {
-    uint64_t position;
     uint32_t running;
-    int err = store_rebuild(node->store, key, object, &position);
+    int err = minted_rebuild(node, key, object);
     struct rebuild *rebuild = err ? NULL : rebuild_find(node, key, &running);
 
     if (rebuild)

@@ -104,6 +104,8 @@ enum op_kind {
     OP_ACCESS,           // a change of users or rights goes to all members
     OP_CONFIRM,          // another owner compares its copy with ours, for several gets
     OP_SIZES,            // the members are asked for the sizes of buckets
+    OP_CHANGES,          // a request for a page of the change feed
+    OP_FED,              // an owner's answer to one, which waits for the disk
     OP_POLLS = OP_PARKED // those before are a struct poll
 };
 
@@ -237,6 +239,8 @@ struct node {
     struct latencies latencies;
     struct {
         uint64_t requests, refused, repairs, hedges, rebuilt;
+        uint64_t feed_events, feed_gaps, feed_resyncs;
+        uint32_t feed_waiting; // requests in flight that may wait for events
     } counts;
 
     // The state of each subsystem. Only files in its folder can see the definition.

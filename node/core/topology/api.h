@@ -35,4 +35,7 @@ bool register_remembers(const struct node *node);
 
 uint64_t register_running(const struct node *node); // the operation; 0: none is under way here
 
+// Whether this node has seen the member leave with this disk, after handing over all its writes.
+bool member_has_left(const struct node *node, uint64_t id, uint64_t disk);
+
 #endif

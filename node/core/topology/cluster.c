@@ -36,6 +36,7 @@
 #include "node/core/shard/takeover.h"
 #include "node/core/time/api.h"
 #include "node/core/topology/api.h"
+#include "node/core/topology/left.h"
 #include "node/core/topology/state.h"
 #include "node/data/planner/labels.h"
 
@@ -64,6 +65,7 @@ struct slice cluster_record(struct node *node, const struct topology *topology)
 static void topology_take(struct node *node, struct topology *topology)
 {
     check(!node->topology || topology->epoch > node->topology->epoch); // never back
+    left_note(node, topology);
     topology_free(node->topology);
     node->topology = topology;
     node->topology_digest = topology_digest(topology);

@@ -164,8 +164,11 @@ static bool holds_nothing(const struct node *node)
     return !is_needed(node);
 }
 
+// A leaving member with a new disk first has it recorded, so that feeds learn of the lost one.
 static bool may_leave(const struct node *node)
 {
+    if (node->settings.feeds && disk_is_new(node) && !member_is_dead(node, node->settings.self.id))
+        return false;
     return node->topology->members[node->self].role != ROLE_MEMBER &&
            !topology_owned(node->topology, node->self) && holds_nothing(node);
 }

@@ -375,6 +375,8 @@ const struct option_row settings_table[] = {
      option_size, AT(store.memtable_bytes), NULL, 64 * KIB, 64 * GIB, .rare = true},
     {"index-keys", "yes|no", "Keep a key index, so that listing a bucket does not scan all keys",
      option_word, AT(store.indexed), "yes", .words = switch_words, .rare = true, .later = true},
+    {"feed-max", "SIZE", "Disk space for the change log; with 0, feeds can only take snapshots",
+     option_size, AT(store.feed_bytes), "256M", 0, 1024 * GIB, .later = true},
     {"map-initial", "SIZE", "Initial LMDB map size; it grows automatically", option_size,
      AT(store.map_bytes), "1G", 64 * KIB, 1024 * GIB, .rare = true},
     {0},

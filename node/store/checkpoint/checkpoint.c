@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint_job.h"
 #include "node/store/checkpoint/relax.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/memory/state.h"
 #include "node/store/read/lookup.h"
 #include "node/store/write/acceptors.h"
@@ -200,6 +201,7 @@ void checkpoint_freeze(struct store *store)
     dots_gather(store, load);
     replicas_gather(store, load);
     index_gather(store, &load->index);
+    load->feed = feed_log_gather(store);
     metas_gather(store, load);
     sums_gather(store, load->position, &load->sums);
     checkpoint->sums = store->sums;
@@ -256,7 +258,7 @@ bool checkpoint_due(const struct store *store)
 {
     if (store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store))
         return false;
-    return checkpoint_presses(store) ||
+    return checkpoint_presses(store) || feed_log_presses(store) ||
            (store->checkpoint.requested && checkpoint_is_behind(store)) ||
            store->now_ms >= room_due_ms(store);
 }
@@ -293,6 +295,7 @@ static void position_adopt(struct store *store)
     }
     load->void_count = 0;
     index_written(store, &load->index);
+    feed_log_written(store);
     log_drop(&store->log, store->covered);
 }
 
@@ -352,8 +355,10 @@ static int ended(struct store *store, uint64_t now_ms)
         finish(store);
         return 0;
     }
-    if (err == ERR_DISK_FULL)
+    if (err == ERR_DISK_FULL) {
         index_yield(store);
+        feed_log_yield(store);
+    }
     if (err == ERR_DISK_FULL && !log_release_reserve(&store->log)) {
         store->checkpoint.state = CHECKPOINT_WAITING;
         checkpoint->retry_at_ms = now_ms + store->settings.retry_ms;

@@ -5,6 +5,7 @@
 
 #include "base/err.h"
 #include "node/store/checkpoint/spool.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/wal/record.h"
 
 #include <stdlib.h>
@@ -206,6 +207,7 @@ static int first_step(struct checkpoint *checkpoint)
     int err = voids_purge(checkpoint);
 
     index_write(&load->index);
+    feed_log_write(load->feed);
     if (err)
         return err;
     memtable_sort(load->objects, load->object_count);

@@ -35,6 +35,7 @@ struct checkpoint_load {
     struct buffer records; // of clocks and meta, and the tail of the dot log: see load_begin
     struct sums_load sums;
     struct index_load index;
+    struct feed_log *feed;
     size_t size_at; // in `records`: of the last one, see load_begin
     size_t record_at;
     uint64_t position;

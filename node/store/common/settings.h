@@ -23,6 +23,8 @@ struct store_settings {
     int index_folder;        // for its files; -1: it goes with the process
     bool index_no_sync;      // tests only
     uint32_t sum_pieces;     // in which sums.h keeps its blocks, a power of two up to 256
+    uint64_t feed_bytes;     // bound of the change log; 0: there is none
+    struct feed_files *feed_files; // its files, which outlive the store; NULL only without one
     // For simulations: is told of each delta that was appended to the log. NULL: nobody is.
     void (*watch)(void *data, const struct key *key, const struct delta *delta);
     void *watch_data;

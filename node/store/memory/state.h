@@ -88,6 +88,7 @@ struct store {
 
     struct read_state *reads;
     struct index *index;
+    struct feed_log *feed;
     struct write_state *writes;
     struct checkpointer *checkpointer;
 

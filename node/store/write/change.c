@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
 #include "node/store/read/count.h"
 #include "node/store/read/lookup.h"
@@ -164,7 +165,7 @@ void dots_evict(struct store *store)
     }
 }
 
-void dots_enter(struct store *store, const struct change *change)
+void dots_enter(struct store *store, const struct change *change, uint64_t position)
 {
     struct replica *replica = replica_of(store, change->tree_key);
     uint32_t shard = key_tree_shard(change->tree_key, store->shards);
@@ -182,6 +183,7 @@ void dots_enter(struct store *store, const struct change *change)
     replica->changed = true;
     store->clock_changes += 1;
     replica_log_dots(replica, &store->dot_log, shard, change->tree_key, &change->dots);
+    feed_log_note(store, &change->key, &change->dots, position);
     dots_evict(store);
     check(replica->counter >= own);
     check(replica->dots <= store->dot_log.count);
@@ -208,7 +210,7 @@ void change_apply(struct store *store, struct change *change, const struct delta
 {
     struct object next = change_result(store, change, delta);
 
-    dots_enter(store, change);
+    dots_enter(store, change, position);
     change_put(store, change, &next, position);
 }
 

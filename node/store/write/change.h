@@ -42,8 +42,8 @@ bool context_too_large(const struct store *store, const struct change *change,
 void change_apply(struct store *store, struct change *change, const struct delta *delta,
                   uint64_t position);
 
-// The clock and the dot log gain the change's dots.
-void dots_enter(struct store *store, const struct change *change);
+// The clock, the dot log and the change log gain the change's dots.
+void dots_enter(struct store *store, const struct change *change, uint64_t position);
 
 // The oldest dots go while the log is over its budget, but not those that must not be lost.
 void dots_evict(struct store *store);

@@ -123,7 +123,7 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
 
     check(replica_fill(replica) && is_behind(replica_fill(replica), change->tree_key));
     cursor_set(replica, change->tree_key);
-    dots_enter(store, change);
+    dots_enter(store, change, position);
     if (change->damaged)
         return;
     came_rest(replica, meeting);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/sums.h"
 #include "node/store/write/acceptors.h"
@@ -104,11 +105,12 @@ int store_set_born(struct store *store, uint32_t shard, uint64_t *out_position)
     return 0;
 }
 
-int fold_apply(struct store *store, const struct log_record *record)
+int fold_apply(struct store *store, const struct log_record *record, uint64_t position)
 {
     if (record->number >= store->shards || record->clock.count != 1 ||
         !clock_folded(&record->clock))
         return ERR_DAMAGED;
+    feed_log_note_fold(store, record->number, record->clock.runs[0], position);
     replica_gain(&store->replicas[record->number], &store->dot_log, record->number, &record->clock);
     replica_drop_fills(&store->replicas[record->number]);
     store->clock_changes += 1;
@@ -122,7 +124,7 @@ int store_fold(struct store *store, uint32_t shard, struct run fold, uint64_t *o
 
     check(shard < store->shards && store->replicas[shard].born && era_is_first(fold.actor));
     err = record_append(store, &record, out_position);
-    return err ? err : fold_apply(store, &record);
+    return err ? err : fold_apply(store, &record, *out_position);
 }
 
 static struct meta_value *meta_find(const struct store *store, struct slice name)

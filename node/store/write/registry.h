@@ -12,7 +12,8 @@ void write_state_done(struct store *store);
 // ERR_INVALID: it is no such number, or there are as many already.
 int shards_set(struct store *store, uint32_t shards, uint64_t position);
 void born_apply(struct store *store, uint32_t shard);
-int fold_apply(struct store *store, const struct log_record *record); // ERR_DAMAGED
+// ERR_DAMAGED
+int fold_apply(struct store *store, const struct log_record *record, uint64_t position);
 void erase_apply(struct store *store, uint32_t shard);
 
 // A record of the store's own housekeeping into the log, from the reserve.

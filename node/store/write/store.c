@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/expect.h"
+#include "node/store/feed/feed_log.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/recount.h"
 #include "node/store/write/change.h"
@@ -236,6 +237,11 @@ uint64_t store_synced(const struct store *store)
     return store->log.synced;
 }
 
+void store_sync_soon(struct store *store)
+{
+    store->log.want_sync = true;
+}
+
 uint64_t store_end(const struct store *store)
 {
     return log_end(&store->log);
@@ -248,6 +254,7 @@ void store_totals(const struct store *store, struct store_totals *out)
         .disk_bytes = store->disk->calls->used(store->disk) + store->tree->calls->used(store->tree),
         .log_bytes = log_end(&store->log) - store->covered,
         .memory_bytes = memtable_bytes(store->active),
+        .feed_bytes = feed_log_bytes(store),
         .checkpoints = store->checkpoints,
         .unknown = (uint64_t)key_set_count(&store->damaged_keys) + key_set_count(&store->broken),
         .damaged = store->damaged,

@@ -1,0 +1,570 @@
+// SPDX-License-Identifier: Apache-2.0
+// A request is a series of polls. A poll asks one owner for each shard, and takes further rounds
+// for the shards whose owner could not continue:
+//
+//     poll ─▶ clocks of a quorum, if a mark is due ─▶ round ─▶ round ... ─▶ reply
+//       ▲                                                                │
+//       └──────────────── pause, if there is no event and time is left ◀─┘
+//
+// Only an owner's answer changes the cursor, and it adds the answer's events at the same time, so
+// the request may end at any moment with what it has.
+#include "node/core/feed/changes.h"
+
+#include "node/core/feed/events.h"
+#include "node/core/feed/start.h"
+#include "node/core/feed/steer.h"
+#include "node/core/kv/api.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
+#include "node/core/runtime/reply.h"
+#include "node/core/runtime/send.h"
+
+#include <inttypes.h>
+
+enum {
+    PAUSE_US_MIN = 5000,
+    PAUSE_US_MAX = 100000,
+    YIELD_US = 100,     // between polls that have more to read: other requests run meanwhile
+    GOAL_AGE_MS = 5000, // after which a mark that no owner's changes reach is given up
+    ROUNDS_MAX = 200,   // the number of a round has 8 bits, and must not fit a late answer
+    GAP_SHARDS_SHOWN = 8,
+    PLACE_COST = 512, // bytes: not sizeof, so that every build decides the same
+    WAITING_SHARE = 2 // waiting requests may take this part of those in flight
+};
+
+enum phase { PHASE_PAUSE, PHASE_CLOCKS, PHASE_CHANGES };
+
+struct changes {
+    struct op op;
+    struct request request; // without the cursor
+    enum conflict_rule rule;
+    struct arena arena;
+    struct cursor cursor;
+    struct steer *steers; // by shard
+    struct events events;
+    enum phase phase;
+    uint64_t epoch;       // of the topology that this poll uses
+    struct table awaited; // the owners that have not answered in this round
+    uint64_t asked_ms;    // PHASE_CLOCKS
+    uint64_t wait_end_us;
+    uint64_t pause_us;
+    bool has_failed_clocks; // a quorum has not answered; it is not asked again in this request
+};
+
+static uint32_t keys_left(const struct changes *changes)
+{
+    return changes->request.items_max - changes->events.keys;
+}
+
+static bool all_have(const struct cursor *cursor, enum cursor_state least)
+{
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        if (cursor->places[shard].state && cursor->places[shard].state < least)
+            return false;
+    }
+    return true;
+}
+
+// ---- marks --------------------------------------------------------------------------------------
+
+static void goal_drop(struct cursor *cursor)
+{
+    cursor->goal_ms = 0;
+    for (uint32_t shard = 0; shard < cursor->shards; shard++)
+        cursor->places[shard].goal.count = 0;
+}
+
+static bool goal_is_met(const struct cursor *cursor)
+{
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        if (!clock_covers(&cursor->places[shard].done, &cursor->places[shard].goal))
+            return false;
+    }
+    return cursor->goal_ms && all_have(cursor, CURSOR_LOG);
+}
+
+// An owner that has nothing more, and still lacks the goal after seconds, may be cut off from the
+// others. The goal may also name a write whose only replica is down.
+static void goal_review(const struct node *node, struct changes *changes)
+{
+    struct cursor *cursor = &changes->cursor;
+    bool is_stuck = false;
+
+    if (!cursor->goal_ms || node->wall_ms - cursor->goal_ms < GOAL_AGE_MS)
+        return;
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        const struct cursor_place *place = &cursor->places[shard];
+
+        changes->steers[shard].wants_change =
+            clock_covers(&place->done, &place->shown) && !clock_covers(&place->done, &place->goal);
+        is_stuck |= changes->steers[shard].wants_change;
+    }
+    if (is_stuck)
+        goal_drop(cursor);
+}
+
+static bool mark_is_due(const struct node *node, const struct changes *changes)
+{
+    const struct cursor *cursor = &changes->cursor;
+    uint32_t every_ms = changes->request.feed.mark_ms;
+
+    return every_ms && !cursor->goal_ms && !changes->has_failed_clocks &&
+           (every_ms == 1 || node->wall_ms - cursor->marked_ms >= every_ms) &&
+           all_have(cursor, CURSOR_LOG);
+}
+
+static bool has_quorum(const struct node *node, const struct steer *steer)
+{
+    return __builtin_popcount(steer->clocks) >= level_resolve(LEVEL_QUORUM, replicas_count(node));
+}
+
+static bool all_have_quorum(const struct node *node, const struct changes *changes)
+{
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        if (changes->cursor.places[shard].state && !has_quorum(node, &changes->steers[shard]))
+            return false;
+    }
+    return true;
+}
+
+// ---- the reply ----------------------------------------------------------------------------------
+
+static bool has_more(const struct changes *changes)
+{
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        if (changes->steers[shard].has_more)
+            return true;
+    }
+    return false;
+}
+
+static void changes_fail(struct node *node, struct changes *changes, int err, const char *text)
+{
+    reply_error(node, &changes->op.origin, METHOD_CHANGES, err, text);
+    op_end(node, &changes->op);
+}
+
+static void changes_reply(struct node *node, struct op *op)
+{
+    struct changes *changes = (struct changes *)op;
+    const struct request *request = &changes->request;
+    struct cursor *cursor = &changes->cursor;
+    struct reply *reply = reply_new(node, METHOD_CHANGES);
+
+    if (!all_have(cursor, CURSOR_NEW)) {
+        changes_fail(node, changes, ERR_UNAVAILABLE,
+                     "changes: a feed from now needs an owner of every shard, and some did not "
+                     "answer: retry");
+        return;
+    }
+    reply->feed = events_show(node, &changes->events, request->feed.raw || !request->bucket.size,
+                              changes->rule);
+    if (request->feed.mark_ms && goal_is_met(cursor)) {
+        reply->feed.events[reply->feed.count++] =
+            (struct feed_event){.kind = FEED_MARK, .time_ms = cursor->goal_ms};
+        cursor->marked_ms = cursor->goal_ms;
+        cursor->goal_ms = 0;
+    }
+    if (!cursor->goal_ms)
+        goal_drop(cursor);
+    node->scratch.size = 0;
+    cursor_encode(cursor, &node->scratch);
+    reply->after = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    reply->more = has_more(changes);
+    node->counts.feed_events += reply->feed.count;
+    reply_send(node, &op->origin, reply);
+    op_end(node, op);
+}
+
+static void poll_pause(struct node *node, struct changes *changes, uint64_t pause_us)
+{
+    changes->phase = PHASE_PAUSE;
+    op_look_at(node, &changes->op, node->now_us + pause_us);
+}
+
+static void poll_finish(struct node *node, struct changes *changes)
+{
+    uint64_t left_us =
+        changes->wait_end_us > node->now_us ? changes->wait_end_us - node->now_us : 0;
+    bool has_news = changes->events.count > 0 ||
+                    (changes->request.feed.mark_ms && goal_is_met(&changes->cursor));
+    uint64_t pause_us = has_more(changes) ? YIELD_US : changes->pause_us;
+
+    if (!all_have(&changes->cursor, CURSOR_NEW)) { // ends at the deadline
+        poll_pause(node, changes, PAUSE_US_MAX);
+    } else if (has_news || !left_us || node->draining || changes->op.round >= ROUNDS_MAX) {
+        changes_reply(node, &changes->op);
+    } else {
+        poll_pause(node, changes, pause_us < left_us ? pause_us : left_us);
+        changes->pause_us = 2 * pause_us < PAUSE_US_MAX ? 2 * changes->pause_us : PAUSE_US_MAX;
+    }
+}
+
+// ---- choosing owners ----------------------------------------------------------------------------
+
+struct trouble {
+    enum steer_verdict verdict; // of the first shard
+    enum feed_reason reason;
+    uint32_t count;
+    const char *shards;
+};
+
+static void trouble_add(struct node *node, struct trouble *trouble, uint32_t shard,
+                        enum steer_verdict verdict, enum feed_reason reason)
+{
+    if (!trouble->count || (verdict == STEER_GAP && trouble->verdict != STEER_GAP))
+        *trouble = (struct trouble){verdict, reason, 0, ""};
+    if (verdict != trouble->verdict || reason != trouble->reason)
+        return;
+    trouble->count += 1;
+    if (trouble->count <= GAP_SHARDS_SHOWN)
+        trouble->shards = arena_text(&node->arena, "%s%s%" PRIu32, trouble->shards,
+                                     trouble->count > 1 ? ", " : "", shard);
+}
+
+static void trouble_reply(struct node *node, struct changes *changes, const struct trouble *trouble)
+{
+    static const char *const causes[] = {
+        [FEED_TRIMMED] = "no owner's change log has all the changes since this cursor",
+        [FEED_LOST] = "the disk that served the last page is lost",
+        [FEED_UNREACHABLE] = "only an unreachable owner could continue from this cursor"};
+    const char *shards = arena_text(
+        &node->arena, "shard%s %s%s", trouble->count > 1 ? "s" : "", trouble->shards,
+        trouble->count > GAP_SHARDS_SHOWN
+            ? arena_text(&node->arena, " and %" PRIu32 " more", trouble->count - GAP_SHARDS_SHOWN)
+            : "");
+
+    node->counts.feed_gaps += trouble->verdict == STEER_GAP;
+    if (trouble->verdict == STEER_GAP)
+        changes_fail(node, changes, ERR_GAP,
+                     arena_text(&node->arena, "%s: %s (%s): resync to receive the keys again",
+                                feed_reason_names[trouble->reason], causes[trouble->reason],
+                                shards));
+    else
+        changes_fail(
+            node, changes, trouble->verdict == STEER_DAMAGED ? ERR_DAMAGED : ERR_UNAVAILABLE,
+            arena_text(&node->arena,
+                       "changes: no owner has been able to continue %s for 10 s%s: retry "
+                       "with the same cursor",
+                       shards,
+                       trouble->verdict == STEER_DAMAGED ? ", because of corrupt records" : ""));
+}
+
+static void shard_resync(struct node *node, struct changes *changes, struct steer *steer,
+                         enum feed_reason reason)
+{
+    *steer->place = cursor_place_in(&changes->arena, CURSOR_NEW);
+    steer->place->reason = reason;
+    *steer = (struct steer){steer->shard, steer->place, .refused = steer->refused};
+    changes->cursor.goal_ms = 0;
+    node->counts.feed_resyncs += 1;
+}
+
+static void shard_assign(struct node *node, struct changes *changes, struct steer *steer,
+                         struct trouble *trouble)
+{
+    while (!steer->is_settled && !(steer->asked = steer_choose(node, steer))) {
+        enum feed_reason reason;
+        enum steer_verdict verdict = steer_judge(node, steer, &reason);
+
+        if (verdict == STEER_GAP && changes->request.feed.resync &&
+            steer->place->state >= CURSOR_SCAN) {
+            shard_resync(node, changes, steer, reason);
+            continue;
+        }
+        if (verdict != STEER_WAIT)
+            trouble_add(node, trouble, steer->shard, verdict, reason);
+        steer->is_settled = true;
+    }
+}
+
+// ---- asking -------------------------------------------------------------------------------------
+
+// Sends the question with the shards that are meant for this member.
+static void member_ask(struct node *node, struct changes *changes, uint64_t member,
+                       struct feed_ask *ask)
+{
+    struct message message = {.kind = MESSAGE_FEED, .op = op_asking(&changes->op)};
+
+    ask->count = 0;
+    for (uint32_t shard = 0; shard < ask->shards; shard++) {
+        const struct steer *steer = &changes->steers[shard];
+
+        if (!ask->wants_clocks && steer->asked == member)
+            ask->list[ask->count++] = (struct feed_shard){shard, .place = *steer->place};
+        else if (ask->wants_clocks && steer->place->state && owner_rank(node, shard, member) >= 0)
+            ask->list[ask->count++] = (struct feed_shard){.shard = shard};
+    }
+    node->scratch.size = 0;
+    feed_ask_encode(ask, &node->scratch);
+    message.record = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    node_send(node, member, &message);
+}
+
+// Asks the awaited members, which share the page equally. Half of the timeout is left for others.
+static void members_ask(struct node *node, struct changes *changes, enum phase phase)
+{
+    struct cursor *cursor = &changes->cursor;
+    uint32_t left = (uint32_t)changes->awaited.count, keys = keys_left(changes);
+    uint32_t first = (uint32_t)rng_below(&node->rng, members_count(node));
+    size_t bytes = changes->events.bytes.size;
+    struct feed_ask ask = {
+        .wants_clocks = phase == PHASE_CLOCKS,
+        .epoch = phase == PHASE_CLOCKS ? changes->epoch : cursor->epoch,
+        .shards = cursor->shards,
+        .bucket = changes->request.bucket,
+        .prefix = changes->request.prefix,
+        .bytes_max = bytes < SCAN_BYTES_MAX ? (uint32_t)(SCAN_BYTES_MAX - bytes) / left + 1 : 0,
+        .list = arena_alloc(&node->arena, cursor->shards * sizeof *ask.list)};
+
+    changes->phase = phase;
+    changes->op.round += 1;
+    for (uint32_t i = 0; left > 0 && i < members_count(node); i++) {
+        uint64_t member = member_at(node, (first + i) % members_count(node));
+
+        if (!table_find(&changes->awaited, member))
+            continue;
+        ask.keys_max = keys / left--;
+        keys -= ask.keys_max;
+        member_ask(node, changes, member, &ask);
+    }
+    op_look_at(node, &changes->op,
+               node->now_us +
+                   (uint64_t)changes->request.timeout_ms * (phase == PHASE_CLOCKS ? 250 : 500));
+}
+
+static void round_begin(struct node *node, struct changes *changes)
+{
+    struct trouble trouble = {0};
+
+    table_done(&changes->awaited);
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        struct steer *steer = &changes->steers[shard];
+
+        shard_assign(node, changes, steer, &trouble);
+        if (steer->asked)
+            table_set(&changes->awaited, steer->asked, changes);
+    }
+    if (trouble.count)
+        trouble_reply(node, changes, &trouble);
+    else if (changes->awaited.count)
+        members_ask(node, changes, PHASE_CHANGES);
+    else
+        poll_finish(node, changes);
+}
+
+static void steers_reset(struct node *node, struct changes *changes)
+{
+    struct cursor *cursor = &changes->cursor;
+
+    if (!changes->steers || cursor->shards < node->topology->shards) {
+        cursor_double(cursor, node->topology->shards, &changes->arena);
+        changes->steers = arena_alloc(&changes->arena, cursor->shards * sizeof *changes->steers);
+        op_account(node, &changes->op, (size_t)cursor->shards * PLACE_COST);
+    }
+    for (uint32_t shard = 0; shard < cursor->shards; shard++)
+        changes->steers[shard] = (struct steer){shard, &cursor->places[shard],
+                                                .is_settled = !cursor->places[shard].state};
+}
+
+static void poll_start(struct node *node, struct changes *changes)
+{
+    changes->epoch = node->topology->epoch;
+    steers_reset(node, changes);
+    goal_review(node, changes);
+    table_done(&changes->awaited);
+    if (!mark_is_due(node, changes)) {
+        round_begin(node, changes);
+        return;
+    }
+    goal_drop(&changes->cursor);
+    changes->asked_ms = node->wall_ms;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (steer_reaches(node, member_at(node, i)))
+            table_set(&changes->awaited, member_at(node, i), changes);
+    }
+    if (changes->awaited.count)
+        members_ask(node, changes, PHASE_CLOCKS);
+    else
+        round_begin(node, changes);
+}
+
+// ---- answers ------------------------------------------------------------------------------------
+
+static void round_end(struct node *node, struct changes *changes)
+{
+    if (changes->phase == PHASE_CLOCKS && all_have_quorum(node, changes))
+        changes->cursor.goal_ms = changes->asked_ms;
+    else if (changes->phase == PHASE_CLOCKS)
+        changes->has_failed_clocks = changes->awaited.count > 0;
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        if (changes->steers[shard].asked)
+            steer_take(node, &changes->steers[shard], NULL);
+    }
+    round_begin(node, changes);
+}
+
+static void clocks_take(const struct node *node, struct changes *changes, uint64_t from,
+                        const struct feed_ask *answer)
+{
+    for (const struct feed_shard *at = answer->list; at < answer->list + answer->count; at++) {
+        struct steer *steer = &changes->steers[at->shard];
+        int rank = owner_rank(node, at->shard, from);
+
+        if (at->outcome != FED_CURRENT || rank < 0 || has_quorum(node, steer))
+            continue;
+        steer->clocks |= (uint8_t)(1U << rank);
+        if (!clock_covers(&steer->place->done, &at->place.done))
+            clock_join(&steer->place->goal, &at->place.done);
+    }
+}
+
+static void changes_take(struct node *node, struct changes *changes, uint64_t from,
+                         const struct feed_ask *answer)
+{
+    for (const struct feed_shard *at = answer->list; at < answer->list + answer->count; at++) {
+        if (changes->steers[at->shard].asked != from ||
+            (at->outcome <= FED_UNNAMED && at->place.state < CURSOR_NEW))
+            return;
+    }
+    if (events_append(node, &changes->events, answer->events, keys_left(changes)))
+        return;
+    op_account(node, &changes->op, answer->events.size);
+    if (answer->epoch > changes->cursor.epoch)
+        changes->cursor.epoch = answer->epoch;
+    for (uint32_t i = 0; i < answer->count; i++)
+        steer_take(node, &changes->steers[answer->list[i].shard], &answer->list[i]);
+}
+
+// Ranks and shards are those of one topology, so a new one begins a new poll.
+static bool poll_is_outdated(struct node *node, struct changes *changes)
+{
+    if (changes->epoch == node->topology->epoch)
+        return false;
+    poll_pause(node, changes, YIELD_US);
+    return true;
+}
+
+static void changes_peer_gone(struct node *node, struct op *op, uint64_t peer)
+{
+    struct changes *changes = (struct changes *)op;
+
+    if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
+        !table_remove(&changes->awaited, peer))
+        return;
+    if (!changes->awaited.count ||
+        (changes->phase == PHASE_CLOCKS && all_have_quorum(node, changes)))
+        round_end(node, changes);
+}
+
+static void changes_answered(struct node *node, struct op *op, uint64_t from,
+                             const struct message *message)
+{
+    struct changes *changes = (struct changes *)op;
+    struct feed_ask answer;
+
+    if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
+        !table_find(&changes->awaited, from))
+        return;
+    if (!message->err && !feed_ask_decode(message->record, &node->arena, &answer) &&
+        answer.shards == changes->cursor.shards &&
+        answer.wants_clocks == (changes->phase == PHASE_CLOCKS)) {
+        if (answer.wants_clocks)
+            clocks_take(node, changes, from, &answer);
+        else
+            changes_take(node, changes, from, &answer);
+    }
+    changes_peer_gone(node, op, from);
+}
+
+static void changes_look(struct node *node, struct op *op)
+{
+    struct changes *changes = (struct changes *)op;
+
+    if (op->origin.kind == ORIGIN_NONE) {
+        op_end(node, op);
+    } else if (changes->phase == PHASE_PAUSE) {
+        op->origin.since_us = node->now_us; // waiting for events does not make a request slow
+        poll_start(node, changes);
+    } else if (!poll_is_outdated(node, changes)) {
+        round_end(node, changes);
+    }
+}
+
+static void changes_done(struct node *node, struct op *op)
+{
+    struct changes *changes = (struct changes *)op;
+
+    node->counts.feed_waiting -= changes->request.feed.wait_ms > 0;
+    arena_done(&changes->arena);
+    buffer_done(&changes->events.bytes);
+    table_done(&changes->awaited);
+}
+
+static const struct op_form changes_form = {
+    .kind = OP_CHANGES,
+    .size = sizeof(struct changes),
+    .done = changes_done,
+    .answers = {MESSAGE_FED},
+    .answered = changes_answered,
+    .peer_gone = changes_peer_gone,
+    .look = changes_look,
+    .timed_out = changes_reply,
+};
+
+// ---- the request --------------------------------------------------------------------------------
+
+static void changes_begin(struct node *node, const struct origin *origin,
+                          const struct request *request, enum conflict_rule rule)
+{
+    struct request kept = *request;
+    struct changes *changes;
+    const char *text;
+    int err;
+
+    kept.after = (struct slice){0};
+    if (!kept.items_max || kept.items_max > SCAN_ITEMS_MAX)
+        kept.items_max = SCAN_ITEMS_MAX;
+    if (!request->after.size) // the client must get its first cursor at once
+        kept.feed.wait_ms = 0;
+    changes = (struct changes *)op_new(node, &changes_form, origin, METHOD_CHANGES,
+                                       kept.feed.wait_ms + kept.timeout_ms);
+    changes->request = op_copy_request(node, &changes->op, &kept);
+    changes->rule = rule;
+    changes->wait_end_us = node->now_us + (uint64_t)kept.feed.wait_ms * 1000;
+    changes->pause_us = PAUSE_US_MIN;
+    node->counts.feed_waiting += kept.feed.wait_ms > 0;
+    err = start_cursor(node, request, &changes->arena, &changes->cursor, &text);
+    op_account(node, &changes->op, changes->arena.total);
+    if (err)
+        changes_fail(node, changes, err, text);
+    else
+        poll_start(node, changes);
+}
+
+void changes_request(struct node *node, const struct origin *origin, const struct request *request)
+{
+    struct bucket_properties properties = bucket_properties_default;
+    const char *text;
+    uint64_t waits_for;
+    int err = start_refusal(node, request, &text);
+
+    if (!err && request->feed.wait_ms &&
+        node->counts.feed_waiting * WAITING_SHARE >= node->settings.operations_max) {
+        err = ERR_OVERLOADED;
+        text = "changes: too many consumers are waiting on this node: use another node";
+    }
+    if (!err && request->bucket.size && !request->feed.raw && !bucket_is_typed(request->bucket)) {
+        err = bucket_lookup(node, request->bucket, &properties, &waits_for);
+        text = "changes: the bucket's properties cannot be read: retry";
+        if (err == ERR_AGAIN) {
+            park_request(node, origin, request, waits_for);
+            return;
+        }
+    }
+    if (err)
+        reply_error(node, origin, METHOD_CHANGES, err, text);
+    else
+        changes_begin(node, origin, request, properties.conflict);
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+// One pass over the change log serves all shards of a question. Clocks decide what is missing, and
+// the log only supplies names. The rule numbers are those of docs/internals/feed.md.
+#include "node/core/feed/follow.h"
+
+#include "node/core/runtime/owners.h"
+
+enum {
+    LOG_BYTES = 1 << 20,               // read for one question
+    DONE_RUNS_MAX = CLOCK_RUNS_MAX / 4 // a cursor must stay decodable
+};
+
+struct following {
+    struct giving *giving;
+    uint32_t keys_max;
+    struct feed_shard **lagging; // by shard; NULL: nothing is missing, or it was not asked for
+    struct table given;          // the high halves of the hashes of the keys in this answer
+    struct clock missing;
+};
+
+enum delivery { DELIVERED, WITHHELD, NO_ROOM };
+
+// Rule 1: a dot is delivered only with the current state of its key. A read that fails, also for
+// lack of a proof of absence, is never a delete.
+static enum delivery key_deliver(struct following *following, struct cursor_place *place,
+                                 const struct store_change *change)
+{
+    struct giving *giving = following->giving;
+    struct node *node = giving->node;
+    struct store_view view;
+    struct key key;
+    int err;
+
+    if (!giving_wants(giving, change->bucket, change->key))
+        return DELIVERED;
+    if (key_locate(node, change->bucket, change->key, &key))
+        return WITHHELD;
+    if (table_find(&following->given, key.high))
+        return DELIVERED;
+    if (!giving_has_room(giving, following->keys_max))
+        return NO_ROOM;
+    err = store_read(node->store, &key, &node->arena, &view);
+    place->is_damaged |= err == ERR_DAMAGED;
+    if (err)
+        return WITHHELD;
+    giving_add(giving, &key, &view.object);
+    table_set(&following->given, key.high, following);
+    return DELIVERED;
+}
+
+// Returns false if the answer is full.
+static bool shard_take(struct following *following, struct feed_shard *shard,
+                       const struct store_change *change)
+{
+    struct cursor_place *place = &shard->place;
+    enum delivery delivery = DELIVERED;
+
+    if (change->kind == STORE_CHANGE_FOLD) { // rule 5
+        if (clock_covers(&place->done, &change->dots) &&
+            clock_folded(&place->shown) >= change->fold.actor)
+            clock_add_run(&place->done, change->fold);
+        return true;
+    }
+    if (clock_covers(&place->done, &change->dots) || place->done.count >= DONE_RUNS_MAX)
+        return true;
+    clock_copy(&following->missing, &change->dots);
+    if (!clock_covers(&place->shown, &following->missing)) // the replica was erased since
+        clock_intersect(&following->missing, &place->shown);
+    if ((change->low & (following->giving->ask.shards - 1)) == shard->shard) {
+        if (change->kind == STORE_CHANGE_KEY)
+            delivery = key_deliver(following, place, change);
+        else if (change->kind == STORE_CHANGE_NAMELESS)
+            delivery = WITHHELD;
+    }
+    if (delivery == DELIVERED)
+        clock_join(&place->done, &following->missing);
+    return delivery != NO_ROOM;
+}
+
+// Rule 4: an entry counts for all shards that descend from the one that it was written for.
+static bool change_take(void *data, const struct store_change *change)
+{
+    struct following *following = data;
+
+    for (uint32_t shard = change->low & (change->shards - 1); shard < following->giving->ask.shards;
+         shard += change->shards) {
+        if (following->lagging[shard] && !shard_take(following, following->lagging[shard], change))
+            return false;
+    }
+    return true;
+}
+
+static void due_clear(struct cursor_place *place)
+{
+    place->due.count = 0;
+    place->due_end = 0;
+    place->tried = 0;
+    place->is_damaged = false;
+}
+
+// A consumer that never reaches the end of the log must still find out what it has missed, so the
+// test is against `due`, which was the clock when the log ended at `due_end`.
+static void shard_settle(struct feed_shard *shard, uint64_t reached, uint64_t end)
+{
+    struct cursor_place *place = &shard->place;
+
+    place->hint = reached > place->hint ? reached : place->hint;
+    if (clock_covers(&place->done, &place->due)) {
+        due_clear(place);
+        if (!clock_covers(&place->done, &place->shown)) {
+            clock_copy(&place->due, &place->shown);
+            place->due_end = end;
+        }
+    }
+    if (!place->due.count) {
+        place->hint = end;
+    } else if (place->hint < place->due_end) {
+        shard->outcome = FED_MORE;
+    } else {
+        shard->outcome = FED_UNNAMED;
+        place->hint = place->due_end = 0;
+    }
+}
+
+void follow_log(struct giving *giving, uint32_t keys_max)
+{
+    struct node *node = giving->node;
+    struct following following = {giving, keys_max, .missing = clock_in(&node->arena)};
+    struct store_changes changes = {UINT64_MAX, LOG_BYTES, change_take, &following};
+    uint64_t end = store_end(node->store) + 1, reached = end;
+
+    following.lagging = arena_new(&node->arena, giving->ask.shards * sizeof(struct feed_shard *));
+    for (uint32_t i = 0; i < giving->ask.count; i++) {
+        struct feed_shard *shard = &giving->ask.list[i];
+        struct cursor_place *place = &shard->place;
+
+        if (place->state != CURSOR_LOG || shard->outcome != FED_CURRENT)
+            continue;
+        if (clock_covers(&place->done, &place->shown)) {
+            due_clear(place);
+            place->hint = end;
+            continue;
+        }
+        if (!place->due_end || place->due_end > end)
+            place->due_end = end;
+        following.lagging[shard->shard] = shard;
+        changes.from = place->hint < changes.from ? place->hint : changes.from;
+    }
+    if (changes.from < end)
+        reached = store_changes(node->store, &changes);
+    for (uint32_t i = 0; i < giving->ask.count; i++) {
+        if (following.lagging[giving->ask.list[i].shard])
+            shard_settle(&giving->ask.list[i], reached, end);
+    }
+    table_done(&following.given);
+}

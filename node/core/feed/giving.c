@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/feed/giving.h"
+
+#include "node/core/quorum/answer.h"
+
+// Versions count for more than their bytes, so that a reply has a bounded number of them.
+enum { VERSION_BYTES = 64 };
+
+bool giving_wants(const struct giving *giving, struct slice bucket, struct slice key)
+{
+    const struct feed_ask *ask = &giving->ask;
+    struct slice name;
+
+    if (!ask->bucket.size)
+        return true;
+    if (!slice_equal(bucket, ask->bucket))
+        return false;
+    name = group_name(bucket, key);
+    return name.size >= ask->prefix.size &&
+           slice_equal(slice_of(name.data, ask->prefix.size), ask->prefix);
+}
+
+bool giving_has_room(const struct giving *giving, uint32_t keys_max)
+{
+    return giving->keys < keys_max && giving->bytes < giving->ask.bytes_max;
+}
+
+void giving_add(struct giving *giving, const struct key *key, const struct object *stored)
+{
+    struct feed_record record = {{.kind = FEED_PUT, .bucket = key->bucket, .key = key->key},
+                                 object_seen(giving->node, key->shard, stored)};
+    size_t before = giving->events.size;
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
+    record.event.hash = feed_hash(tree_key);
+    feed_record_encode(&record, &giving->events);
+    giving->keys += 1;
+    giving->bytes += giving->events.size - before + (size_t)stored->count * VERSION_BYTES;
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// An owner's answer to a feed, while it is being built.
+#ifndef NODE_CORE_FEED_GIVING_H
+#define NODE_CORE_FEED_GIVING_H
+
+#include "node/core/runtime/machine.h"
+#include "node/data/feed_ask.h"
+
+struct giving {
+    struct node *node;
+    struct feed_ask ask; // its places and outcomes become those of the answer
+    struct buffer events;
+    uint32_t keys;
+    size_t bytes;
+};
+
+// Whether the feed's bucket and prefix select this key.
+bool giving_wants(const struct giving *giving, struct slice bucket, struct slice key);
+
+// Whether another key fits, if `keys_max` may be added in all.
+bool giving_has_room(const struct giving *giving, uint32_t keys_max);
+
+// Adds a key with its stored object.
+void giving_add(struct giving *giving, const struct key *key, const struct object *stored);
+
+#endif

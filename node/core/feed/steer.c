@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// A shard stays with the owner that served its last page, because that owner certainly covers
+// `shown` and the cursor has a position in its log. When that owner cannot name a dot, the shard
+// waits for the others; asking the first one again would keep `shown` ahead of their clocks.
+#include "node/core/feed/steer.h"
+
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+
+enum {
+    STALL_MS = 10000,       // after which an unreachable owner is no longer waited for
+    STALL_BEHIND_MS = 60000 // the same for owners that are reachable but do not catch up
+};
+
+bool steer_reaches(const struct node *node, uint64_t member)
+{
+    return member == node->settings.self.id ||
+           (node_reachable(node, member) && peer_has(node, member, FEATURE_0_3));
+}
+
+static int preference(const struct node *node, const struct steer *steer, uint64_t owner)
+{
+    if (owner == steer->place->member)
+        return steer->wants_change ? 1 : 4;
+    return owner == node->settings.self.id ? 3 : 2;
+}
+
+uint64_t steer_choose(const struct node *node, struct steer *steer)
+{
+    struct cursor_place *place = steer->place;
+    uint64_t owners[REPLICAS_MAX], best = 0;
+    uint32_t count = owners_list(node, steer->shard, owners);
+    unsigned passed = steer->refused | steer->behind | steer->damaged | steer->strangers;
+
+    if (place->generation != owners_generation(node, steer->shard))
+        place->tried = 0;
+    for (uint32_t rank = 0; rank < count && !steer->is_lost; rank++) {
+        uint64_t owner = owners[rank];
+
+        if ((passed | place->tried) >> rank & 1 || member_is_dead(node, owner))
+            continue;
+        if (!steer_reaches(node, owner))
+            steer->refused |= (uint8_t)(1U << rank);
+        else if (!best || preference(node, steer, owner) > preference(node, steer, best))
+            best = owner;
+    }
+    return best;
+}
+
+void steer_take(const struct node *node, struct steer *steer, const struct feed_shard *answer)
+{
+    enum feed_outcome outcome = answer ? answer->outcome : FED_REFUSED;
+    uint8_t bit = (uint8_t)(1U << owner_rank(node, steer->shard, steer->asked));
+
+    steer->asked = 0;
+    if (answer && outcome <= FED_UNNAMED)
+        cursor_place_copy(steer->place, &answer->place);
+    switch (outcome) {
+    case FED_CURRENT:
+    case FED_MORE:
+        steer->place->stalled_ms = 0;
+        steer->has_more = outcome == FED_MORE;
+        steer->is_settled = true;
+        break;
+    case FED_UNNAMED:
+        steer->place->tried |= bit;
+        steer->place->generation = owners_generation(node, steer->shard);
+        break;
+    case FED_BEHIND:
+        steer->behind |= bit;
+        break;
+    case FED_REFUSED:
+        steer->refused |= bit;
+        break;
+    case FED_DAMAGED:
+        steer->damaged |= bit;
+        break;
+    case FED_STRANGER:
+        steer->strangers |= bit;
+        break;
+    case FED_LOST:
+        steer->is_lost = true;
+        break;
+    }
+}
+
+static enum steer_verdict stall_judge(const struct node *node, const struct steer *steer)
+{
+    struct cursor_place *place = steer->place;
+    bool misses = steer->refused || !steer_reaches(node, place->member);
+    uint64_t age_ms;
+
+    if (!place->stalled_ms || place->stalled_ms > node->wall_ms)
+        place->stalled_ms = node->wall_ms;
+    age_ms = node->wall_ms - place->stalled_ms;
+    if (age_ms < STALL_MS)
+        return STEER_WAIT;
+    if (steer->damaged || place->is_damaged)
+        return STEER_DAMAGED;
+    if ((steer->behind || place->tried) && (misses || age_ms >= STALL_BEHIND_MS))
+        return STEER_GAP;
+    return STEER_UNAVAILABLE;
+}
+
+enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
+                               enum feed_reason *out_reason)
+{
+    struct cursor_place *place = steer->place;
+    bool all_tried = place->tried && !steer->refused && !steer->behind;
+    enum steer_verdict verdict;
+
+    if (steer->is_lost || (steer->strangers && !steer->behind)) {
+        *out_reason = FEED_LOST;
+        return STEER_GAP;
+    }
+    if (all_tried && !place->is_damaged) {
+        *out_reason = FEED_TRIMMED;
+        return STEER_GAP;
+    }
+    *out_reason = FEED_UNREACHABLE;
+    verdict = stall_judge(node, steer);
+    if (place->is_damaged) { // a rebuilt record can be delivered, so all owners are tried again
+        place->tried = 0;
+        place->is_damaged = false;
+    }
+    return verdict;
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which owner a feed asks for a shard, and what follows when none can continue it.
+#ifndef NODE_CORE_FEED_STEER_H
+#define NODE_CORE_FEED_STEER_H
+
+#include "node/core/runtime/machine.h"
+#include "node/data/feed_ask.h"
+
+// What one poll has learned about a shard. The masks have a bit for the rank of each owner.
+struct steer {
+    uint32_t shard;
+    struct cursor_place *place;
+    uint64_t asked;    // the owner whose answer is awaited; 0: none
+    bool is_settled;   // nobody else is asked in this poll
+    bool has_more;     // the owner stopped at a limit
+    bool is_lost;      // an owner knows that the place's disk is lost
+    bool wants_change; // the last owner lacks writes that others have had for long
+    uint8_t refused;   // did not answer, or may not serve
+    uint8_t behind, damaged, strangers;
+    uint8_t clocks; // have reported their clocks for a mark
+};
+
+enum steer_verdict {
+    STEER_WAIT,        // the next poll tries again
+    STEER_GAP,         // the shard must be sent in full
+    STEER_UNAVAILABLE, // it has waited for too long, and a resync would not help
+    STEER_DAMAGED      // the same, because of corrupt records
+};
+
+// Whether a feed may send a question to this member.
+bool steer_reaches(const struct node *node, uint64_t member);
+
+// The next owner to ask, or 0 if none is left.
+uint64_t steer_choose(const struct node *node, struct steer *steer);
+
+// Takes an owner's answer for the shard. NULL: the owner has not answered.
+void steer_take(const struct node *node, struct steer *steer, const struct feed_shard *answer);
+
+// For a shard that has no owner left to ask.
+enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
+                               enum feed_reason *out_reason);
+
+#endif

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/quorum/minted.h"
+
+#include "node/core/quorum/answer.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
+#include "node/core/runtime/send.h"
+
+static bool mints(const struct node *node, uint32_t shard)
+{
+    return node->settings.feeds && cluster_runs(node, RELEASE_0_3) && owner_is_self(node, shard) &&
+           store_is_born(node->store, shard);
+}
+
+// Anti-entropy reaches the owners that this does not, and all of them if the key has no name.
+static void owners_send(struct node *node, const struct key *key, const struct delta *delta)
+{
+    struct object object = {delta->versions, delta->count, delta->context}, copy;
+    struct message message = {.kind = MESSAGE_APPLY,
+                              .generation = owners_generation(node, key->shard),
+                              .bucket = arena_copy(&node->arena, key->bucket),
+                              .key = arena_copy(&node->arena, key->key)};
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = key_is_named(key) ? owners_list(node, key->shard, owners) : 0;
+
+    object_copy(&node->arena, &object, &copy); // the values may belong to an operation
+    message.delta = (struct delta){copy.versions, copy.count, copy.rest, .dots = delta->dots};
+    for (uint32_t i = 0; i < count; i++) {
+        if (owners[i] != node->settings.self.id && node_reachable(node, owners[i]))
+            node_send(node, owners[i], &message);
+    }
+}
+
+// `own_rest` is the key's stored extra context. It and `state->rest` may name dots of this actor
+// that a client has forged.
+static int state_write(struct node *node, const struct key *key, const struct object *state,
+                       const struct clock *own_rest)
+{
+    uint64_t actor = store_mint(node->store, key->shard).actor, position;
+    struct delta delta = {state->versions, state->count, clock_in(&node->arena),
+                          .dots = clock_in(&node->arena)};
+    int err;
+
+    store_skip(node->store, key->shard, clock_last(own_rest, actor));
+    store_skip(node->store, key->shard, clock_last(&state->rest, actor));
+    clock_add(&delta.dots, store_mint(node->store, key->shard));
+    clock_copy(&delta.context, &state->rest);
+    clock_join(&delta.context, &delta.dots);
+    err = store_apply(node->store, key, &delta, &node->arena, &position);
+    if (!err)
+        owners_send(node, key, &delta);
+    return err;
+}
+
+int minted_repair(struct node *node, const struct key *key, const struct delta *repair)
+{
+    struct object state = {repair->versions, repair->count, repair->context}, merged;
+    struct store_view own;
+    uint64_t position;
+    int err;
+
+    if (!mints(node, key->shard))
+        return store_apply(node->store, key, repair, &node->arena, &position);
+    err = store_read(node->store, key, &node->arena, &own);
+    if (err)
+        return err;
+    object_merge(&node->arena,
+                 &(struct merge_side){own.object.versions, own.object.count,
+                                      store_clock(node->store, key->shard), &own.object.rest},
+                 &(struct merge_side){state.versions, state.count, NULL, &state.rest}, &merged);
+    if (object_same_versions(&merged, &own.object))
+        return 0;
+    return state_write(node, key, &state, &own.object.rest);
+}
+
+void minted_state(struct node *node, const struct key *key)
+{
+    struct store_view own;
+    struct object seen, copy;
+
+    if (!mints(node, key->shard) || store_read(node->store, key, &node->arena, &own))
+        return;
+    seen = object_seen(node, key->shard, &own.object);
+    object_copy(&node->arena, &seen, &copy);
+    (void)state_write(node, key, &copy, &own.object.rest);
+}
+
+// Answers that have seen exactly what this replica has seen restore the record as it was. If they
+// have seen less, a write is lost. A key without a name that is absent elsewhere needs no dot for
+// answers that have seen more, because a dot that nobody can name would cost a resync.
+int minted_rebuild(struct node *node, const struct key *key, const struct object *object)
+{
+    const struct clock *clock = store_clock(node->store, key->shard);
+    bool differs = !clock_covers(&object->rest, clock) ||
+                   (key_is_named(key) && !clock_covers(clock, &object->rest));
+    uint64_t position;
+    int err = store_rebuild(node->store, key, object, &position);
+
+    if (!err && differs)
+        minted_state(node, key);
+    return err;
+}

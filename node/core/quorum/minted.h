@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// Repairs as writes. The change feed sees only dots, so a repair that changes a key gets a dot of
+// its own and is replicated like a write.
+#ifndef NODE_CORE_QUORUM_MINTED_H
+#define NODE_CORE_QUORUM_MINTED_H
+
+#include "node/core/runtime/machine.h"
+
+// Applies a read repair, which has no dots, or drops it if it changes no version. Errors are those
+// of store_apply.
+int minted_repair(struct node *node, const struct key *key, const struct delta *repair);
+
+// Gives a dot to the present state of a key that has just been replaced without one.
+void minted_state(struct node *node, const struct key *key);
+
+// store_rebuild, followed by minted_state if the object may differ from the corrupt record.
+int minted_rebuild(struct node *node, const struct key *key, const struct object *object);
+
+#endif

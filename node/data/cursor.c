@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+// A place is a u8 state. CURSOR_NEW adds a u8 reason and a varint stalled_ms. CURSOR_SCAN and
+// CURSOR_LOG add u8 flags, u64 member, varint disk, varint hint, the clock `done`, and then the
+// parts that the flags announce, in the order of the flags.
+#include "node/data/cursor.h"
+
+#include "base/err.h"
+#include "node/data/hash.h"
+
+enum { VERSION = 1, SUM_SIZE = 8 };
+enum { HAS_AFTER = 1, HAS_SHOWN = 2, HAS_DUE = 4, HAS_STALL = 8, HAS_GOAL = 16, DAMAGED = 32 };
+
+struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state)
+{
+    struct clock empty = clock_in(arena);
+
+    return (struct cursor_place){
+        .state = state, .done = empty, .shown = empty, .due = empty, .goal = empty};
+}
+
+void cursor_place_copy(struct cursor_place *into, const struct cursor_place *from)
+{
+    struct cursor_place copy = *from;
+
+    copy.done = into->done;
+    copy.shown = into->shown;
+    copy.due = into->due;
+    copy.goal = into->goal;
+    clock_copy(&copy.done, &from->done);
+    clock_copy(&copy.shown, &from->shown);
+    clock_copy(&copy.due, &from->due);
+    clock_copy(&copy.goal, &from->goal);
+    *into = copy;
+}
+
+static unsigned flags_of(const struct cursor_place *place)
+{
+    return (place->has_after ? HAS_AFTER : 0U) |
+           (clock_equal(&place->shown, &place->done) ? 0U : HAS_SHOWN) |
+           (place->due.count ? HAS_DUE : 0U) | (place->stalled_ms ? HAS_STALL : 0U) |
+           (place->goal.count ? HAS_GOAL : 0U) | (place->is_damaged ? DAMAGED : 0U);
+}
+
+void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
+{
+    unsigned flags = flags_of(place);
+
+    buffer_add_u8(out, (uint8_t)place->state);
+    if (place->state == CURSOR_NEW) {
+        buffer_add_u8(out, (uint8_t)place->reason);
+        buffer_add_varint(out, place->stalled_ms);
+    }
+    if (place->state < CURSOR_SCAN)
+        return;
+    buffer_add_u8(out, (uint8_t)flags);
+    buffer_add_u64(out, place->member);
+    buffer_add_varint(out, place->disk);
+    buffer_add_varint(out, place->hint);
+    clock_encode(&place->done, out);
+    if (flags & HAS_AFTER)
+        buffer_add(out, place->after, TREE_KEY_SIZE);
+    if (flags & HAS_SHOWN)
+        clock_encode(&place->shown, out);
+    if (flags & HAS_DUE) {
+        clock_encode(&place->due, out);
+        buffer_add_varint(out, place->due_end);
+        buffer_add_u8(out, place->tried);
+        buffer_add_varint(out, place->generation);
+    }
+    if (flags & HAS_STALL)
+        buffer_add_varint(out, place->stalled_ms);
+    if (flags & HAS_GOAL)
+        clock_encode(&place->goal, out);
+}
+
+static void clock_read(struct reader *reader, struct clock *out)
+{
+    if (clock_decode(reader, out))
+        reader->failed = true;
+}
+
+static void progress_read(struct reader *reader, struct cursor_place *out)
+{
+    unsigned flags = reader_u8(reader);
+    struct slice after;
+
+    out->member = reader_u64(reader);
+    out->disk = reader_varint(reader);
+    out->hint = reader_varint(reader);
+    clock_read(reader, &out->done);
+    after = reader_slice(reader, flags & HAS_AFTER ? TREE_KEY_SIZE : 0);
+    out->has_after = after.size > 0;
+    if (out->has_after)
+        memcpy(out->after, after.data, TREE_KEY_SIZE);
+    if (flags & HAS_SHOWN)
+        clock_read(reader, &out->shown);
+    else
+        clock_copy(&out->shown, &out->done);
+    if (flags & HAS_DUE) {
+        clock_read(reader, &out->due);
+        out->due_end = reader_varint(reader);
+        out->tried = reader_u8(reader);
+        out->generation = reader_varint(reader);
+    }
+    out->stalled_ms = flags & HAS_STALL ? reader_varint(reader) : 0;
+    if (flags & HAS_GOAL)
+        clock_read(reader, &out->goal);
+    out->is_damaged = flags & DAMAGED;
+    if (flags >= 2 * DAMAGED)
+        reader->failed = true;
+}
+
+int cursor_place_decode(struct reader *reader, struct arena *arena, struct cursor_place *out)
+{
+    uint8_t state = reader_u8(reader);
+    uint8_t reason = state == CURSOR_NEW ? reader_u8(reader) : 0;
+
+    if (state > CURSOR_LOG || reason > FEED_UNREACHABLE)
+        return ERR_PROTOCOL;
+    *out = cursor_place_in(arena, (enum cursor_state)state);
+    out->reason = (enum feed_reason)reason;
+    if (state == CURSOR_NEW)
+        out->stalled_ms = reader_varint(reader);
+    if (state >= CURSOR_SCAN)
+        progress_read(reader, out);
+    return reader->failed ? ERR_PROTOCOL : 0;
+}
+
+void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena)
+{
+    struct cursor_place *places;
+
+    if (shards <= cursor->shards)
+        return;
+    places = arena_alloc(arena, shards * sizeof *places);
+    for (uint32_t shard = 0; shard < shards; shard++) {
+        places[shard] = cursor_place_in(arena, CURSOR_NONE);
+        cursor_place_copy(&places[shard], &cursor->places[shard & (cursor->shards - 1)]);
+    }
+    cursor->places = places;
+    cursor->shards = shards;
+}
+
+void cursor_encode(const struct cursor *cursor, struct buffer *out)
+{
+    size_t begin = out->size;
+
+    buffer_add_u8(out, VERSION);
+    buffer_add_u64(out, cursor->cluster);
+    buffer_add_u64(out, cursor->filter);
+    buffer_add_varint(out, cursor->epoch);
+    buffer_add_varint(out, cursor->shards);
+    buffer_add_varint(out, cursor->marked_ms);
+    buffer_add_varint(out, cursor->goal_ms);
+    for (uint32_t shard = 0; shard < cursor->shards; shard++)
+        cursor_place_encode(&cursor->places[shard], out);
+    buffer_add_u64(out, hash_64(slice_of(out->data + begin, out->size - begin)));
+}
+
+int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
+{
+    struct slice body = slice_of(bytes.data, bytes.size > SUM_SIZE ? bytes.size - SUM_SIZE : 0);
+    struct reader reader = reader_of(body);
+    struct cursor cursor;
+    uint64_t shards;
+
+    if (reader_u8(&reader) != VERSION || hash_64(body) != bytes_u64(body.data + body.size))
+        return ERR_INVALID;
+    cursor.cluster = reader_u64(&reader);
+    cursor.filter = reader_u64(&reader);
+    cursor.epoch = reader_varint(&reader);
+    shards = reader_varint(&reader);
+    cursor.marked_ms = reader_varint(&reader);
+    cursor.goal_ms = reader_varint(&reader);
+    if (!shards || shards > SHARDS_MAX || shards & (shards - 1) || shards > reader_left(&reader))
+        return ERR_INVALID;
+    cursor.shards = (uint32_t)shards;
+    cursor.places = arena_alloc(arena, cursor.shards * sizeof *cursor.places);
+    for (uint32_t shard = 0; shard < cursor.shards; shard++) {
+        if (cursor_place_decode(&reader, arena, &cursor.places[shard]) ||
+            cursor.places[shard].state == CURSOR_NOW)
+            return ERR_INVALID;
+    }
+    if (!reader_finished(&reader))
+        return ERR_INVALID;
+    *out = cursor;
+    return 0;
+}

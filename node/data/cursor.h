@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// The cursor of the change feed: for each shard, the dots that a consumer has received. Clients
+// store it as opaque bytes, so decoding trusts nothing.
+#ifndef NODE_DATA_CURSOR_H
+#define NODE_DATA_CURSOR_H
+
+#include "node/data/feed.h"
+
+enum cursor_state {
+    CURSOR_NONE, // the shard belongs to another part
+    CURSOR_NOW,  // it starts at an owner's present clock; never given to a client
+    CURSOR_NEW,  // it is about to be sent in full
+    CURSOR_SCAN, // it is being sent in full
+    CURSOR_LOG   // it follows the change log
+};
+
+// Where the feed stands in one shard.
+struct cursor_place {
+    enum cursor_state state;
+    enum feed_reason reason; // CURSOR_NEW
+    bool has_after;          // CURSOR_SCAN
+    uint8_t after[TREE_KEY_SIZE];
+    struct clock done;  // each of these dots was delivered with the state of its key
+    struct clock shown; // no page has shown the effect of any other dot
+    uint64_t member;    // served the last page
+    uint64_t disk;      // of that member, as the topology named it
+    uint64_t hint;      // the position in that member's change log at which to continue
+
+    // Dots that must be in `done` once the hint reaches `due_end`. Otherwise the member's log
+    // cannot name them, and the other owners are tried.
+    struct clock due;
+    uint64_t due_end;    // 0: not yet known for this member
+    uint8_t tried;       // a bit for the rank of each owner whose log could not name them
+    uint64_t generation; // of the owners that `tried` refers to
+    bool is_damaged;     // a corrupt record has kept one of them from being delivered
+
+    uint64_t stalled_ms; // since when no owner has continued; 0: one has
+    struct clock goal;   // the pending mark is valid once `done` covers these dots
+};
+
+struct cursor {
+    uint64_t cluster;
+    uint64_t filter; // a hash of the bucket, prefix and part
+    uint64_t epoch;  // the newest topology under which a page was served
+    uint32_t shards;
+    uint64_t marked_ms;          // the time of the last mark
+    uint64_t goal_ms;            // the time of the pending mark; 0: there is none
+    struct cursor_place *places; // by shard
+};
+
+// An empty place whose clocks grow in the arena.
+struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state);
+
+// A deep copy that reuses the memory of the clocks of `into`.
+void cursor_place_copy(struct cursor_place *into, const struct cursor_place *from);
+
+void cursor_place_encode(const struct cursor_place *place, struct buffer *out);
+int cursor_place_decode(struct reader *reader, struct arena *arena, struct cursor_place *out);
+
+// Both halves of each shard inherit its place, until there are this many shards.
+void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena);
+
+// Layout: u8 version (1), u64 cluster, u64 filter, varints epoch, shards, marked_ms and goal_ms,
+// the places, and a u64 checksum of all that.
+void cursor_encode(const struct cursor *cursor, struct buffer *out);
+
+// ERR_INVALID if the bytes are not a cursor.
+int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out);
+
+#endif

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/data/feed_ask.h"
+
+#include "base/err.h"
+
+enum { SHARD_SIZE_MIN = 3 };
+
+static void sized_write(struct slice bytes, struct buffer *out)
+{
+    buffer_add_varint(out, bytes.size);
+    buffer_add_slice(out, bytes);
+}
+
+static uint32_t number_read(struct reader *reader, uint64_t max)
+{
+    uint64_t number = reader_varint(reader);
+
+    reader->failed |= number > max;
+    return reader->failed ? 0 : (uint32_t)number;
+}
+
+static struct slice sized_read(struct reader *reader, uint32_t size_max)
+{
+    return reader_slice(reader, number_read(reader, size_max));
+}
+
+void feed_ask_encode(const struct feed_ask *ask, struct buffer *out)
+{
+    buffer_add_u8(out, ask->wants_clocks);
+    buffer_add_varint(out, ask->epoch);
+    buffer_add_varint(out, ask->shards);
+    sized_write(ask->bucket, out);
+    sized_write(ask->prefix, out);
+    buffer_add_varint(out, ask->keys_max);
+    buffer_add_varint(out, ask->bytes_max);
+    buffer_add_varint(out, ask->count);
+    for (uint32_t i = 0; i < ask->count; i++) {
+        buffer_add_varint(out, ask->list[i].shard);
+        buffer_add_u8(out, (uint8_t)ask->list[i].outcome);
+        cursor_place_encode(&ask->list[i].place, out);
+    }
+    buffer_add_slice(out, ask->events);
+}
+
+int feed_ask_decode(struct slice bytes, struct arena *arena, struct feed_ask *out)
+{
+    struct reader reader = reader_of(bytes);
+    struct feed_ask ask;
+
+    ask.wants_clocks = number_read(&reader, 1);
+    ask.epoch = reader_varint(&reader);
+    ask.shards = number_read(&reader, SHARDS_MAX);
+    ask.bucket = sized_read(&reader, BUCKET_SIZE_MAX);
+    ask.prefix = sized_read(&reader, KEY_SIZE_MAX);
+    ask.keys_max = number_read(&reader, FEED_EVENTS_MAX);
+    ask.bytes_max = number_read(&reader, UINT32_MAX);
+    ask.count = number_read(&reader, ask.shards);
+    if (reader.failed || ask.count > reader_left(&reader) / SHARD_SIZE_MIN)
+        return ERR_PROTOCOL;
+    ask.list = arena_alloc(arena, ask.count * sizeof *ask.list);
+    for (uint32_t i = 0; i < ask.count; i++) {
+        ask.list[i].shard = number_read(&reader, ask.shards - 1);
+        ask.list[i].outcome = (enum feed_outcome)number_read(&reader, FED_LOST);
+        if (cursor_place_decode(&reader, arena, &ask.list[i].place) ||
+            (i > 0 && ask.list[i].shard <= ask.list[i - 1].shard))
+            return ERR_PROTOCOL;
+    }
+    ask.events = reader_slice(&reader, reader_left(&reader));
+    *out = ask;
+    return 0;
+}
+
+void feed_record_encode(const struct feed_record *record, struct buffer *out)
+{
+    const struct feed_event *event = &record->event;
+
+    buffer_add_u8(out, (uint8_t)event->kind);
+    if (event->kind == FEED_PUT) {
+        buffer_add_u16(out, (uint16_t)event->hash);
+        sized_write(event->bucket, out);
+        sized_write(event->key, out);
+        object_encode(&record->object, out);
+    } else {
+        buffer_add_u16(out, (uint16_t)event->first);
+        buffer_add_u16(out, (uint16_t)event->last);
+        buffer_add_u8(out, (uint8_t)event->reason);
+    }
+}
+
+int feed_record_decode(struct reader *reader, struct arena *arena, struct feed_record *out)
+{
+    struct feed_event *event = &out->event;
+
+    *event = (struct feed_event){.kind = (enum feed_event_kind)number_read(reader, FEED_SWEEP)};
+    if (event->kind != FEED_PUT) {
+        event->first = reader_u16(reader);
+        event->last = reader_u16(reader);
+        event->reason = (enum feed_reason)number_read(reader, FEED_UNREACHABLE);
+        return reader->failed || event->kind == FEED_DELETE ? ERR_PROTOCOL : 0;
+    }
+    event->hash = reader_u16(reader);
+    event->bucket = sized_read(reader, BUCKET_SIZE_MAX);
+    event->key = sized_read(reader, KEY_SIZE_MAX);
+    if (!event->bucket.size || !event->key.size)
+        return ERR_PROTOCOL;
+    return object_decode(reader, arena, &out->object);
+}
