@@ -57,6 +57,7 @@ void node_settings_init(struct node_settings *settings)
                                        .siblings_max = 100,
                                        .hedge_us_min = 1000,
                                        .repair_bytes_per_s = (uint64_t)64 << 20,
+                                       .wan_bytes_per_s = (uint64_t)WAN_MIB_DEFAULT << 20,
                                        .repair_keys_per_s = 50000,
                                        .repair_page_items = 512,
                                        .repair_cool_down_us = 70000000,
@@ -384,6 +385,7 @@ uint32_t node_in_flight(const struct node *node)
 void node_retune(struct node *node, const struct node_settings *settings)
 {
     node->settings.repair_bytes_per_s = settings->repair_bytes_per_s;
+    node->settings.wan_bytes_per_s = settings->wan_bytes_per_s;
     node->settings.repair_keys_per_s = settings->repair_keys_per_s;
     node->settings.repair_keys_idle_per_s = settings->repair_keys_idle_per_s;
     node->settings.slow_us = settings->slow_us;

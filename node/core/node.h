@@ -39,6 +39,7 @@ struct node_settings {
     uint32_t siblings_max;   // writes that would add to more siblings than this are refused
     uint64_t hedge_us_min;   // a hedged read is never sent earlier than this
     uint64_t repair_bytes_per_s; // what background work may move at most; it gives way to requests
+    uint64_t wan_bytes_per_s;    // of that, what it may fetch from other regions
     uint64_t repair_keys_per_s;
     uint64_t repair_keys_idle_per_s; // while nobody asks; 0: the same
     uint32_t repair_page_items;      // keys in a message of repair, 1..PAGE_ITEMS_MAX

@@ -553,10 +553,14 @@ struct message {
     // apply, read, properties (bucket only)
     struct slice bucket;
     struct slice key;
-    bool guest;           // apply, read: asked as a stand-in, of a shard that it does not own
-    uint64_t generation;  // apply, read: of the shard, as the asker knows it; 0 is 1
-    struct term term;     // read: of the leader who asks; not answered after a newer promise
-    struct delta delta;   // apply
+    bool guest;          // apply, read: asked as a stand-in, of a shard that it does not own
+    uint64_t generation; // apply, read: of the shard, as the asker knows it; 0 is 1
+    struct term term;    // read: of the leader who asks; not answered after a newer promise
+    struct delta delta;  // apply
+    // apply: the owners to which the receiver relays it, and in a relayed one who gets the answer
+    const uint64_t *relay_to;
+    uint32_t relay_count;
+    uint64_t coordinator;
     struct object object; // object: versions, and in rest the full context; see also `encoded`
     // forward, forwarded
     const struct request *request;

@@ -16,6 +16,7 @@
 // any other number holds always.
 #define REPAIR_MIB_DEFAULT  64
 #define REPAIR_KEYS_DEFAULT 50000
+#define WAN_MIB_DEFAULT     32 // of that, from other regions
 
 // The numbers by which nodes name shards to each other (core/owners.h).
 enum { SHARD_NAMES_MAX = 2 * SHARDS_MAX };

@@ -58,6 +58,7 @@ static void read_certificates(const struct reload *reload)
 void reload_tunables(const struct settings *settings, struct node_settings *to)
 {
     to->repair_bytes_per_s = settings->repair_rate;
+    to->wan_bytes_per_s = settings->wan_rate;
     to->repair_keys_per_s = settings->repair_keys;
     to->repair_keys_idle_per_s =
         settings->repair_keys == REPAIR_KEYS_DEFAULT ? REPAIR_KEYS_IDLE : 0;
@@ -67,20 +68,22 @@ void reload_tunables(const struct settings *settings, struct node_settings *to)
 static void apply(const struct reload *reload, const struct settings *fresh)
 {
     struct node_settings tunables = {0};
-    struct buffer rate = {0};
+    struct buffer rate = {0}, wan = {0};
 
     log_configure(fresh->log_level, fresh->log_json);
     reload_tunables(fresh, &tunables);
     if (reload->loop->turn.node)
         node_retune(reload->loop->turn.node, &tunables);
     option_add_value(settings_find("repair-rate"), fresh->repair_rate, &rate);
+    option_add_value(settings_find("wan-rate"), fresh->wan_rate, &wan);
     log_always("SIGHUP: reloaded %s: log-level = %s, log-format = %s, slow-threshold = %" PRIu64
                "ms, repair-rate = %.*s, repair-keys = %" PRIu64
-               "; other settings require a restart",
+               ", wan-rate = %.*s; other settings require a restart",
                reload->settings->config, log_level_names[fresh->log_level],
                fresh->log_json ? "json" : "text", fresh->slow_ms, (int)rate.size,
-               (const char *)rate.data, fresh->repair_keys);
+               (const char *)rate.data, fresh->repair_keys, (int)wan.size, (const char *)wan.data);
     buffer_done(&rate);
+    buffer_done(&wan);
 }
 
 // A refusal is logged at every level: the operator is waiting for the outcome.

@@ -244,6 +244,10 @@ Limits, and what happens when they are reached:
 	*repair-keys* is lifted after a second without client requests; any other value
 	always applies.
 
+*wan-rate* _SIZE_ (32M)
+	The maximum bytes per second that anti-entropy on this node fetches from other regions.
+	Client writes are not limited.
+
 *slow-threshold* _TIME_ (100ms)
 	Requests that take at least this long are kept for *quorate slow* and SLOWLOG.
 
@@ -390,7 +394,7 @@ To enable encryption in a running cluster, do three rolling restarts: with
 
 SIGHUP: the node reloads its keys and certificates, if it has any, and logs the
 result. From the configuration file it reloads *log-level*, *log-format*,
-*slow-threshold*, *repair-rate* and *repair-keys*. It does not reopen the log, which is standard error. Rotate the log by
+*slow-threshold*, *repair-rate*, *repair-keys* and *wan-rate*. It does not reopen the log, which is standard error. Rotate the log by
 copying and truncating the file, or use the journal.
 
 SIGTERM and SIGINT: the node refuses new requests (SHUTDOWN), announces its

@@ -31,9 +31,8 @@
 //      clock                       milliseconds since 1970 (varint)
 //      access                      digest (u64), list of users or nothing, to the end
 //
-// where role is u8: 1: asked as a stand-in, 2: the generation of the shard follows (varint, not 1),
-// 4: then the term of its leader (read: varint number, not 0, u64 life); bucket is u8 size and
-// bytes, key varint size and bytes; node/data/repair.h lays out offers, need and page.
+// where bucket is u8 size and bytes, and key is varint size and bytes. role.h lays out the role,
+// and node/data/repair.h offers, need and page.
 #include "node/wire/peer.h"
 
 #include "base/check.h"
@@ -44,6 +43,7 @@
 #include "node/data/tally.h"
 #include "node/wire/envelope.h"
 #include "node/wire/forward.h"
+#include "node/wire/role.h"
 #include "node/wire/rpc.h"
 #include "node/wire/shape.h"
 #include "node/wire/value.h"
@@ -62,23 +62,6 @@ static void write_key(const struct message *message, struct buffer *out)
     write_bucket(message->bucket, out);
     buffer_add_varint(out, message->key.size);
     buffer_add_slice(out, message->key);
-}
-
-enum { ROLE_GUEST = 1, ROLE_GENERATION = 2, ROLE_TERM = 4, ROLES = 7 };
-
-static void write_role(const struct message *message, struct buffer *out)
-{
-    bool generation = message->generation > 1;
-    bool term = message->term.number;
-
-    buffer_add_u8(out, (uint8_t)(message->guest * ROLE_GUEST | generation * ROLE_GENERATION |
-                                 term * ROLE_TERM));
-    if (generation)
-        buffer_add_varint(out, message->generation);
-    if (!term)
-        return;
-    buffer_add_varint(out, message->term.number);
-    buffer_add_u64(out, message->term.life);
 }
 
 enum { RANGE_AFTER = 1, RANGE_ORDERED = 2 };
@@ -147,7 +130,7 @@ static void write_body(const struct message *message, struct buffer *out)
     case MESSAGE_READ:
     case MESSAGE_RANGE:
     case MESSAGE_TALLY:
-        write_role(message, out);
+        role_encode(message, out);
         write_key(message, out);
         if (message->kind == MESSAGE_APPLY)
             delta_encode(&message->delta, out);
@@ -241,21 +224,6 @@ int peer_err_read(struct reader *reader)
     int err = -(int)reader_u8(reader);
 
     return err == 0 || err_known(err) ? err : ERR_INTERNAL;
-}
-
-static void read_role(struct reader *reader, struct message *out)
-{
-    uint8_t role = reader_u8(reader);
-
-    out->guest = role & ROLE_GUEST;
-    out->generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
-    if (role & ROLE_TERM) {
-        out->term.number = reader_varint(reader);
-        out->term.life = reader_u64(reader);
-    }
-    if (role > ROLES || (role & ROLE_GENERATION && out->generation < 2) ||
-        (role & ROLE_TERM && (!out->term.number || out->kind != MESSAGE_READ)))
-        reader->failed = true;
 }
 
 static struct slice read_bucket(struct reader *reader)
@@ -373,7 +341,7 @@ static int read_range(struct reader *reader, struct arena *arena, struct message
 
 static int read_of_key(struct reader *reader, struct arena *arena, struct message *out)
 {
-    read_role(reader, out);
+    role_decode(reader, arena, out);
     read_key(reader, out);
     if (out->kind == MESSAGE_APPLY)
         return delta_decode(reader, arena, &out->delta);
@@ -580,7 +548,7 @@ bool peer_message_key(struct slice frame, struct key *out)
         return false;
     (void)reader_varint(&reader); // op
     (void)reader_u8(&reader);     // error
-    read_role(&reader, &message);
+    role_decode(&reader, NULL, &message);
     read_key(&reader, &message);
     *out = (struct key){.bucket = message.bucket, .key = message.key};
     return !reader.failed;

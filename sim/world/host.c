@@ -73,6 +73,8 @@ static void topology_changed(void *data, const struct topology *topology)
     host->cluster = topology->cluster;
     host->topology_epoch = topology->epoch;
     host->topology_digest = topology_digest(topology);
+    if (host->settings->calls.topology)
+        host->settings->calls.topology(host->settings->data, topology);
     rumor_refresh(host->sim);
 }
 
@@ -326,6 +328,8 @@ static int open_node(struct sim *sim, struct host *host)
     settings.operations_max = sim->settings.operations_max;
     if (sim->settings.indexed)
         settings.ordered_part_items = 1 + (uint32_t)rng_below(&host->process_rng, 16);
+    if (sim->settings.wan_bytes_per_s)
+        settings.wan_bytes_per_s = sim->settings.wan_bytes_per_s;
     if (sim->settings.hedge_us_min)
         settings.hedge_us_min = sim->settings.hedge_us_min;
     err = node_new(&settings, host->turn.store, sim->now_us, &host->turn.node);

@@ -66,10 +66,9 @@ static uint64_t delay_us(struct sim *sim, struct wire *wire)
     uint64_t draw = rng_u64(&wire->rng);
     uint64_t delay = sim->settings.delay_us + (draw >> 32) % (1 + sim->settings.delay_us);
 
-    delay += apart_us(sim, wire);
     if (sim->settings.delay_tail_us && draw % TAIL_ONE_OF == 0)
         delay += rng_below(&wire->rng, sim->settings.delay_tail_us);
-    return wire->slow > 1 ? delay * wire->slow : delay;
+    return (wire->slow > 1 ? delay * wire->slow : delay) + apart_us(sim, wire);
 }
 
 // What a message takes from here to there.
@@ -285,7 +284,7 @@ static void note_kind(struct sim *sim, const struct message *message)
 {
     if (message->kind == MESSAGE_FORWARD)
         probe_hit(sim, PROBE_FORWARDED);
-    else if (message->kind == MESSAGE_APPLY && message->op == 0)
+    else if (sim_is_read_repair(message))
         probe_hit(sim, PROBE_READ_REPAIR);
     else if (message->kind == MESSAGE_APPLY && message->guest)
         probe_hit(sim, PROBE_GUESTED);
@@ -299,7 +298,7 @@ static void note_kind(struct sim *sim, const struct message *message)
 
 static void note_traffic(struct sim *sim, const struct message *message, size_t bytes)
 {
-    bool repair = message->kind == MESSAGE_APPLY && message->op == 0;
+    bool repair = sim_is_read_repair(message);
     struct sim_traffic *traffic =
         &sim->counts.traffic[repair ? SIM_TRAFFIC_REPAIR : (unsigned)message->kind];
 

@@ -42,6 +42,8 @@ struct sim_calls {
     void (*set_back)(void *data, uint32_t node);
     // The process of a node has ended: its clients see their connections close.
     void (*closed)(void *data, uint32_t node);
+    // A node has made a topology durable.
+    void (*topology)(void *data, const struct topology *topology);
     // A node sends a message, which may get lost.
     void (*message)(void *data, uint32_t from, uint32_t to, const struct message *message);
     // A store has taken a delta: it is in the log's buffer, not yet durable.
@@ -77,6 +79,7 @@ struct sim_settings {
     uint64_t hedge_us_min; // 0: as a node has it
     uint32_t service_us;   // of each message and request, one after the other; 0: no queue
     uint64_t repair_bytes_per_s;
+    uint64_t wan_bytes_per_s; // 0: as a node has it
     uint64_t repair_keys_per_s;
     uint32_t fill_page_items_shared;
     uint64_t calm_us; // node_settings.repair_cool_down_us
@@ -162,6 +165,12 @@ enum sim_traffic_kind {
     SIM_TRAFFIC_RUMOR,
     SIM_TRAFFIC_KINDS
 };
+
+// An apply that waits for no answer is a read repair, unless it stands for a write of its own.
+static inline bool sim_is_read_repair(const struct message *message)
+{
+    return message->kind == MESSAGE_APPLY && message->op == 0 && !message->delta.dots.count;
+}
 
 struct sim_traffic {
     uint64_t count;

@@ -31,6 +31,21 @@ static void delta(struct saying *saying, struct delta *out)
     random_dots(saying, &out->context);
 }
 
+static void apply_message(struct saying *saying, struct message *out)
+{
+    uint64_t *ids = arena_new(&saying->arena, REPLICAS_MAX * sizeof *ids);
+
+    delta(saying, &out->delta);
+    if (coin(saying)) {
+        out->coordinator = number(saying);
+        return;
+    }
+    out->relay_to = ids;
+    out->relay_count = below(saying, REPLICAS_MAX);
+    for (uint32_t i = 0; i < out->relay_count; i++)
+        ids[i] = number(saying);
+}
+
 static const struct request *some_request(struct saying *saying)
 {
     struct request *request = arena_new(&saying->arena, sizeof *request);
@@ -219,7 +234,7 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
     if (kind == MESSAGE_READ && coin(saying))
         out->term = (struct term){number(saying) | 1, number(saying)};
     if (kind == MESSAGE_APPLY)
-        delta(saying, &out->delta);
+        apply_message(saying, out);
     out->clock_ms = kind == MESSAGE_CLOCK ? number(saying) : 0;
     if (kind == MESSAGE_OBJECT) {
         out->object.count = below(saying, 4);

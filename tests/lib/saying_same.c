@@ -245,6 +245,10 @@ void saying_same_message(const struct message *a, const struct message *b)
     SAME(generation);
     SAME(term.number);
     SAME(term.life);
+    SAME(coordinator);
+    SAME(relay_count);
+    for (uint32_t i = 0; i < a->relay_count; i++)
+        SAME(relay_to[i]);
     SAME(delta.count);
     same_versions(a->delta.versions, b->delta.versions, a->delta.count);
     assert_true(clock_equal(&a->delta.context, &b->delta.context));

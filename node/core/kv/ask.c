@@ -214,7 +214,8 @@ void ask_enough(struct node *node, struct poll *poll)
 
     while (answers_expected(poll) < wanted) {
         rank = ask_next(node, poll);
-        if (rank < 0 && answers_expected(poll) + answers_soon(node, poll) < wanted)
+        if (rank < 0 && answers_expected(poll) + answers_soon(node, poll) < wanted &&
+            guests_wanted(node, poll))
             rank = guest_take(node, poll);
         if (rank < 0)
             break;

@@ -298,6 +298,7 @@ static void hedge_by_guests(struct node *node, struct poll *poll)
         struct answer *answer = &poll->answers[rank];
 
         if (answer->state != ANSWER_WAITING || answer->replaced ||
+            !answer_is_replaceable(node, poll, rank) ||
             !peer_is_silent(node, answer->node, patience_us / 2))
             continue;
         guest = guest_take(node, poll);

@@ -1,23 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is sent a write: the owners at once; those that stand in for owners that are away; owners
 // that had no room, again.
+//
+// The delta crosses the WAN once for each region. One owner there, the relay, gets it with a list
+// of the others and passes it on (replica.c):
+//
+//     coordinator ══ WAN ══▶ relay ──▶ the other owners of its region
+//          ▲                   │              │
+//          ╚═══════════════════╧══════════════╛  acknowledgements, if the level can use them
+//
+// A write that still waits after two round trips goes to the others directly. What a failed relay
+// leaves undelivered of a finished write is left to anti-entropy.
 #include "node/core/kv/put_send.h"
 
 #include "base/rng.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/data/group.h"
+#include "node/data/region.h"
 
 #include <inttypes.h>
 
 enum {
     OFFER_SHARE = 4, // of a write's age, between two offers to an owner that has no room
     OFFER_US_MIN = 20000,
-    OFFER_US_MAX = 80000, // at most,
-    OFFER_BYTES_US = 16   // and a microsecond for so many bytes
+    OFFER_US_MAX = 80000,     // at most,
+    OFFER_BYTES_US = 16,      // and a microsecond for so many bytes
+    RELAY_US = 100000,        // for the second hop and the disk, on top of the round trips
+    RELAY_SILENT_US = 1500000 // a healthy peer speaks more often than this
 };
 
 // The delta as it was sent first, for those that stand in later and those that had no room: made
@@ -48,14 +62,98 @@ static void delta_send_to(struct node *node, struct put *put, uint32_t rank, str
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
     answer->busy = false;
+    put->relayed &= ~(1U << rank);
     node_send(node, answer->node, delta);
+}
+
+static void look_by(struct node *node, struct put *put, uint64_t due_us)
+{
+    if (!put->poll.op.look.item.place || put->poll.op.look.item.key > due_us)
+        op_look_at(node, &put->poll.op, due_us);
+}
+
+// The first owner, so that the writes of a shard arrive in order; but not one that seems to hang.
+static uint32_t relay_choose(const struct node *node, const struct poll *poll, uint32_t ranks)
+{
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        if (ranks >> rank & 1 && !peer_is_silent(node, poll->answers[rank].node, RELAY_SILENT_US))
+            return rank;
+    }
+    return (uint32_t)__builtin_ctz(ranks);
+}
+
+// `ranks` are the reachable owners of one remote region. A node that follows a topology with
+// regions knows relays.
+static void region_send(struct node *node, struct put *put, uint32_t ranks, struct message *delta)
+{
+    struct poll *poll = &put->poll;
+    uint32_t relay = relay_choose(node, poll, ranks);
+    bool counts = quorum_counts(&poll->quorum, relay);
+    uint64_t *others = arena_alloc(&node->arena, REPLICAS_MAX * sizeof *others);
+    uint64_t to = poll->answers[relay].node;
+    uint64_t direct_us = node->now_us + 2 * peer_round_trip_us(node, to) + RELAY_US;
+    struct message message;
+
+    delta_again(node, put, delta);
+    message = *delta;
+    message.guest = false;
+    message.op = counts ? message.op : 0;
+    message.relay_to = others;
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        if (!(ranks >> rank & 1))
+            continue;
+        if (rank != relay)
+            others[message.relay_count++] = poll->answers[rank].node;
+        poll->answers[rank].state = counts ? ANSWER_WAITING : ANSWER_UNASKED;
+        poll->answers[rank].asked_us = node->now_us;
+    }
+    trace(poll, "sends to %s in another region%s%s", node_name_of(node, to),
+          message.relay_count ? ", which relays it there" : "", counts ? "" : "; does not wait");
+    node_send(node, to, &message);
+    if (!counts || !message.relay_count)
+        return;
+    put->relayed |= ranks & ~(1U << relay);
+    put->direct_us = direct_us > put->direct_us ? direct_us : put->direct_us;
+}
+
+// Sends to the other regions, and returns the ranks of all remote owners.
+static uint32_t regions_send(struct node *node, struct put *put, struct message *delta)
+{
+    uint8_t groups[REGIONS_MAX];
+    uint32_t count, local, remote = 0;
+
+    put->relayed = 0;
+    put->direct_us = 0;
+    if (!cluster_has_regions(node))
+        return 0;
+    count = topology_region_groups(node->topology, put->poll.key.shard, groups);
+    local = owners_local(node, put->poll.key.shard);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t reachable = groups[i] & ~local & ~put->poll.quorum.failed;
+
+        remote |= groups[i] & ~local;
+        if (reachable)
+            region_send(node, put, reachable, delta);
+    }
+    return remote;
+}
+
+static void relays_bypass(struct node *node, struct put *put, struct message *delta)
+{
+    for (uint32_t rank = 0; rank < put->poll.owner_count; rank++) {
+        const struct answer *answer = &put->poll.answers[rank];
+
+        if (put->relayed >> rank & 1 && answer->state == ANSWER_WAITING && !answer->busy)
+            delta_send_to(node, put, rank, delta);
+    }
+    put->relayed = 0;
 }
 
 // Finds somebody to stand in for this rank, who hands the write over later (hinted handoff: Dynamo,
 // section 4.6); false when there is nobody.
 static bool rank_replace(struct node *node, struct put *put, uint32_t rank, struct message *delta)
 {
-    int guest = guest_take(node, &put->poll);
+    int guest = answer_is_replaceable(node, &put->poll, rank) ? guest_take(node, &put->poll) : -1;
 
     if (guest < 0)
         return false;
@@ -64,15 +162,18 @@ static bool rank_replace(struct node *node, struct put *put, uint32_t rank, stru
     return true;
 }
 
-static bool wants_replacement(const struct answer *answer)
+static bool wants_replacement(const struct node *node, const struct poll *poll, uint32_t rank)
 {
-    return answer->state == ANSWER_FAILED && !answer->replaced;
+    const struct answer *answer = &poll->answers[rank];
+
+    return answer->state == ANSWER_FAILED && !answer->replaced &&
+           answer_is_replaceable(node, poll, rank);
 }
 
 static void failed_replace(struct node *node, struct put *put, struct message *delta)
 {
     for (uint32_t rank = 0; rank < put->poll.answer_count; rank++) {
-        if (wants_replacement(&put->poll.answers[rank]) && !rank_replace(node, put, rank, delta))
+        if (wants_replacement(node, &put->poll, rank) && !rank_replace(node, put, rank, delta))
             return;
     }
 }
@@ -84,6 +185,16 @@ void put_replace_failed(struct node *node, struct put *put)
     failed_replace(node, put, &delta);
 }
 
+static void send_finish(struct node *node, struct put *put, struct message *delta)
+{
+    if (put->poll.sloppy) {
+        failed_replace(node, put, delta);
+        op_look_at(node, &put->poll.op, node->now_us + node->put_hedge.delay_us);
+    }
+    if (put->relayed)
+        look_by(node, put, put->direct_us);
+}
+
 void put_send(struct node *node, struct put *put, const struct key *key, const struct delta *delta)
 {
     struct message message = {.kind = MESSAGE_APPLY,
@@ -93,37 +204,36 @@ void put_send(struct node *node, struct put *put, const struct key *key, const s
                               .key = key->key,
                               .delta = *delta};
     size_t bytes = delta->count * sizeof *delta->versions;
+    uint32_t remote;
 
     // The action outlives this function: what the delta points to must as well.
     if (delta->count)
         message.delta.versions = memcpy(arena_alloc(&node->arena, bytes), delta->versions, bytes);
+    remote = regions_send(node, put, &message);
     for (uint32_t rank = 0; rank < put->poll.answer_count; rank++) {
         const struct answer *answer = &put->poll.answers[rank];
 
-        if (answer->state != ANSWER_FAILED && answer->node != node->settings.self.id)
+        if (answer->state != ANSWER_FAILED && answer->node != node->settings.self.id &&
+            !(remote >> rank & 1))
             delta_send_to(node, put, rank, &message);
     }
     op_account(node, &put->poll.op, put->delta.size);
-    if (!put->poll.sloppy)
-        return;
-    failed_replace(node, put, &message);
-    op_look_at(node, &put->poll.op, node->now_us + node->put_hedge.delay_us);
-    hedge_earn(&node->put_hedge);
+    send_finish(node, put, &message);
+    if (put->poll.sloppy)
+        hedge_earn(&node->put_hedge);
 }
 
 void put_send_again(struct node *node, struct put *put)
 {
     struct message delta = {0};
     uint32_t count = put->poll.answer_count;
+    uint32_t remote = regions_send(node, put, &delta);
 
     for (uint32_t rank = 0; rank < count; rank++) {
-        if (put->poll.answers[rank].state != ANSWER_FAILED)
+        if (put->poll.answers[rank].state != ANSWER_FAILED && !(remote >> rank & 1))
             delta_send_to(node, put, rank, &delta);
     }
-    if (!put->poll.sloppy)
-        return;
-    failed_replace(node, put, &delta);
-    op_look_at(node, &put->poll.op, node->now_us + node->put_hedge.delay_us);
+    send_finish(node, put, &delta);
 }
 
 static void silent_replace(struct node *node, struct put *put, uint32_t rank, struct message *delta)
@@ -132,6 +242,7 @@ static void silent_replace(struct node *node, struct put *put, uint32_t rank, st
     bool silent = peer_is_silent(node, answer->node, node->put_hedge.delay_us / 2);
 
     if (answer->state != ANSWER_WAITING || answer->replaced ||
+        !answer_is_replaceable(node, &put->poll, rank) ||
         node->now_us - answer->asked_us < node->put_hedge.delay_us)
         return;
     // Redis clients expect to read their writes on a healthy cluster, and reads ask the owners.
@@ -184,6 +295,10 @@ void put_look(struct node *node, struct op *op)
     uint32_t count = put->poll.answer_count;
     struct message delta = {0};
 
+    if (put->relayed && put->direct_us <= node->now_us)
+        relays_bypass(node, put, &delta);
+    if (put->relayed && put->direct_us < due_us)
+        due_us = put->direct_us;
     for (uint32_t rank = 0; rank < count; rank++) {
         const struct answer *answer = &put->poll.answers[rank];
 
@@ -204,13 +319,9 @@ void put_offer_later(struct node *node, struct put *put, uint32_t rank, int err)
 {
     struct answer *answer = &put->poll.answers[rank];
     struct message delta = {0};
-    uint64_t due_us;
 
     answer->busy = true;
     answer->err = err;
     busy_replace(node, put, rank, &delta);
-    due_us = offer_due_us(node, put, answer);
-    if (put->poll.op.look.item.place && put->poll.op.look.item.key <= due_us)
-        return;
-    op_look_at(node, &put->poll.op, due_us);
+    look_by(node, put, offer_due_us(node, put, answer));
 }

@@ -14,6 +14,8 @@ struct put {
     bool replaced;            // typed buckets: there was a value
     int64_t total;            // add: what the key now holds
     put_completed *completed; // NULL: none
+    uint32_t relayed;         // bits of ranks: a relay is to pass the delta on to these owners
+    uint64_t direct_us;       // when those that have not answered are sent it directly
     struct buffer token;
     struct buffer delta; // encoded, to be sent again
 };

@@ -13,6 +13,8 @@
 #include "node/core/repair/api.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
@@ -52,6 +54,19 @@ static uint64_t position_entered(const struct node *node, uint64_t position)
     return position > node->topology_position ? position : node->topology_position;
 }
 
+// A relay passes the delta on even if it cannot apply it: each owner decides for itself.
+static void relay_on(struct node *node, uint64_t from, const struct message *message)
+{
+    struct message relayed = *message;
+
+    relayed.coordinator = from;
+    relayed.relay_count = 0;
+    for (uint32_t i = 0; i < message->relay_count; i++) {
+        if (node_reachable(node, message->relay_to[i]))
+            node_send(node, message->relay_to[i], &relayed);
+    }
+}
+
 void replica_apply(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
@@ -60,6 +75,10 @@ void replica_apply(struct node *node, uint64_t from, const struct message *messa
     uint64_t position = 0;
     bool guest;
 
+    if (message->relay_count)
+        relay_on(node, from, message);
+    else if (message->coordinator)
+        from = message->coordinator;
     answer.err = key_accept(node, from, message, &key, &guest);
     if (!answer.err && guest)
         answer.err = guest_refusal(node);

@@ -8,6 +8,10 @@
 // another one on its host may still answer, and its acknowledgement does not count beside that
 // one's. This needs as many hosts as replicas: where owners share a host, labels are ignored.
 //
+// With regions, fallback nodes come from the coordinator's region and replace only owners there.
+// Otherwise a WAN partition would store each write once more for every remote owner, in dot log
+// entries that cannot be evicted.
+//
 // A stand-in's answer counts for r or w, never for pr or pw. Where N is the number of members there
 // is nobody to stand in, and nothing here ever happens.
 #include "node/core/quorum/guest.h"
@@ -17,9 +21,38 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 
+bool guests_exist(const struct node *node)
+{
+    return node->self >= 0 && members_count(node) > replicas_count(node);
+}
+
+// A region has the same number of replicas of every shard.
 bool guests_allowed(const struct node *node, bool strict)
 {
-    return !strict && node->self >= 0 && members_count(node) > replicas_count(node);
+    return !strict && guests_exist(node) && (!cluster_has_regions(node) || owners_local(node, 0));
+}
+
+bool answer_is_replaceable(const struct node *node, const struct poll *poll, uint32_t rank)
+{
+    return !member_is_remote(node, poll->answers[rank].node);
+}
+
+uint32_t guests_wanted(const struct node *node, const struct poll *poll)
+{
+    uint32_t owners = 0;
+    uint32_t expected = 0;
+
+    if (!cluster_has_regions(node))
+        return ANSWERS_MAX;
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (!answer_is_replaceable(node, poll, rank))
+            continue;
+        owners += !answer_is_guest(poll, rank);
+        expected += answer->state != ANSWER_FAILED && !answer->busy;
+    }
+    return owners > expected ? owners - expected : 0;
 }
 
 bool answer_is_guest(const struct poll *poll, uint32_t rank)
@@ -99,6 +132,7 @@ static uint64_t stand_in_first(const struct node *node, const struct poll *poll,
     uint32_t room = ANSWERS_MAX - poll->answer_count;
     uint32_t count = stand_ins_list(node, poll->key.shard, order);
     bool by_host = hosts_matter(node, poll);
+    bool anywhere = poll->op.form->kind == OP_REBUILD;
     struct hosts hosts = {0};
     uint64_t first = 0;
     uint32_t found = 0;
@@ -109,6 +143,7 @@ static uint64_t stand_in_first(const struct node *node, const struct poll *poll,
     }
     for (uint32_t i = 0; i < count && found < room; i++) {
         if (!node_reachable(node, order[i]) || poll_rank(poll, order[i]) >= 0 ||
+            (!anywhere && member_is_remote(node, order[i])) ||
             (by_host && !hosts_add(node, &hosts, order[i])))
             continue;
         first = found ? first : order[i];
@@ -130,7 +165,7 @@ int guest_take(struct node *node, struct poll *poll)
 enum quorum_verdict poll_verdict(const struct node *node, struct poll *poll)
 {
     enum quorum_verdict verdict;
-    uint32_t left;
+    uint32_t left, wanted;
 
     if (poll->answer_count > poll->owner_count && !poll_reads(poll) && hosts_matter(node, poll))
         guests_discount(node, poll);
@@ -139,7 +174,8 @@ enum quorum_verdict poll_verdict(const struct node *node, struct poll *poll)
     if (verdict != QUORUM_IMPOSSIBLE || !poll->sloppy)
         return verdict;
     stand_in_first(node, poll, &left);
-    quorum_set_spare(&poll->quorum, left);
+    wanted = guests_wanted(node, poll);
+    quorum_set_spare(&poll->quorum, left < wanted ? left : wanted);
     return quorum_verdict(&poll->quorum);
 }
 

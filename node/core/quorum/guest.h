@@ -5,11 +5,19 @@
 
 #include "node/core/quorum/poll.h"
 
-bool guests_allowed(const struct node *node, bool strict); // and there is somebody
+bool guests_exist(const struct node *node);                // members that own none of a shard
+bool guests_allowed(const struct node *node, bool strict); // and this node's region has replicas
 bool answer_is_guest(const struct poll *poll, uint32_t rank);
 
 // Adds a member that is not in the operation yet, as a stand-in: its rank.
 uint32_t guest_join(struct poll *poll, uint64_t id);
+
+// Whether a fallback node may replace this rank: not one in another region.
+bool answer_is_replaceable(const struct node *node, const struct poll *poll, uint32_t rank);
+
+// How many fallback nodes would bring the coordinator's region back to its number of replicas.
+// Without regions there is no such limit.
+uint32_t guests_wanted(const struct node *node, const struct poll *poll);
 
 // Adds the next stand-in in rendezvous order that can be reached: its rank, -1: there is none.
 int guest_take(struct node *node, struct poll *poll);

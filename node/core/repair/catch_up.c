@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pulls: which shard is asked for next, from whom, in which way; when an answer is late; and to
-// whom it goes. At most one question a shard and PULLS_PLAIN in all, within the budget.
+// whom it goes. At most one question a shard and PULLS_PLAIN in all, within the budget. Pulls
+// from other regions have slots and a budget of their own (wan.c).
 //
 // Where we have just got a place, requests wait until we have what its last owner had. That is
 // little (moves.c), and must not stand behind the fills of other shards: it is asked for at once,
@@ -12,6 +13,7 @@
 #include "node/core/repair/pull.h"
 #include "node/core/repair/state.h"
 #include "node/core/repair/sync.h"
+#include "node/core/repair/wan.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
@@ -32,6 +34,12 @@ static bool requests_wait(const struct node *node, uint32_t shard)
            replica_born(node, shard);
 }
 
+static bool budgets_allow(struct node *node, const struct pull *pull)
+{
+    return budget_allows(&node->replicas->budget) &&
+           (!member_is_remote(node, pull->node) || budget_allows(wan_budget(node)));
+}
+
 // The question goes out, or waits for the budget (repair_tick asks then).
 static void pull_ask(struct node *node, struct pull *pull)
 {
@@ -43,7 +51,7 @@ static void pull_ask(struct node *node, struct pull *pull)
         pull_over(node, pull, ERR_CLOSED);
         return;
     }
-    if (!budget_allows(&node->replicas->budget) &&
+    if (!budgets_allow(node, pull) &&
         !(pull->kind == PULL_SYNC && requests_wait(node, pull->shard)))
         return;
     wait_us = other->pull_wait_us > AGAIN_US_MIN ? other->pull_wait_us : AGAIN_US_MIN;
@@ -72,17 +80,41 @@ static bool may_pull(const struct node *node, const struct peer_copy *other)
     return other->actor && node->now_us >= other->pull_us && node_reachable(node, other->node);
 }
 
+typedef bool source_fits(const struct node *node, const struct own_copy *own,
+                         const struct peer_copy *other);
+
+// A local source is worth waiting for, until it has failed so often that its backoff is maximal.
+static bool has_local_source(const struct node *node, const struct own_copy *own, source_fits *fits)
+{
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        if (other->actor && other->pull_wait_us < AGAIN_US_MAX &&
+            node_reachable(node, other->node) && !member_is_remote(node, other->node) &&
+            fits(node, own, other))
+            return true;
+    }
+    return false;
+}
+
+static bool may_cross(const struct node *node, const struct own_copy *own,
+                      const struct peer_copy *other, source_fits *fits)
+{
+    return wan_is_open(node, own, other) &&
+           (requests_wait(node, own->shard) || !has_local_source(node, own, fits));
+}
+
 // The one that was asked longest ago of those that fit; NULL when none does.
 static struct peer_copy *source_of(const struct node *node, const struct own_copy *own,
-                                   bool (*fits)(const struct node *node, const struct own_copy *own,
-                                                const struct peer_copy *other))
+                                   source_fits *fits)
 {
     struct peer_copy *best = NULL;
 
     for (uint32_t i = 0; i < own->other_count; i++) {
         struct peer_copy *other = own->others[i];
 
-        if (!may_pull(node, other) || !fits(node, own, other))
+        if (!may_pull(node, other) || !fits(node, own, other) ||
+            (member_is_remote(node, other->node) && !may_cross(node, own, other, fits)))
             continue;
         if (!best || other->pulled_us < best->pulled_us)
             best = other;
@@ -213,7 +245,7 @@ static bool work_left(struct node *node, const struct own_copy *own)
     return false;
 }
 
-static void work_begin(struct node *node, struct own_copy *own, struct pull *pull)
+static void work_begin(struct node *node, struct own_copy *own, struct pull *pull, bool remote)
 {
     struct peer_copy *other = NULL;
     enum pull_kind kind = work_of(node, own, &other);
@@ -222,6 +254,8 @@ static void work_begin(struct node *node, struct own_copy *own, struct pull *pul
         own->work = work_left(node, own);
         return;
     }
+    if (member_is_remote(node, other->node) != remote)
+        return;
     if (kind == PULL_COMPARE) {
         own->compared_us = node->now_us;
         store_recount(node->store, own->shard); // it may be we who are wrong
@@ -251,22 +285,26 @@ static bool may_want(const struct node *node, const struct own_copy *own)
     return shard.filling && !shard.born;
 }
 
-static void work_look(struct node *node, uint32_t shards_max, uint32_t but)
+// Fills the free slots for local sources, or those for remote ones.
+static void work_look(struct node *node, uint32_t shards_max, uint32_t but, bool remote)
 {
     struct repair *repair = node->repair;
     struct replica_table *table = node->replicas;
-    struct pull *pull = pull_free(repair, 0, PULLS_PLAIN);
+    uint32_t *cursor = remote ? &repair->wan_cursor : &repair->cursor;
+    uint32_t first = remote ? PULLS_PLAIN : 0;
+    uint32_t end = first + (remote ? wan_slots(node) : PULLS_PLAIN);
+    struct pull *pull = pull_free(repair, first, end);
 
     for (uint32_t i = 0; i < table->shards && i < shards_max && pull; i++) {
-        struct own_copy *own = table->copies[repair->cursor];
+        struct own_copy *own = table->copies[*cursor];
 
-        repair->cursor = (repair->cursor + 1) % table->shards;
+        *cursor = (*cursor + 1) % table->shards;
         if (!own || !own->work || own->shard == but || !may_want(node, own) ||
             pull_of_shard(repair, own->shard))
             continue;
         sources_renew(node, own);
-        work_begin(node, own, pull);
-        pull = pull_free(repair, 0, PULLS_PLAIN);
+        work_begin(node, own, pull, remote);
+        pull = pull_free(repair, first, end);
     }
 }
 
@@ -283,7 +321,7 @@ void words_pull(struct node *node)
 
         if (!other || pull_of_shard(repair, shard))
             continue;
-        pull = pull_free(repair, PULLS_PLAIN, PULLS_MAX);
+        pull = pull_free(repair, PULLS_PLAIN + PULLS_WAN, PULLS_MAX);
         if (!pull)
             return;
         *pull = (struct pull){.kind = PULL_SYNC, .shard = shard, .node = other->node};
@@ -295,7 +333,9 @@ void work_turn(struct node *node)
 {
     if (node->topology->handover_count)
         words_pull(node);
-    work_look(node, node->replicas->shards, UINT32_MAX);
+    work_look(node, node->replicas->shards, UINT32_MAX, false);
+    if (cluster_has_regions(node))
+        work_look(node, node->replicas->shards, UINT32_MAX, true);
 }
 
 void pulls_turn(struct node *node)
@@ -312,10 +352,37 @@ void pulls_turn(struct node *node)
     }
 }
 
+static void page_arrived(struct node *node, struct pull *pull, const struct message *message)
+{
+    struct repair *repair = node->repair;
+    const struct page *page = message->page;
+    bool remote = member_is_remote(node, pull->node);
+    bool fills = pull->kind == PULL_FILL;
+    uint64_t backlog = remote ? 0 : wan_backlog(node, page->shard);
+
+    pull->refusals = 0;
+    budget_spend(&node->replicas->budget, message->encoded.size, page->count);
+    if (remote)
+        budget_spend(wan_budget(node), message->encoded.size, 0);
+    repair->pulled_bytes += message->encoded.size;
+    repair->pulled_items += page->count;
+    if (pull->kind == PULL_SYNC)
+        sync_taken(node, pull, page);
+    else if (fills)
+        fill_taken(node, pull, page);
+    else
+        compare_taken(node, pull, page);
+    if (backlog && (fills || wan_backlog(node, page->shard) < backlog))
+        repair->caught_up_us = node->now_us;
+    if (pull->kind) // it goes on
+        pull_ask(node, pull);
+    else // another shard need not wait for the turn: most are small
+        work_look(node, LOOKS_MAX, page->shard, remote);
+}
+
 void pull_answered(struct node *node, uint64_t from, const struct message *message)
 {
     struct repair *repair = node->repair;
-    struct replica_table *table = node->replicas;
     struct pull *pull = NULL;
 
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
@@ -333,22 +400,8 @@ void pull_answered(struct node *node, uint64_t from, const struct message *messa
         pull->op = 0;
         return;
     }
-    if (message->err) {
+    if (message->err)
         pull_refused(node, pull, message->err);
-        return;
-    }
-    pull->refusals = 0;
-    budget_spend(&table->budget, message->encoded.size, message->page->count);
-    repair->pulled_bytes += message->encoded.size;
-    repair->pulled_items += message->page->count;
-    if (pull->kind == PULL_SYNC)
-        sync_taken(node, pull, message->page);
-    else if (pull->kind == PULL_FILL)
-        fill_taken(node, pull, message->page);
     else
-        compare_taken(node, pull, message->page);
-    if (pull->kind) // it goes on
-        pull_ask(node, pull);
-    else // another shard need not wait for the turn: most are small
-        work_look(node, LOOKS_MAX, message->page->shard);
+        page_arrived(node, pull, message);
 }

@@ -59,13 +59,15 @@ void fill_ask(struct node *node, struct pull *pull)
 
 // ---- giving -------------------------------------------------------------------------------------
 
-static uint32_t items_max(const struct node *node, const struct clock *context)
+static uint32_t items_max(const struct node *node, uint64_t to, const struct clock *context)
 {
     uint32_t fit = PAGE_LOG_BYTES / ((context->count + 1) * RUN_BYTES);
     uint32_t shared = node->settings.fill_page_items_shared;
 
-    // Requests wait while a page is read, and while it is taken.
-    if (shared && fit > shared && budget_is_shared(&node->replicas->budget))
+    // Requests wait while a page is read, and while it is taken. Across the WAN, the round trips
+    // of small pages cost more.
+    if (shared && fit > shared && budget_is_shared(&node->replicas->budget) &&
+        !member_is_remote(node, to))
         fit = shared;
     if (fit > node->settings.repair_page_items)
         return node->settings.repair_page_items;
@@ -133,7 +135,7 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
     struct store_ask ask = {.shard = need->shard,
                             .clock = &page->start,
                             .after = need->has_after ? need->after : NULL,
-                            .items_max = items_max(node, ours),
+                            .items_max = items_max(node, from, ours),
                             .bytes_max = PAGE_BYTES};
     int err;
 

@@ -180,7 +180,7 @@ uint64_t rebuild_start(struct node *node, const struct key *key)
     poll_begin(node, poll, 1, 0);
     rebuild_claims(node, key->shard, &claims);
     clock_encode(&claims, &rebuild->claims);
-    poll->sloppy = guests_allowed(node, false);
+    poll->sloppy = guests_exist(node);
     rebuild_ask(node, poll);
     if (quorum_verdict(&poll->quorum) == QUORUM_IMPOSSIBLE) {
         poll_end(node, poll);

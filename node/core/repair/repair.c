@@ -215,6 +215,7 @@ void repair_new(struct node *node)
 
     node->repair = memory_new(sizeof *node->repair);
     node->replicas->listener = &listener;
+    budget_init(&node->repair->wan, node->settings.wan_bytes_per_s, UINT64_MAX, node->now_us);
 }
 
 void repair_done(struct node *node)

@@ -3,11 +3,13 @@
 #ifndef NODE_CORE_REPAIR_STATE_H
 #define NODE_CORE_REPAIR_STATE_H
 
+#include "node/core/runtime/budget.h"
 #include "node/core/shard/repair_state.h"
 
 enum {
     PULLS_PLAIN = 4,  // shards that are being pulled at one time,
-    PULLS_MAX = 64,   // and with those for which requests wait
+    PULLS_WAN = 32,   // besides those from other regions,
+    PULLS_MAX = 96,   // and with those for which requests wait
     DAMAGED_MAX = 16, // damaged keys asked for at one time
     BLOCKS_MAX = 64,  // broken blocks asked for at one time
 };
@@ -63,9 +65,12 @@ struct blocks {
 };
 
 struct repair {
-    uint32_t incomplete; // shards that we own and cannot serve yet
-    uint64_t there_us;   // since when all members have been there, guests or not; 0: they are not
-    uint32_t cursor;     // next shard to look at for work
+    uint32_t incomplete;   // shards that we own and cannot serve yet
+    uint64_t there_us;     // since when all members have been there, guests or not; 0: they are not
+    uint32_t cursor;       // next shard to look at for work
+    uint32_t wan_cursor;   // the same for work across the WAN
+    uint64_t caught_up_us; // when a local replica last supplied overdue writes of other regions
+    struct budget wan;
     struct pull pulls[PULLS_MAX];
     struct damaged damaged[DAMAGED_MAX];
     uint32_t damaged_count;

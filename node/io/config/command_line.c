@@ -398,6 +398,7 @@ int command_line_read_again(const struct settings *running, struct settings *fre
     fresh->log_json = file.log_json;
     fresh->slow_ms = file.slow_ms;
     fresh->repair_rate = file.repair_rate;
+    fresh->wan_rate = file.wan_rate;
     fresh->repair_keys = file.repair_keys;
     settings_done(&file);
     if (!err)

@@ -132,6 +132,7 @@ struct settings {
     uint64_t fold_runs;
     uint64_t operations_max; // requests of all connections
     uint64_t repair_rate;    // bytes a second
+    uint64_t wan_rate;       // the same, from other regions
     uint64_t repair_keys;    // a second
     uint64_t memory_max;     // held for requests in flight
     uint64_t connections_max;
