@@ -96,7 +96,7 @@ uint32_t users_asked(const struct users *users, uint64_t ticket, struct key *out
 
     if (asked)
         *out = users_key(users, asked->op.key);
-    return asked ? asked->level : 0;
+    return !asked ? 0 : asked->word ? asked->durable : asked->level;
 }
 
 // ---- what is known of contexts ------------------------------------------------------------------
@@ -366,6 +366,7 @@ struct users *users_new(struct sim *sim, const struct knobs *knobs, uint64_t see
 
     users->sim = sim;
     users->knobs = knobs;
+    users->layout = layout_of_knobs(knobs);
     users->history = history;
     users->count = (uint32_t)(knobs->at[KNOB_CLIENTS] + knobs->at[KNOB_FIGHTERS]);
     users->keys = users_keys(knobs);

@@ -266,25 +266,39 @@ static void print_bad(const struct trial *trial, const struct trial_result *resu
     buffer_done(&command);
 }
 
+static void print_regions(const uint64_t *probes)
+{
+    if (!probes[PROBE_REGIONS_PLACED])
+        return;
+    printf("with regions, checked: %" PRIu64 " topologies (%" PRIu64 " regions added), %" PRIu64
+           " reads by region, %" PRIu64 " local requests and %" PRIu64
+           " deletes in a WAN partition, %" PRIu64 " writes across the loss of a region, %" PRIu64
+           " WAN crossings\n",
+           probes[PROBE_REGIONS_PLACED], probes[PROBE_REGION_GAINED], probes[PROBE_REGION_READ],
+           probes[PROBE_CUT_SERVED], probes[PROBE_CUT_DELETED], probes[PROBE_REGION_OUTLIVED],
+           probes[PROBE_CROSSED_ONCE]);
+}
+
 static void print_sum(const struct campaign *campaign, double seconds)
 {
     const struct trial_result *sum = &campaign->sum;
     double hours = (double)sum->virtual_us / HOUR_US;
     const char *title = "never happened:";
 
-    printf("%" PRIu64 " seeds, %.1f simulated hours in %.1f s (%.0f times real time), %" PRIu64
-           " faults (%.0f per hour), %" PRIu64 " messages\n"
-           "%" PRIu64 " operations, %" PRIu64 " acknowledged; checked: %" PRIu64
-           " strict reads, %" PRIu64 " acknowledged writes, %" PRIu64
-           " session guarantees\n%" PRIu64 " conditional writes in conflict; %" PRIu64
-           " requests linearized, %" PRIu64 " undecided\n%" PRIu64 " topologies, %" PRIu64
-           " replicas moved, %" PRIu64 " doublings, %" PRIu64 " declared dead, %" PRIu64
-           " clock compactions\n%" PRIu64 " bad seeds\n",
-           campaign->seeds, hours, seconds, hours * 3600 / seconds, sum->faults,
-           hours > 0 ? (double)sum->faults / hours : 0, sum->messages, sum->operations, sum->done,
-           sum->reads_judged, sum->writes_judged, sum->promises_tested, sum->conflicts,
-           sum->ordered, sum->not_ordered, sum->records, sum->places, sum->doublings, sum->burials,
-           sum->folds, sum->findings);
+    printf(
+        "%" PRIu64 " seeds, %.1f simulated hours in %.1f s (%.0f times real time), %" PRIu64
+        " faults (%.0f per hour), %" PRIu64 " messages\n"
+        "%" PRIu64 " operations, %" PRIu64 " acknowledged; checked: %" PRIu64
+        " strict reads, %" PRIu64 " acknowledged writes, %" PRIu64 " session guarantees\n%" PRIu64
+        " conditional writes in conflict; %" PRIu64 " requests linearized, %" PRIu64
+        " undecided\n%" PRIu64 " topologies, %" PRIu64 " replicas moved, %" PRIu64
+        " doublings, %" PRIu64 " declared dead, %" PRIu64 " clock compactions\n",
+        campaign->seeds, hours, seconds, hours * 3600 / seconds, sum->faults,
+        hours > 0 ? (double)sum->faults / hours : 0, sum->messages, sum->operations, sum->done,
+        sum->reads_judged, sum->writes_judged, sum->promises_tested, sum->conflicts, sum->ordered,
+        sum->not_ordered, sum->records, sum->places, sum->doublings, sum->burials, sum->folds);
+    print_regions(sum->probes);
+    printf("%" PRIu64 " bad seeds\n", sum->findings);
     for (int i = 0; i < PROBE_COUNT; i++) {
         if (sum->probes[i])
             continue;

@@ -431,7 +431,8 @@ struct counting *counting_new(struct sim *sim, const struct knobs *knobs, uint64
     counting->knobs = knobs;
     counting->verdict = verdict;
     counting->lossy = knobs->at[KNOB_FAULT_ROT] || knobs->at[KNOB_FAULT_ROLLBACK] ||
-                      knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE];
+                      knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE] ||
+                      knobs->at[KNOB_FAULT_REGION_LOST];
     rng_init(&counting->rng, rng_mix(rng_mix(seed) ^ 0xc007));
     return counting;
 }

@@ -12,7 +12,7 @@
 enum { RESTART_US = 200000, RETRY_US = 500000, SECOND_US = 1000000 };
 
 // Times as long between two of this kind, by its weight, as between any two of the others.
-enum { HIDE_RARER = 10 };
+enum { HIDE_RARER = 10, WAN_CUT_RARER = 6, REGION_DOWN_RARER = 20 };
 
 static const char *const fault_names[] = {
 #define X(name, text, what) text,
@@ -35,7 +35,8 @@ static enum fault_kind kind_draw(const struct knobs *knobs, struct rng *rng, uin
 }
 
 // One fault after another until the phase is over, of kinds by their weights, or (total 0) of one.
-static void series_draw(struct faults *faults, struct rng *rng, uint64_t gap_ms, uint64_t total)
+static void series_draw(struct faults *faults, struct rng *rng, uint64_t gap_ms, uint64_t total,
+                        enum fault_kind only)
 {
     const uint64_t *at = faults->setup.knobs->at;
     uint64_t until_us = at[KNOB_SECONDS] * SECOND_US;
@@ -45,7 +46,7 @@ static void series_draw(struct faults *faults, struct rng *rng, uint64_t gap_ms,
         struct fault *fault = &faults->list[faults->count];
 
         now_us += 1 + rng_below(rng, 2000 * gap_ms);
-        fault->kind = total ? kind_draw(faults->setup.knobs, rng, total) : FAULT_HIDE;
+        fault->kind = total ? kind_draw(faults->setup.knobs, rng, total) : only;
         fault->length_us = 1000 + rng_below(rng, 2000 * at[KNOB_FAULT_LENGTH_MS]);
         fault->draw = rng_u64(rng);
         fault->at_us = now_us;
@@ -53,6 +54,34 @@ static void series_draw(struct faults *faults, struct rng *rng, uint64_t gap_ms,
             break;
         faults->count += 1;
     }
+}
+
+static void own_series_draw(struct faults *faults, struct rng *rng, enum fault_kind kind,
+                            uint64_t rarer)
+{
+    const uint64_t *at = faults->setup.knobs->at;
+    uint64_t weight = at[KNOB_FAULT_KILL + kind];
+    uint64_t gap_ms = weight ? at[KNOB_FAULT_MS] * rarer / weight : 0;
+
+    if (weight)
+        series_draw(faults, rng, gap_ms ? gap_ms : 1, 0, kind);
+}
+
+static void region_faults_draw(struct faults *faults)
+{
+    const uint64_t *at = faults->setup.knobs->at;
+    struct rng rng;
+
+    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x4e610));
+    own_series_draw(faults, &rng, FAULT_WAN_CUT, WAN_CUT_RARER);
+    own_series_draw(faults, &rng, FAULT_REGION_DOWN, REGION_DOWN_RARER);
+    if (!at[KNOB_FAULT_REGION_LOST] || faults->count == FAULTS_MAX)
+        return;
+    faults->victim = (uint32_t)__builtin_ctzll(faults->layout.nodes[faults->layout.losable]);
+    faults->list[faults->count].kind = FAULT_REGION_LOST;
+    faults->list[faults->count].at_us = rng_below(&rng, at[KNOB_SECONDS] * SECOND_US);
+    faults->list[faults->count++].length_us =
+        1000 + rng_below(&rng, 2000 * at[KNOB_FAULT_LENGTH_MS]);
 }
 
 // Trees that hide records have a series of their own, behind the others: those keep their numbers.
@@ -68,10 +97,10 @@ static void faults_draw(struct faults *faults)
     for (int kind = 0; kind < FAULT_HIDE; kind++)
         total += at[KNOB_FAULT_KILL + kind];
     if (total)
-        series_draw(faults, &rng, at[KNOB_FAULT_MS], total);
+        series_draw(faults, &rng, at[KNOB_FAULT_MS], total, FAULT_KINDS);
     rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x41de));
-    if (at[KNOB_FAULT_HIDE])
-        series_draw(faults, &rng, at[KNOB_FAULT_MS] * HIDE_RARER / at[KNOB_FAULT_HIDE], 0);
+    own_series_draw(faults, &rng, FAULT_HIDE, HIDE_RARER);
+    region_faults_draw(faults);
 }
 
 struct faults *faults_new(const struct faults_setup *setup)
@@ -81,6 +110,7 @@ struct faults *faults_new(const struct faults_setup *setup)
     faults->setup = *setup;
     faults->sim = setup->sim;
     faults->nodes = sim_nodes(setup->sim);
+    faults->layout = layout_of_knobs(setup->knobs);
     faults->list = memory_new(FAULTS_MAX * sizeof *faults->list);
     faults_draw(faults);
     return faults;
@@ -274,6 +304,8 @@ static bool fault_cuts(const struct faults *faults, const struct fault *fault, u
         return from == one || to == one;
     case FAULT_BRIDGE:
         return from != one && to != one && (side >> from & 1) != (side >> to & 1);
+    case FAULT_WAN_CUT:
+        return layout_cuts(&faults->layout, fault->draw, from, to);
     case FAULT_RING:
         return gap != 1 && gap != nodes - 1;
     default:
@@ -364,6 +396,30 @@ static void empty(struct faults *faults, const struct fault *fault)
     lose(faults, 0, true);
 }
 
+// A region that the operator can remove stays away until the faults end.
+static void region_fail(struct faults *faults, const struct fault *fault)
+{
+    bool loses = fault->kind == FAULT_REGION_LOST;
+    const struct layout *layout = &faults->layout;
+    uint64_t nodes = layout->nodes[loses ? (uint64_t)layout->losable : fault->draw % layout->count];
+    uint64_t now_us = sim_now_us(faults->sim);
+    uint64_t length_us = loses && faults->setup.knobs->at[KNOB_GAIN]
+                             ? faults->setup.knobs->at[KNOB_SECONDS] * SECOND_US
+                             : fault->length_us;
+
+    for (uint32_t node = 0; node < faults->nodes; node++) {
+        if (nodes >> node & 1)
+            take_down(faults, node, HOST_POWER_OFF, now_us + length_us);
+        if (!loses || !(nodes >> node & 1))
+            continue;
+        host_empty(faults->sim, node);
+        history_lose(faults->setup.history,
+                     &(struct history_loss){.node = node, .at = now_us, .made_up = true});
+        faults->lost = nodes;
+        faults->destroyed = true;
+    }
+}
+
 static void begin_clock(struct faults *faults, const struct fault *fault)
 {
     static const int64_t jumps[] = {1000, 60000, 3600000, INT64_C(315576000000)};
@@ -442,8 +498,10 @@ static void begin(struct faults *faults, struct fault *fault)
 
     if (fault->kind <= FAULT_PAUSE) {
         begin_process(faults, fault, node);
-    } else if (fault->kind <= FAULT_RING) {
+    } else if (fault->kind <= FAULT_RING || fault->kind == FAULT_WAN_CUT) {
         cuts(faults, fault, true);
+    } else if (fault->kind == FAULT_REGION_DOWN || fault->kind == FAULT_REGION_LOST) {
+        region_fail(faults, fault);
     } else if (fault->kind >= FAULT_SLOW_DISK) {
         begin_disk(faults, fault, node);
     } else if (fault->kind == FAULT_SLOW_LINK) {
@@ -553,4 +611,9 @@ bool faults_explain_alarms(const struct faults *faults, bool doubled)
 int faults_victim(const struct faults *faults)
 {
     return faults->destroyed ? (int)faults->victim : -1;
+}
+
+bool faults_is_victim(const struct faults *faults, uint32_t node)
+{
+    return faults_victim(faults) == (int)node || faults->lost >> node & 1;
 }

@@ -6,10 +6,11 @@
 // Disks are destroyed within limits (a "fault atlas"): only those of one node, the victim, and only
 // when every acknowledged write has a copy elsewhere (w of 2 and more; of a majority, because
 // rebuilding a damaged record asks one). So whatever is lost is lost by a fault of the store.
+// A run with regions may instead lose, once, all disks of a region that has no majority.
 #ifndef SIM_CHECK_FAULTS_H
 #define SIM_CHECK_FAULTS_H
 
-#include "sim/check/knobs.h"
+#include "sim/check/regions.h"
 #include "sim/checker/history.h"
 #include "sim/checker/verdict.h"
 #include "sim/world/sim.h"
@@ -51,6 +52,8 @@ struct faults {
     uint32_t count; // drawn
     uint32_t nodes;
     uint32_t victim;
+    struct layout layout;
+    uint64_t lost;  // the nodes of the region that was lost; 0: none was
     uint32_t liar;  // whose clock is wrong now and then: never two, so that a median is right
     bool destroyed; // the disk of the victim was destroyed or changed
     bool hidden;    // its tree hid something
@@ -88,6 +91,9 @@ bool faults_explain_alarms(const struct faults *faults, bool doubled);
 
 // A node's disk was destroyed or changed in this run; -1: none.
 int faults_victim(const struct faults *faults);
+
+// Whether it is that node, or another one of a region that was lost.
+bool faults_is_victim(const struct faults *faults, uint32_t node);
 
 // The world's calls: a process has ended; a node has found out that its disk was set back.
 void faults_closed(struct faults *faults, uint32_t node);

@@ -22,11 +22,13 @@ static uint32_t key_choose(struct users *users, struct user *user)
 }
 
 // Of the owners that there are. There may be a copy less for a while (moves.c).
-static uint8_t majority(const struct knobs *knobs)
+static uint8_t majority(const struct users *users)
 {
-    uint64_t copies = knobs->at[KNOB_REPLICAS];
+    uint64_t copies = users->knobs->at[KNOB_REPLICAS];
 
-    if (knobs->at[KNOB_MOVES_MS] && copies > 2)
+    if (users->layout.count)
+        copies = layout_least(&users->layout);
+    else if (users->knobs->at[KNOB_MOVES_MS] && copies > 2)
         copies--;
     return (uint8_t)(copies / 2 + 1);
 }
@@ -53,7 +55,7 @@ void fight_choose(struct users *users, struct user *user, struct asked *asked)
 {
     asked->op.key = key_choose(users, user);
     asked->node = user_node(users, user, user_draws(user, users->knobs->at[KNOB_ROAM]));
-    asked->level = majority(users->knobs);
+    asked->level = majority(users);
     asked->strict = true;
     asked->method = METHOD_GET;
     if (user_draws(user, READS))

@@ -30,7 +30,8 @@ static bool keeps_up(const struct knobs *knobs)
     enum { QUEUE_DELAY_US_MAX = 80000 };
 
     return machines_keep_up(knobs) &&
-           knobs->at[KNOB_REDIS] * knobs->at[KNOB_DELAY_US] <= QUEUE_DELAY_US_MAX;
+           knobs->at[KNOB_REDIS] * (knobs->at[KNOB_DELAY_US] + knobs->at[KNOB_WAN_US]) <=
+               QUEUE_DELAY_US_MAX;
 }
 
 struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uint64_t seed,

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/option.h"
 #include "base/rng.h"
+#include "sim/check/regions.h"
 
 #include <inttypes.h>
 
@@ -79,6 +80,12 @@ static const struct {
     [KNOB_FAULT_LENGTH_MS] = {4, {100, 1000, 3000, 10000}},
     [KNOB_REPLICAS] = {8, {1, 2, 3, 3, 3, 3, 4, 5}},
     [KNOB_HOSTS] = {4, {0, 0, 0, 3}},
+    [KNOB_COPIES] = {1, {0}},
+    [KNOB_GAIN] = {2, {0, 1}},
+    [KNOB_WAN_US] = {4, {1000, 20000, 40000, 100000}},
+    [KNOB_WAN_KIB] = {3, {64, 2048, 0}},
+    [KNOB_LOCAL] = {4, {0, 50, 80, 100}},
+    [KNOB_EACH] = {3, {0, 30, 100}},
     [KNOB_SHARDS] = {5, {1, 1, 2, 4, 16}},
     [KNOB_VALUE_BYTES] = {4, {8, 24, 100, 400}},
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
@@ -105,6 +112,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     switch (knob) {
     case KNOB_NODES:
         return 3 + rng_below(&rng, 5);
+    case KNOB_REGIONS: // a fifth of the runs
+        return rng_below(&rng, 5) ? 0 : 2 + rng_below(&rng, 2);
     case KNOB_OLD:
         return rng_below(&rng, 8) ? 0 : 1 + rng_below(&rng, rows[knob].most);
     case KNOB_SECONDS:
@@ -164,7 +173,8 @@ static uint64_t at_most(uint64_t value, uint64_t most)
 bool knobs_destroy(const struct knobs *knobs)
 {
     return knobs->at[KNOB_FAULT_ROT] || knobs->at[KNOB_FAULT_ROLLBACK] ||
-           knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE] || knobs->at[KNOB_BURY];
+           knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE] || knobs->at[KNOB_BURY] ||
+           knobs->at[KNOB_FAULT_REGION_LOST];
 }
 
 static void reconcile(struct knobs *knobs)
@@ -285,11 +295,9 @@ static void suit_frontend(struct knobs *knobs, uint64_t seed)
 // partition. Faults are further apart than a request's timeout, so that clients make progress.
 static void suit_redis(struct knobs *knobs, uint64_t seed)
 {
-    static const struct fixed intact[] = {{KNOB_FAULT_ROT, 0},
-                                          {KNOB_FAULT_ROLLBACK, 0},
-                                          {KNOB_FAULT_EMPTY, 0},
-                                          {KNOB_FAULT_HIDE, 0},
-                                          {KNOB_BURY, 0}};
+    static const struct fixed intact[] = {{KNOB_FAULT_ROT, 0},         {KNOB_FAULT_ROLLBACK, 0},
+                                          {KNOB_FAULT_EMPTY, 0},       {KNOB_FAULT_HIDE, 0},
+                                          {KNOB_FAULT_REGION_LOST, 0}, {KNOB_BURY, 0}};
     static const struct fixed parted[] = {{KNOB_FAULT_HALVES, 20},
                                           {KNOB_FAULT_ISOLATE, 20},
                                           {KNOB_FAULT_MS, 3000},
@@ -319,6 +327,7 @@ void knobs_draw(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
         if (set->is[knob])
             knobs->at[knob] = set->to[knob];
     }
+    regions_reconcile(knobs, seed, set);
     reconcile(knobs);
     for (int knob = 0; knob < KNOBS; knob++)
         check(knobs->at[knob] >= rows[knob].least && knobs->at[knob] <= rows[knob].most);
@@ -364,6 +373,9 @@ int knobs_set_read(struct knobs_set *set, struct slice text, struct buffer *why)
         value < rows[knob].least || value > rows[knob].most)
         return option_refuse(why, "give %s=NUMBER, from %" PRIu64 " to %" PRIu64, rows[knob].name,
                              rows[knob].least, rows[knob].most);
+    if (knob == KNOB_COPIES && !knobs_copies_valid(value))
+        return option_refuse(
+            why, "give copies as two or three digits from 1, with a sum of at most 7, such as 331");
     set->is[knob] = true;
     set->to[knob] = value;
     return 0;

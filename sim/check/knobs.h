@@ -13,6 +13,13 @@
     X(NODES, "nodes", 1, 9, "nodes")                                                               \
     X(REPLICAS, "replicas", 1, 7, "replication factor, N")                                         \
     X(HOSTS, "hosts", 0, 9, "host labels that the nodes share in turn; 0: each has its own")       \
+    X(REGIONS, "regions", 0, 3, "regions; 0 or 1: none")                                           \
+    X(COPIES, "copies", 0, 511, "replicas of each region as digits, such as 331; 0: by seed")      \
+    X(GAIN, "gain", 0, 1, "1: the last region is added, and removed, while clients run")           \
+    X(WAN_US, "wan-us", 0, 1000000, "longest one-way delay between two regions")                   \
+    X(WAN_KIB, "wan-kib", 0, 1048576, "repair from other regions, in KiB/s; 0: the default")       \
+    X(LOCAL, "local", 0, 100, "percent of operations at the level local")                          \
+    X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
     X(OLD, "old", 0, 511, "bit mask of the nodes that behave as release 0.1")                      \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
@@ -95,7 +102,10 @@
     X(ROT, "rot", "stored bytes change")                                                           \
     X(ROLLBACK, "rollback", "a disk goes back to an older image")                                  \
     X(EMPTY, "empty", "a disk is replaced by a new one")                                           \
-    X(HIDE, "hide", "a data file hides records, and may show them again")
+    X(HIDE, "hide", "a data file hides records, and may show them again")                          \
+    X(WAN_CUT, "wan-cut", "links between regions are cut")                                         \
+    X(REGION_DOWN, "region-down", "a region loses power")                                          \
+    X(REGION_LOST, "region-lost", "a region loses all its disks")
 
 #define KNOB_OF_FAULT(name, text, what) KNOB_FAULT(name, text, what)
 
@@ -140,6 +150,9 @@ int knobs_set_read(struct knobs_set *set, struct slice text, struct buffer *why)
 int knobs_faults_read(struct knobs_set *set, const char *text, struct buffer *why);
 
 bool knob_is_fault(enum knob knob);
+
+// Whether the knob `copies` may have this value (regions.c).
+bool knobs_copies_valid(uint64_t digits);
 
 // Whether a disk may be corrupted or lost, or a member declared dead.
 bool knobs_destroy(const struct knobs *knobs);

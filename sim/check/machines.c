@@ -60,5 +60,6 @@ bool machines_are_fast(const struct knobs *knobs)
     const uint64_t *at = knobs->at;
 
     return machines_keep_up(knobs) && at[KNOB_TIMEOUT_MS] >= 2000 && at[KNOB_TAIL_US] <= 5000 &&
-           at[KNOB_DELAY_US] <= 1000 && at[KNOB_DISK_US] <= 1000 && at[KNOB_REPAIR_KEYS] >= 50000;
+           at[KNOB_DELAY_US] <= 1000 && at[KNOB_WAN_US] <= 1000 && at[KNOB_DISK_US] <= 1000 &&
+           at[KNOB_REPAIR_KEYS] >= 50000;
 }

@@ -3,6 +3,7 @@
 // for may make no sense any more.
 #include "sim/check/moves.h"
 
+#include "node/data/region.h"
 #include "sim/world/host.h"
 
 #include <inttypes.h>
@@ -15,6 +16,8 @@ uint32_t moves_founders(const struct knobs *knobs, uint64_t seed)
     uint64_t nodes = knobs->at[KNOB_NODES];
     uint64_t spare = nodes - knobs->at[KNOB_REPLICAS];
 
+    if (knobs->at[KNOB_REGIONS])
+        return (uint32_t)__builtin_popcountll(layout_of_knobs(knobs).nodes[0]);
     if (!knobs->at[KNOB_MOVES_MS])
         return (uint32_t)nodes;
     return (uint32_t)(nodes - rng_mix(rng_mix(seed) ^ 0x5ba4e) % (spare + 1));
@@ -24,6 +27,7 @@ void moves_init(struct moves *moves, struct sim *sim, const struct knobs *knobs,
 {
     *moves = (struct moves){
         .sim = sim, .knobs = knobs, .founders = moves_founders(knobs, seed), .ended = true};
+    moves->layout = layout_of_knobs(knobs);
     rng_init(&moves->rng, rng_mix(rng_mix(seed) ^ 0x40e5));
 }
 
@@ -72,10 +76,26 @@ const struct topology *moves_look(struct moves *moves)
     return moves->newest;
 }
 
+static bool regions_settled(const struct topology *topology, char *why, size_t size)
+{
+    for (uint32_t i = 0; i < topology->regions.count; i++) {
+        const struct region *region = &topology->regions.at[i];
+        int copies = __builtin_popcount(topology_region_ranks(topology, 0, region->name));
+
+        snprintf(why, size, "epoch %" PRIu64 ": %d replicas in %s, but %" PRIu32 " are planned",
+                 topology->epoch, copies, region->name, region->copies);
+        if ((uint32_t)copies != region->copies)
+            return false;
+    }
+    return true;
+}
+
 bool moves_settled(struct moves *moves, char *why, size_t size)
 {
     const struct topology *newest = moves_look(moves);
 
+    if (!regions_settled(newest, why, size))
+        return false;
     for (uint32_t i = 0; i < newest->handover_count; i++) {
         const struct handover *handover = &newest->handovers[i];
         uint32_t member = handover->heir == MEMBER_NONE ? handover->needs[0] : handover->heir;
@@ -160,7 +180,7 @@ static size_t step_draw(struct moves *moves, char *out, size_t size)
         written = snprintf(out, size, "remove %s --dead\n", name_of(moves, moves->victim));
     else if (draw < 8 && moves->newest->shards < SHARDS_ENOUGH)
         written = snprintf(out, size, "double\n");
-    else if (draw < 15)
+    else if (draw < 15 && !moves->layout.count)
         written = snprintf(out, size, "copies %u\n", copies_draw(moves));
     else if (draw < 35)
         written = snprintf(out, size, "join %s\n", other);
@@ -187,6 +207,58 @@ static void commit(struct moves *moves, struct slice steps)
             sim_ticket(MOVES_TICKETS + ++moves->tickets, METHOD_PLAN), &request);
 }
 
+void moves_spread(struct moves *moves, uint32_t regions)
+{
+    uint32_t copies[HISTORY_REGIONS_MAX] = {0};
+    struct buffer steps = {0};
+
+    memcpy(copies, moves->layout.copies, regions * sizeof *copies);
+    for (uint32_t node = 0; node < sim_nodes(moves->sim); node++) {
+        if (layout_region(&moves->layout, node) < regions && !is_member(moves, node))
+            buffer_add_format(&steps, "join %s\n", name_of(moves, node));
+    }
+    layout_add_copies(&moves->layout, copies, &steps);
+    commit(moves, buffer_slice(&steps));
+    buffer_done(&steps);
+}
+
+// Lowers the count of one region. A region that was lost goes with its members.
+static void regions_shrink(struct moves *moves, uint32_t region)
+{
+    const struct layout *layout = &moves->layout;
+    uint32_t copies[HISTORY_REGIONS_MAX];
+    struct buffer steps = {0};
+
+    memcpy(copies, layout->copies, sizeof copies);
+    copies[region] = layout->least[region];
+    for (uint32_t node = 0; !copies[region] && node < sim_nodes(moves->sim); node++) {
+        if (*moves->lost >> node & 1 && is_member(moves, node))
+            buffer_add_format(&steps, "remove %s --dead\n", name_of(moves, node));
+    }
+    layout_add_copies(layout, copies, &steps);
+    commit(moves, buffer_slice(&steps));
+    buffer_done(&steps);
+}
+
+// False: this change is to be one of the members.
+static bool regions_change(struct moves *moves)
+{
+    uint32_t count = moves->layout.count;
+    bool is_lost = *moves->lost && moves->knobs->at[KNOB_GAIN];
+    bool has_all = moves->newest->regions.count == count;
+    uint64_t draw = rng_below(&moves->rng, 12);
+
+    if (is_lost && draw < 8)
+        regions_shrink(moves, count - 1);
+    else if (!is_lost && draw < (has_all ? 1 : 8))
+        moves_spread(moves, count);
+    else if (!is_lost && draw >= 10)
+        regions_shrink(moves, (uint32_t)rng_below(&moves->rng, count));
+    else
+        return false;
+    return true;
+}
+
 static void later(struct moves *moves, enum knob gap_ms, void (*call)(void *data, uint64_t number))
 {
     uint64_t gap_us = rng_below(&moves->rng, 2000 * moves->knobs->at[gap_ms]);
@@ -204,6 +276,10 @@ static void change(void *data, uint64_t number)
     if (moves->ended)
         return;
     (void)moves_look(moves);
+    if (moves->layout.count && regions_change(moves)) {
+        later(moves, KNOB_MOVES_MS, change);
+        return;
+    }
     size = step_draw(moves, steps, sizeof steps);
     if (rng_below(&moves->rng, 4) == 0)
         size += step_draw(moves, steps + size, sizeof steps - size);
@@ -223,9 +299,10 @@ static void fold(void *data, uint64_t number)
     later(moves, KNOB_FOLD_MS, fold);
 }
 
-void moves_begin(struct moves *moves, uint32_t victim)
+void moves_begin(struct moves *moves, uint32_t victim, const uint64_t *lost)
 {
     moves->victim = victim;
+    moves->lost = lost;
     moves->ended = false;
     if (moves->knobs->at[KNOB_MOVES_MS])
         sim_call(moves->sim, sim_now_us(moves->sim) + 1, change, moves, 0);

@@ -7,7 +7,7 @@
 
 #include "base/rng.h"
 #include "node/data/topology.h"
-#include "sim/check/knobs.h"
+#include "sim/check/regions.h"
 #include "sim/world/sim.h"
 
 enum { MOVES_WHY_SIZE = 256 };
@@ -18,6 +18,8 @@ struct moves {
     struct rng rng;
     uint32_t founders;
     uint32_t victim; // the only one that may be declared dead
+    struct layout layout;
+    const uint64_t *lost; // the nodes of a region that was lost; they may be declared dead too
     uint64_t tickets;
     bool ended;
     struct topology *newest; // that any node follows
@@ -32,8 +34,11 @@ void moves_init(struct moves *moves, struct sim *sim, const struct knobs *knobs,
 void moves_done(struct moves *moves);
 
 // From now on the cluster is changed; until moves_end.
-void moves_begin(struct moves *moves, uint32_t victim);
+void moves_begin(struct moves *moves, uint32_t victim, const uint64_t *lost);
 void moves_end(struct moves *moves);
+
+// Commits a plan in which the nodes of the first `regions` regions join and get their replicas.
+void moves_spread(struct moves *moves, uint32_t regions);
 
 // The newest record of all nodes that are up.
 const struct topology *moves_look(struct moves *moves);

@@ -264,7 +264,8 @@ static void write_sent(struct acks *acks, const struct acks_sight *sight, const 
     const struct acks_write *before;
     struct acks_write *write;
 
-    if (clock_size(dots) != 1 || table_find(&acks->by_op, sight->message->op))
+    if (clock_size(dots) != 1 || sight->message->coordinator || // a relay may hold nothing
+        table_find(&acks->by_op, sight->message->op))
         return;
     write = arena_new(&acks->arena, sizeof *write);
     *write = (struct acks_write){.dot = {dots->runs[0].actor, dots->runs[0].first},
@@ -275,7 +276,8 @@ static void write_sent(struct acks *acks, const struct acks_sight *sight, const 
                          ? before->holders
                          : arena_new(&acks->arena, sizeof *write->holders);
     write->holders->senders |= UINT64_C(1) << sight->from;
-    table_set(&acks->by_op, sight->message->op, write);
+    if (sight->message->op)
+        table_set(&acks->by_op, sight->message->op, write);
     table_set(&acks->by_dot, dot_id(key, write->dot), write);
 }
 
@@ -306,7 +308,7 @@ void acks_message(struct acks *acks, const struct acks_sight *sight, const struc
                   struct verdict *verdict)
 {
     acks->copies[sight->from] = copies_of(acks, sight->sim, sight->from);
-    if (key && sight->message->kind == MESSAGE_APPLY && sight->message->op)
+    if (key && sight->message->kind == MESSAGE_APPLY)
         write_sent(acks, sight, key);
     else if (sight->message->kind == MESSAGE_APPLIED && !sight->message->err)
         write_acked(acks, sight, verdict);
@@ -344,8 +346,8 @@ static uint32_t hosts_count(const struct sim *sim, uint64_t nodes)
     return count;
 }
 
-void acks_reply(const struct acks *acks, const struct sim *sim, struct early *early,
-                const struct acks_told *told, struct verdict *verdict)
+uint64_t acks_reply(const struct acks *acks, const struct sim *sim, struct early *early,
+                    const struct acks_told *told, struct verdict *verdict)
 {
     const struct key *key = &told->key;
     struct dot dot = told->reply->dot;
@@ -354,7 +356,7 @@ void acks_reply(const struct acks *acks, const struct sim *sim, struct early *ea
     uint64_t holders;
 
     if (told->reply->err || !write || dot_compare(write->dot, dot) != 0)
-        return;
+        return UINT64_MAX;
     level = level_now(acks, sim, write->coordinator, told->level);
     holders = write->holders->acked | write->holders->senders;
     for (uint32_t node = 0; node < sim_nodes(sim); node++) {
@@ -368,6 +370,7 @@ void acks_reply(const struct acks *acks, const struct sim *sim, struct early *ea
                     " while %" PRIu32 " hosts have it on stable storage",
                     dot.actor, dot.counter, (int)key->key.size, (const char *)key->key.data,
                     sim_now_us(sim), level, count);
+    return holders;
 }
 
 // ---------------------------------------------------------------- contexts

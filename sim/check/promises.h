@@ -69,9 +69,10 @@ struct acks_told {
     const struct reply *reply;
 };
 
-// A client is told that a write has been done.
-void acks_reply(const struct acks *acks, const struct sim *sim, struct early *early,
-                const struct acks_told *told, struct verdict *verdict);
+// A client is told that a write has been done. Returns the nodes that have it durably, or all bits
+// if the reply is not one that can be checked.
+uint64_t acks_reply(const struct acks *acks, const struct sim *sim, struct early *early,
+                    const struct acks_told *told, struct verdict *verdict);
 
 // ---------------------------------------------------------------- contexts
 

@@ -10,6 +10,15 @@
 
 #include <inttypes.h>
 
+void running_settle(struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    uint64_t ms = 2 * at[KNOB_DETECT_MS] + 2 * at[KNOB_BREAK_MS] + 4 * at[KNOB_GOSSIP_MS] + 8000;
+
+    sim_run(run->sim, sim_now_us(run->sim) + ms * 1000 +
+                          4 * (at[KNOB_TAIL_US] + at[KNOB_TREE_US] + at[KNOB_WAN_US]));
+}
+
 // L4. Without faults, conditional writes and reads of the latest wait through topology changes.
 // Slow machines excuse a failure only when most of the request's time has passed.
 static void see_led(struct running *run, uint64_t ticket, const struct reply *reply)
@@ -42,7 +51,8 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
         return;
     told.level = users_asked(run->users, ticket, &told.key);
     if (told.level)
-        acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict);
+        wan_see_holders(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),
+                        acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict));
     see_led(run, ticket, reply);
     users_reply(run->users, ticket, reply);
 }
@@ -162,7 +172,7 @@ static void see_unborn(struct running *run, uint32_t node, const struct message 
 // Of one node only the disk may be destroyed, or damaged.
 static void see_context(struct running *run, uint32_t node, const struct key *key)
 {
-    bool victim = run->faults && faults_victim(run->faults) == (int)node;
+    bool victim = run->faults && faults_is_victim(run->faults, node);
 
     if (!owners_stay(run) || !is_owner(run, node, key->shard) ||
         (victim && (run->knobs.at[KNOB_FAULT_ROT] || run->knobs.at[KNOB_FAULT_HIDE])))
@@ -195,10 +205,16 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
         return;
     early_message(&run->early, run->sim, from, message, &run->verdict);
     see_key(run, from, to, message);
+    wan_see_message(run, from, to, message);
     see_asked(run, message);
     see_unborn(run, from, message);
     if (run->faults && faults_victim(run->faults) < 0) // an old disk may bring anything
         folds_message(&run->folds, run->sim, from, message, &run->verdict);
+}
+
+static void on_topology(void *data, const struct topology *topology)
+{
+    wan_see_topology(data, topology);
 }
 
 static void on_line(void *data, uint64_t now_us, int node, const char *text)
@@ -217,6 +233,7 @@ struct sim_calls running_calls(const struct running *run)
                               .started = on_started,
                               .closed = on_closed,
                               .set_back = on_set_back,
+                              .topology = on_topology,
                               .applied = on_applied,
                               .message = on_message,
                               .line = run->trial->line ? on_line : NULL};

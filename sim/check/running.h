@@ -11,6 +11,7 @@
 #include "sim/check/promises.h"
 #include "sim/check/trial.h"
 #include "sim/check/users.h"
+#include "sim/check/wan.h"
 #include "sim/checker/issued.h"
 
 enum { ASKED_KEPT = 1024 }; // questions remembered
@@ -28,6 +29,8 @@ struct running {
     struct inspect inspect;
     struct moves moves;
     struct folds folds;
+    struct layout layout;
+    struct wan wan;
     struct issued issued;
     struct early early;
     struct acks acks;
@@ -42,6 +45,9 @@ static inline bool owners_stay(const struct running *run)
 {
     return !run->knobs.at[KNOB_MOVES_MS];
 }
+
+// Lets time pass until links and gossip have come round, and what was in flight has ended.
+void running_settle(struct running *run);
 
 // What the world is to call, with the run as their data.
 struct sim_calls running_calls(const struct running *run);

@@ -43,12 +43,14 @@ static void settings_make(struct running *run, struct sim_settings *out)
     out->old_nodes = at[KNOB_OLD];
     out->calls = running_calls(run);
     machines_make(&run->knobs, out);
+    layout_settings(&run->knobs, &run->wan.network, out);
 }
 
 // False when the cluster could not be made, which is a finding.
 static bool cluster_make(struct running *run)
 {
     const uint64_t *at = run->knobs.at;
+    uint32_t replicas = run->layout.count ? run->layout.copies[0] : (uint32_t)at[KNOB_REPLICAS];
     struct sim_settings settings;
     int err;
 
@@ -56,7 +58,7 @@ static bool cluster_make(struct running *run)
     run->sim = sim_new(&settings);
     run->users = users_new(run->sim, &run->knobs, run->trial->seed, &run->history);
     run->counting = counting_new(run->sim, &run->knobs, run->trial->seed, &run->verdict);
-    err = sim_init(run->sim, (uint32_t)at[KNOB_SHARDS], (uint32_t)at[KNOB_REPLICAS]);
+    err = sim_init(run->sim, (uint32_t)at[KNOB_SHARDS], replicas);
     if (err) {
         verdict_add(&run->verdict, VERDICT_UNANSWERED, "cluster init: %s", err_code(err));
         return false;
@@ -66,6 +68,8 @@ static bool cluster_make(struct running *run)
     placed_check(run->moves.newest, &run->verdict);
     for (uint32_t node = run->moves.founders; node < at[KNOB_NODES]; node++)
         check(host_start(run->sim, node) == 0);
+    if (run->layout.count && !wan_form(run))
+        return false;
     run->users->seed = run->moves.newest->seed;
     run->users->shards = run->moves.newest->shards;
     run->faults = faults_new(&(struct faults_setup){.sim = run->sim,
@@ -111,20 +115,11 @@ static void phase_faults(struct running *run)
     if (!run->frontend)
         users_start(run->users);
     counting_begin(run->counting);
-    moves_begin(&run->moves, run->faults->victim);
+    moves_begin(&run->moves, run->faults->victim, &run->faults->lost);
     pass(run, run->knobs.at[KNOB_SECONDS] * SECOND_US);
     counting_end(run->counting);
     moves_end(&run->moves);
     enter(run, FRONTEND_STOP);
-}
-
-// Links and rumours have come round, and what was in flight has ended.
-static void settle(struct running *run)
-{
-    const uint64_t *at = run->knobs.at;
-    uint64_t ms = 2 * at[KNOB_DETECT_MS] + 2 * at[KNOB_BREAK_MS] + 4 * at[KNOB_GOSSIP_MS] + 8000;
-
-    pass(run, ms * 1000 + 4 * (at[KNOB_TAIL_US] + at[KNOB_TREE_US]));
 }
 
 // So many nodes may stay away that each shard still has enough owners; the victim of a lost disk
@@ -139,6 +134,8 @@ static uint64_t core_choose(struct running *run)
     struct rng rng;
 
     rng_init(&rng, rng_mix(rng_mix(run->trial->seed) ^ 0xc04e));
+    if (run->faults->lost)
+        return away >= run->layout.copies[run->layout.losable] ? mask & ~run->faults->lost : mask;
     if (victim >= 0)
         return away ? mask & ~(UINT64_C(1) << victim) : mask;
     for (away = rng_below(&rng, away + 1); away > 0; away--) {
@@ -167,7 +164,7 @@ static void phase_core(struct running *run)
             faults_hold(run->faults, node, true);
     }
     faults_end(run->faults);
-    settle(run);
+    running_settle(run);
     if (run->frontend) {
         run->frontend->nodes = core;
         enter(run, FRONTEND_CORE);
@@ -179,7 +176,7 @@ static void phase_core(struct running *run)
     users_start(run->users);
     pass(run, CORE_SECONDS * SECOND_US);
     run->users->stopped = true;
-    settle(run);
+    running_settle(run);
     run->users->within = false;
 }
 
@@ -232,7 +229,7 @@ static void count_once_more(struct running *run)
     counting_begin(run->counting);
     pass(run, run->knobs.at[KNOB_COUNTING] ? SECOND_US : 0);
     counting_end(run->counting);
-    settle(run);
+    running_settle(run);
     become_equal(run);
     if (all_are_up(run))
         counting_look(run->counting);
@@ -249,7 +246,7 @@ static void buried_restart(struct running *run)
         !inspect_names_lost(&run->inspect, run->sim, victim))
         return;
     host_stop(run->sim, victim, HOST_KILLED);
-    settle(run);
+    running_settle(run);
     become_equal(run);
 }
 
@@ -258,12 +255,21 @@ static void phase_converge(struct running *run)
     sim_tell(run->sim, -1, "---- all are healed");
     for (uint32_t node = 0; node < run->knobs.at[KNOB_NODES]; node++)
         faults_hold(run->faults, node, false);
-    settle(run);
+    running_settle(run);
     become_equal(run);
     buried_restart(run);
     count_once_more(run);
-    settle(run);
+    running_settle(run);
     become_equal(run); // dots of ended lives enter the clocks after a while of calm
+}
+
+static void phase_wan(struct running *run)
+{
+    if (!run->layout.count || run->frontend || !all_are_up(run) || differences(run))
+        return;
+    wan_phase(run);
+    running_settle(run);
+    become_equal(run);
 }
 
 // L6. Nothing is under way in calm, no dot is kept for anybody, and memory for what is not in the
@@ -323,7 +329,7 @@ static void phase_restart(struct running *run)
     inspect_digest(&run->inspect, &before);
     for (uint32_t node = 0; node < run->knobs.at[KNOB_NODES]; node++)
         host_stop(run->sim, node, HOST_POWER_OFF);
-    settle(run);
+    running_settle(run);
     if (!all_are_up(run)) {
         verdict_add(&run->verdict, VERDICT_STATE, "not all nodes start again");
     } else {
@@ -349,6 +355,8 @@ static bool clocks_outvoted(const struct running *run)
     const uint64_t *at = run->knobs.at;
     uint64_t members = at[at[KNOB_MOVES_MS] ? KNOB_REPLICAS : KNOB_NODES]; // at least
 
+    if (run->layout.count)
+        members = layout_least(&run->layout);
     return !at[KNOB_FAULT_CLOCK] || (members > 1 && !at[KNOB_OLD]);
 }
 
@@ -368,6 +376,9 @@ static void judge_all(struct running *run)
         .expiry_late = at[KNOB_FAULT_CLOCK] ? TIME_NEVER : EXPIRY_LATE_US,
         .deadline = 2500000};
 
+    for (; settings.region_count < run->layout.count; settings.region_count++)
+        settings.regions[settings.region_count] = (struct judge_region){
+            run->layout.nodes[settings.region_count], run->layout.copies[settings.region_count]};
     users_settle(run->users);
     if (run->frontend)
         frontend_judge(run->frontend);
@@ -419,6 +430,8 @@ static void result_fill(struct running *run, struct trial_result *out)
         out->faults_drawn = run->faults->count;
     }
     memcpy(out->probes, counts->probes, sizeof out->probes);
+    out->probes[PROBE_REGION_READ] = run->verdict.region_reads_judged;
+    out->probes[PROBE_REGION_OUTLIVED] = run->verdict.region_losses_judged;
     memcpy(out->text, text->size ? text->data : (const void *)"",
            text->size < TRIAL_TEXT_SIZE ? text->size : TRIAL_TEXT_SIZE - 1);
 }
@@ -437,6 +450,7 @@ static void run_done(struct running *run)
     counting_free(counting);
     users_free(users);
     moves_done(&run->moves);
+    wan_done(&run->wan);
     history_done(&run->history);
     verdict_done(&run->verdict);
     inspect_done(&run->inspect);
@@ -455,11 +469,13 @@ void trial_run(const struct trial *trial, struct trial_result *out)
         bootstrap_run(trial, &run.knobs, out);
         return;
     }
+    run.layout = layout_of_knobs(&run.knobs);
     history_start(&run.history, users_keys(&run.knobs));
     if (cluster_make(&run)) {
         phase_faults(&run);
         phase_core(&run);
         phase_converge(&run);
+        phase_wan(&run);
         if (all_are_up(&run)) {
             check_gauges(&run);
             judge_states(&run);

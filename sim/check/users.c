@@ -88,6 +88,8 @@ static void choose_levels(struct users *users, struct user *user, struct asked *
     asked->strict = !user_draws(user, at[KNOB_SLOPPY]);
     if (user_draws(user, 10))
         asked->owners = (uint8_t)rng_below(&user->rng, asked->level + 1u);
+    if (users->layout.count)
+        regions_choose_level(users, user, asked);
 }
 
 static void choose(struct users *users, struct user *user, struct asked *asked)
@@ -153,10 +155,10 @@ static void send(struct users *users, struct asked *asked)
     if (asked->latest || asked->condition) {
         request.r = request.w = LEVEL_DEFAULT; // a majority, always
     } else if (asked->method == METHOD_GET) {
-        request.r = asked->level;
+        request.r = asked->word ? asked->word : asked->level;
         request.pr = asked->owners;
     } else {
-        request.w = asked->level;
+        request.w = asked->word ? asked->word : asked->level;
         request.pw = asked->owners;
     }
     request.strict = asked->strict;
@@ -164,14 +166,14 @@ static void send(struct users *users, struct asked *asked)
     request.timeout_ms = users_timeout_ms(users);
     sim_tell(users->sim, -1,
              "client %" PRIu32 " op %" PRIu64 " to n%" PRIu32 ": %s%s %s value %" PRIu64
-             "%s%s%s, level %u",
+             "%s%s%s, level %u%s%s",
              asked->op.client, asked->number, asked->node + 1, method_name(asked->method),
              asked->latest ? " latest" : "", key, asked->op.value, asked->condition ? ", if " : "",
              asked->condition ? condition_names[asked->condition] : "",
              request.has_token   ? ", token"
              : asked->overwrites ? ", blind overwrite"
                                  : "",
-             asked->level);
+             asked->level, asked->word ? ", " : "", asked->word ? level_name(asked->word) : "");
     sim_ask(users->sim, asked->node, sim_ticket(asked->number, asked->method), &request);
 }
 
@@ -198,7 +200,7 @@ static void user_next(void *data, uint64_t number)
     bool open = user->open && !users->within;
 
     user->waiting = false;
-    if (users->stopped || (user->in_flight && !open))
+    if (users->stopped || (user->in_flight && !open) || (user->fights && users->mode != USERS_ANY))
         return;
     asked = asked_new(users);
     if (user->fights)
@@ -229,6 +231,8 @@ static bool try_again(struct users *users, struct user *user, const struct asked
     again->ttl_ms = asked->ttl_ms;
     again->tries = asked->tries + 1;
     again->node = user_node(users, user, true);
+    if (users->layout.count) // what the level promises depends on the node
+        choose_levels(users, user, again);
     buffer_add_slice(&again->token, buffer_slice(&asked->token));
     probe_hit(users->sim, PROBE_RETRIED);
     launch(users, user, again);
@@ -250,6 +254,10 @@ static void note_outcome(struct users *users, const struct asked *asked, int err
     }
     if (!err && asked->method == METHOD_DELETE)
         probe_hit(users->sim, PROBE_DELETED);
+    if (!err && users->mode == USERS_LOCAL && asked->op.within_reach)
+        probe_hit(users->sim, PROBE_CUT_SERVED);
+    if (!err && users->mode == USERS_LOCAL && asked->method == METHOD_DELETE)
+        probe_hit(users->sim, PROBE_CUT_DELETED);
     if (!err && (asked->condition || asked->latest))
         probe_hit(users->sim, asked->latest ? PROBE_LATEST : PROBE_WON);
     sim_tell(users->sim, -1, "client %" PRIu32 " op %" PRIu64 " (history %" PRIu32 "): %s",
@@ -263,12 +271,14 @@ static enum history_outcome outcome_of(int err)
     return err == ERR_TIMEOUT || err == ERR_CLOSED ? HISTORY_UNKNOWN : HISTORY_REFUSED;
 }
 
-// Whether others than owners could help: where all nodes own everything there are none.
+// Whether others than owners could help: where all nodes own everything there are none, and remote
+// owners get none.
 static bool has_stand_ins(const struct users *users, const struct asked *asked)
 {
     const uint64_t *at = users->knobs->at;
 
-    return !asked->op.strict && !asked->op.owners && at[KNOB_NODES] > at[KNOB_REPLICAS];
+    return !asked->op.strict && !asked->op.owners && at[KNOB_NODES] > at[KNOB_REPLICAS] &&
+           !users->layout.count;
 }
 
 static void finish(struct users *users, struct asked *asked, int err, const struct reply *reply)

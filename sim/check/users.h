@@ -8,7 +8,7 @@
 
 #include "base/err.h"
 #include "base/table.h"
-#include "sim/check/knobs.h"
+#include "sim/check/regions.h"
 #include "sim/checker/history.h"
 #include "sim/world/sim.h"
 
@@ -19,6 +19,10 @@ struct asked {
     enum method method;
     uint8_t level;  // r or w
     uint8_t owners; // pr or pw
+    // With regions, the request may name a level, and `level` is what the checker counts for it.
+    int word;        // LEVEL_*; 0: it asks for `level`
+    uint8_t durable; // replicas that such a write has at least
+    uint8_t durable_in[HISTORY_REGIONS_MAX];
     bool strict;
     bool overwrites; // without a token: covers what the coordinator has seen
     enum condition condition;
@@ -70,7 +74,15 @@ struct deletion {
     uint64_t at_us;
 };
 
+enum users_mode {
+    USERS_ANY,
+    USERS_PLAIN, // no conditional writes
+    USERS_LOCAL  // only requests at the level `local`
+};
+
 struct users {
+    struct layout layout;
+    enum users_mode mode;
     struct sim *sim;
     const struct knobs *knobs;
     struct history *history;

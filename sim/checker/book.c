@@ -264,19 +264,39 @@ static uint32_t smaller_by(uint32_t count, int less)
     return count > (uint32_t)less ? count - (uint32_t)less : 0;
 }
 
+// At most so many owners of one shard are among these nodes.
+static int owners_among(const struct book *book, uint64_t nodes)
+{
+    int count = __builtin_popcountll(nodes);
+
+    for (uint32_t i = 0; i < book->settings->region_count; i++) {
+        const struct judge_region *region = &book->settings->regions[i];
+        int spare = __builtin_popcountll(nodes & region->nodes) - (int)region->replicas;
+
+        count -= spare > 0 ? spare : 0;
+    }
+    return count;
+}
+
 uint32_t book_copies(const struct book *book, uint32_t op, uint64_t time)
 {
     const struct history_op *it = book_op(book, op);
     uint64_t made_up;
     uint64_t lost = nodes_lost(book, it, time, &made_up);
-    uint32_t promised = it->strict ? it->asked : it->owners;
+    uint32_t promised = book_quorum(book, it);
     uint64_t owners = it->holders & ~it->guests;
     uint32_t known = (uint32_t)__builtin_popcountll(owners);
     uint32_t left;
 
+    if (book->region) { // a new disk also waits for the owners in other regions
+        left = promised && book_survives(book, op, time);
+        return left
+                   ? smaller_by(promised, owners_among(book, lost & ~made_up & book->region->nodes))
+                   : 0;
+    }
     if (!it->holders_known) {
-        left = smaller_by(promised, __builtin_popcountll(lost));
-        return left ? smaller_by(promised, __builtin_popcountll(lost & ~made_up)) : 0;
+        left = smaller_by(promised, owners_among(book, lost));
+        return left ? smaller_by(promised, owners_among(book, lost & ~made_up)) : 0;
     }
     promised = known > promised ? known : promised;
     left = smaller_by(promised, __builtin_popcountll(owners & lost));
@@ -303,7 +323,22 @@ bool book_survives(const struct book *book, uint32_t op, uint64_t time)
         return !loses_between(book, it->began, time);
     if (it->holders_known)
         return it->holders & ~lost;
-    return it->asked > (uint32_t)__builtin_popcountll(lost);
+    for (uint32_t i = 0; i < book->settings->region_count; i++) {
+        if (it->in_region[i] > __builtin_popcountll(lost & book->settings->regions[i].nodes))
+            return true;
+    }
+    return it->asked > (it->strict ? owners_among(book, lost) : __builtin_popcountll(lost));
+}
+
+bool book_loses_region(const struct book *book, uint32_t op, uint64_t time)
+{
+    uint64_t made_up;
+    uint64_t lost = nodes_lost(book, book_op(book, op), time, &made_up);
+    bool any = false;
+
+    for (uint32_t i = 0; i < book->settings->region_count; i++)
+        any |= (book->settings->regions[i].nodes & ~lost) == 0;
+    return any;
 }
 
 bool book_loses_during(const struct book *book, uint32_t op)
@@ -311,8 +346,10 @@ bool book_loses_during(const struct book *book, uint32_t op)
     return loses_between(book, book_op(book, op)->began, book_op(book, op)->ended);
 }
 
-uint32_t book_read_quorum(const struct history_op *op)
+uint32_t book_quorum(const struct book *book, const struct history_op *op)
 {
+    if (book->region)
+        return op->strict ? op->in_region[book->region - book->settings->regions] : 0;
     return op->strict ? op->asked : op->owners;
 }
 
@@ -323,8 +360,8 @@ bool book_meets(const struct book *book, uint32_t write, uint32_t read)
 
     return op_is_acknowledged_write(writer) && writer->ended < reader->began &&
            !book_loses_during(book, read) &&
-           book_copies(book, write, reader->ended) + book_read_quorum(reader) >
-               book->settings->replicas;
+           book_copies(book, write, reader->ended) + book_quorum(book, reader) >
+               book_replicas(book);
 }
 
 bool book_may_expire(const struct book *book, const struct history_op *op, uint64_t time)

@@ -36,6 +36,8 @@ struct book {
     uint32_t *key_start;         // of the key's in by_key; keys + 1 of them
     struct history_loss *losses; // ordered by `at`
 
+    const struct judge_region *region; // in which replicas are counted now; NULL: everywhere
+
     // Of the key at hand (book_turn): the writes that may have taken effect, by dot. Their index is
     // the write's place.
     uint32_t key;
@@ -92,11 +94,20 @@ uint32_t book_copies(const struct book *book, uint32_t op, uint64_t time);
 // acknowledged: no disk at all was lost since it began.
 bool book_survives(const struct book *book, uint32_t op, uint64_t time);
 
+// All disks of some region were lost between the operation and `time`.
+bool book_loses_region(const struct book *book, uint32_t op, uint64_t time);
+
 // A disk was lost while the operation went on.
 bool book_loses_during(const struct book *book, uint32_t op);
 
-// How many owners' answers the read counts for.
-uint32_t book_read_quorum(const struct history_op *op);
+// How many owners' answers the operation counts for.
+uint32_t book_quorum(const struct book *book, const struct history_op *op);
+
+// Out of how many.
+static inline uint32_t book_replicas(const struct book *book)
+{
+    return book->region ? book->region->replicas : book->settings->replicas;
+}
 
 // The write was acknowledged before the read began, and their quorums meet for certain.
 bool book_meets(const struct book *book, uint32_t write, uint32_t read);

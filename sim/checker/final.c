@@ -201,6 +201,7 @@ static void lost_judge(struct ending_up *end)
             !book_survives(book, op, end->now))
             continue;
         book->verdict->writes_judged++;
+        book->verdict->region_losses_judged += book_loses_region(book, op, end->now);
         if (!end->accounted[i])
             lost_tell(end, op, begun.by[i]);
     }

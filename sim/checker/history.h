@@ -37,7 +37,7 @@ enum history_outcome {
 #define VALUE_GARBAGE UINT64_MAX
 #define TIME_NEVER    UINT64_MAX
 // Nodes are numbered by the recorder, 0..63, as bits of a mask.
-enum { HISTORY_NODES_MAX = 64 };
+enum { HISTORY_NODES_MAX = 64, HISTORY_REGIONS_MAX = 3 };
 
 struct history_sibling {
     uint64_t value;
@@ -64,7 +64,8 @@ struct history_op {
     bool latest;               // get: the shard's leader is asked
     uint8_t asked;             // r or w
     bool strict;               // no guests allowed
-    uint64_t expires;          // put: when it expires, in the history's time; 0: never
+    uint8_t in_region[HISTORY_REGIONS_MAX]; // how many of those replicas must be in each region
+    uint64_t expires;                       // put: when it expires, in the history's time; 0: never
 
     // The answer. Counts say what the answer said, masks what is so (the simulator knows).
     struct dot dot;     // put, delete: of the write, also when the outcome is unknown; zero:

@@ -62,6 +62,11 @@ static void judge_key(struct book *book)
     }
     judge_winners(book);
     judge_meetings(book, &begun);
+    for (uint32_t region = 0; region < book->settings->region_count; region++) {
+        book->region = &book->settings->regions[region];
+        judge_meetings(book, &begun);
+    }
+    book->region = NULL;
     judge_sessions(book, &begun);
     arena_done(&arena);
 }

@@ -37,8 +37,17 @@
 #include "sim/checker/state.h"
 #include "sim/checker/verdict.h"
 
+struct judge_region {
+    uint64_t nodes; // bit mask
+    uint32_t replicas;
+};
+
 struct judge_settings {
     uint32_t replicas; // N
+
+    // Strict quorums also meet if they do within one region, by `in_region` of the operations.
+    struct judge_region regions[HISTORY_REGIONS_MAX];
+    uint32_t region_count;
 
     // Nodes' wall clocks differ: a value may be gone so long before its expiry, and shown so long
     // after it. TIME_NEVER: values with an expiry are never missed; never shown too late.

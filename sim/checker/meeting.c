@@ -57,7 +57,7 @@ static void sweep_open(struct sweep *sweep, struct book *book, const struct cove
 {
     size_t places = (size_t)book->named_count + 1;
 
-    *sweep = (struct sweep){.book = book, .begun = begun, .classes = book->settings->replicas};
+    *sweep = (struct sweep){.book = book, .begun = begun, .classes = book_replicas(book)};
     sweep->known = arena_alloc(&sweep->arena, (sweep->classes + 1) * sizeof *sweep->known);
     sweep->gone = arena_alloc(&sweep->arena, (sweep->classes + 1) * sizeof *sweep->gone);
     for (uint32_t i = 0; i <= sweep->classes; i++) {
@@ -243,7 +243,7 @@ static void read_judge(struct sweep *sweep, uint32_t read)
 {
     struct book *book = sweep->book;
     const struct history_op *it = book_op(book, read);
-    uint32_t quorum = book_read_quorum(it);
+    uint32_t quorum = book_quorum(book, it);
     struct meeting meeting = {read, it, 1};
 
     sweep_advance(sweep, it->began);
@@ -260,7 +260,8 @@ static void read_judge(struct sweep *sweep, uint32_t read)
         sweep->marks[place] = sweep->mark;
         returned_judge(sweep, &meeting, place);
     }
-    book->verdict->reads_judged += sweep->known[meeting.enough].total > 0;
+    *(book->region ? &book->verdict->region_reads_judged : &book->verdict->reads_judged) +=
+        sweep->known[meeting.enough].total > 0;
     if (it->received)
         context_judge(sweep, &meeting);
     values_judge(sweep, &meeting);

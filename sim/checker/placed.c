@@ -152,3 +152,34 @@ void placed_check(const struct topology *topology, struct verdict *verdict)
             shard_placed(&map, shard, verdict);
     arena_done(&map.arena);
 }
+
+static uint32_t owners_in(const struct topology *topology, uint32_t shard, const char *region)
+{
+    uint32_t count = 0;
+
+    for (uint32_t rank = 0; rank < topology->replicas; rank++)
+        count +=
+            strcmp(topology->members[topology_owners(topology, shard)[rank]].region, region) == 0;
+    return count;
+}
+
+void placed_check_regions(const struct topology *topology, struct verdict *verdict)
+{
+    for (uint32_t place = 0; place < topology->shards * topology->replicas; place++) {
+        uint32_t shard = place / topology->replicas;
+        const char *region = topology->members[topology->owners[place]].region;
+        const struct handover *handover =
+            topology_handover(topology, shard, place % topology->replicas);
+
+        if (owners_in(topology, shard, region) != owners_in(topology, 0, region))
+            verdict_add(verdict, VERDICT_PLACED,
+                        "epoch %" PRIu64 ": shards 0 and %" PRIu32
+                        " have different replica counts in %s",
+                        topology->epoch, shard, region);
+        if (handover && handover->heir != MEMBER_NONE &&
+            strcmp(topology->members[handover->heir].region, region) != 0)
+            verdict_add(verdict, VERDICT_PLACED,
+                        "epoch %" PRIu64 " shard %" PRIu32 ": a replica is moving out of %s",
+                        topology->epoch, shard, region);
+    }
+}

@@ -13,4 +13,8 @@
 // ever in force.
 void placed_check(const struct topology *topology, struct verdict *verdict);
 
+// Of a topology with regions: every shard has as many replicas in each region as every other shard,
+// and no replica is moving to another region.
+void placed_check_regions(const struct topology *topology, struct verdict *verdict);
+
 #endif

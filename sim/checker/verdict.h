@@ -40,10 +40,12 @@
 //   L4  unanswered   requests within reach succeed in time     history
 //   L6  unbounded    queues and memory return to what they     gauges (gauges_check)
 //                    were
+//   L7  WAN          a write crosses once for each region,     messages as they are sent
+//                    and local requests wait for no other
 //   --  broken state the invariants of one replica             states (states_check), and
 //                                                              messages as they are sent
 //
-// S1..S17 and L1..L6 number the promises of a store of this kind; L3 (membership agrees) and L5
+// S1..S17 and L1..L7 number the promises of a store of this kind; L3 (membership agrees) and L5
 // (hand-over of ownership ends) are seen by neither histories nor replicas and are judged
 // elsewhere.
 #ifndef SIM_CHECKER_VERDICT_H
@@ -77,6 +79,7 @@
     X(VERDICT_GUEST, "L2 guest left")                                                              \
     X(VERDICT_UNANSWERED, "L4 unanswered")                                                         \
     X(VERDICT_UNBOUNDED, "L6 unbounded")                                                           \
+    X(VERDICT_WAN, "L7 WAN")                                                                       \
     X(VERDICT_STATE, "broken state")
 
 enum verdict_kind {
@@ -109,12 +112,14 @@ enum verdict_guarantee {
 struct verdict {
     uint64_t counts[VERDICT_KINDS];
     // What was looked at: a verdict that is clean because nothing was judged proves nothing.
-    uint64_t reads_judged;    // reads against which a strict quorum promise held (S3, S7)
-    uint64_t writes_judged;   // acknowledged writes that S1 asked for
-    uint64_t promises_tested; // session guarantees that were promised (S5, S6)
-    uint64_t conflicts;       // conditional writes that went on beside others, or did not win
-    uint64_t orders_judged;   // conditional writes and latest reads of which an order was found
-    uint64_t orders_given_up; // those for which the search took too long
+    uint64_t reads_judged;        // reads against which a strict quorum promise held (S3, S7)
+    uint64_t writes_judged;       // acknowledged writes that S1 asked for
+    uint64_t promises_tested;     // session guarantees that were promised (S5, S6)
+    uint64_t conflicts;           // conditional writes that went on beside others, or did not win
+    uint64_t orders_judged;       // conditional writes and latest reads of which an order was found
+    uint64_t orders_given_up;     // those for which the search took too long
+    uint64_t region_reads_judged; // as reads_judged, by the quorums of one region
+    uint64_t region_losses_judged; // writes_judged that had to survive the loss of a region
     struct verdict_rate rates[GUARANTEES];
     struct buffer text; // a line for each finding kept, not terminated by 0
 };

@@ -45,6 +45,13 @@
     X(FILLED, "a replica was filled")                                                              \
     X(FILL_REFUSED, "a source could not go on with a fill")                                        \
     X(NAMED, "an owner named a damaged key")                                                       \
+    X(REGIONS_PLACED, "a topology with regions was checked")                                       \
+    X(REGION_GAINED, "a cluster gained a region under load")                                       \
+    X(REGION_READ, "a read was checked against the quorums of a region")                           \
+    X(REGION_OUTLIVED, "a write had to survive the loss of a region")                              \
+    X(CUT_SERVED, "a local request had to succeed in a WAN partition")                             \
+    X(CUT_DELETED, "a key was deleted in a WAN partition")                                         \
+    X(CROSSED_ONCE, "a write had to cross the WAN only once")                                      \
     X(GUESTED, "a guest took a write")
 
 enum probe {
