@@ -3,7 +3,9 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/region.h"
 #include "node/data/repair.h"
+#include "sim/cluster/regions.h"
 #include "sim/world/host.h"
 #include "sim/world/net.h"
 
@@ -19,22 +21,25 @@ void acts_settings(struct play *play, struct sim_settings *out)
     const struct script *script = play->setup->script;
     uint32_t nodes = play->trial->nodes;
 
-    if (!script)
+    if (!script && !play->setup->regions.count)
         return;
     play->zone_names = memory_new(nodes * sizeof *play->zone_names);
+    play->region_names = memory_new(nodes * sizeof *play->region_names);
     play->apart_us = memory_new((size_t)nodes * nodes * sizeof *play->apart_us);
     for (uint32_t from = 0; from < nodes; from++) {
-        int zone = script_zone(script, from);
+        int zone = script ? script_zone(script, from) : -1;
 
         play->zone_names[from] = zone < 0 ? "" : script->zones[zone].name;
-        for (uint32_t to = 0; to < nodes && zone >= 0; to++) {
-            int other = script_zone(script, to);
-
-            play->apart_us[from * nodes + to] = other < 0 ? 0 : script->delay_us[zone][other];
-        }
+        play->region_names[from] = cluster_region_of(play->setup, from);
+        for (uint32_t to = 0; to < nodes; to++)
+            play->apart_us[from * nodes + to] = cluster_apart_us(play->setup, from, to);
     }
+    regions_write(&play->setup->regions, &play->copies);
+    buffer_add_u8(&play->copies, 0);
     out->founders = play->setup->founders;
     out->zones = play->zone_names;
+    out->regions = play->region_names;
+    out->copies = play->setup->regions.count ? (const char *)play->copies.data : NULL;
     out->apart_us = play->apart_us;
 }
 
@@ -83,7 +88,7 @@ static uint32_t record_follow(struct play *play)
 
 void acts_found(struct play *play)
 {
-    uint32_t founders = play->setup->founders;
+    uint32_t founders = play->setup->script ? play->setup->founders : play->trial->nodes;
 
     check(sim_init(play->sim, play->trial->setup.shards, play->trial->setup.replicas) == 0);
     for (uint32_t i = founders; i < play->trial->nodes; i++)
@@ -96,6 +101,8 @@ void acts_done(struct play *play)
 {
     topology_free(play->record);
     free(play->zone_names);
+    free(play->region_names);
+    buffer_done(&play->copies);
     free(play->apart_us);
 }
 
@@ -335,7 +342,7 @@ void acts_message(struct play *play, uint32_t from, uint32_t to, const struct me
         return;
     if (message->kind == MESSAGE_SYNCED || message->kind == MESSAGE_FILLED)
         page_count(play, from, message);
-    else if (message->kind == MESSAGE_APPLY && message->op == 0)
+    else if (sim_is_read_repair(message))
         *series_at(series, since_us(play), from, SERIES_repaired) += 1;
     else if (message->kind == MESSAGE_APPLY && message->guest)
         *series_at(series, since_us(play), to, SERIES_stood_in) += 1;

@@ -75,21 +75,31 @@ static bool is_avoided(const struct play *play, uint32_t node)
     return play->avoid_until_us[node] > sim_now_us(play->sim);
 }
 
+// A client is in the region of the node that it tries first, and stays there.
+static bool is_remote(const struct play *play, uint32_t first, uint32_t node)
+{
+    return play->region_names && strcmp(play->region_names[first], play->region_names[node]) != 0;
+}
+
 // Where the next attempt goes: in turn, nodes that cannot be connected to left out.
 static uint32_t target_of(struct play *play, struct ask *ask)
 {
     const uint16_t *owners = owners_of_key(play, ask->key);
     bool anywhere = play->setup->route == ROUTE_ANY;
     uint32_t count = anywhere ? play->trial->nodes : play->owners.replicas;
-    uint32_t node = 0;
+    uint32_t node = 0, first;
 
     if (ask->attempts == 0)
         ask->first =
             play->setup->route == ROUTE_FIRST ? 0 : (uint32_t)rng_below(&play->route_rng, count);
+    first = anywhere ? ask->first : owners[ask->first % count];
     for (uint32_t tried = 0; tried < count; tried++) {
         uint32_t place = (ask->first + ask->attempts + tried) % count;
+        uint32_t next = anywhere ? place : owners[place];
 
-        node = anywhere ? place : owners[place];
+        if (is_remote(play, first, next))
+            continue;
+        node = next;
         if (!is_avoided(play, node))
             break;
     }
@@ -106,17 +116,19 @@ static uint32_t value_size(const struct play *play, uint64_t key)
 
 static void request_fill(const struct play *play, const struct ask *ask, struct request *request)
 {
-    int w = ask->kind == ASK_FILL ? (int)play->owners.replicas : (int)play->trial->w;
+    const int w[] = {[CLUSTER_QUORUM] = (int)play->trial->w,
+                     [CLUSTER_LOCAL] = LEVEL_LOCAL,
+                     [CLUSTER_EACH] = LEVEL_EACH};
 
     request_init(request, ask->method);
     request->bucket = slice_of_text(bucket_name);
     request->timeout_ms = play->setup->timeout_ms;
     request->strict = play->setup->strict;
     if (ask->method == METHOD_GET) {
-        request->r = (int)play->trial->r;
+        request->r = play->setup->level == CLUSTER_QUORUM ? (int)play->trial->r : LEVEL_LOCAL;
         return;
     }
-    request->w = w;
+    request->w = ask->kind == ASK_FILL ? (int)play->owners.replicas : w[play->setup->level];
     request->blind = BLIND_OVERWRITE;
     request->value = slice_of(play->value, value_size(play, ask->key));
 }

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "sim/cluster/options.h"
 #include "sim/cluster/owners.h"
+#include "sim/cluster/regions.h"
 #include "sim/cluster/timeline.h"
 #include "sim/placement/grid.h"
 #include "sim/placement/placement.h"
@@ -19,6 +20,10 @@ grid_maker cluster_grid_make;
 static bool refuses_scheme(struct grid *grid, const struct cluster_options *options,
                            const struct scheme_kind *kind, struct buffer *why)
 {
+    if (options->setup.regions.count && strcmp(kind->name, "static") != 0)
+        return option_refuse(options->shared.every_scheme ? &grid->left_out : why,
+                             "%s does not place replicas by region: give --scheme static%s",
+                             kind->name, options->shared.every_scheme ? "\n" : "");
     if (owners_possible(kind))
         return false;
     buffer_add_format(options->shared.every_scheme ? &grid->left_out : why,
@@ -76,6 +81,10 @@ static void experiment_fill(struct grid *grid, const struct cluster_options *opt
     setup->legs = out->trial.staleness->legs;
     setup->client_leg = &options->client_leg;
     out->trial.cluster = setup;
+    if (setup->level != CLUSTER_QUORUM) {
+        out->labels[LABEL_R] = "local";
+        out->labels[LABEL_W] = setup->level == CLUSTER_EACH ? "each" : "local";
+    }
     out->labels[open ? LABEL_RATE : LABEL_CLIENTS] = number_text(&grid->texts, load, LABEL_DIGITS);
     out->labels[LABEL_SERVICE] = number_text(&grid->texts, setup->service_us, LABEL_DIGITS);
 }
@@ -105,7 +114,9 @@ static int experiments_multiply(struct grid *grid, const struct cluster_options 
             count += 1;
         if ((refused == like->trial.kind && !options->shared.every_scheme) ||
             (count && (refuses_workload(&like->trial, list[count - 1].trial.cluster, why) ||
-                       refuses_events(&like->trial, list[count - 1].trial.cluster, why))))
+                       refuses_events(&like->trial, list[count - 1].trial.cluster, why) ||
+                       (!options->script_path &&
+                        cluster_regions_check(&options->setup, like->trial.nodes, why)))))
             err = ERR_INVALID;
     }
     free(grid->list);

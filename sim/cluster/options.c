@@ -2,6 +2,7 @@
 #include "sim/cluster/options.h"
 
 #include "base/check.h"
+#include "node/data/region.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/script.h"
 #include "sim/number/number.h"
@@ -68,9 +69,18 @@ static int add_event(const struct option_row *row, void *at, const char *text, s
     return 0;
 }
 
+static int read_copies(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    const char *wrong = regions_read(slice_of_text(text), at);
+
+    (void)row;
+    return wrong ? option_refuse(why, "%s", wrong) : 0;
+}
+
 #define AT(field) OPTION_AT(struct cluster_options, field)
 
 static const char *const routes[] = {"owner", "first", "any", NULL};
+static const char *const levels[] = {"quorum", "local", "each", NULL};
 
 static const struct option_row rows[] = {
     {.text = "Placement (a LIST is comma-separated numbers, such as 5,10k,1M,1e6)"},
@@ -80,6 +90,8 @@ static const struct option_row rows[] = {
      SIM_NODES_MAX, .letter = 'n'},
     {"replicas", "LIST", "Replication factor (N)", take_wholes, AT(shared.replicas), "3", 1,
      REPLICAS_MAX, .letter = 'N'},
+    {"copies", "REGION=N,...", "static: regions and their replica counts, in place of --replicas",
+     read_copies, AT(setup.regions), .later = true},
     {"shards", "LIST", "static: number of shards, a power of two", take_wholes, AT(shared.shards),
      "256", 1, 1 << 16, .letter = 'S'},
     {"vnodes", "LIST", "Tokens or ranges per node", take_wholes, AT(shared.vnodes), "128", 1,
@@ -116,6 +128,8 @@ static const struct option_row rows[] = {
     {"r", "LIST", "Read quorum: numbers, one, quorum or all", choose_levels, AT(shared.r),
      "quorum"},
     {"w", "LIST", "Write quorum", choose_levels, AT(shared.w), "quorum"},
+    {"level", "LEVEL", "local; each (with local reads); or quorum, which uses --r and --w",
+     option_word, AT(setup.level), "quorum", .words = levels, .later = true},
     {"timeout", "MS", "Request timeout", take_whole, AT(setup.timeout_ms), "2000", 1, 60000},
     {"route", "WHERE",
      "Send requests to a random owner (owner), the first owner (first) or any node (any)",
@@ -131,6 +145,8 @@ static const struct option_row rows[] = {
      .read = choose_leg},
     {"client-leg", "DELAY", "One-way delay between client and node", option_text,
      AT(client_leg_text), "const:0"},
+    {"wan", "MS", "Additional one-way delay between two regions", take_decimal, AT(setup.wan_ms),
+     "40", 0, 10000, .later = true},
     {"ordered", NULL, "Messages between two nodes arrive in order, as in TCP", option_on,
      AT(setup.ordered)},
     {"service-us", "LIST", "Time a node needs per message; it handles one at a time", take_wholes,
@@ -173,6 +189,9 @@ static int finish(struct cluster_options *options, struct buffer *why)
 {
     if (options->rate.count && options->clients.count)
         return option_refuse(why, "give either --rate (open loop) or --clients (closed loop)");
+    if (options->setup.regions.count)
+        options->shared.replicas =
+            (struct list){.values = {regions_copies(&options->setup.regions)}, .count = 1};
     if (!options->clients.count && !options->rate.count)
         options->rate = (struct list){.values = {20000}, .count = 1};
     if (delay_read(options->client_leg_text, &options->client_leg, why))

@@ -90,7 +90,7 @@ static void play_init(struct play *play, const struct trial *trial, uint64_t see
     play->value = memory_new(workload_setup(trial->workload)->bytes_max + 1);
     settings_make(play, &settings);
     play->sim = sim_new(&settings);
-    if (play->setup->script)
+    if (play->setup->script || play->setup->regions.count)
         acts_found(play);
     else
         found(play);

@@ -73,6 +73,8 @@ struct play {
     struct owners owners;
     struct topology *record; // of a script: the newest there is
     const char **zone_names;
+    const char **region_names;
+    struct buffer copies; // of the regions, as text
     uint32_t *apart_us;
     struct fresh fresh;
     struct workload_draw draw;

@@ -4,6 +4,7 @@
 #include "sim/cluster/script.h"
 
 #include "base/err.h"
+#include "node/data/region.h"
 #include "sim/number/lines.h"
 #include "sim/placement/list.h"
 #include "sim/world/phrase.h"
@@ -86,41 +87,55 @@ int script_read_nodes(const struct script *script, const char *word, struct node
     return 0;
 }
 
-int script_zone(const struct script *script, uint32_t node)
+static int zone_of(const struct script *script, uint32_t node, bool is_region)
 {
     for (unsigned i = 0; i < script->zone_count; i++) {
-        if (node_set_has(&script->zones[i].nodes, node))
+        if (script->zones[i].is_region == is_region && node_set_has(&script->zones[i].nodes, node))
             return (int)i;
     }
     return -1;
 }
 
+int script_zone(const struct script *script, uint32_t node)
+{
+    return zone_of(script, node, false);
+}
+
+int script_region(const struct script *script, uint32_t node)
+{
+    return zone_of(script, node, true);
+}
+
 // ---- lines --------------------------------------------------------------------------------------
 
-// zone eu n1..n3
+// zone eu n1..n3, or the same with "region"
 static int read_zone(struct script *script, struct phrase *words, struct buffer *why)
 {
+    const char *kind = words->items[0];
+    bool is_region = strcmp(kind, "region") == 0;
     const char *name = phrase_next(words);
     struct zone *zone = &script->zones[script->zone_count];
     const char *word = phrase_next(words);
     uint32_t node;
 
     if (!name || !word)
-        return option_refuse(why, "zone: expected a name and nodes, as in: zone eu n1..n3");
+        return option_refuse(why, "%s: expected a name and nodes, as in: %s eu n1..n3", kind, kind);
+    if (is_region && !region_name_valid(slice_of_text(name)))
+        return option_refuse(why, "%s: " REGION_NAME_RULE, name);
     if (strcmp(name, "all") == 0 || zone_find(script, name) ||
         node_read(slice_of_text(name), &node) || strlen(name) > NAME_SIZE_MAX)
-        return option_refuse(why, "%s: a zone needs a unique name", name);
+        return option_refuse(why, "%s: a %s needs a unique name", name, kind);
     if (script->zone_count == SCRIPT_ZONES_MAX)
-        return option_refuse(why, "%s: give at most %d zones", name, SCRIPT_ZONES_MAX);
-    *zone = (struct zone){.name = arena_text(&script->texts, "%s", name)};
+        return option_refuse(why, "%s: give at most %d zones and regions", name, SCRIPT_ZONES_MAX);
+    *zone = (struct zone){.is_region = is_region, .name = arena_text(&script->texts, "%s", name)};
     for (; word; word = phrase_next(words)) {
         if (script_read_nodes(script, word, &zone->nodes, why))
             return ERR_INVALID;
     }
     for (node = 0; node < SIM_NODES_MAX; node++) {
-        if (node_set_has(&zone->nodes, node) && script_zone(script, node) >= 0)
-            return option_refuse(why, "%s: n%" PRIu32 " is in zone %s", name, node + 1,
-                                 script->zones[script_zone(script, node)].name);
+        if (node_set_has(&zone->nodes, node) && zone_of(script, node, is_region) >= 0)
+            return option_refuse(why, "%s: n%" PRIu32 " is in %s %s", name, node + 1, kind,
+                                 script->zones[zone_of(script, node, is_region)].name);
     }
     script->zone_count += 1;
     return 0;
@@ -137,9 +152,9 @@ static int read_delay(struct script *script, struct phrase *words, struct buffer
 
         ends[i] = name ? zone_find(script, name) : NULL;
         if (!ends[i])
-            return option_refuse(why,
-                                 "%s: expected two zones and a duration, as in: delay eu us 40ms",
-                                 name ? name : "delay");
+            return option_refuse(
+                why, "%s: expected two zones or regions and a duration, as in: delay eu us 40ms",
+                name ? name : "delay");
     }
     if (script_read_time(phrase_next(words), &us, why))
         return ERR_INVALID;
@@ -210,7 +225,7 @@ static int read_words(struct script *script, struct slice line, struct phrase *w
         memset(words->used, true, sizeof words->used);
         return read_variants(script, line, why);
     }
-    if (strcmp(words->items[0], "zone") == 0)
+    if (strcmp(words->items[0], "zone") == 0 || strcmp(words->items[0], "region") == 0)
         return read_zone(script, words, why);
     if (strcmp(words->items[0], "delay") == 0)
         return read_delay(script, words, why);

@@ -4,6 +4,7 @@
 //     # nine nodes in three zones
 //     nodes 9                          an option of `quorate-sim cluster`, without its dashes
 //     zone eu n1..n3                   nodes, and a name for them
+//     region west eu n4                the same for a region
 //     delay eu us 40ms                 what a message takes besides, each way
 //     at 2s restart eu for=1s apart=3s
 //     at 12s rate 20k
@@ -68,7 +69,9 @@ struct setting {
     const char *value; // NULL: none
 };
 
+// Or a region. A node may be in one of each.
 struct zone {
+    bool is_region;
     const char *name;
     struct node_set nodes;
 };
@@ -105,6 +108,7 @@ uint32_t script_nodes(const struct script *script, uint32_t founders, double sec
 
 // The zone of a node, an index; -1: none.
 int script_zone(const struct script *script, uint32_t node);
+int script_region(const struct script *script, uint32_t node); // an index of `zones` too
 
 // script_acts.c: what follows "at TIME".
 struct phrase;

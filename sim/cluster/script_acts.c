@@ -3,6 +3,7 @@
 #include "sim/cluster/script.h"
 
 #include "base/err.h"
+#include "node/data/region.h"
 #include "sim/placement/list.h"
 #include "sim/world/phrase.h"
 
@@ -139,13 +140,34 @@ static int read_number(struct phrase *words, const char *name, double most, doub
     return 0;
 }
 
+// copies 2, or copies eu=3,us=2
+static int read_copies(struct script *script, struct phrase *words, struct act *out,
+                       struct buffer *why)
+{
+    enum { AT_NAME = 2 }; // at 2s copies
+    struct regions regions;
+    const char *counts, *wrong;
+    double number;
+
+    if (words->count <= AT_NAME + 1 || !strchr(words->items[AT_NAME + 1], '=')) {
+        if (read_number(words, "copies", COPIES_MAX, &number, why))
+            return ERR_INVALID;
+        out->steps = arena_text(&script->texts, "copies %.0f", number);
+        return 0;
+    }
+    counts = phrase_after(words, words->items[AT_NAME]);
+    wrong = regions_read(slice_of_text(counts), &regions);
+    if (wrong)
+        return option_refuse(why, "%s: %s", counts, wrong);
+    out->steps = arena_text(&script->texts, "copies %s", counts);
+    return 0;
+}
+
 // ---- all of them --------------------------------------------------------------------------------
 
 static int read_other(struct script *script, struct phrase *words, struct act *out,
                       struct buffer *why)
 {
-    double number;
-
     out->kind = ACT_PLAN;
     if (strcmp(out->word, "join") == 0 || strcmp(out->word, "leave") == 0)
         return read_members(script, words, out, why);
@@ -153,12 +175,8 @@ static int read_other(struct script *script, struct phrase *words, struct act *o
         out->steps = "double";
         return 0;
     }
-    if (strcmp(out->word, "copies") == 0) {
-        if (read_number(words, "copies", COPIES_MAX, &number, why))
-            return ERR_INVALID;
-        out->steps = arena_text(&script->texts, "copies %.0f", number);
-        return 0;
-    }
+    if (strcmp(out->word, "copies") == 0)
+        return read_copies(script, words, out, why);
     if (strcmp(out->word, "rate") == 0) {
         out->kind = ACT_RATE;
         return read_number(words, "rate", 1e8, &out->rate, why);

@@ -3,6 +3,7 @@
 #ifndef SIM_CLUSTER_SETUP_H
 #define SIM_CLUSTER_SETUP_H
 
+#include "node/data/topology.h"
 #include "sim/question/staleness.h"
 
 enum {
@@ -19,6 +20,13 @@ enum cluster_route {
     ROUTE_OWNER, // one of the key's owners at random, as a client does that knows the topology
     ROUTE_FIRST, // the first of them
     ROUTE_ANY    // any node, which forwards to an owner
+};
+
+// What replaces the levels r and w.
+enum cluster_level {
+    CLUSTER_QUORUM, // nothing
+    CLUSTER_LOCAL,
+    CLUSTER_EACH // for writes; reads are local
 };
 
 struct script;
@@ -45,6 +53,9 @@ struct cluster_setup {
     bool empty;       // begins without any key; else all are written before
     enum cluster_route route;
     bool strict; // owners only: nobody stands in for one that is away
+    enum cluster_level level;
+    struct regions regions; // with their replicas
+    double wan_ms;          // between two of them, one way
     uint32_t timeout_ms;
     uint32_t service_us; // a node needs this for a message or request, one after the other
     uint32_t disk_us;    // until a write is on the disk, to twice that; 0: part of the legs

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "sim/cluster/regions.h"
 #include "sim/placement/placement.h"
 #include "sim/placement/run.h"
 
@@ -63,7 +64,7 @@ static int variant_set(struct timeline *timeline, struct variant *variant, struc
     variant->setup.founders = trial->nodes;
     trial->nodes = nodes;
     trial->cluster = &variant->setup;
-    return 0;
+    return cluster_regions_check(&variant->setup, variant->setup.founders, why);
 }
 
 static int variants_make(struct timeline *timeline, const struct script_line *line,
