@@ -11,97 +11,11 @@
 
 enum { RESTART_US = 200000, RETRY_US = 500000, SECOND_US = 1000000 };
 
-// Times as long between two of this kind, by its weight, as between any two of the others.
-enum { HIDE_RARER = 10, WAN_CUT_RARER = 6, REGION_DOWN_RARER = 20 };
-
 static const char *const fault_names[] = {
 #define X(name, text, what) text,
     FAULT_MAP(X)
 #undef X
 };
-
-// ---- drawing ------------------------------------------------------------------------------------
-
-static enum fault_kind kind_draw(const struct knobs *knobs, struct rng *rng, uint64_t total)
-{
-    uint64_t draw = rng_below(rng, total);
-    int kind = 0;
-
-    while (draw >= knobs->at[KNOB_FAULT_KILL + kind]) {
-        draw -= knobs->at[KNOB_FAULT_KILL + kind];
-        kind += 1;
-    }
-    return (enum fault_kind)kind;
-}
-
-// One fault after another until the phase is over, of kinds by their weights, or (total 0) of one.
-static void series_draw(struct faults *faults, struct rng *rng, uint64_t gap_ms, uint64_t total,
-                        enum fault_kind only)
-{
-    const uint64_t *at = faults->setup.knobs->at;
-    uint64_t until_us = at[KNOB_SECONDS] * SECOND_US;
-    uint64_t now_us = 0;
-
-    while (faults->count < FAULTS_MAX) {
-        struct fault *fault = &faults->list[faults->count];
-
-        now_us += 1 + rng_below(rng, 2000 * gap_ms);
-        fault->kind = total ? kind_draw(faults->setup.knobs, rng, total) : only;
-        fault->length_us = 1000 + rng_below(rng, 2000 * at[KNOB_FAULT_LENGTH_MS]);
-        fault->draw = rng_u64(rng);
-        fault->at_us = now_us;
-        if (now_us >= until_us)
-            break;
-        faults->count += 1;
-    }
-}
-
-static void own_series_draw(struct faults *faults, struct rng *rng, enum fault_kind kind,
-                            uint64_t rarer)
-{
-    const uint64_t *at = faults->setup.knobs->at;
-    uint64_t weight = at[KNOB_FAULT_KILL + kind];
-    uint64_t gap_ms = weight ? at[KNOB_FAULT_MS] * rarer / weight : 0;
-
-    if (weight)
-        series_draw(faults, rng, gap_ms ? gap_ms : 1, 0, kind);
-}
-
-static void region_faults_draw(struct faults *faults)
-{
-    const uint64_t *at = faults->setup.knobs->at;
-    struct rng rng;
-
-    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x4e610));
-    own_series_draw(faults, &rng, FAULT_WAN_CUT, WAN_CUT_RARER);
-    own_series_draw(faults, &rng, FAULT_REGION_DOWN, REGION_DOWN_RARER);
-    if (!at[KNOB_FAULT_REGION_LOST] || faults->count == FAULTS_MAX)
-        return;
-    faults->victim = (uint32_t)__builtin_ctzll(faults->layout.nodes[faults->layout.losable]);
-    faults->list[faults->count].kind = FAULT_REGION_LOST;
-    faults->list[faults->count].at_us = rng_below(&rng, at[KNOB_SECONDS] * SECOND_US);
-    faults->list[faults->count++].length_us =
-        1000 + rng_below(&rng, 2000 * at[KNOB_FAULT_LENGTH_MS]);
-}
-
-// Trees that hide records have a series of their own, behind the others: those keep their numbers.
-static void faults_draw(struct faults *faults)
-{
-    const uint64_t *at = faults->setup.knobs->at;
-    uint64_t total = 0;
-    struct rng rng;
-
-    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0xfa017));
-    faults->victim = (uint32_t)rng_below(&rng, faults->nodes);
-    faults->liar = (uint32_t)(rng_mix(rng_mix(faults->setup.seed) ^ 0xc10c) % faults->nodes);
-    for (int kind = 0; kind < FAULT_HIDE; kind++)
-        total += at[KNOB_FAULT_KILL + kind];
-    if (total)
-        series_draw(faults, &rng, at[KNOB_FAULT_MS], total, FAULT_KINDS);
-    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x41de));
-    own_series_draw(faults, &rng, FAULT_HIDE, HIDE_RARER);
-    region_faults_draw(faults);
-}
 
 struct faults *faults_new(const struct faults_setup *setup)
 {

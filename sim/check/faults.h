@@ -75,6 +75,8 @@ struct faults {
 struct faults *faults_new(const struct faults_setup *setup);
 void faults_free(struct faults *faults);
 
+void faults_draw(struct faults *faults); // for faults_new
+
 // From now on they happen.
 void faults_begin(struct faults *faults);
 
