@@ -6,10 +6,18 @@
 #include "node/io/config/places.h"
 #include "node/io/crash.h"
 #include "node/io/service.h"
+#include "node/io/supervisor.h"
 #include "node/store/tree/lmdb_fault.h"
 #include "node/store/tree/lmdb_version.h"
 
 #include <signal.h>
+
+static int run(struct settings *settings)
+{
+    int code = settings->processes.count > 1 ? supervisor_run(settings) : SUPERVISOR_CHILD;
+
+    return code == SUPERVISOR_CHILD ? service_run(settings) : code;
+}
 
 int main(int argc, char **argv)
 {
@@ -28,7 +36,7 @@ int main(int argc, char **argv)
     err = places_await_names(&settings, &why);
     if (err == ERR_CONNECT)
         log_alarm("%.*s", (int)why.size, (const char *)why.data);
-    code = !err ? service_run(&settings) : err == ERR_SHUTDOWN ? 0 : err_exit(ERR_IO);
+    code = !err ? run(&settings) : err == ERR_SHUTDOWN ? 0 : err_exit(ERR_IO);
     buffer_done(&why);
     settings_done(&settings);
     return code;

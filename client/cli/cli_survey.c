@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "client/lib/api.h"
 #include "node/data/planner/labels.h"
+#include "node/data/process.h"
 
 #include <stdlib.h>
 #include <uv.h>
@@ -66,6 +67,7 @@ static void row_take_share(struct row *row, const struct quorate_share *share)
             arena_text(&row->survey->arena, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);
     member->zone = share->zone;
+    member->host = share->host;
     member->weight = share->weight;
     row->removed = strcmp(share->role, "dead") == 0;
     row->leaving = strcmp(share->role, "leaving") == 0;
@@ -119,6 +121,7 @@ static void rows_fill(struct survey *survey, const struct quorate_topology *topo
             row_take_share(row, share);
         row->member.name = arena_text(&survey->arena, "%s", row->member.name);
         row->member.zone = arena_text(&survey->arena, "%s", row->member.zone);
+        row->member.host = arena_text(&survey->arena, "%s", row->member.host);
         row->member.client_address = arena_text(&survey->arena, "%s", row->member.client_address);
         row->err = ERR_CONNECT;
     }
@@ -129,6 +132,21 @@ static int row_order(const void *a, const void *b)
     const struct row *left = a, *right = b;
 
     return strverscmp(left->member.name, right->member.name);
+}
+
+// The rows are sorted, so a node's first process precedes its others.
+static void rows_group(struct survey *survey)
+{
+    for (size_t i = 0; i < survey->topology.member_count; i++) {
+        struct row *row = &survey->rows[i];
+
+        row->first = row;
+        for (const struct row *first = survey->rows; first < row; first++) {
+            if (first->first == first && process_number(first->member.name, row->member.name) > 1 &&
+                strcmp(first->member.host, row->member.host) == 0)
+                row->first = first;
+        }
+    }
 }
 
 static void topology_answered(void *data, const struct quorate_result *result)
@@ -154,6 +172,7 @@ static void topology_answered(void *data, const struct quorate_result *result)
     survey->moving = result->topology->record ? copies_moving(result->topology->record) : 0;
     rows_fill(survey, result->topology);
     qsort(survey->rows, survey->topology.member_count, sizeof *survey->rows, row_order);
+    rows_group(survey);
     survey->waiting = (uint32_t)survey->topology.member_count;
     for (size_t i = 0; i < survey->topology.member_count; i++)
         row_ask(&survey->rows[i]);

@@ -12,8 +12,9 @@
 // A member and what it says about itself.
 struct row {
     struct survey *survey;
-    struct quorate_member member; // zone and weight: those in effect
+    struct quorate_member member; // zone, host and weight: those in effect
     const char *not_in_effect;    // the member's settings that differ from them; "": none
+    const struct row *first;      // the first process of its node, which may be this row
     struct reach reach;
     struct quorate_status status;
     int err;      // 0, or why it did not say

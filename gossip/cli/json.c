@@ -23,6 +23,8 @@ static void add_node(struct buffer *out, const struct node_meta *meta)
     json_number(out, "epoch", meta->epoch);
     json_number(out, "shards", meta->shards);
     json_number(out, "weight", meta->weight);
+    if (meta->processes)
+        json_number(out, "processes", meta->processes);
 }
 
 static void add_load(struct buffer *out, const struct node_load *load)

@@ -2,6 +2,7 @@
 #include "gossip/cli/report.h"
 
 #include "base/check.h"
+#include "node/data/process.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -169,15 +170,61 @@ static int compare_rows(const void *left, const void *right)
     return order ? order : strcmp(a->seen->name, b->seen->name);
 }
 
+static bool is_well(const struct row *row)
+{
+    return row->seen->state == MEMBER_ALIVE && !row->seen->disputed;
+}
+
+static bool is_well_process_of(const struct row *first, const struct row *row)
+{
+    return process_number(first->meta.name, row->meta.name) > 1 && is_well(row) &&
+           strcmp(first->meta.host, row->meta.host) == 0 && first->meta.epoch == row->meta.epoch;
+}
+
+// False: some are not alive, or this is not the first.
+static bool merge_processes(struct report *report, struct row *first)
+{
+    uint32_t count = 1;
+
+    for (size_t i = 0; i < report->count; i++)
+        count += is_well_process_of(first, &report->rows[i]);
+    if (count != first->meta.processes)
+        return false;
+    if (first->load) {
+        first->sum = *first->load;
+        first->load = &first->sum;
+    }
+    for (struct row *row = report->rows; row < report->rows + report->count; row++) {
+        if (!is_well_process_of(first, row))
+            continue;
+        row->is_merged = true;
+        first->meta.shards += row->meta.shards;
+        if (!row->load) {
+            first->load = NULL;
+            continue;
+        }
+        first->sum.keys += row->load->keys;
+        first->sum.bytes += row->load->bytes;
+        first->sum.unknown += row->load->unknown;
+        first->sum.in_flight += row->load->in_flight;
+    }
+    return true;
+}
+
+// A node is wanted only when all its processes are alive.
 static void choose_rows(struct report *report, const struct filter *filter)
 {
+    for (struct row *row = report->rows; row < report->rows + report->count; row++) {
+        if (row->meta.processes > 1 && is_well(row) && passes(row, filter))
+            report->wanted += merge_processes(report, row);
+    }
     for (size_t i = 0; i < report->count; i++) {
         const struct row *row = &report->rows[i];
 
-        if (!passes(row, filter))
+        if (row->is_merged || !passes(row, filter))
             continue;
         report->shown[report->shown_count++] = row;
-        report->wanted += row->seen->state == MEMBER_ALIVE && !row->seen->disputed;
+        report->wanted += is_well(row) && row->meta.processes <= 1;
     }
     if (report->shown_count)
         qsort(report->shown, report->shown_count, sizeof *report->shown, compare_rows);

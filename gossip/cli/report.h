@@ -18,6 +18,9 @@ struct row {
     uint64_t ack_age_ms; // since the last direct acknowledgement that any of the asked had; 0: none
     uint64_t rtt_ms;     // how long that took, rounded up
     uint64_t accusers;   // by who knows most
+    // While all processes of a node are alive, the row of the first stands for all of them.
+    bool is_merged;       // into another row
+    struct node_load sum; // of all processes; `load` points here if all of them told theirs
 };
 
 // Which rows are shown. Patterns as of the shell (*, ?, [a-z]); NULL: all.

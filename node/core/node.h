@@ -32,6 +32,7 @@ struct bootstrap {
 
 struct node_settings {
     struct member self;      // id, name, zone, host, weight, addresses as others should use them
+    uint32_t processes;      // that this node runs; 0: one
     uint64_t seed;           // of the generator
     size_t value_size_max;   // bytes; larger values are refused
     uint32_t operations_max; // requests in flight; beyond: OVERLOADED

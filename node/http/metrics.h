@@ -36,4 +36,13 @@ struct process_use {
 // Appends that, under the names that all programs give it.
 void metrics_write_process(const struct process_use *use, struct buffer *out);
 
+struct process_metrics {
+    bool is_up;
+    struct buffer text; // what the functions above wrote in that process
+};
+
+// Appends the metrics of all processes of a node, each sample with a `process` label from 1.
+void metrics_merge(const struct process_metrics *processes, uint32_t count, bool with_buckets,
+                   struct buffer *out);
+
 #endif

@@ -21,11 +21,11 @@
 #include "node/io/membership/absent.h"
 #include "node/io/membership/member.h"
 #include "node/io/membership/ring.h"
-#include "node/io/notify.h"
 #include "node/io/peer/inbound.h"
 #include "node/io/peer/links.h"
 #include "node/io/reload.h"
 #include "node/io/replace.h"
+#include "node/io/supervised.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -69,6 +69,7 @@ struct service {
     struct table strangers;
     uint64_t known_saved_ms;
     struct exposures exposures;
+    struct supervised process;
     bool save_reported; // that it cannot be saved
     uv_signal_t terminate;
     uv_signal_t interrupt;
@@ -106,6 +107,7 @@ static void describe_cluster(struct service *service, const struct topology *top
     service->meta.digest = topology_digest(topology);
     service->meta.shards = index < 0 ? 0 : topology_owned(topology, index);
     redis_learn(&service->redis, topology);
+    supervised_learn(&service->process, topology, service->self.id);
     replace_note(&service->known, topology, &service->self);
 }
 
@@ -148,7 +150,8 @@ static void on_member(void *data, const struct ring_member *member)
     struct member_view view = {.state = state_of[member->state],
                                .epoch = member->meta.epoch,
                                .digest = member->meta.digest,
-                               .shards = member->meta.shards};
+                               .shards = member->meta.shards,
+                               .processes = member->meta.processes};
     struct event event = {.kind = EVENT_MEMBER, .member = &view, .cluster = member->meta.cluster};
     bool reachable = member->state == RING_ALIVE || member->state == RING_SUSPECT;
 
@@ -221,6 +224,7 @@ static void on_sweep(void *data)
     admin_sweep(&service->admin);
     access_keys_sweep(&service->logins.keys);
     save_known(service);
+    supervised_sweep(&service->process);
     exposures_sweep(&service->exposures, &service->loop);
 }
 
@@ -258,6 +262,8 @@ static void on_signal(uv_signal_t *handle, int number)
     struct service *service = handle->data;
     uint64_t now_ms = uv_hrtime() / 1000000;
 
+    if (service->draining && !supervised_must_hurry(&service->process))
+        return;
     if (service->draining) {
         log_info("second stop signal: no longer waiting for requests");
         service->drain_until_ms = now_ms;
@@ -386,6 +392,7 @@ static int open_web(struct service *service, uint32_t connections_max, struct bu
         return 0;
     service->web.redis = &service->redis.sessions;
     service->web.native = &service->clients.port;
+    supervised_share(&service->process, &service->web.port);
     err = web_open(&service->web, (struct sockaddr *)&place->bind, why);
     memcpy(place->text, service->web.port.listener.text, sizeof place->text);
     return err;
@@ -401,6 +408,7 @@ static int open_redis(struct service *service, uint32_t connections_max, struct 
     service->redis.port = port_for(service, connections_max);
     service->redis.links = &service->links;
     service->redis.address = place->text;
+    supervised_share(&service->process, &service->redis.port);
     err = redis_open(&service->redis, (struct sockaddr *)&place->bind, why);
     place->bind = service->redis.port.listener.address;
     return err;
@@ -444,7 +452,7 @@ static int open_ports(struct service *service, struct buffer *why)
     if (err == 0)
         err = open_redis(service, shares.redis, why);
     if (err)
-        return err;
+        return supervised_explain_port(settings, why);
     places->client.bind = service->clients.port.listener.address;
     places->peer.bind = service->inbound.listener.address;
     places->gossip.bind = service->ring.listener.address;
@@ -460,20 +468,11 @@ static void describe_self(struct service *service)
     meta->node_id = service->found.node;
     meta->actor = service->found.actor;
     meta->disk = store_id(service->store);
-    meta->weight = (uint32_t)settings->weight;
-    snprintf(meta->name, sizeof meta->name, "%s",
-             settings->replace ? settings->replace : settings->name);
-    memcpy(meta->region, settings->region, sizeof meta->region);
-    memcpy(meta->zone, settings->zone, sizeof meta->zone);
-    meta->tls = settings->tls != TLS_OFF;
-    memcpy(meta->host, settings->host, sizeof meta->host);
-    if (!meta->host[0])
-        snprintf(meta->host, sizeof meta->host, "%016" PRIx64, meta->node_id);
+    meta_of_settings(settings, meta);
     memcpy(meta->client_address, service->places.client.text, ADDRESS_TEXT);
     memcpy(meta->peer_address, service->places.peer.text, ADDRESS_TEXT);
     service->admission.address = meta->peer_address;
     service->admission.settings = settings;
-    snprintf(meta->build, sizeof meta->build, "%s", version_text());
     member_of_meta(meta, &service->self);
     service->hello = (struct hello){.node = meta->node_id,
                                     .actor = meta->actor,
@@ -484,7 +483,6 @@ static void describe_self(struct service *service)
 }
 
 static_assert(META_ADDRESS_MAX + 1 >= ADDRESS_TEXT, "describe_self copies");
-static_assert((int)SETTINGS_LABEL_MAX == (int)META_NAME_MAX, "describe_self copies");
 
 static int start_machine(struct service *service)
 {
@@ -493,6 +491,7 @@ static int start_machine(struct service *service)
 
     node_settings_init(&wanted);
     wanted.self = service->self;
+    wanted.processes = service->meta.processes;
     wanted.seed = keys_seed();
     wanted.value_size_max = settings->value_max;
     wanted.operations_max = (uint32_t)settings->operations_max;
@@ -557,6 +556,8 @@ static int start(struct service *service)
     certificates_start(service->loop.hub.tls, service->settings, &service->places);
     describe_self(service);
     err = start_machine(service);
+    if (err == 0 && supervised_verify(service->settings, &service->loop))
+        return err_exit(ERR_INVALID);
     if (err == 0)
         err = start_gossip(service);
     if (err) {
@@ -571,12 +572,8 @@ static int start(struct service *service)
     greeting_say(service->settings, &service->meta, &service->found, &service->places,
                  node_asks_who(service->loop.turn.node));
     exposures_sweep(&service->exposures, &service->loop);
-    if (greeting_write_ports(service->settings->port_file, &service->places)) {
-        buffer_add_format(&why, "%s: %s", service->settings->port_file, strerror(errno));
-        return fail("port-file: ", &why);
-    }
-    notify_send("READY=1");
-    return 0;
+    err = supervised_ready(&service->process, &service->places, service->meta.host);
+    return err ? EXIT_FAILURE_CODE : 0;
 }
 
 int service_run(const struct settings *settings)
@@ -585,6 +582,7 @@ int service_run(const struct settings *settings)
     int code;
 
     service->settings = settings;
+    service->process = (struct supervised){settings, &service->web, &service->redis};
     loop_init(&service->loop, settings);
     catch_hangup(service);
     code = start(service);

@@ -131,6 +131,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_REDIS: // only on request, so that a seed keeps its meaning
     case KNOB_DYNAMO:
     case KNOB_BOOTSTRAP:
+    case KNOB_PROCESSES:
         return 0;
     case KNOB_BURST:
         return rng_below(&rng, 2);
@@ -177,6 +178,15 @@ bool knobs_destroy(const struct knobs *knobs)
            knobs->at[KNOB_FAULT_REGION_LOST];
 }
 
+// Three nodes, or four if the knobs allow eight processes. Each has a host label.
+static void suit_processes(uint64_t *at)
+{
+    at[KNOB_HOSTS] = at[KNOB_PROCESSES] == 2 && at[KNOB_NODES] > 6 ? 4 : 3;
+    at[KNOB_NODES] = at[KNOB_HOSTS] * at[KNOB_PROCESSES];
+    at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], 3);
+    at[KNOB_OLD] = 0;
+}
+
 static void reconcile(struct knobs *knobs)
 {
     uint64_t *at = knobs->at;
@@ -184,6 +194,10 @@ static void reconcile(struct knobs *knobs)
 
     if (at[KNOB_DYNAMO])
         at[KNOB_REDIS] = 0;
+    if (at[KNOB_PROCESSES] < 2 || at[KNOB_BOOTSTRAP])
+        at[KNOB_PROCESSES] = 0;
+    else
+        suit_processes(at);
     at[KNOB_OLD] &= (UINT64_C(1) << at[KNOB_NODES]) - 1;
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
     if (at[KNOB_MOVES_MS]) // the first release cannot follow
@@ -192,8 +206,8 @@ static void reconcile(struct knobs *knobs)
         at[KNOB_BURY] = 0;
     if (at[KNOB_OLD])
         at[KNOB_FOLD_MS] = 0;
-    if (at[KNOB_HOSTS] < at[KNOB_REPLICAS] || at[KNOB_MOVES_MS]) // owners would share hosts
-        at[KNOB_HOSTS] = 0;
+    if (!at[KNOB_PROCESSES] && (at[KNOB_HOSTS] < at[KNOB_REPLICAS] || at[KNOB_MOVES_MS]))
+        at[KNOB_HOSTS] = 0; // owners would share hosts
     if (!at[KNOB_FOLD_MS])
         at[KNOB_FOLD_RUNS] = 0;
     majority = at[KNOB_REPLICAS] / 2 + 1;

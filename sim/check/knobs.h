@@ -20,6 +20,7 @@
     X(WAN_KIB, "wan-kib", 0, 1048576, "repair from other regions, in KiB/s; 0: the default")       \
     X(LOCAL, "local", 0, 100, "percent of operations at the level local")                          \
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
+    X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
     X(OLD, "old", 0, 511, "bit mask of the nodes that behave as release 0.1")                      \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \

@@ -11,11 +11,23 @@ static uint32_t tree_job_us(const uint64_t *at)
                                                                  : (uint32_t)at[KNOB_TREE_US];
 }
 
+// Host labels are shared in turn, so the first processes of all nodes come first.
+static const char *const *process_names(uint64_t nodes)
+{
+    static const char *const of_3[] = {"n1",   "n2",   "n3",   "n1.2", "n2.2",
+                                       "n3.2", "n1.3", "n2.3", "n3.3"};
+    static const char *const of_4[] = {"n1", "n2", "n3", "n4", "n1.2", "n2.2", "n3.2", "n4.2"};
+
+    return nodes == 3 ? of_3 : of_4;
+}
+
 void machines_make(const struct knobs *knobs, struct sim_settings *out)
 {
     const uint64_t *at = knobs->at;
 
     out->host_labels = (uint32_t)at[KNOB_HOSTS];
+    if (at[KNOB_PROCESSES])
+        out->names = process_names(at[KNOB_HOSTS]);
     out->segment_bytes = at[KNOB_SEGMENT_KIB] << 10;
     out->memtable_bytes = at[KNOB_MEMTABLE_KIB] << 10;
     out->memtable_keys = (uint32_t)at[KNOB_MEMTABLE_KEYS];

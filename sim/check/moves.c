@@ -58,6 +58,20 @@ static bool has_dead(const struct topology *topology)
     return any;
 }
 
+// With several processes, the hosts are the nodes.
+static bool shares_a_host(const struct topology *topology)
+{
+    for (uint32_t place = 0; place < topology->shards * topology->replicas; place++) {
+        const char *host = topology->members[topology->owners[place]].host;
+
+        for (uint32_t other = place - place % topology->replicas; other < place; other++) {
+            if (strcmp(topology->members[topology->owners[other]].host, host) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 const struct topology *moves_look(struct moves *moves)
 {
     for (uint32_t i = 0; i < sim_nodes(moves->sim); i++) {
@@ -70,6 +84,8 @@ const struct topology *moves_look(struct moves *moves)
             moves->places += places_changed(topology, moves->newest->epoch);
             moves->burials += has_dead(topology) && !has_dead(moves->newest);
         }
+        if (moves->knobs->at[KNOB_PROCESSES] && shares_a_host(topology))
+            moves->crowded_epoch = topology->epoch;
         topology_free(moves->newest);
         moves->newest = topology_clone(topology);
     }
@@ -96,6 +112,11 @@ bool moves_settled(struct moves *moves, char *why, size_t size)
 
     if (!regions_settled(newest, why, size))
         return false;
+    if (moves->crowded_epoch) {
+        snprintf(why, size, "epoch %" PRIu64 ": one node had two replicas of a shard",
+                 moves->crowded_epoch);
+        return false;
+    }
     for (uint32_t i = 0; i < newest->handover_count; i++) {
         const struct handover *handover = &newest->handovers[i];
         uint32_t member = handover->heir == MEMBER_NONE ? handover->needs[0] : handover->heir;

@@ -25,6 +25,7 @@ struct moves {
     struct topology *newest; // that any node follows
     uint64_t places;         // that changed hands, each counted once between two looks
     uint64_t burials;        // how often a member was seen to be dead that was not before
+    uint64_t crowded_epoch;  // in which two processes of one node owned a shard; 0: none
 };
 
 // How many nodes the cluster begins with; the others join later.

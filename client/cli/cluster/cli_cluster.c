@@ -7,6 +7,7 @@
 #include "client/cli/cli_password.h"
 #include "client/cli/cluster/cli_links.h"
 #include "client/cli/cluster/cli_moves.h"
+#include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/security/cli_exposure.h"
 #include "client/cli/security/cli_user.h"
 #include "net/secret.h"
@@ -33,11 +34,10 @@ const struct option_table cluster_init_table = {.rows = init_rows, .into = &if_a
 
 static void init_shown(struct cli *cli, const struct quorate_topology *topology, bool is_new)
 {
-    uint32_t nodes = is_new ? cli->cluster.nodes : 0;
+    uint32_t nodes =
+        is_new ? cli->cluster.nodes : nodes_count(topology->members, topology->member_count, true);
     struct buffer json = {0};
 
-    for (size_t i = 0; !is_new && i < topology->member_count; i++)
-        nodes += topology->members[i].owner;
     if (!is_new)
         complain("cluster init: the cluster already exists; its topology was not changed");
     if (cli->format == FORMAT_JSON) {
@@ -126,7 +126,7 @@ static bool survey_degraded(const struct survey *survey)
     return false;
 }
 
-static void row_cells(struct cell_table *table, const struct row *row)
+static void row_cells(struct cell_table *table, const struct row *row, uint32_t processes)
 {
     const char *trouble = row_trouble(row);
     bool is_alive = strcmp(row->member.state, "alive") == 0;
@@ -148,7 +148,9 @@ static void row_cells(struct cell_table *table, const struct row *row)
         cell_add(table, COLOUR_PLAIN, "%s", (const char *)bytes.data);
         cell_add(table, COLOUR_PLAIN, "%" PRIu64, row->status.epoch);
     }
-    if (!*trouble)
+    if (!*trouble && processes > 1 && row->member.owner && !row->removed)
+        cell_add(table, COLOUR_DIM, "%" PRIu32 " processes", processes);
+    else if (!*trouble)
         cell_add(table, COLOUR_PLAIN, "%s",
                  row->removed        ? "removed"
                  : row->member.owner ? ""
@@ -244,7 +246,7 @@ static void row_waits(struct output *output, const struct row *row)
 
 static void row_settings(struct output *output, const struct row *row)
 {
-    if (!*row->not_in_effect)
+    if (!*row->not_in_effect || row->first != row) // the advice for the node covers its processes
         return;
     output_painted(output, COLOUR_DIM, "config  ");
     output_format(output, "%s: %s\n", row->member.name, row->not_in_effect);
@@ -319,23 +321,30 @@ static void survey_text(const struct survey *survey, const struct moves *moves)
     const struct quorate_topology *topology = &survey->topology;
     struct cell_table table = {0};
     uint32_t short_shards = survey_short_shards(survey);
+    size_t nodes = 0;
 
+    for (size_t i = 0; i < topology->member_count; i++)
+        nodes += survey->rows[i].first == &survey->rows[i];
     if (short_shards) {
         output_painted(output, COLOUR_RED, "%u of %u shards without a quorum of owners",
                        short_shards, topology->shards);
         output_format(output, "\n");
     }
     if (topology->epoch == 0)
-        output_format(output, "no cluster yet: quorate cluster init --nodes %zu\n",
-                      topology->member_count);
+        output_format(output, "no cluster yet: quorate cluster init --nodes %zu\n", nodes);
     else
         output_format(output,
                       "cluster %016" PRIx64 ", epoch %" PRIu64 ", %u shards, %u replicas of each\n",
                       topology->cluster, topology->epoch, topology->shards, topology->replicas);
     for (int i = 0; i < 9; i++)
         cell_heading(&table, headings[i]);
-    for (size_t i = 0; i < topology->member_count; i++)
-        row_cells(&table, &survey->rows[i]);
+    for (size_t i = 0; i < topology->member_count; i++) {
+        struct row node;
+        uint32_t processes = nodes_merge_row(&survey->rows[i], row_trouble, &node);
+
+        if (processes)
+            row_cells(&table, &node, processes);
+    }
     output_table(output, &table);
     links_text(survey, output);
     for (size_t i = 0; i < topology->member_count; i++)
@@ -409,6 +418,7 @@ static void row_json(struct buffer *out, const struct row *row)
         links_json(row, out);
     }
     json_number(out, "weight", row->member.weight);
+    json_text(out, "node", row->first->member.name);
     json_text(out, "not_in_effect", row->not_in_effect);
     json_text(out, "trouble", row_trouble(row));
     json_close(out, '}');

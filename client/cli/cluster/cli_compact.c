@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// compact: the nodes at the endpoints, one after the other. A node answers at once and works on;
-// it is asked again until it has ended. Of a node that is lost sight of nobody knows whether it
-// has ended: then the others are left alone, so that two never compact at once.
+// compact: the nodes at the endpoints, one process after the other. A node answers at once and
+// works on; it is asked again until it has ended. Of a node that is lost sight of nobody knows
+// whether it has ended: then the others are left alone, so that two never compact at once.
 #include "base/backoff.h"
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
+#include "node/data/process.h"
 
 enum {
     POLL_MS_MIN = 20,
@@ -82,6 +83,50 @@ static bool await(struct cli *cli, struct quorate_client *client, const char *ad
     return !lost;
 }
 
+// False: it is unknown whether the process has ended.
+static bool compact_one(struct cli *cli, struct quorate_client *client, const char *address,
+                        int *out_code)
+{
+    struct quorate_result *result;
+    bool go_on;
+
+    if (quorate_compact(client, address, true, cli->timeout_ms, &result)) {
+        go_on = result->err != ERR_TIMEOUT && result->err != ERR_CLOSED;
+        *out_code = complain_result(result);
+    } else {
+        go_on = await(cli, client, address, out_code);
+    }
+    quorate_result_free(result);
+    return go_on;
+}
+
+// The other processes of the node whose first process is at the address.
+static bool compact_others(struct cli *cli, struct quorate_client *client, const char *address,
+                           int *out_code)
+{
+    struct quorate_result *ping, *seen = NULL;
+    const struct quorate_member *members = NULL, *first = NULL;
+    bool go_on = true;
+
+    if (quorate_ping(client, address, cli->timeout_ms, &ping) || quorate_topology(client, &seen))
+        *out_code = complain_result(seen ? seen : ping);
+    else
+        members = seen->topology->members;
+    for (size_t i = 0; members && i < seen->topology->member_count; i++)
+        first = members[i].id == ping->status->id ? &members[i] : first;
+    for (size_t i = 0; first && go_on && i < seen->topology->member_count; i++) {
+        int code = 0;
+
+        if (process_number(first->name, members[i].name) > 1 &&
+            strcmp(first->host, members[i].host) == 0)
+            go_on = compact_one(cli, client, members[i].client_address, &code);
+        *out_code = *out_code ? *out_code : code;
+    }
+    quorate_result_free(ping);
+    quorate_result_free(seen);
+    return go_on;
+}
+
 int command_compact(struct cli *cli)
 {
     struct quorate_client *client = cli_open(cli);
@@ -91,19 +136,14 @@ int command_compact(struct cli *cli)
     int code = 0;
 
     while (go_on && (address = strsep(&rest, ", \t\n"))) {
-        struct quorate_result *result;
         int failed;
 
         if (!*address)
             continue;
-        if (quorate_compact(client, address, true, cli->timeout_ms, &result)) {
-            go_on = result->err != ERR_TIMEOUT && result->err != ERR_CLOSED;
-            failed = complain_result(result);
-        } else {
-            go_on = await(cli, client, address, &failed);
-        }
+        go_on = compact_one(cli, client, address, &failed);
+        if (go_on && !failed)
+            go_on = compact_others(cli, client, address, &failed);
         code = code ? code : failed;
-        quorate_result_free(result);
     }
     quorate_close(client);
     return code;

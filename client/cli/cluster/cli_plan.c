@@ -8,6 +8,7 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cluster/cli_forecast.h"
 #include "client/cli/cluster/cli_moves.h"
+#include "client/cli/cluster/cli_nodes.h"
 #include "node/data/planner/step.h"
 
 #include <inttypes.h>
@@ -58,8 +59,12 @@ static void members_show(struct output *output, const struct quorate_record *rec
     for (size_t i = 0; i < record->member_count; i++)
         sorted[i] = &record->members[i];
     qsort(sorted, record->member_count, sizeof *sorted, share_order);
-    for (size_t i = 0; i < record->member_count; i++)
-        share_cells(&table, sorted[i]);
+    for (size_t i = 0; i < record->member_count; i++) {
+        struct quorate_share node;
+
+        if (nodes_merge_share(record, sorted[i], &node))
+            share_cells(&table, &node);
+    }
     free(sorted);
     output_table(output, &table);
 }
@@ -111,6 +116,7 @@ static void preview_show(struct cli *cli, const struct quorate_plan *plan,
         output_format(output, "replication factor: %u instead of %u\n", plan->record->copies,
                       plan->record->replicas);
     members_show(output, plan->record);
+    nodes_warn(plan->record, &output->buffer);
     moved_show(output, plan->record, &forecast);
     if (forecast.bytes)
         seconds_show(output, forecast.seconds);

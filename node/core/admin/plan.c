@@ -116,6 +116,10 @@ static struct joiner joiner_of(struct node *node, const struct peer *peer)
         joiner.passes = true;
     } else if (peer->release < RELEASE_0_2 || peer->release < node->release) {
         joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
+    } else if (peer->view.processes && !cluster_runs(node, RELEASE_0_3)) {
+        joiner.obstacle = "belongs to a node with several processes, which requires release 0.3 on "
+                          "every member: upgrade them first";
+        joiner.passes = true; // a node that has just started may not know yet
     }
     return joiner;
 }
@@ -150,6 +154,23 @@ static const char *regions_too_early(struct node *node, const struct topology *n
                                          : "is down and not known to run it: start it");
 }
 
+static void supervised_list(struct node *node, struct steps *steps)
+{
+    struct supervised *list = arena_alloc(&node->arena, (node->peers.count + 1) * sizeof *list);
+    const struct peer *peer;
+    uint32_t count = 0;
+    size_t at = 0;
+
+    if (node->settings.processes)
+        list[count++] = (struct supervised){node->settings.self.name, node->settings.processes};
+    while ((peer = table_next(&node->peers, &at))) {
+        if (peer->view.processes && !state_is_gone(peer->view.state))
+            list[count++] = (struct supervised){peer->view.member.name, peer->view.processes};
+    }
+    steps->supervised = list;
+    steps->supervised_count = count;
+}
+
 // The next record with these steps made.
 static struct planned plan_make(struct node *node, struct slice text)
 {
@@ -157,6 +178,7 @@ static struct planned plan_make(struct node *node, struct slice text)
     struct steps steps = {.text = text};
 
     steps.seen = joiners_list(node, &steps.seen_count);
+    supervised_list(node, &steps);
     planned.err =
         steps_apply(&steps, planned.next, &node->arena, &planned.shared_hosts, &planned.why);
     if (!planned.err && (planned.why = regions_too_early(node, planned.next)))

@@ -14,6 +14,7 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/topology/state.h"
+#include "node/data/process.h"
 
 enum { RETRY_US = 1000000, REPORT_US = 10000000 };
 
@@ -61,7 +62,41 @@ static const char *founder_find(struct node *node, const char *name, struct memb
     return found && !(found->features & FEATURE_0_3) ? "it runs an older release" : NULL;
 }
 
-struct member *bootstrap_founders(struct node *node)
+uint32_t bootstrap_processes_of(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+    uint32_t count = peer ? peer->view.processes : node->settings.processes;
+
+    return count > 1 && count <= PROCESSES_MAX ? count : 1;
+}
+
+// Appends the founder's processes. False, and reported: one of them cannot take part.
+static bool founder_add(struct node *node, const char *founder, struct member *members,
+                        uint32_t *count)
+{
+    uint32_t processes = 1;
+
+    for (uint32_t number = 1; number <= processes; number++, ++*count) {
+        char name[NAME_SIZE_MAX + 1];
+        const char *why = "the cluster would have too many members";
+
+        (void)process_name_make(founder, number, name);
+        if (*count < MEMBERS_MAX)
+            why = founder_find(node, name, &members[*count]);
+        for (uint32_t i = 0; !why && i < *count; i++)
+            why = members[i].id == members[*count].id ? "it is a process of another founder" : NULL;
+        if (why) {
+            bootstrap_report(node,
+                             arena_text(&node->arena, "waiting for founder %s: %s", name, why));
+            return false;
+        }
+        if (number == 1)
+            processes = bootstrap_processes_of(node, members[*count].id);
+    }
+    return true;
+}
+
+struct member *bootstrap_founders(struct node *node, uint32_t *out_count)
 {
     const struct bootstrap *bootstrap = &node->settings.bootstrap;
     const char *first = NULL;
@@ -69,16 +104,13 @@ struct member *bootstrap_founders(struct node *node)
 
     if (node->topology || !bootstrap->founder_count || sees_cluster(node))
         return NULL;
-    members = arena_alloc(&node->arena, bootstrap->founder_count * sizeof *members);
+    members = arena_alloc(&node->arena, (node->peers.count + 2) * sizeof *members);
+    *out_count = 0;
     for (uint32_t i = 0; i < bootstrap->founder_count; i++) {
         const char *name = bootstrap->founders[i];
-        const char *why = founder_find(node, name, &members[i]);
 
-        if (why) {
-            bootstrap_report(node,
-                             arena_text(&node->arena, "waiting for founder %s: %s", name, why));
+        if (!founder_add(node, name, members, out_count))
             return NULL;
-        }
         first = first && strcmp(first, name) < 0 ? first : name;
     }
     if (strcmp(first, node->settings.self.name) != 0) {
@@ -88,6 +120,6 @@ struct member *bootstrap_founders(struct node *node)
     }
     if (!node_once_in(node, &node->cluster->bootstrap_tried_us, RETRY_US))
         return NULL;
-    ids_sort(members, bootstrap->founder_count, sizeof *members);
+    ids_sort(members, *out_count, sizeof *members);
     return members;
 }

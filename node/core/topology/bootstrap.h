@@ -5,9 +5,12 @@
 
 #include "node/core/runtime/machine.h"
 
-// The founders, sorted by id and in the arena, if this node is to propose a cluster of them now.
-// Otherwise NULL. Logs what the bootstrap is waiting for.
-struct member *bootstrap_founders(struct node *node);
+// The processes of the founders, sorted by id and in the arena, if this node is to propose a
+// cluster of them now. Otherwise NULL. Logs what the bootstrap is waiting for.
+struct member *bootstrap_founders(struct node *node, uint32_t *out_count);
+
+// How many processes the node of this member or peer runs, according to gossip.
+uint32_t bootstrap_processes_of(const struct node *node, uint64_t id);
 
 // Logs why no cluster has formed yet, at a limited rate.
 void bootstrap_report(struct node *node, const char *text);

@@ -13,6 +13,7 @@
 #include "node/core/topology/cluster.h"
 #include "node/core/topology/state.h"
 #include "node/data/planner/regional.h"
+#include "node/data/process.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -92,17 +93,46 @@ static const char *names_of(struct node *node, const struct member *members, uin
     return names;
 }
 
+// Counts the nodes that the members belong to. Returns NULL, or a member whose node has more
+// processes than are seen.
+static const struct member *nodes_count(struct node *node, const struct member *members,
+                                        uint32_t count, uint32_t *out)
+{
+    uint32_t *seen = arena_new(&node->arena, count * sizeof *seen);
+
+    *out = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        bool is_alone = bootstrap_processes_of(node, members[i].id) == 1;
+
+        *out += seen[is_alone ? i : process_first(members, count, i)]++ == 0;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (seen[i] && seen[i] < bootstrap_processes_of(node, members[i].id))
+            return &members[i];
+    }
+    return NULL;
+}
+
 // Why the nodes seen cannot become a cluster now; NULL when they can.
 static const char *members_refusal(struct node *node, const struct member *members, uint32_t count,
                                    uint32_t wanted)
 {
-    if (count != wanted)
+    uint32_t nodes;
+    const struct member *partial = nodes_count(node, members, count, &nodes);
+
+    if (partial)
+        return arena_text(&node->arena,
+                          "cluster init: gossip does not see all processes of %s yet: try again",
+                          partial->name);
+    if (nodes != wanted)
         return arena_text(
             &node->arena,
             "cluster init: gossip sees %" PRIu32 " of %" PRIu32 " nodes (%s): %s, or use "
             "--nodes %" PRIu32,
-            count, wanted, names_of(node, members, count),
-            count < wanted ? "start and join the others" : "stop the extra nodes", count);
+            nodes, wanted, names_of(node, members, count),
+            nodes < wanted ? "start and join the others" : "stop the extra nodes", nodes);
+    if (count > MEMBERS_MAX)
+        return arena_text(&node->arena, "cluster init: at most %d processes", MEMBERS_MAX);
     for (uint32_t i = 0; i < count; i++) {
         const struct peer *peer = peer_find(node, members[i].id);
 
@@ -284,6 +314,7 @@ void cluster_init_request(struct node *node, const struct origin *origin,
     } else {
         text = members_refusal(node, members, count, request.nodes);
     }
+    request.nodes = count; // from here on, every process counts
     if (text)
         reply_error(node, origin, METHOD_CLUSTER_INIT, err, text);
     else
@@ -293,11 +324,12 @@ void cluster_init_request(struct node *node, const struct origin *origin,
 static void bootstrap_try(struct node *node)
 {
     const struct bootstrap *bootstrap = &node->settings.bootstrap;
-    const struct member *founders = bootstrap_founders(node);
+    uint32_t count;
+    const struct member *founders = bootstrap_founders(node, &count);
 
     if (founders)
         init_start(node, &(struct origin){.since_us = node->now_us},
-                   &(struct request){.nodes = bootstrap->founder_count,
+                   &(struct request){.nodes = count,
                                      .shards = bootstrap->shards,
                                      .replicas = bootstrap->replicas,
                                      .steps = bootstrap->regions},

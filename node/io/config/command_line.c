@@ -8,6 +8,7 @@
 #include "base/foreign.h"
 #include "base/text.h"
 #include "node/io/config/machine_memory.h"
+#include "node/io/config/processes.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -432,6 +433,8 @@ void command_line_read(int argc, char **argv, struct settings *settings)
     }
     settings->argc = argc;
     settings->argv = argv;
+    if (processes_resolve(settings, machine_processors(), &why))
+        option_fail(PROGRAM, &why);
     settings_share_memory(settings, machine_memory());
     if (settings_verify(settings, &why))
         option_fail(PROGRAM, &why);

@@ -19,6 +19,7 @@ const char *const log_level_names[] = {"info", "warning", "alarm", NULL};
 
 static enum log_level least_level;
 static bool writes_json;
+static unsigned process;
 
 static void add_time(char *line, size_t size)
 {
@@ -75,13 +76,17 @@ static void add_line(struct buffer *out, enum log_level level, struct slice mess
 
     add_time(time, sizeof time);
     if (writes_json) {
-        buffer_add_format(out, "{\"time\":\"%s\",\"level\":\"%s\",\"message\":", time,
-                          log_level_names[level]);
+        buffer_add_format(out, "{\"time\":\"%s\",\"level\":\"%s\",", time, log_level_names[level]);
+        if (process)
+            buffer_add_format(out, "\"process\":%u,", process);
+        buffer_add_format(out, "\"message\":");
         add_json(out, message);
         buffer_add_u8(out, '}');
     } else {
         buffer_add_format(out, "%s %s ", time,
                           level == LOG_ALARM ? "ALARM" : log_level_names[level]);
+        if (process)
+            buffer_add_format(out, "[%u] ", process);
         add_text(out, message);
     }
     buffer_add_u8(out, '\n');
@@ -125,6 +130,11 @@ void log_configure(enum log_level least, bool is_json)
     least_level = least;
     writes_json = is_json;
     last_line_use_json(is_json);
+}
+
+void log_set_process(unsigned number)
+{
+    process = number;
 }
 
 void log_line(enum log_level level, const char *format, ...)

@@ -16,6 +16,9 @@ extern const char *const log_level_names[]; // "info", "warning", "alarm", then 
 // Lines below `least` are left out from now on. The default is text, from LOG_INFO.
 void log_configure(enum log_level least, bool is_json);
 
+// Marks all further lines with this process number, for a node that runs several.
+void log_set_process(unsigned number);
+
 // Writes one line with one system call, and never waits: a line that a full pipe does not take is
 // left out, and the next that goes through says how many were. Control characters in what is
 // formatted are escaped, so that a stranger's name cannot forge a line.

@@ -33,19 +33,43 @@ static uint64_t lower(uint64_t bytes, uint64_t limit)
     return limit && limit < bytes ? limit : bytes;
 }
 
-uint64_t group_memory(const char *root, const char *group)
+// The file holds a limit, or a quota and its period.
+static uint64_t group_limit(const char *root, const char *group, const char *file)
 {
-    char path[2 * PATH_MAX], limit[PATH_MAX];
-    uint64_t bytes = UINT64_MAX;
+    char path[2 * PATH_MAX], line[PATH_MAX], *rest;
+    uint64_t least = UINT64_MAX, limit, period;
 
     for (int size = (int)strlen(group); size >= 0; size--) {
         if (group[size] && group[size] != '/')
             continue;
-        (void)snprintf(path, sizeof path, "%s%.*s/memory.max", root, size, group);
-        if (line_read(path, "", limit))
-            bytes = lower(bytes, strtoull(limit, NULL, 10));
+        (void)snprintf(path, sizeof path, "%s%.*s/%s", root, size, group, file);
+        if (!line_read(path, "", line))
+            continue;
+        limit = strtoull(line, &rest, 10);
+        period = strtoull(rest, NULL, 10);
+        least = lower(least, period ? (limit + period - 1) / period : limit);
     }
-    return bytes;
+    return least;
+}
+
+uint64_t group_memory(const char *root, const char *group)
+{
+    return group_limit(root, group, "memory.max");
+}
+
+uint64_t group_processors(const char *root, const char *group)
+{
+    return group_limit(root, group, "cpu.max");
+}
+
+uint32_t machine_processors(void)
+{
+    uint64_t count = uv_available_parallelism();
+    char group[PATH_MAX];
+
+    if (line_read("/proc/self/cgroup", "0::", group))
+        count = lower(count, group_processors("/sys/fs/cgroup", group));
+    return (uint32_t)count;
 }
 
 uint64_t machine_memory(void)

@@ -81,11 +81,12 @@ static void choose_port(struct place *place, const struct settings *settings, ui
 static void choose_usual_port(struct places *places, const struct settings *settings)
 {
     struct sockaddr *bind = (struct sockaddr *)&places->peer.bind;
+    uint32_t port = PORT_PEER + settings->processes.port_offset;
     struct sockaddr_storage bound;
 
-    if (settings->listen.port == 0 || is_wanted(settings, PORT_PEER))
+    if (settings->listen.port == 0 || port > UINT16_MAX || is_wanted(settings, (uint16_t)port))
         return;
-    address_set_port(bind, PORT_PEER);
+    address_set_port(bind, (uint16_t)port);
     places->held = address_bind_udp(bind, &bound);
     if (places->held < 0)
         address_set_port(bind, 0);

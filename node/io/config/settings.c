@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "node/data/process.h"
 #include "node/data/region.h"
 #include "node/io/config/log_text.h"
 
@@ -184,6 +185,21 @@ static int set_durability(const struct option_row *row, void *at, const char *te
     return 0;
 }
 
+static int set_processes(const struct option_row *row, void *at, const char *text,
+                         struct buffer *why)
+{
+    struct processes *processes = at;
+    bool is_auto = strcmp(text, "auto") == 0;
+    uint64_t count = 0;
+
+    (void)row;
+    if (!is_auto && text_read_u64(text, 1, PROCESSES_MAX, &count))
+        return option_refuse(why, "give a number from 1 to %d, or auto", PROCESSES_MAX);
+    processes->count = (uint32_t)count;
+    processes->is_auto = is_auto;
+    return 0;
+}
+
 static int refuse_knob(struct buffer *why)
 {
     buffer_add_format(why, "give NAME=VALUE, where NAME is one of");
@@ -258,6 +274,11 @@ const struct option_row settings_table[] = {
      AT(host)},
     {"weight", "N", "Relative share of the shards; 0 owns none", option_number, AT(weight), "100",
      0, 10000},
+    {"processes", "N|auto",
+     "Processes to run; auto: one per processor (default: as at the last start, or 1)",
+     set_processes, AT(processes), .later = true},
+    {"process-port-step", "N", "Distance between the ports of one process and the next",
+     option_number, AT(processes.port_step), "10", 1, 10000, .rare = true, .later = true},
     {"durability", "MODE",
      "sync, or interval=MS, which may lose the last MS milliseconds of writes on power failure",
      set_durability, AT(durability), "sync"},
@@ -498,6 +519,10 @@ void settings_share_memory(struct settings *settings, uint64_t machine_bytes)
     struct store_settings *store = &settings->store;
     uint64_t besides; // buffers, sums of blocks, the program
 
+    if (settings->processes.count > 1) {
+        settings->memory /= settings->processes.count;
+        machine_bytes /= settings->processes.count;
+    }
     if (!settings->memory_max)
         settings->memory_max = settings->memory ? settings->memory : 256 * MIB;
     if (!settings->memory)

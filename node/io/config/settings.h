@@ -73,6 +73,20 @@ struct durability {
     char text[32];        // as given: "sync", "interval=1000"
 };
 
+struct board;
+
+// See processes.h.
+struct processes {
+    uint32_t count; // 0 before processes_resolve: `auto`, or not given
+    bool is_auto;
+    uint64_t port_step;
+    // In a process that a supervisor has started; otherwise zero.
+    uint32_t number; // from 1
+    uint32_t port_offset;
+    char replace[SETTINGS_LABEL_MAX + 1]; // holds settings.replace
+    struct board *board;
+};
+
 struct settings {
     char *data;
     char name[SETTINGS_LABEL_MAX + 1];
@@ -80,6 +94,7 @@ struct settings {
     char zone[SETTINGS_LABEL_MAX + 1];
     char host[SETTINGS_LABEL_MAX + 1]; // empty: the node's id stands for it
     uint64_t weight;
+    struct processes processes;
     struct endpoint listen;
     struct endpoint gossip;
     struct endpoint peer;  // not given: the host of `listen`; PORT_PEER where it is free
@@ -168,6 +183,7 @@ const struct option_row *settings_find(const char *name);
 const char *settings_nearest(const char *name);
 
 // Sets the sizes that were not given and follow `memory`; that one follows what the machine has.
+// Afterwards they are the sizes for one process.
 void settings_share_memory(struct settings *settings, uint64_t machine_bytes);
 
 // What no single value can tell. ERR_INVALID: `why` gets a sentence.

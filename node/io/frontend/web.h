@@ -41,12 +41,17 @@ struct web {
     struct arena arena;           // of what is done at once
     struct web_tables tables;
     struct watch_ids watch_ids;
+    struct ticket_list publishing; // the status request of web_metrics_publish
+    uint64_t published_ms;
     bool is_local; // listens on loopback
 };
 
 // See port_open; `redis` and `native` are set too. After port_stop, no connection stays open after
 // its response.
 int web_open(struct web *web, const struct sockaddr *address, struct buffer *why);
+
+// Gives this process's metrics to the other processes of the node, at most once a second.
+void web_metrics_publish(struct web *web);
 
 // After port_close, once the loop has run out.
 void web_done(struct web *web);

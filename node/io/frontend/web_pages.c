@@ -5,10 +5,12 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/planner/labels.h"
+#include "node/data/process.h"
 #include "node/http/kv.h"
 #include "node/http/metrics.h"
 #include "node/http/page.h"
 #include "node/io/config/settings.h"
+#include "node/io/loop/board.h"
 
 #include <sys/statvfs.h>
 
@@ -82,6 +84,15 @@ static bool awaits_membership(const struct loop *loop, const struct topology *to
             labels_namesake(topology, loop->turn.self, loop->settings->name));
 }
 
+static bool lacks_a_process(const struct board *board)
+{
+    for (uint32_t i = 0; board && i < board->count; i++) {
+        if (!board_is_serving(&board->slots[i]))
+            return true;
+    }
+    return false;
+}
+
 // Ready is who can coordinate requests. Whether all copies are there is another question: where a
 // node fills, the others answer through it.
 static void ready_finish(struct web_conn *conn, const struct reply *reply)
@@ -98,6 +109,9 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
     else if (awaits_membership(conn->web->port.loop, reply->topology))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NOT_SERVING),
                    "this node is not a member of the cluster");
+    else if (lacks_a_process(conn->web->port.loop->settings->processes.board))
+        web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NOT_SERVING),
+                   "a process of this node is not serving");
     else if (2 * linked < owners)
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "this node reaches fewer than half of the members");
@@ -227,22 +241,86 @@ static int page_refusal(struct web_conn *conn, enum http_open open_from, enum me
     return node_refusal(loop->turn.node, &who, &request, out_why);
 }
 
+static void metrics_own(const struct web *web, const struct status *status, bool with_buckets,
+                        struct buffer *out)
+{
+    const struct loop *loop = web->port.loop;
+    struct process_use use = process_use(loop);
+    struct figures figures;
+
+    node_figures(loop->turn.node, &figures);
+    if (!with_buckets)
+        figures.buckets = NULL;
+    metrics_write(status, node_latencies(loop->turn.node), out);
+    metrics_write_figures(&figures, out);
+    metrics_write_connections(web->native->connections, web->port.connections, web->redis->clients,
+                              out);
+    metrics_write_redis(web->redis->clients, web->redis->commands, out);
+    metrics_write_process(&use, out);
+}
+
+static void metrics_post(struct web *web, const struct status *status)
+{
+    const struct processes *processes = &web->port.loop->settings->processes;
+    struct buffer text = {0};
+
+    metrics_own(web, status, true, &text);
+    board_write(&processes->board->slots[processes->number - 1], buffer_slice(&text));
+    web->published_ms = loop_now_us() / 1000;
+    buffer_done(&text);
+}
+
+static void publish_answered(void *holder, struct ticket *ticket, const struct reply *reply)
+{
+    struct web *web = holder;
+
+    tickets_remove(web->port.tickets, &web->publishing, ticket);
+    if (!reply->err)
+        metrics_post(web, &reply->status);
+}
+
+void web_metrics_publish(struct web *web)
+{
+    enum { PUBLISH_MS = 900 };
+    struct request request;
+    struct event event = {.kind = EVENT_REQUEST, .request = &request, .who = {.is_node = true}};
+
+    if (web->publishing.count || loop_now_us() / 1000 < web->published_ms + PUBLISH_MS)
+        return;
+    request_init(&request, METHOD_STATUS);
+    request.about = web->port.loop->turn.self; // so that it does not count as a client's request
+    web->publishing.answer = publish_answered;
+    event.ticket = tickets_add(web->port.tickets, &web->publishing, web, 0);
+    if (event.ticket)
+        loop_step(web->port.loop, &event);
+}
+
+// Any process may get the next scrape. They all answer from the board, so no counter goes back.
+static void metrics_all(const struct board *board, bool with_buckets, struct buffer *out)
+{
+    struct process_metrics processes[PROCESSES_MAX] = {0};
+
+    for (uint32_t i = 0; i < board->count; i++) {
+        processes[i].is_up = board_is_serving(&board->slots[i]);
+        board_read(&board->slots[i], &processes[i].text);
+    }
+    metrics_merge(processes, board->count, with_buckets, out);
+    for (uint32_t i = 0; i < board->count; i++)
+        buffer_done(&processes[i].text);
+}
+
 static void metrics_finish(struct web_conn *conn, const struct reply *reply)
 {
     struct http_response response = {.status = HTTP_STATUS_OK, .type = METRICS_TYPE};
-    struct process_use use = process_use(conn->base.port->loop);
+    const struct board *board = conn->base.port->loop->settings->processes.board;
     struct buffer body = {0};
-    struct figures figures;
 
-    node_figures(conn->base.port->loop->turn.node, &figures);
-    if (!conn->sees_buckets)
-        figures.buckets = NULL;
-    metrics_write(&reply->status, node_latencies(conn->base.port->loop->turn.node), &body);
-    metrics_write_figures(&figures, &body);
-    metrics_write_connections(conn->web->native->connections, conn->web->port.connections,
-                              conn->web->redis->clients, &body);
-    metrics_write_redis(conn->web->redis->clients, conn->web->redis->commands, &body);
-    metrics_write_process(&use, &body);
+    if (board) {
+        metrics_post(conn->web, &reply->status);
+        metrics_all(board, conn->sees_buckets, &body);
+    } else {
+        metrics_own(conn->web, &reply->status, conn->sees_buckets, &body);
+    }
     response.body = buffer_slice(&body);
     web_respond(conn, &response);
     buffer_done(&body);

@@ -4,9 +4,24 @@
 #include "base/check.h"
 #include "base/err.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 enum { BACKLOG = 511, RETRY_MIN_MS = 100, RETRY_MAX_MS = 2000 };
 
 static void on_connection(uv_stream_t *handle, int status);
+
+static int share(struct listener *listener)
+{
+    int on = 1, fd = socket(listener->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int err = fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on)
+                  ? uv_translate_sys_error(errno)
+                  : uv_tcp_open(&listener->tcp, fd);
+
+    if (err && fd >= 0)
+        close(fd);
+    return err;
+}
 
 static int open_socket(struct listener *listener)
 {
@@ -15,8 +30,10 @@ static int open_socket(struct listener *listener)
     check(err == 0);
     listener->is_open = true;
     listener->tcp.data = listener;
-    err = uv_tcp_bind(&listener->tcp, (struct sockaddr *)&listener->address, 0);
+    err = listener->is_shared ? share(listener) : 0;
     if (err == 0)
+        err = uv_tcp_bind(&listener->tcp, (struct sockaddr *)&listener->address, 0);
+    if (err == 0 && !listener->is_held)
         err = uv_listen((uv_stream_t *)&listener->tcp, BACKLOG, on_connection);
     return err;
 }
@@ -92,6 +109,21 @@ int listener_open(struct listener *listener, uv_loop_t *uv, const struct sockadd
     }
     address_text((struct sockaddr *)&listener->address, listener->text);
     return 0;
+}
+
+void listener_hold(struct listener *listener, bool is_held)
+{
+    int err;
+
+    if (listener->is_held == is_held || listener->stopped)
+        return;
+    listener->is_held = is_held;
+    if (!listener->is_open || uv_is_closing((uv_handle_t *)&listener->tcp))
+        return; // it opens again soon, in the new state
+    if (is_held)
+        uv_close((uv_handle_t *)&listener->tcp, on_closed);
+    else if ((err = uv_listen((uv_stream_t *)&listener->tcp, BACKLOG, on_connection)))
+        open_later(listener, err);
 }
 
 const char *peer_text(const struct stream *stream, char out[ADDRESS_TEXT])

@@ -24,7 +24,9 @@ struct listener {
     struct rng rng;
     struct backoff backoff;
     struct log_limit limit;
-    bool is_open; // the handle is in use
+    bool is_shared; // with other processes, by SO_REUSEPORT; set before listener_open
+    bool is_held;   // bound, but not listening; may be set before listener_open
+    bool is_open;   // the handle is in use
     bool stopped;
 };
 
@@ -32,6 +34,9 @@ struct listener {
 // gets a sentence.
 int listener_open(struct listener *listener, uv_loop_t *uv, const struct sockaddr *address,
                   struct buffer *why);
+
+// While a shared listener is held, new connections go to the other processes.
+void listener_hold(struct listener *listener, bool is_held);
 
 // Who is at the other end, for the log.
 const char *peer_text(const struct stream *stream, char out[ADDRESS_TEXT]);

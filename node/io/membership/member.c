@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/io/membership/member.h"
 
+#include "base/version.h"
+
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 void member_of_meta(const struct node_meta *meta, struct member *out)
@@ -22,3 +26,20 @@ static_assert(sizeof(((struct member *)0)->name) >= META_NAME_MAX + 1, "member_o
 static_assert(sizeof(((struct member *)0)->peer_address) >= META_ADDRESS_MAX + 1,
               "member_of_meta copies");
 static_assert((int)REGION_SIZE_MAX == META_REGION_MAX, "member_of_meta copies");
+
+void meta_of_settings(const struct settings *settings, struct node_meta *meta)
+{
+    meta->weight = (uint32_t)settings->weight;
+    snprintf(meta->name, sizeof meta->name, "%s",
+             settings->replace ? settings->replace : settings->name);
+    memcpy(meta->region, settings->region, sizeof meta->region);
+    memcpy(meta->zone, settings->zone, sizeof meta->zone);
+    meta->tls = settings->tls != TLS_OFF;
+    memcpy(meta->host, settings->host, sizeof meta->host);
+    if (!meta->host[0])
+        snprintf(meta->host, sizeof meta->host, "%016" PRIx64, meta->node_id);
+    meta->processes = settings->processes.count > 1 ? settings->processes.count : 0;
+    snprintf(meta->build, sizeof meta->build, "%s", version_text());
+}
+
+static_assert((int)SETTINGS_LABEL_MAX == (int)META_NAME_MAX, "meta_of_settings copies");

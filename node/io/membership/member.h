@@ -4,8 +4,12 @@
 #define NODE_IO_MEMBERSHIP_MEMBER_H
 
 #include "node/data/message.h"
+#include "node/io/config/settings.h"
 #include "node/wire/meta.h"
 
 void member_of_meta(const struct node_meta *meta, struct member *out);
+
+// Fills in what follows from the settings. The node id is set already.
+void meta_of_settings(const struct settings *settings, struct node_meta *meta);
 
 #endif

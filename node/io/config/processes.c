@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/io/config/processes.h"
+
+#include "base/check.h"
+#include "base/text.h"
+#include "node/data/process.h"
+#include "node/io/config/log_text.h"
+#include "node/store/common/os.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static const char file_name[] = "processes";
+
+// 0: there is no such file. ERR_INVALID: it holds something else than a number of processes.
+static int stored_count(const char *data)
+{
+    char path[PATH_MAX], text[16] = "";
+    uint64_t count;
+    FILE *file;
+
+    snprintf(path, sizeof path, "%s/%s", data, file_name);
+    file = fopen(path, "re");
+    if (!file)
+        return 0;
+    if (fgets(text, sizeof text, file))
+        text[strcspn(text, "\n")] = 0;
+    fclose(file);
+    return text_read_u64(text, 1, PROCESSES_MAX, &count) ? ERR_INVALID : (int)count;
+}
+
+bool processes_share_redis(const struct settings *settings)
+{
+    return settings->processes.count > 1 && !settings->redis_cluster;
+}
+
+enum { OWN_MAX = 8 };
+
+// The endpoints of which every process has its own.
+static size_t own_endpoints(struct settings *settings, struct endpoint *out[OWN_MAX])
+{
+    struct endpoint *all[OWN_MAX] = {&settings->listen,         &settings->gossip,
+                                     &settings->peer,           &settings->advertise,
+                                     &settings->advertise_peer, &settings->advertise_gossip,
+                                     &settings->redis,          &settings->advertise_redis};
+
+    memcpy(out, all, sizeof all);
+    return processes_share_redis(settings) ? OWN_MAX - 2 : OWN_MAX;
+}
+
+static int count_verify(struct settings *settings, struct buffer *why)
+{
+    const struct processes *processes = &settings->processes;
+    const char *node = settings->replace ? settings->replace : settings->name;
+    struct endpoint *own[OWN_MAX];
+    char name[NAME_SIZE_MAX + 1];
+
+    if (!process_name_make(settings->name, processes->count, name) ||
+        !process_name_make(node, processes->count, name))
+        return option_refuse(why, "name: too long to add .%" PRIu32 " for the last process",
+                             processes->count);
+    for (size_t i = own_endpoints(settings, own); i-- > 0;) {
+        uint64_t last = own[i]->port + (processes->count - 1) * processes->port_step;
+
+        if (own[i]->port && last > UINT16_MAX)
+            return option_refuse(why,
+                                 "processes: port %u would be %" PRIu64
+                                 " for the last process: lower the port or process-port-step",
+                                 own[i]->port, last);
+    }
+    if (settings->memory && !settings->memory_max &&
+        settings->memory / processes->count < settings->value_max)
+        return option_refuse(why,
+                             "memory: must be at least value-max for each of %" PRIu32 " processes",
+                             processes->count);
+    return 0;
+}
+
+int processes_resolve(struct settings *settings, uint32_t processors, struct buffer *why)
+{
+    struct processes *processes = &settings->processes;
+    int stored = settings->data && !processes->count ? stored_count(settings->data) : 0;
+
+    if (stored < 0)
+        return option_refuse(why, "%s/%s is corrupt: give --processes NUMBER", settings->data,
+                             file_name);
+    if (stored)
+        processes->count = (uint32_t)stored;
+    else if (processes->is_auto)
+        processes->count = processors < PROCESSES_MAX ? processors : PROCESSES_MAX;
+    if (!processes->count)
+        processes->count = 1;
+    return processes->count > 1 ? count_verify(settings, why) : 0;
+}
+
+void processes_save(const struct settings *settings)
+{
+    const struct processes *processes = &settings->processes;
+    int stored = stored_count(settings->data), directory, err;
+    char text[16];
+
+    if (stored == (int)processes->count ||
+        (!stored && processes->count == 1 && !processes->is_auto))
+        return;
+    snprintf(text, sizeof text, "%" PRIu32 "\n", processes->count);
+    directory = open(settings->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    err = directory < 0 ? os_err(errno)
+                        : os_replace_file(directory, file_name, slice_of_text(text), false);
+    if (err)
+        log_warning("%s/%s: %s: the next start needs --processes %" PRIu32, settings->data,
+                    file_name, err_text(err), processes->count);
+    if (directory >= 0)
+        close(directory);
+}
+
+bool processes_have_data(const struct settings *settings, uint32_t number)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%" PRIu32 "/identity", settings->data, number);
+    return access(path, F_OK) == 0;
+}
+
+void processes_derive(struct settings *settings, uint32_t number)
+{
+    struct processes *processes = &settings->processes;
+    struct endpoint *own[OWN_MAX];
+    char name[NAME_SIZE_MAX + 1];
+    struct buffer path = {0};
+
+    processes->number = number;
+    if (number == 1)
+        return;
+    processes->port_offset = (uint32_t)((number - 1) * processes->port_step);
+    for (size_t i = own_endpoints(settings, own); i-- > 0;) {
+        if (own[i]->port)
+            own[i]->port = (uint16_t)(own[i]->port + processes->port_offset);
+    }
+    check(process_name_make(settings->name, number, name));
+    memcpy(settings->name, name, sizeof name);
+    if (settings->replace) {
+        check(process_name_make(settings->replace, number, processes->replace));
+        settings->replace = processes->replace;
+    }
+    settings->admin = NULL;
+    buffer_add_format(&path, "%s/%" PRIu32 "%c", settings->data, number, 0);
+    free(settings->data);
+    settings->data = memory_text((const char *)path.data);
+    buffer_done(&path);
+}

@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# The cluster that release 0.2 (b1c87e17) left behind is converted to two processes per node. Then
+# one of its nodes is replaced, one loses its disk, and one returns to a single process. The data
+# stays the same throughout.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+need xz
+# shellcheck source=tests/lib/processes.sh
+. tests/lib/processes.sh
+
+commit() {
+    says 0 cluster plan commit --wait
+    soon 0 cluster status
+}
+
+# The dump has contexts, which change, so only the keys and values are compared.
+data() { "$QUORATE_BIN/quorate" dump | sed -E 's/"(context|token)":"[^"]*"//g' | grep '"key"' | sort; }
+data_is_same() { data | cmp -s - "$TMPDIR/before"; }
+
+# rows COUNT PATTERN: so many rows of the status match.
+rows() { [ "$("$QUORATE_BIN/quorate" cluster status | grep -cE "$2")" = "$1" ]; }
+
+tar xJf tests/released/b1c87e17/killed.tar.xz -C "$TMPDIR" --exclude ring || exit 1
+for n in 4 3 2 1; do start "$n" --processes 2 --log-segment 16M; done
+soon 0 cluster status
+await 'the new processes wait' rows 4 '^n[1-4]\.2 .*not in the topology'
+says 0 verify --wait 50s
+data >"$TMPDIR/before"
+[ "$(wc -l <"$TMPDIR/before")" -gt 500 ] || fail 'the fixture has too few keys'
+
+for n in 1 2 3 4; do soon 0 cluster plan join "n$n"; done
+commit
+await 'all nodes have two processes' rows 4 ' 2 processes$'
+says 0 verify --wait 50s
+await 'the data is the same after the conversion' data_is_same
+says 0 get without-n3-100 --r all --format raw
+has 'n3 was away 100'
+
+start 5 --processes 2
+soon 0 cluster plan replace n4 n5
+commit
+await 'n5 has replaced n4' rows 1 '^n5 .* 2 processes$'
+stop 4
+
+kill -KILL "${supervisors[3]}"
+ends 3 137
+await 'n3 is dead' rows 1 '^n3 +dead'
+# With the same ports, the cluster accepts the replacement without waiting for 30 s.
+rm -r "$TMPDIR"/n3/{,2/}{identity,log,tree}
+start 3 --processes 2 --replace n3
+await 'n3 is back' rows 4 ' 2 processes$'
+
+says 0 cluster plan leave n2.2
+commit
+await 'n2 knows that its second process has left' rows 1 "^n2\.2 .*not in the topology"
+stop 2
+start 2 --processes 1
+soon 0 cluster status
+says 0 verify --wait 50s
+await 'the data is the same in the end' data_is_same
+[ "$failures" = 0 ]
