@@ -103,6 +103,13 @@ and may be followed by a comment, which begins with a space and _#_ or _;_.
 *weight* _N_
 	The node's share of the shards, relative to other nodes; 0 owns none. Default: 100.
 
+*processes* _N_|auto
+	Run so many processes under a supervisor, to use that many cores; *auto* means one per processor.
+	The data directory keeps the number for later starts. Default: 1.
+
+*process-port-step* _N_
+	The distance between the client, peer and gossip ports of one process and the next. Default: 10.
+
 *durability* _MODE_
 	*sync*: a write is on stable storage before it is acknowledged.
 	*interval=*_MS_: a write is acknowledged once written, and is synced within _MS_
