@@ -162,7 +162,8 @@ static uint64_t regions_count(const struct knobs *knobs, const struct knobs_set 
     bool shaped =
         set->is[KNOB_NODES] || set->is[KNOB_REPLICAS] || set->to[KNOB_OLD] || set->to[KNOB_HOSTS];
 
-    if (knobs->at[KNOB_BOOTSTRAP] || (set->is[KNOB_REGIONS] && set->to[KNOB_REGIONS] < 2))
+    if (knobs->at[KNOB_BOOTSTRAP] || knobs->at[KNOB_PROCESSES] > 1 ||
+        (set->is[KNOB_REGIONS] && set->to[KNOB_REGIONS] < 2))
         return 0;
     if (set->to[KNOB_COPIES])
         return set->to[KNOB_COPIES] >= 100 ? 3 : 2;
