@@ -53,6 +53,10 @@ halves=50,isolate=50,rot=0,rollback=0,empty=0,hide=0
         echo redis=1,old=0,loss=15000,corrupt=0,fault-ms=3600000,moves-ms=0,seconds=100
         ;;
     redis-*) echo redis=4 ;;
+    regions-*) # short runs on machines that keep up, so that the WAN is watched
+        echo copies=32,nodes=7,moves-ms=0,fold-ms=0,seconds=3,tail-us=0,memtable-kib=256,\
+memtable-keys=1000,local=50,each=50,sloppy=50
+        ;;
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-*) echo moves-ms=0,old=0,fold-ms=500 ;;
     *) echo moves-ms=0,fold-ms=0 ;;

@@ -47,6 +47,7 @@ _quorate_sim() {
     --layout) words='lines twitter meta oracleGeneral cloudphysics wikipedia wikibench pageviews' ;;
     --columns) words='key time time-ms time-us size op count -' ;;
     --route) words='owner first any' ;;
+    --level) words='quorum local each' ;;
     --hedge) words='none' ;;
     --coordinator) words='apart replica' ;;
     --legs | --latency) words='lnkd-ssd lnkd-disk ymmr' ;;

@@ -285,6 +285,16 @@ load (*static-boost*, *bounded*, *split*) are not supported.
 *--strict*
 	Use strict quorums: no fallback node replaces an owner that is down.
 
+*--copies* _REGION=N,..._, *--wan* _MS_
+	Give each region N replicas of every shard, with the static scheme. Nodes are assigned
+	to the regions in turn, unless a script assigns them. A message between two regions
+	takes MS longer (40).
+
+*--level* quorum|local|each
+	With local, reads and writes wait for a majority in the client's region. With each,
+	writes wait for a majority in every region, and reads are local. The default uses
+	*--r* and *--w*.
+
 *--latency* _NAMES_, *--leg* _LEG=DELAY_, *--client-leg* _DELAY_
 	Message delays, sampled independently for each message. Leg W carries a write to
 	a replica, A its acknowledgement, R a read or a forwarded request, and S its
@@ -310,7 +320,7 @@ load (*static-boost*, *bounded*, *split*) are not supported.
 	rank.
 
 *--script* _FILE_, *--every* _TIME_
-	Run a fault script. A script contains options (without dashes), zones and the
+	Run a fault script. A script contains options (without dashes), zones, regions and the
 	delays between them, events (*at 2s restart n1..n3 for=1s apart=5s*), and
 	variants to *compare*. The result is a time series instead of the rows described
 	in *OUTPUT*. It has one row per variant, interval and node, and one for all nodes

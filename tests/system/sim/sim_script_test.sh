@@ -36,7 +36,7 @@ holds() {
 }
 
 # ---- the examples
-for script in rolling lost-zone growth; do
+for script in rolling lost-zone growth regions; do
     "$sim" cluster --script "$root/sim/scripts/$script.txt" --csv $script.csv >$script.out ||
         fail "the example $script"
     awk 'length > 100 { bad = 1; print } END { exit bad }' $script.out || fail 'over 100 columns'
@@ -50,6 +50,11 @@ holds "$(sum lost-zone failed all 2 6 'sloppy') < 20" 'stand-ins take writes'
 holds "$(sum lost-zone handed_over all 6 16 'sloppy') > 0" 'and hand them over'
 holds "$(sum lost-zone failed all 2 6 'strict w=3') > 1000" 'owners alone cannot'
 holds "$(sum lost-zone stale all 2 6 'r=1 w=1') > 100" 'small quorums across a cut'
+holds "$(sum regions failed all 0 20 level=local) == 0" 'local requests outlast WAN partitions'
+holds "$(sum regions write_p99 all 0 2 level=local) < 20 * 5" 'and do not wait for the WAN'
+holds "$(sum regions write_p99 all 8 10 level=each) > 20 * 80" 'each does'
+holds "$(sum regions stale all 0 20 level=each) == 0" 'local reads see its writes'
+holds "$(sum regions reads all 13 15 level=quorum) == 0" 'no region has a quorum'
 
 # ---- the same bytes
 play one --threads 1 --report one.html --charts one <<'END'
@@ -142,6 +147,16 @@ holds "$(sum change reads n5 0 1) == 0 && $(sum change reads n5 5 6) > 20" join
 holds "$(sum change moving all 1 6) > 0 && $(sum change moving n1 0 12) == 0" moving
 holds "$(sum change reads n1 0 1) > 20 && $(sum change reads n1 11 12) == 0" leave
 holds "$(sum change failed all 0 12) == 0" 'nobody notices'
+play gain --seconds 6 --shards 8 --rate 200 --level each --wan 10 <<'END'
+region eu n1..n4
+region us n5 n6
+at 500ms join n5 n6
+at 1s copies eu=3,us=2
+END
+holds "$(sum gain write_p99 all 0 1) < 10 * 5 && $(sum gain reads n5 5 6) > 5" 'a region is added'
+holds "$(sum gain failed all 0 6) == 0 && $(sum gain stale all 0 6) == 0" 'while it serves'
+refused 2 'us has 2 nodes' -- --scheme static --nodes 5 --copies eu=1,us=3
+refused 2 ring '--scheme static' -- --copies eu=3,us=2
 
 # ---- a fault outside the measured time extends the run, or is an error
 late=(--nodes 3 --keys 100 --rate 200 --theta 0 --scheme static --repetitions 1 --probes 0
@@ -171,6 +186,8 @@ wrong() {
     refused "$code" wrong.txt:2: "$@" -- --script wrong.txt
 }
 wrong 2 'at 2s frob n1' frob restart
+wrong 2 'at 2s copies eu=0' eu=0
+wrong 2 'region e/u n1' 'region name'
 wrong 2 'at 2s kill n77' n77 'n1 to n10'
 wrong 2 'at 2 kill n1' '2: expected a duration'
 wrong 2 'at 99s kill n1' kill seconds
