@@ -296,6 +296,11 @@ Limits, and what happens when they are reached:
 	Without it, the node scans all its keys. The setting can change at any restart;
 	a missing index is built in the background.
 
+*feed-max* _SIZE_ (256M)
+	Disk space for the change log, which *quorate watch* and *quorate backup* read. A write
+	takes about 20 bytes plus its bucket and key names. A consumer that falls further behind
+	must receive its keys again. With 0, a feed can only take snapshots.
+
 # A FULL DISK
 
 A node reserves disk space of twice *memtable* and keeps up to four spare write-ahead log

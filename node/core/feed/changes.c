@@ -28,6 +28,7 @@ enum {
     YIELD_US = 100,     // between polls that have more to read: other requests run meanwhile
     GOAL_AGE_MS = 5000, // after which a mark that no owner's changes reach is given up
     ROUNDS_MAX = 200,   // the number of a round has 8 bits, and must not fit a late answer
+    PAGE_BYTES_MAX = 4 * SCAN_BYTES_MAX, // each owner may exceed its share by one large key
     GAP_SHARDS_SHOWN = 8,
     PLACE_COST = 512, // bytes: not sizeof, so that every build decides the same
     WAITING_SHARE = 2 // waiting requests may take this part of those in flight
@@ -427,6 +428,11 @@ static void changes_take(struct node *node, struct changes *changes, uint64_t fr
         if (changes->steers[at->shard].asked != from ||
             (at->outcome <= FED_UNNAMED && at->place.state < CURSOR_NEW))
             return;
+    }
+    if (answer->events.size && changes->events.bytes.size >= PAGE_BYTES_MAX) {
+        for (uint32_t i = 0; i < answer->count; i++)
+            steer_postpone(&changes->steers[answer->list[i].shard]);
+        return;
     }
     if (events_append(node, &changes->events, answer->events, keys_left(changes)))
         return;

@@ -36,6 +36,13 @@ uint64_t steer_choose(const struct node *node, struct steer *steer);
 // Takes an owner's answer for the shard. NULL: the owner has not answered.
 void steer_take(const struct node *node, struct steer *steer, const struct feed_shard *answer);
 
+// The owner's answer is discarded, and the next page asks for it again.
+static inline void steer_postpone(struct steer *steer)
+{
+    steer->asked = 0;
+    steer->is_settled = steer->has_more = true;
+}
+
 // For a shard that has no owner left to ask.
 enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
                                enum feed_reason *out_reason);
