@@ -74,6 +74,9 @@ struct quorate_status {
     /* A line for each linked member whose round-trip time this node has measured: its id as 16 hex
        digits, a space, microseconds. Releases 0.1 and 0.2 report none. */
     const char *round_trips;
+    uint32_t starting;       /* 1 after a restart, until the other members have answered */
+    uint64_t replica_reads;  /* reads of this node's replicas for gets, whoever coordinates */
+    uint64_t replica_writes; /* puts and deletes applied to them; repairs do not count */
 };
 
 #endif

@@ -195,7 +195,29 @@ static void come_up(struct connection *connection)
     connection->setup->owner->changed(connection);
 }
 
-// The login is all that was asked so far.
+static void log_in(struct connection *connection)
+{
+    const struct login *login = &connection->setup->phrases->login;
+
+    if (login->user.size)
+        connection->setup->speaker->login(login, stream_output(&connection->stream));
+    else
+        come_up(connection);
+}
+
+// Like the client library, the load generator leaves a returning node alone until it has started.
+static void ping_take(struct connection *connection, const struct answer *answer)
+{
+    connection->pings = false;
+    if (connection->setup->speaker->is_starting(&connection->speech, answer)) {
+        connection->failures = 1;
+        fail(connection, ERR_CONNECT, 0);
+    } else {
+        log_in(connection);
+    }
+}
+
+// The ping or the login is all that was asked so far.
 static size_t login_take(struct connection *connection, struct slice bytes)
 {
     struct answer answer;
@@ -203,6 +225,10 @@ static size_t login_take(struct connection *connection, struct slice bytes)
 
     if (err == ERR_AGAIN)
         return 0;
+    if (!err && connection->pings) {
+        ping_take(connection, &answer);
+        return answer.size;
+    }
     if (err || login_refused(&answer)) {
         connection->connect_err = err ? UV_EPROTO : UV_EACCES;
         fail(connection, ERR_CONNECT, 0);
@@ -233,13 +259,14 @@ static size_t take(struct stream *stream, struct slice bytes)
 static void connected(struct stream *stream)
 {
     struct connection *connection = connection_of(stream);
-    const struct login *login = &connection->setup->phrases->login;
+    const struct speaker *speaker = connection->setup->speaker;
 
     rpc_scan_init(&connection->speech.scan, REPLY_FRAME_MAX, REPLY_VALUES_MAX);
-    if (login->user.size)
-        connection->setup->speaker->login(login, stream_output(stream));
+    connection->pings = connection->failures > 0 && speaker->ping;
+    if (connection->pings)
+        speaker->ping(stream_output(stream));
     else
-        come_up(connection);
+        log_in(connection);
 }
 
 static const struct stream_calls calls = {

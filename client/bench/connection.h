@@ -56,6 +56,7 @@ struct connection {
     enum connection_state state;
     int connect_err;   // of the last failure: of libuv; 0: none
     uint32_t failures; // in a row
+    bool pings;        // connecting: it waits for the answer to a ping
     uint64_t opened_ns;
     uint64_t retry_ns;
     struct speech speech;

@@ -22,6 +22,22 @@ static void quorate_login(const struct login *login, struct buffer *out)
     request_encode(0, &request, out);
 }
 
+static void ping(struct buffer *out)
+{
+    struct request request;
+
+    request_init(&request, METHOD_PING);
+    request_encode(0, &request, out);
+}
+
+static bool is_starting(struct speech *speech, const struct answer *answer)
+{
+    struct reply reply;
+
+    return !answer->err && !reply_decode(answer->frame, METHOD_PING, speech->decoder, &reply) &&
+           reply.status.starting;
+}
+
 static void quorate_ask(struct speech *speech, const struct ask *ask, struct buffer *out)
 {
     struct request request = ask->write ? speech->phrases->put : speech->phrases->get;
@@ -160,6 +176,8 @@ static int quorate_read(struct speech *speech, struct answer *answer)
 
 const struct speaker speaker_quorate = {.name = "quorate",
                                         .login = quorate_login,
+                                        .ping = ping,
+                                        .is_starting = is_starting,
                                         .ask = quorate_ask,
                                         .next = quorate_next,
                                         .read = quorate_read};

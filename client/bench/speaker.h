@@ -68,6 +68,10 @@ struct speaker {
     bool in_order; // answers come in the order of the questions and carry no id
     // Appends what logs in: the first question of a connection, with id 0. NULL: nobody can.
     void (*login)(const struct login *login, struct buffer *out);
+    // Appends a ping with id 0, and tells from its answer whether the server is still starting.
+    // NULL: the protocol has none.
+    void (*ping)(struct buffer *out);
+    bool (*is_starting)(struct speech *speech, const struct answer *answer);
     // Appends the question.
     void (*ask)(struct speech *speech, const struct ask *ask, struct buffer *out);
     // The first answer in `bytes`, which is all that has arrived and was not taken. `write` says

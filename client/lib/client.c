@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/lib/operation.h"
+#include "client/quorate_location.h"
 #include "net/secret.h"
 
 #include <inttypes.h>
@@ -190,7 +191,7 @@ static void probe_done(void *data, const struct quorate_result *result)
     client->probes -= 1;
 }
 
-// Whether a site that failed is back is found out by pings, not at the expense of requests.
+// Whether a site can serve again is found out by pings, not at the expense of requests.
 static void site_probe(struct quorate_client *client, struct site *site)
 {
     struct request ping;
@@ -198,6 +199,7 @@ static void site_probe(struct quorate_client *client, struct site *site)
     if (site->probing || client->closing)
         return;
     site->probing = true;
+    site->pinged_us = turn_now_us();
     client->probes += 1;
     request_init(&ping, METHOD_PING);
     (void)operation_start(client, &ping, site->address, (struct quorate_done){probe_done, client});
@@ -206,13 +208,36 @@ static void site_probe(struct quorate_client *client, struct site *site)
 static struct choice choice_of(struct quorate_client *client, struct site *site,
                                const struct wish *wish)
 {
-    if (site->failures > 0 && !site_avoided(site))
+    if (site_is_due_back(site))
         site_probe(client, site);
     return (struct choice){.alive = !(site->member && site->away),
                            .linked = true,
-                           .failed = site->failures > 0,
+                           .failed = site->failures > 0 || (site->starting && !wish->member),
                            .silent = site_silent(site),
                            .tried = times_tried(wish, site->id)};
+}
+
+// A slow owner gets one request now and then, and with it a ping that measures it. Only the chosen
+// site is pinged: a blocking client would not read another site's answer until its next call.
+static struct site *choose_fast(struct quorate_client *client, struct site *const *sites,
+                                struct choice *choices, uint32_t count)
+{
+    uint64_t expected_us[REPLICAS_MAX];
+    uint64_t best_us = UINT64_MAX;
+    uint64_t now_us = turn_now_us();
+    struct site *site;
+
+    for (uint32_t i = 0; i < count; i++) {
+        expected_us[i] = speed_expected_us(&sites[i]->speed, now_us);
+        best_us = expected_us[i] < best_us ? expected_us[i] : best_us;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        choices[i].slow =
+            !speed_is_near(expected_us[i], best_us) && !site_is_unmeasured(sites[i], now_us);
+    site = sites[route_choose(choices, count, &client->rng)];
+    if (count > 1 && site_is_unmeasured(site, now_us) && site_is_connected(site))
+        site_probe(client, site);
+    return site;
 }
 
 static struct site *choose_owner(struct quorate_client *client, const struct wish *wish,
@@ -232,6 +257,7 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
         choice = choice_of(client, site, wish);
         choice.alive = view->state == MEMBER_ALIVE;
         choice.linked = view->linked;
+        choice.foreign = client->zone[0] && strcmp(view->member.zone, client->zone) != 0;
         if (choice.tried || choice.failed || choice.silent || !choice.alive)
             continue;
         sites[count] = site;
@@ -239,7 +265,7 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
         if (wish->first)
             break;
     }
-    return count > 0 ? sites[route_choose(choices, count, &client->rng)] : NULL;
+    return count > 0 ? choose_fast(client, sites, choices, count) : NULL;
 }
 
 // Any site, in rotation when there are more than could be weighed at once.
@@ -425,6 +451,14 @@ static void options_take(struct quorate_client *client,
         mine->in_flight_max = CLIENT_IN_FLIGHT;
 }
 
+int quorate_use_zone(struct quorate_client *client, const char *zone)
+{
+    if (zone && strlen(zone) >= sizeof client->zone)
+        return ERR_INVALID;
+    (void)snprintf(client->zone, sizeof client->zone, "%s", zone ? zone : "");
+    return 0;
+}
+
 void client_done(struct quorate_client *client)
 {
     struct site *site;
@@ -467,5 +501,6 @@ int client_init(struct quorate_client *client, const char *endpoints,
     options_take(client, options);
     rng_init(&client->rng, random_seed());
     retry_budget_init(&client->budget);
+    (void)quorate_use_zone(client, getenv("QUORATE_ZONE")); // too long a name is no member's zone
     return endpoints_read(client, endpoints);
 }

@@ -30,7 +30,8 @@ struct quorate_client {
     uv_loop_t own_loop;
     bool blocking; // the loop is its own
     bool closing;
-    struct quorate_client_options options; // defaults filled in
+    struct quorate_client_options options;       // defaults filled in
+    char zone[sizeof((struct member *)0)->zone]; // whose owners are preferred; "": none
     struct rng rng;
     struct retry_budget budget;
     struct patience patience; // of reads

@@ -219,6 +219,8 @@ static int greeting_answered(struct link *link, struct slice frame)
     if (!err && method == METHOD_PING) {
         link->cluster = reply.status.cluster;
         link->node = reply.status.id;
+        if (link->site)
+            site_pinged(link->site, &reply.status);
     }
     if (!err && reply.err && !is_of_old(link, &reply)) {
         refused(link, &reply);

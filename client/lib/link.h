@@ -11,6 +11,7 @@
 #include "base/table.h"
 #include "client/lib/turn.h"
 #include "node/data/message.h"
+#include "node/data/speed.h"
 #include "node/wire/rpc.h"
 
 // How a question ended.
@@ -127,6 +128,7 @@ enum {
     SITE_LINKS_MAX = 16,
     SITE_QUESTIONS_EACH = 8, // a further connection is opened when all have so many under way
     SITE_SILENCE_MS = 100,   // one that is asked and says nothing for so long is not preferred
+    SITE_STARTING_MS = 50,   // one that is starting is pinged this often
     SITE_AVOID_MS_MIN = 250, // after a failure it is asked whether it is back, doubled each
     SITE_AVOID_MS_MAX = 8000 // time up to this
 };
@@ -144,6 +146,9 @@ struct site {
     uint64_t cluster;        // of that member; 0: not known
     uint32_t failures;       // since it last answered
     uint64_t avoid_until_ms; // prefer others until then
+    struct speed speed;      // of its answers to gets and pings
+    uint64_t pinged_us;      // when it was last sent a ping, or answered one
+    bool starting;           // by its last answer to a ping
     bool denied;             // its last failure was a rejected login
     bool probing;            // a ping is under way
     bool endpoint;           // named by the application: stays
@@ -171,6 +176,15 @@ void site_expect(struct site *site, uint64_t node, uint64_t cluster);
 // It did not answer; it answered.
 void site_failed(struct site *site);
 void site_answered(struct site *site);
+
+// It has answered a ping.
+void site_pinged(struct site *site, const struct status *status);
+
+// Whether it has failed or is starting, and should be pinged again.
+bool site_is_due_back(const struct site *site);
+
+// Whether its speed should be measured again.
+bool site_is_unmeasured(const struct site *site, uint64_t now_us);
 
 // True while it is too early to ask a site that failed whether it is back.
 bool site_avoided(const struct site *site);

@@ -241,6 +241,29 @@ static int answer_decode(struct operation *operation, struct result_box *box, st
     return reply_decode(frame, operation->request.method, &box->decoder, out);
 }
 
+// Only requests that cost every node about the same are timed.
+static bool is_timed(const struct operation *operation)
+{
+    const struct request *request = &operation->request;
+
+    return !operation->was_held &&
+           (request->method == METHOD_GET || request->method == METHOD_PING) && !request->about &&
+           !retry_is_for_first(request);
+}
+
+static void site_learn(struct operation *operation, const struct reply *reply)
+{
+    uint64_t now_us = turn_now_us();
+
+    site_answered(operation->site);
+    if (operation->request.method == METHOD_GET)
+        patience_learn(&operation->client->patience, now_us - operation->asked_us);
+    if (!reply->err && is_timed(operation))
+        speed_measure(&operation->site->speed, now_us, now_us - operation->asked_us);
+    if (!reply->err && reply->method == METHOD_PING && !operation->request.about)
+        site_pinged(operation->site, &reply->status);
+}
+
 static void node_answered(struct operation *operation, const struct outcome *outcome)
 {
     static const struct outcome nonsense = {
@@ -255,11 +278,9 @@ static void node_answered(struct operation *operation, const struct outcome *out
     if (bucket_is_redis(operation->request.bucket) && !operation->is_record &&
         reply.method != METHOD_CHANGES)
         types_show_reply(&operation->request, &box->arena, &reply);
-    site_answered(operation->site);
+    site_learn(operation, &reply);
     if (operation->client->topology && reply.epoch > operation->client->topology->epoch)
         operation->client->outdated = true;
-    if (operation->request.method == METHOD_GET)
-        patience_learn(&operation->client->patience, turn_now_us() - operation->asked_us);
     if (relay_failed(operation, &reply) || login_lost(operation, &reply, outcome->left))
         return;
     if (reply.err) {
@@ -470,6 +491,8 @@ static void operation_try(struct operation *operation)
     operation->asked_us = turn_now_us();
     link_ask(site_link(operation->site), &operation->question, &operation->request);
     operation_wait(operation);
+    if (is_timed(operation))
+        speed_asked(&operation->site->speed, operation->asked_us);
 }
 
 static struct slice bytes_keep(uint8_t **at, struct slice from)

@@ -12,7 +12,9 @@ static uint64_t choice_cost(const struct choice *choice)
     cost = cost << 1 | choice->silent;
     cost = cost << 1 | !choice->alive;
     cost = cost << 1 | !choice->owner;
-    return cost << 1 | !choice->linked;
+    cost = cost << 1 | !choice->linked;
+    cost = cost << 1 | choice->slow;
+    return cost << 1 | choice->foreign;
 }
 
 uint32_t route_choose(const struct choice *choices, uint32_t count, struct rng *rng)

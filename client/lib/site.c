@@ -64,8 +64,10 @@ bool site_leads_to(const struct site *site, uint64_t node)
 
 void site_expect(struct site *site, uint64_t node, uint64_t cluster)
 {
-    if (site->node != node && !site->endpoint)
+    if (site->node != node && !site->endpoint) {
         site_answered(site); // the failures were another member's
+        site->speed = (struct speed){0};
+    }
     site->node = node;
     site->cluster = cluster;
     for (uint32_t i = site->link_count; i-- > 0;)
@@ -87,6 +89,31 @@ void site_answered(struct site *site)
     site->denied = false;
     site->probing = false;
     site->avoid_until_ms = 0;
+    speed_heard(&site->speed);
+}
+
+void site_pinged(struct site *site, const struct status *status)
+{
+    site->pinged_us = turn_now_us();
+    site->starting = status->starting;
+}
+
+bool site_is_due_back(const struct site *site)
+{
+    if (site->failures > 0)
+        return !site_avoided(site);
+    return site->starting && turn_now_us() >= site->pinged_us + SITE_STARTING_MS * 1000;
+}
+
+// The farther a site is, the more a request costs that only measures it.
+bool site_is_unmeasured(const struct site *site, uint64_t now_us)
+{
+    enum { ROUND_TRIPS = 100, PAUSE_US_MAX = 15000000 };
+    uint64_t measured_us = site->speed.recent.since_us;
+    uint64_t age_us = now_us - (measured_us > site->pinged_us ? measured_us : site->pinged_us);
+    uint64_t trip_us = speed_is_known(&site->speed) ? speed_round_trip_us(&site->speed) : 0;
+
+    return age_us >= SPEED_PROBE_US + ROUND_TRIPS * trip_us || age_us >= PAUSE_US_MAX;
 }
 
 bool site_silent(const struct site *site)

@@ -42,6 +42,10 @@ sends each request to an owner of the key. There are two kinds of client:
 *quorate_tls.h*, enables TLS, and *quorate_use_login*(), in *quorate_access.h*,
 enables authentication.
 
+A client measures how fast each node answers, and shares its requests among the
+fastest owners of a key. *quorate_use_zone*(), in *quorate_location.h*, or the
+environment variable *QUORATE_ZONE*, makes it prefer those in its own zone.
+
 # CONCURRENT WRITES
 
 A get returns the key's current values and a causal context. Pass the context to a

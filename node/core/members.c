@@ -82,6 +82,7 @@ void peer_link(struct node *node, const struct event *event)
         cluster_learn(node, peer);
         greeted_link(node, peer);
     } else {
+        speed_doubt(&peer->speed); // it is not preferred again before its link to us works
         op_peer_gone(node, peer->id);
     }
     peer_came_or_went(node, peer);

@@ -409,6 +409,11 @@ int node_refusal_in(struct node *node, const struct identity *who, unsigned righ
     return rights_refusal_in(node, who, rights, bucket, out_text);
 }
 
+bool node_is_starting(const struct node *node)
+{
+    return greeted_listens(node);
+}
+
 void node_drain(struct node *node)
 {
     node->draining = true;

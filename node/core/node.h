@@ -141,6 +141,9 @@ bool node_has_key_locks(const struct node *node);
 // of EXPOSED(...). The status reports those that apply.
 void node_set_exposures(struct node *node, uint32_t exposures);
 
+// True after a restart, until the other members have answered. Reads wait until then.
+bool node_is_starting(const struct node *node);
+
 // From now on client requests are refused with ERR_SHUTDOWN; peers are still answered.
 void node_drain(struct node *node);
 

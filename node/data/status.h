@@ -21,6 +21,7 @@
     X(cluster, ID, "", NONE, "cluster id; 0: none yet")                                            \
     X(epoch, U64, "", NONE, "epoch of the node's topology; 0: none yet")                           \
     X(build, TEXT, "", NONE, "release of the node")                                                \
+    X(starting, U32, "", NONE, "1 after a restart, until the other members have answered")         \
     X(actor, ID, "", NONE, "current actor; the node's dots end in the same ten digits")            \
     X(digest, ID, "", NONE, "digest of the topology")                                              \
     X(shards_owned, U32, "", NONE, "shards owned by the node")                                     \
@@ -72,9 +73,11 @@
     X(exposures, U32, "", NONE, "a bit for each finding of access check; 0: not reported")         \
     X(access_bypassable, U32, "", NODE, "1 if access is on and peers are not authenticated")       \
     X(oldest_release, U32, "", NONE, "oldest release that a member may run: N for 0.N")            \
+    X(replica_reads, TOTAL, "", NONE, "reads of this node's replicas for gets")                    \
+    X(replica_writes, TOTAL, "", NONE, "puts and deletes applied to this node's replicas")         \
     X(round_trips, TEXT, "", NONE, "a line for each linked member: its id, a space, microseconds")
 
-enum { STATUS_PING = 5 };
+enum { STATUS_PING = 6 };
 
 enum status_type {
     STATUS_ID,

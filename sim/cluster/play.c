@@ -12,6 +12,7 @@ enum {
     MEMTABLE_BYTES = 4 << 20,
     MEMTABLE_KEYS = 20000,
     OPERATIONS_MAX = 65536, // in flight at a node
+    REJOIN_US = 10000,      // a restarted process has links to the members after 10 to 20 ms
     ROW_BYTES = 2,
     MEMBER_BYTES = 256,
     DRAIN_TIMES = 2 // of the timeout
@@ -53,6 +54,7 @@ static void settings_make(struct play *play, struct sim_settings *out)
     out->memtable_bytes = MEMTABLE_BYTES;
     out->memtable_keys = MEMTABLE_KEYS;
     out->operations_max = OPERATIONS_MAX;
+    out->rejoin_us = REJOIN_US;
     out->service_us = setup->service_us;
     out->disk_us = setup->disk_us;
     out->unordered = !setup->ordered;

@@ -55,6 +55,9 @@ static void rumor_schedule(struct sim *sim, uint32_t who, uint32_t about, enum m
     uint64_t base_us = state == MEMBER_DEAD ? sim->settings.detect_us : sim->settings.gossip_us;
     struct happening *happening = happening_new(sim, HAPPEN_MEMBER, who);
 
+    if (state == MEMBER_ALIVE && sim->settings.rejoin_us && rumor->life != subject->life &&
+        (sim->hosts[who].life > sim->settings.nodes || subject->life > sim->settings.nodes))
+        base_us = sim->settings.rejoin_us;
     rumor->coming = state;
     rumor->coming_life = subject->life;
     rumor->coming_digest = subject->topology_digest;

@@ -105,6 +105,7 @@ struct sim_settings {
     // membership
     uint32_t detect_us; // until a node that is not reached is called dead
     uint32_t gossip_us; // until news are everywhere
+    uint32_t rejoin_us; // the same for a restarted node, which contacts the members; 0: gossip_us
 };
 
 // A quiet world: three nodes, small stores, no faults.

@@ -154,3 +154,56 @@ void asker_put(struct asker *asker, const char *key, uint32_t timeout_ms)
     quorate_put_start(asker->client, quorate_key("b", key), quorate_text("v"), &options,
                       quorate_done(asker_done, asker));
 }
+
+void asker_topology_make(struct asker *asker, struct fake *fake)
+{
+    struct member members[3] = {0};
+    uint16_t owners[16 * 2];
+    struct topology topology = {.epoch = 1,
+                                .cluster = 9,
+                                .seed = 5,
+                                .shards = 16,
+                                .replicas = 2,
+                                .members = members,
+                                .member_count = 3,
+                                .owners = owners};
+
+    fake->views = memory_new(3 * sizeof *fake->views);
+    for (uint32_t i = 0; i < 3; i++) {
+        members[i].id = asker->fakes[i].id = i + 1;
+        members[i].weight = 100;
+        (void)snprintf(members[i].name, sizeof members[i].name, "n%u", i + 1);
+        (void)snprintf(members[i].host, sizeof members[i].host, "h%u", i + 1);
+        (void)snprintf(members[i].client_address, sizeof members[i].client_address, "%s",
+                       asker->fakes[i].address);
+        (void)snprintf(members[i].peer_address, sizeof members[i].peer_address, "127.0.0.1:1");
+        fake->views[i].member = members[i];
+        (void)snprintf(fake->views[i].member.zone, sizeof members[i].zone, "z%u", i + 1);
+        fake->views[i].state = MEMBER_ALIVE;
+        fake->views[i].linked = fake->views[i].owner = true;
+    }
+    check(plan_table(&topology, NULL, NULL) == 0);
+    fake->topology = topology_clone(&topology);
+}
+
+bool asker_owns(const struct asker *asker, const char *key, int member)
+{
+    const struct topology *topology = asker->fakes[2].topology;
+    struct key made;
+
+    check(key_make(topology->seed, topology->shards, slice_of_text("b"), slice_of_text(key),
+                   &made) == 0);
+    return topology_rank(topology, made.shard, member) >= 0;
+}
+
+void asker_open_three(struct asker *asker)
+{
+    asker_open(asker, answer_well);
+    fake_open(&asker->fakes[1], &asker->loop, answer_well);
+    fake_open(&asker->fakes[2], &asker->loop, answer_well);
+    for (int i = 0; i < 3; i++)
+        asker_topology_make(asker, &asker->fakes[i]);
+    quorate_topology_start(asker->client, quorate_done(asker_done, asker));
+    asker_wait(asker, 1);
+    asker->done = 0;
+}

@@ -26,6 +26,11 @@ struct asker {
 void asker_open(struct asker *asker, answer_fn *answer);
 void asker_close(struct asker *asker);
 
+// The same with three nodes that own two replicas of each key, and a client that knows them.
+void asker_open_three(struct asker *asker);
+void asker_topology_make(struct asker *asker, struct fake *fake); // gives a node that topology
+bool asker_owns(const struct asker *asker, const char *key, int member);
+
 // Another client in the place of the first.
 void asker_reopen(struct asker *asker, const char *endpoints,
                   const struct quorate_client_options *options);

@@ -15,6 +15,7 @@
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/greeted.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/time/api.h"
 #include "node/core/topology/api.h"
@@ -113,6 +114,9 @@ void status_request(struct node *node, const struct origin *origin, const struct
     status->name = slice_of_text(node->settings.self.name);
     status->build = slice_of_text(node->settings.build);
     status->durability = slice_of_text(node->settings.durability);
+    status->starting = greeted_listens(node);
+    status->replica_reads = node->counts.replica_reads;
+    status->replica_writes = node->counts.replica_writes;
     status->uptime_ms = (node->now_us - node->started_us) / 1000;
     status->in_flight = node->client_ops;
     status->requests = node->counts.requests;

@@ -9,6 +9,7 @@
 //   - what owners are to keep we have ourselves, or cannot take: then our word has it.
 #include "node/core/conditional/round.h"
 
+#include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -39,7 +40,8 @@ static uint64_t pause_us(int err)
 
 static bool is_due(const struct node *node, const struct answer *answer)
 {
-    uint64_t patience_us = answer->busy ? pause_us(answer->err) : SILENT_US;
+    uint64_t patience_us =
+        answer->busy ? pause_us(answer->err) : SILENT_US + peer_distance_us(node, answer->node);
 
     return answer->state != ANSWER_OK && node_reachable(node, answer->node) &&
            !member_is_dead(node, answer->node) &&
@@ -49,14 +51,17 @@ static bool is_due(const struct node *node, const struct answer *answer)
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count)
 {
     struct message asks = *message;
+    uint32_t due = 0;
 
     asks.op = op_asking(&poll->op);
     asks.generation = poll->generation;
-    for (uint32_t rank = 0; rank < poll->answer_count && count > 0; rank++) {
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
+        due |= (uint32_t)is_due(node, &poll->answers[rank]) << rank;
+    while (due && count > 0) {
+        uint32_t rank = ranks_first(count < poll->answer_count ? nearest_in(node, poll, due) : due);
         struct answer *answer = &poll->answers[rank];
 
-        if (!is_due(node, answer))
-            continue;
+        due &= ~(1u << rank);
         if (answer->state != ANSWER_FAILED) // where it has failed its answer still outweighs that
             answer->state = ANSWER_WAITING;
         answer->busy = false;

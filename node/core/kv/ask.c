@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/kv/ask.h"
 
+#include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
+#include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
@@ -101,6 +103,7 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
     object = object_seen(node, poll->key.shard, &view.object);
     object_encode(&object, out);
     *out_position = view.position;
+    node->counts.replica_reads += 1;
     return 0;
 }
 
@@ -167,20 +170,51 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
     trace(poll, "asks %s", node_name_of(node, answer->node));
+    peer_read_asked(node, answer->node);
     node_send(node, answer->node, &message);
 }
 
-int ask_next(const struct node *node, const struct poll *poll)
+// Equally fast owners are ordered by a hash that changes every few requests, so each is equally
+// likely to be first. For a node's first requests the hashes tie, and rank decides. The order stays
+// while gets are being gathered: those of one loop iteration then go to few owners in few messages,
+// and their client is written to once.
+uint32_t ask_choose(struct node *node, const uint64_t *owners, uint32_t ranks)
+{
+    enum { ORDER_REQUESTS = 64 };
+    uint64_t best_hash = 0;
+    uint32_t best;
+
+    if (!node->kv->gathered.size)
+        node->kv->order = node->counts.requests / ORDER_REQUESTS;
+    ranks = nearest_of(node, owners, ranks);
+    for (best = ranks_first(ranks); ranks; ranks &= ranks - 1) {
+        uint64_t hash = rng_mix(node->kv->order * owners[ranks_first(ranks)]);
+
+        if (hash > best_hash) {
+            best_hash = hash;
+            best = ranks_first(ranks);
+        }
+    }
+    return best;
+}
+
+int ask_next(struct node *node, const struct poll *poll)
 {
     int own = poll_rank(poll, node->settings.self.id);
+    uint64_t owners[ANSWERS_MAX];
+    uint32_t unasked = 0;
 
     if (own >= 0 && poll->answers[own].state == ANSWER_UNASKED)
         return own;
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        if (poll->answers[rank].state == ANSWER_UNASKED)
+        if (poll->answers[rank].state != ANSWER_UNASKED)
+            continue;
+        if (answer_is_guest(poll, rank) && !unasked)
             return (int)rank;
+        owners[rank] = poll->answers[rank].node;
+        unasked |= (uint32_t)!answer_is_guest(poll, rank) << rank;
     }
-    return -1;
+    return unasked ? (int)ask_choose(node, owners, unasked) : -1;
 }
 
 static uint32_t answers_expected(const struct poll *poll)

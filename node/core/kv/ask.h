@@ -7,8 +7,12 @@
 
 void ask(struct node *node, struct poll *poll, uint32_t rank);
 
-// The rank to ask next: our own first, then by rank. -1: none is left.
-int ask_next(const struct node *node, const struct poll *poll);
+// The rank to read from: one of the fastest of `ranks`, which is not empty. `owners` is indexed by
+// rank.
+uint32_t ask_choose(struct node *node, const uint64_t *owners, uint32_t ranks);
+
+// The rank to ask next: our own, then the fastest owners, then fallback nodes. -1: none is left.
+int ask_next(struct node *node, const struct poll *poll);
 
 // As many as the quorum needs. Owners first; others only when no owner is left that has not failed.
 void ask_enough(struct node *node, struct poll *poll);

@@ -7,8 +7,12 @@
 
 bool at_hand_view(struct node *node, const struct key *key, struct store_view *out)
 {
-    return !takeover_refusal(node, key->shard) && wait_durable(node, node->topology_position) &&
-           !store_read(node->store, key, &node->arena, out) && wait_durable(node, out->position);
+    bool found =
+        !takeover_refusal(node, key->shard) && wait_durable(node, node->topology_position) &&
+        !store_read(node->store, key, &node->arena, out) && wait_durable(node, out->position);
+
+    node->counts.replica_reads += found;
+    return found;
 }
 
 bool at_hand_read(struct node *node, const struct key *key, struct at_hand *out)

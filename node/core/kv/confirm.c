@@ -8,6 +8,7 @@
 //     anything else: get.c, which begins with what the other owner said
 #include "node/core/kv/confirm.h"
 
+#include "node/core/kv/ask.h"
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/get.h"
 #include "node/core/kv/locality.h"
@@ -82,29 +83,25 @@ static bool names_next(const struct node *node, struct reader *question, struct 
 
 static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner)
 {
-    return node_reachable(node, owner) && peer_has(node, owner, FEATURE_CONFIRM) &&
+    const struct peer *peer = peer_find(node, owner);
+
+    return peer && peer->features & FEATURE_CONFIRM && !state_is_gone(peer->view.state) &&
            !member_is_dead(node, owner) && owner_serves(node, shard, owner);
 }
 
-// One that is asked in this turn anyway: gets that came together are then answered together, and
-// their client is written to once. Else the first, as get.c would; NULL: there is none.
-static struct peer *other_owner(const struct node *node, uint32_t shard, uint32_t ranks)
+// Of those in `ranks`; NULL: none can be asked.
+static struct peer *other_owner(struct node *node, uint32_t shard, uint32_t ranks)
 {
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
+    uint32_t able = 0;
 
-    for (uint32_t rank = 0; rank < count && node->kv->gathered.size; rank++) {
-        struct peer *peer = peer_find(node, owners[rank]);
-
-        if (peer && peer->gathers && ranks >> rank & 1 && can_be_asked(node, shard, peer->id))
-            return peer;
-    }
     for (uint32_t rank = 0; rank < count; rank++) {
         if (owners[rank] != node->settings.self.id && ranks >> rank & 1 &&
             can_be_asked(node, shard, owners[rank]))
-            return peer_find(node, owners[rank]);
+            able |= 1u << rank;
     }
-    return NULL;
+    return able ? peer_find(node, owners[ask_choose(node, owners, able)]) : NULL;
 }
 
 // Those of this turn for this owner.
@@ -194,7 +191,10 @@ void confirms_ask(struct node *node)
         message.op = op_asking(&confirming->op);
         message.record = buffer_slice(&confirming->question);
         node_send(node, confirming->owner, &message);
-        op_look_at(node, &confirming->op, node->now_us + node->get_hedge.delay_us);
+        peer_read_asked(node, confirming->owner);
+        op_look_at(node, &confirming->op,
+                   node->now_us + node->get_hedge.delay_us +
+                       peer_distance_us(node, confirming->owner));
         peer = peer_find(node, confirming->owner);
         if (peer)
             peer->gathers = 0;
@@ -374,7 +374,7 @@ static void confirm_answered(struct node *node, struct op *op, uint64_t from,
 
     if (from != confirming->owner)
         return;
-    hedge_measure(&node->get_hedge, node->now_us - confirming->asked_us);
+    peer_read_answered(node, from, confirming->asked_us);
     confirming->is_late = false;
     (void)gets_finish(node, confirming, message->record);
     op_end(node, op);

@@ -261,7 +261,7 @@ static void get_answered(struct node *node, struct op *op, uint64_t from,
     } else if (!answer_is_partial(node, poll, answer, message->encoded)) {
         answer_keep(node, poll, rank, message->encoded);
         answer_came(node, poll, rank);
-        hedge_measure(&node->get_hedge, node->now_us - answer->asked_us);
+        peer_read_answered(node, from, answer->asked_us);
     }
     get_settle(node, op);
 }
@@ -360,14 +360,39 @@ static bool busy_ask(struct node *node, struct poll *poll)
     return any;
 }
 
+// When the first of the awaited answers is late, if all must come from far peers; else 0.
+static uint64_t far_late_us(const struct node *node, const struct poll *poll)
+{
+    uint64_t first_us = 0;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+        uint64_t distance_us = peer_distance_us(node, answer->node);
+        uint64_t late_us = answer->asked_us + distance_us + node->get_hedge.delay_us;
+
+        if (answer->state != ANSWER_WAITING)
+            continue;
+        if (answer->busy || !distance_us)
+            return 0;
+        if (!first_us || late_us < first_us)
+            first_us = late_us;
+    }
+    return first_us;
+}
+
 static void get_look(struct node *node, struct op *op)
 {
     struct poll *poll = (struct poll *)op;
+    uint64_t late_us = far_late_us(node, poll);
     int rank = ask_next(node, poll);
     bool busy, early;
 
     if (((struct get *)op)->replied)
         return;
+    if (node->now_us < late_us) {
+        op_look_at(node, op, late_us);
+        return;
+    }
     // Those may go on saying "soon" while another one that was asked is silent.
     busy = busy_ask(node, poll);
     early = busy && op_age_us(node, op) < node->get_hedge.delay_us;

@@ -332,6 +332,7 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
     delta_encode_once(node, put, &write->delta);
     if (!room_is_owed(node, &put->poll.op))
         err = store_apply(node->store, write->key, &write->delta, &node->arena, &position);
+    node->counts.replica_writes += !err;
     if (err == ERR_OVERLOADED) {
         park_for_room(node, &put->poll.op.origin, write->request);
         poll_end(node, &put->poll);

@@ -7,6 +7,7 @@
 
 #include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"
+#include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/runtime/operation.h"
@@ -129,26 +130,43 @@ static bool forward_is_late(const struct node *node, const struct forward *forwa
                                              : peer_is_silent(node, to, FORWARD_SILENT_US);
 }
 
-// The next owner that has not been tried; one that said something lately before one that is silent:
-// on a line that has just been cut a request is lost for its whole time. NULL: there is none.
+// Those of `ranks` that are in this node's region and not stuck, if there are any.
+static uint32_t ranks_in_region(const struct node *node, const struct poll *poll, uint32_t ranks)
+{
+    uint32_t local = 0;
+
+    for (uint32_t rank = 0; rank < poll->answer_count && cluster_has_regions(node); rank++) {
+        uint64_t id = poll->answers[rank].node;
+
+        local |= (uint32_t)(!member_is_remote(node, id) && !peer_is_stuck(node, id)) << rank;
+    }
+    return ranks & local ? ranks & local : ranks;
+}
+
+// The next owner that has not been tried. Of the fastest, one that said something lately comes
+// before one that is silent: on a line that has just been cut a request is lost for its whole time.
+// Otherwise rank decides, so that one client's requests for a key have one coordinator. NULL: there
+// is none.
 static struct answer *forward_choose(const struct node *node, struct forward *forward)
 {
     struct poll *poll = &forward->poll;
-    struct answer *silent = NULL;
+    uint32_t ranks = 0;
 
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        struct answer *answer = &poll->answers[rank];
+        const struct answer *answer = &poll->answers[rank];
 
-        if (answer->state != ANSWER_UNASKED || answer->node == node->settings.self.id ||
-            !node_reachable(node, answer->node) ||
-            !forward_is_understood(node, &forward->request, answer->node))
-            continue;
-        if (!forward_is_late(node, forward, answer->node))
-            return answer;
-        if (!silent)
-            silent = answer;
+        if (answer->state == ANSWER_UNASKED && answer->node != node->settings.self.id &&
+            node_reachable(node, answer->node) &&
+            forward_is_understood(node, &forward->request, answer->node))
+            ranks |= 1u << rank;
     }
-    return silent;
+    if (!request_is_led(&forward->request))
+        ranks = nearest_in(node, poll, ranks_in_region(node, poll, ranks));
+    for (uint32_t rest = ranks; rest; rest &= rest - 1) {
+        if (!forward_is_late(node, forward, poll->answers[ranks_first(rest)].node))
+            return &poll->answers[ranks_first(rest)];
+    }
+    return ranks ? &poll->answers[ranks_first(ranks)] : NULL;
 }
 
 // The expiry time as a duration, for an owner of release 0.2 or earlier. In a put, 0 selects

@@ -90,6 +90,7 @@ void replica_apply(struct node *node, uint64_t from, const struct message *messa
         answer.err = !message->op && !delta->dots.count
                          ? minted_repair(node, &key, delta)
                          : store_apply(node->store, &key, delta, &node->arena, &position);
+    node->counts.replica_writes += !answer.err && delta->dots.count;
     if (answer.err == ERR_DAMAGED)
         rebuild_start(node, &key);
     check_slow(answer.err || clock_covers(store_clock(node->store, key.shard), &delta->dots));
@@ -146,6 +147,7 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
         answer.err = store_read(node->store, &key, &node->arena, &view);
     if (answer.err == ERR_DAMAGED)
         rebuild_start(node, &key);
+    node->counts.replica_reads += !answer.err;
     view.position = position_entered(node, view.position);
     if (!answer.err && !wait_durable(node, view.position) &&
         (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max))

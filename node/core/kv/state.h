@@ -11,6 +11,7 @@ struct kv_state {
     struct bucket *recent;   // of the others the one that was last looked up; NULL: none
 
     struct buffer gathered; // ids of operations that are asked at the end of the turn (confirm.c)
+    uint64_t order;         // decides which of equally fast owners is asked (ask.c)
     struct table behind;    // key -> struct line: the writes that wait for its read (behind.c)
     struct table locks;     // group -> struct key_lock (lock.c)
     struct table claims;    // command and group -> struct claim

@@ -238,7 +238,7 @@ struct node {
     struct histogram put_us;
     struct latencies latencies;
     struct {
-        uint64_t requests, refused, repairs, hedges, rebuilt;
+        uint64_t requests, refused, repairs, hedges, rebuilt, replica_reads, replica_writes;
         uint64_t feed_events, feed_gaps, feed_resyncs;
         uint32_t feed_waiting; // requests in flight that may wait for events
     } counts;

@@ -51,6 +51,7 @@ struct peer *peer_take(struct node *node, uint64_t id)
     peer = memory_new(sizeof *peer);
     peer->id = id;
     peer->view.member.id = id;
+    speed_doubt(&peer->speed); // links go one way: it may have none to answer by yet
     table_set(&node->peers, id, peer);
     return peer;
 }
@@ -72,6 +73,7 @@ void peer_received(struct node *node, uint64_t id)
         return;
     peer->received_us = node->now_us;
     peer->mute = false;
+    speed_heard(&peer->speed);
 }
 
 uint64_t peer_round_trip_us(const struct node *node, uint64_t id)
@@ -79,6 +81,31 @@ uint64_t peer_round_trip_us(const struct node *node, uint64_t id)
     const struct peer *peer = peer_find(node, id);
 
     return peer ? speed_round_trip_us(&peer->speed) : 0;
+}
+
+uint64_t peer_distance_us(const struct node *node, uint64_t id)
+{
+    uint64_t us = peer_round_trip_us(node, id);
+
+    return us > SPEED_NEAR_US ? us : 0;
+}
+
+void peer_read_asked(struct node *node, uint64_t id)
+{
+    struct peer *peer = peer_find(node, id);
+
+    if (peer)
+        speed_asked(&peer->speed, node->now_us);
+}
+
+void peer_read_answered(struct node *node, uint64_t id, uint64_t asked_us)
+{
+    struct peer *peer = peer_find(node, id);
+    uint64_t took_us = node->now_us - asked_us;
+
+    if (peer)
+        speed_measure(&peer->speed, node->now_us, took_us);
+    hedge_measure(&node->get_hedge, took_us - peer_distance_us(node, id));
 }
 
 enum { STUCK_US = 500000, STUCK_US_MAX = 5000000 };
@@ -97,7 +124,7 @@ bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us)
 {
     const struct peer *peer = peer_find(node, id);
 
-    return peer && node->now_us - peer->received_us >= for_us;
+    return peer && node->now_us - peer->received_us >= for_us + peer_distance_us(node, id);
 }
 
 // Those that say nothing because nobody asks are well. After a while one is tried again.
@@ -116,6 +143,7 @@ void peer_forwarded(struct node *node, uint64_t id)
 
     if (!peer)
         return;
+    speed_asked(&peer->speed, node->now_us);
     peer->mute = peer_is_mute(node, id);
     if (peer->forwarded_us <= peer->received_us ||
         node->now_us - peer->forwarded_us >= STUCK_US_MAX)

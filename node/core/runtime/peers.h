@@ -10,7 +10,8 @@ void peers_done(struct node *node);
 bool node_reachable(const struct node *node, uint64_t id);
 const char *node_name_of(const struct node *node, uint64_t id); // for sentences; in the arena
 
-// A peer from which nothing has come for that long: cut off or stopped, rather than busy.
+// A peer from which nothing has come for that long, plus its distance: cut off or stopped, rather
+// than busy.
 bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us);
 
 // It owes an answer to a forwarded request, and nothing has come from it since: whoever is next is
@@ -24,6 +25,14 @@ void peer_received(struct node *node, uint64_t id);
 // The network round-trip time to a peer: its fastest answer of about the last minute. 0 for this
 // node itself, and for a peer that has not answered yet.
 uint64_t peer_round_trip_us(const struct node *node, uint64_t id);
+
+// What a wait for a peer's answer grows by: its round-trip time, or 0 if the peer is near.
+uint64_t peer_distance_us(const struct node *node, uint64_t id);
+
+// A read was sent to the peer; it has answered one. The hedge delay of reads is measured net of
+// the distance, so it fits near and far peers alike once their distance is added.
+void peer_read_asked(struct node *node, uint64_t id);
+void peer_read_answered(struct node *node, uint64_t id, uint64_t asked_us);
 
 // A link to it stands, and both sides have the feature (FEATURE_*): it may be sent what needs it.
 bool peer_has(const struct node *node, uint64_t node_id, uint32_t feature);

@@ -110,60 +110,6 @@ static void a_put_that_may_have_arrived_is_not_repeated(void **state)
 
 // ---- routing ------------------------------------------------------------------------------------
 
-// Three nodes, two copies; every node knows all.
-static void topology_make(struct asker *asker, struct fake *fake)
-{
-    struct member members[3] = {0};
-    uint16_t owners[16 * 2];
-    struct topology topology = {.epoch = 1,
-                                .cluster = 9,
-                                .seed = 5,
-                                .shards = 16,
-                                .replicas = 2,
-                                .members = members,
-                                .member_count = 3,
-                                .owners = owners};
-
-    fake->views = memory_new(3 * sizeof *fake->views);
-    for (uint32_t i = 0; i < 3; i++) {
-        members[i].id = asker->fakes[i].id = i + 1;
-        members[i].weight = 100;
-        (void)snprintf(members[i].name, sizeof members[i].name, "n%u", i + 1);
-        (void)snprintf(members[i].host, sizeof members[i].host, "h%u", i + 1);
-        (void)snprintf(members[i].client_address, sizeof members[i].client_address, "%s",
-                       asker->fakes[i].address);
-        (void)snprintf(members[i].peer_address, sizeof members[i].peer_address, "127.0.0.1:1");
-        fake->views[i].member = members[i];
-        fake->views[i].state = MEMBER_ALIVE;
-        fake->views[i].linked = fake->views[i].owner = true;
-    }
-    assert_int_equal(plan_table(&topology, NULL, NULL), 0);
-    fake->topology = topology_clone(&topology);
-}
-
-static bool owns(const struct asker *asker, const char *key, int member)
-{
-    const struct topology *topology = asker->fakes[2].topology;
-    struct key made;
-
-    assert_int_equal(
-        key_make(topology->seed, topology->shards, slice_of_text("b"), slice_of_text(key), &made),
-        0);
-    return topology_rank(topology, made.shard, member) >= 0;
-}
-
-static void asker_open_three(struct asker *asker)
-{
-    asker_open(asker, answer_well);
-    fake_open(&asker->fakes[1], &asker->loop, answer_well);
-    fake_open(&asker->fakes[2], &asker->loop, answer_well);
-    for (int i = 0; i < 3; i++)
-        topology_make(asker, &asker->fakes[i]);
-    quorate_topology_start(asker->client, quorate_done(asker_done, asker));
-    asker_wait(asker, 1);
-    asker->done = 0;
-}
-
 static void owners_are_asked(void **state)
 {
     uint32_t asked[3] = {0};
@@ -174,12 +120,12 @@ static void owners_are_asked(void **state)
     asker_open_three(&asker);
     for (uint32_t i = 0; i < 300; i++) {
         (void)snprintf(key, sizeof key, "key %u", i);
-        asker_get(&asker, key);
+        asker_put(&asker, key, 0); // not timed, so a stall of this process moves no requests
         asker_wait(&asker, i + 1);
         for (int member = 0; member < 3; member++) {
             if (strcmp(asker.address, asker.fakes[member].address) != 0)
                 continue;
-            assert_true(owns(&asker, key, member));
+            assert_true(asker_owns(&asker, key, member));
             asked[member]++;
         }
     }
@@ -226,7 +172,7 @@ static void a_stranger_is_asked_when_all_owners_are_gone(void **state)
         asker_wait(&asker, i + 1);
         assert_int_equal(asker.err, 0);
         assert_string_equal(asker.address, asker.fakes[2].address);
-        strange += !owns(&asker, key, 2);
+        strange += !asker_owns(&asker, key, 2);
     }
     assert_true(strange > 5);
     asker_close(&asker);

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-enum { READS = 2000, BURST = 32 };
+enum { READS = 2000, BURST = 32, AT_ONCE = 600 };
 
 static uint64_t hedges_of(struct world *world, uint32_t node)
 {
@@ -50,19 +50,25 @@ static void slow_peers_do_not_get_more_to_do(void **state)
 
 static void a_silent_peer_is_asked_past_by_every_read(void **state)
 {
-    struct world_settings settings = {.nodes = 3, .seed = 79, .delay_us_max = 500};
+    struct world_settings settings = {.nodes = 3, .seed = 79, .delay_us_max = 200};
     struct world *world = world_new(&settings);
+    struct request get = query_get("k");
+    uint64_t tickets[AT_ONCE], hedges;
 
     (void)state;
     assert_int_equal(world_init(world, 16, 3), 0);
     query_put_ok(world, 0, "k", "value");
     // One of the two is asked first, whichever it is.
-    for (uint32_t other = 1; other < 3; other++) {
-        world_cut(world, 0, other, false);
-        reads_run(world);
-        world_heal(world);
-    }
-    assert_in_range(hedges_of(world, 0), READS * 9 / 10, READS * 2);
+    world_run(world, 1000000);
+    world_cut(world, 0, 1, false);
+    for (int i = 0; i < AT_ONCE; i++)
+        tickets[i] = world_request(world, 0, &get);
+    world_run(world, 50000);
+    for (int i = 0; i < AT_ONCE; i++)
+        assert_true(world_reply(world, tickets[i]).came && !world_reply(world, tickets[i]).err);
+    hedges = hedges_of(world, 0);
+    assert_in_range(hedges, 2 * BURST, AT_ONCE);
+    assert_int_equal(reads_run(world), hedges); // later reads do not ask it at all
     world_free(world);
 }
 
