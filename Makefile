@@ -76,7 +76,7 @@ endef
 
 .PHONY: all asan clang tsan demo test test-unit test-system check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak plants sim-reference install dist deb clean \
-        bench-members bench-grow deps deps-extra help
+        bench-members bench-uncached bench-grow deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -136,6 +136,10 @@ bench-scale: deps ## benchmark scaling (keys, shards, nodes, values) and overloa
 bench-tls: deps ## benchmark the cost of TLS and of many concurrent handshakes
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/shake_main
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/tls.sh
+
+bench-uncached: deps ## benchmark data of four times the nodes' memory; needs fio
+	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/cache_limit.so
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/uncached.sh
 
 bench-members: deps ## benchmark writes to large sets and hashes against single keys
 	$(Q)$(MAKE) CFG=release cfg-programs

@@ -19,6 +19,7 @@ enum event_kind {
     EVENT_MEMBER,      // gossip says something about a member
     EVENT_GATHERED,    // the end of a turn in which something was gathered (node_has_gathered)
     EVENT_DURABLE,     // the log is durable up to store_durable()
+    EVENT_FETCHED,     // pages of the data file have arrived, up to store_fetched()
     EVENT_TICK         // a deadline passed (or nothing did: harmless)
 };
 

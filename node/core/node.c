@@ -10,6 +10,7 @@
 #include "node/core/conditional/task.h"
 #include "node/core/conditional/term.h"
 #include "node/core/feed/source.h"
+#include "node/core/fetch/api.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
@@ -83,6 +84,7 @@ static void subsystems_new(struct node *node)
     observe_new(node);
     kv_new(node);
     plan_new(node);
+    gate_new(node);
 }
 
 // The replica table goes first, because it notifies repair of each replica that it drops.
@@ -99,6 +101,7 @@ static void subsystems_done(struct node *node)
     observe_done(node);
     kv_done(node);
     plan_done(node);
+    gate_done(node);
 }
 
 int node_new(const struct node_settings *settings, struct store *store, uint64_t now_us,
@@ -197,7 +200,6 @@ static bool is_answer(enum message_kind kind)
 
 static void message_step(struct node *node, uint64_t from, const struct message *message)
 {
-    peer_received(node, from);
     switch (message->kind) {
     case MESSAGE_APPLY:
         replica_apply(node, from, message);
@@ -258,6 +260,34 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     }
 }
 
+static void message_arrived(struct node *node, uint64_t from, const struct message *message)
+{
+    if (!users_accept(node, from, message))
+        return;
+    peer_received(node, from);
+    if (!gate_is_on(node) || !gate_holds_message(node, from, message))
+        message_step(node, from, message);
+}
+
+static void pages_arrived(struct node *node)
+{
+    const struct message *message;
+    uint64_t from;
+
+    while ((message = gate_next(node, &from)))
+        message_step(node, from, message);
+}
+
+// No message outlives the link that it arrived under.
+static void link_changed(struct node *node, const struct event *event)
+{
+    const struct message *message;
+
+    while ((message = gate_next_of(node, event->from)))
+        message_step(node, event->from, message);
+    peer_link(node, event);
+}
+
 static void sweep(struct node *node)
 {
     uint32_t dropped = SWEEP_ITEMS;
@@ -316,11 +346,10 @@ const struct actions *node_step(struct node *node, const struct event *event)
         op_client_gone(node, event->ticket);
         break;
     case EVENT_MESSAGE:
-        if (users_accept(node, event->from, event->message))
-            message_step(node, event->from, event->message);
+        message_arrived(node, event->from, event->message);
         break;
     case EVENT_LINK:
-        peer_link(node, event);
+        link_changed(node, event);
         break;
     case EVENT_MEMBER:
         peer_member(node, event);
@@ -330,6 +359,9 @@ const struct actions *node_step(struct node *node, const struct event *event)
         break;
     case EVENT_DURABLE:
         wait_release(node);
+        break;
+    case EVENT_FETCHED:
+        pages_arrived(node);
         break;
     case EVENT_TICK:
         op_tick(node);

@@ -7,6 +7,7 @@
 #include "node/core/quick_get.h"
 
 #include "node/core/auth/rights.h"
+#include "node/core/fetch/api.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/read.h"
@@ -24,6 +25,7 @@ struct common {
     struct request request; // as it would be asked
     bool is_one;            // one replica is enough for this bucket and r
     enum conflict_rule rule;
+    bool is_gated;
     uint32_t answered; // in this bucket, and not yet counted for it
 };
 
@@ -78,7 +80,8 @@ static size_t answer(struct node *node, const struct event *event, const struct 
     }
     request->key = get->key;
     request->timeout_ms = get->timeout_ms ? get->timeout_ms : TIMEOUT_MS_DEFAULT;
-    if (!common->is_one || !is_let_in(node, event, common) || !at_hand_read(node, key, &found))
+    if (!common->is_one || !is_let_in(node, event, common) ||
+        (common->is_gated && !gate_lets_get(node, key)) || !at_hand_read(node, key, &found))
         return 0;
     shown =
         is_plain(&found.object) ? found.object : object_shown(node, &found.object, common->rule);
@@ -97,7 +100,7 @@ static size_t answer(struct node *node, const struct event *event, const struct 
 void quick_gets_asked(struct node *node, const struct event *event)
 {
     struct key keys[QUICK_GETS_MAX];
-    struct common common = {.is_one = false};
+    struct common common = {.is_gated = gate_is_on(node)};
     size_t size = 0;
 
     check(event->get_count <= QUICK_GETS_MAX);

@@ -15,6 +15,7 @@
 #include "node/core/auth/users_request.h"
 #include "node/core/conditional/leader.h"
 #include "node/core/feed/changes.h"
+#include "node/core/fetch/api.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/relay.h"
@@ -140,15 +141,6 @@ static bool coordinates(struct node *node, const struct origin *origin,
     return asked ? node_serves(node, key->shard) : leader_is_self(node, key->shard);
 }
 
-static int locate(const struct node *node, const struct request *request, struct key *out)
-{
-    if (request_is_ordered(request))
-        return ordered_locate(node, request, out);
-    if (request->method == METHOD_GROUP)
-        return range_locate(node, request->bucket, request->key, request->after, out);
-    return key_locate(node, request->bucket, request->key, out);
-}
-
 // Once, however often the request is restarted. A listing of a whole bucket has no key.
 static void count(struct node *node, const struct request *request, const struct key *key)
 {
@@ -159,6 +151,16 @@ static void count(struct node *node, const struct request *request, const struct
         observe_source(node, node->uncounted, key->bucket, (uint32_t[]){!writes, writes});
     }
     node->uncounted = NULL;
+}
+
+static void coordinate_when_cached(struct node *node, struct origin origin,
+                                   const struct request *request, const struct key *key)
+{
+    bool may_wait = !origin.is_past_gate && gate_is_on(node);
+
+    origin.is_past_gate = true; // a restart must not queue behind later requests
+    if (!may_wait || !gate_holds_request(node, &origin, request, key))
+        request_coordinate(node, &origin, request, key);
 }
 
 static void data_request(struct node *node, const struct origin *origin,
@@ -175,7 +177,7 @@ static void data_request(struct node *node, const struct origin *origin,
     if (!err && request_is_ordered(request) && origin->kind != ORIGIN_PEER)
         err = ordered_refusal(node, &text);
     if (!err) {
-        err = locate(node, request, &key);
+        err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;
     }
     if (!err && node->uncounted)
@@ -184,10 +186,10 @@ static void data_request(struct node *node, const struct origin *origin,
         reply_error(node, origin, request->method, err, text);
     else if (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard))
         return;
-    else if (coordinates(node, origin, request, &key))
-        request_coordinate(node, origin, request, &key);
-    else
+    else if (!coordinates(node, origin, request, &key))
         forward_start(node, origin, request, &key);
+    else
+        coordinate_when_cached(node, *origin, request, &key);
 }
 
 static void request_dispatch(struct node *node, const struct origin *origin,
@@ -261,6 +263,14 @@ static bool is_of_nodes(const struct origin *origin, const struct request *reque
                               (request->method == METHOD_STATUS || request->method == METHOD_TOP));
 }
 
+static bool scan_is_held(struct node *node, const struct origin *origin,
+                         const struct request *request)
+{
+    return (request->method == METHOD_SCAN || request->method == METHOD_HELD ||
+            request->method == METHOD_KEYS) &&
+           gate_is_on(node) && gate_holds_request(node, origin, request, NULL);
+}
+
 void request_step(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct request checked = *request;
@@ -282,7 +292,7 @@ void request_step(struct node *node, const struct origin *origin, const struct r
         reply_error(node, origin, checked.method, err, text);
     else if (checked.about && checked.about != node->settings.self.id)
         about_start(node, origin, &checked);
-    else
+    else if (!scan_is_held(node, origin, &checked))
         request_dispatch(node, origin, &checked);
 }
 

@@ -162,7 +162,7 @@ int store_scan_group(struct store *store, const struct store_scan *scan,
                      struct store_page *out);
 
 // The first records of a group, without proof that the tree hides none: a hint, cheap to have.
-enum { STORE_GLANCE_ITEMS = 4 };
+enum { STORE_GLANCE_ITEMS = 4, STORE_GLANCE_BYTES = 4096 };
 int store_glance(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct arena *arena,
                  struct store_page *out);
 
@@ -335,6 +335,46 @@ struct store_changes {
 // Gives the entries in order, except those that were trimmed or are corrupt. Returns the position
 // at which to continue, which is store_end + 1 after the last entry.
 uint64_t store_changes(struct store *store, const struct store_changes *ask);
+
+// ---------------------------------------------------------------- uncached pages
+//
+// A read of a page that is not in the page cache blocks the loop. Each store_fetch_* function
+// stands for a read above, and returns 0 if that read will not block. Otherwise it starts to load
+// the pages and returns a ticket. When store_fetched has reached the ticket, ask again: a page that
+// has arrived may lead to another one. None of this changes the result of any read.
+
+struct store_cache {
+    bool is_partial; // pages may be missing; otherwise every ticket is 0
+    uint64_t reads;  // of the disk, started by fetches
+    uint64_t reads_in_flight;
+    uint64_t faults; // major page faults of the loop's thread
+};
+
+const struct store_cache *store_cache(const struct store *store);
+
+// The newest ticket that has been reached. Tickets are reached in order.
+uint64_t store_fetched(struct store *store);
+
+// The ticket that covers both.
+static inline uint64_t ticket_join(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+// For store_read and store_apply. *out_bytes estimates the size of the values; it is 0 if there is
+// no record, or if its page has not arrived yet.
+uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out_bytes);
+
+// For store_scan and store_fill_page; with a key, for store_scan_group.
+uint64_t store_fetch_scan(struct store *store, const struct store_scan *scan,
+                          const struct key *group);
+
+uint64_t store_fetch_glance(struct store *store, const struct key *key);
+uint64_t store_fetch_tally(struct store *store, const struct key *key);
+uint64_t store_fetch_list(struct store *store, const struct store_list *list, struct arena *arena);
+uint64_t store_fetch_range(struct store *store, const struct store_range *range,
+                           struct arena *arena);
+uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, struct arena *arena);
 
 // ---------------------------------------------------------------- fill, as the receiver
 //

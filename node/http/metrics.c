@@ -306,6 +306,16 @@ void metrics_write_figures(const struct figures *figures, struct buffer *out)
                figures->shards_without_quorum);
     add_single(out, "quorate_slow_requests_total", "counter",
                "requests that took at least slow-threshold", figures->slow_requests);
+    add_single(out, "quorate_data_file_cached", "gauge",
+               "1 if all sampled pages of the data file are in the page cache", figures->is_cached);
+    add_single(out, "quorate_disk_waits_total", "counter",
+               "requests and peer messages that waited for uncached pages", figures->disk_waits);
+    add_single(out, "quorate_disk_reads_total", "counter",
+               "background reads of uncached pages, of up to 128 KiB each", figures->page_reads);
+    add_single(out, "quorate_disk_reads_in_flight", "gauge",
+               "background reads that have not completed", figures->page_reads_in_flight);
+    add_single(out, "quorate_loop_major_faults_total", "counter",
+               "page faults that blocked the event loop on the disk", figures->loop_faults);
     siblings_write(&figures->siblings, out);
     if (!figures->buckets)
         return;

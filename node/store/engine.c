@@ -17,6 +17,7 @@
 #include "node/store/index/index.h"
 #include "node/store/load.h"
 #include "node/store/read/count.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/recount.h"
 #include "node/store/read/sums.h"
@@ -149,6 +150,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     count_turn(store);
     index_turn(store);
     index_check_turn(store);
+    fetch_turn_end(store);
     views_end(store);
     store->fatal = tree_turn(store, now_ms);
     checkpoint_spread(store);

@@ -13,6 +13,7 @@ enum {
 void turn_begin(struct turn *turn)
 {
     turn->durable = store_durable(turn->store);
+    turn->fetched = store_fetched(turn->store);
     turn->topology_changed = false;
 }
 
@@ -102,6 +103,17 @@ static bool step_durable(struct turn *turn)
     return true;
 }
 
+static bool step_fetched(struct turn *turn)
+{
+    uint64_t fetched = store_fetched(turn->store);
+
+    if (fetched == turn->fetched)
+        return false;
+    turn->fetched = fetched;
+    turn_step(turn, &(struct event){.kind = EVENT_FETCHED});
+    return true;
+}
+
 int turn_end(struct turn *turn, uint64_t now_ms)
 {
     bool more = true;
@@ -110,6 +122,7 @@ int turn_end(struct turn *turn, uint64_t now_ms)
         if (store_poll(turn->store))
             return ERR_IO;
         more = turn->calls->resume && turn->calls->resume(turn->data);
+        more |= step_fetched(turn);
         more |= step_to_self(turn);
         more |= tell_topology(turn);
         more |= step_gathered(turn);

@@ -3,8 +3,9 @@
 //
 //     event ─▶ turn_step ─▶ actions ──▶ whoever drives the node
 //                              └─ a message to the node itself ─▶ an event of this turn
-//     turn_end: messages to itself, the topology, what was gathered for others, what has become
-//               durable, the end of the store's turn; again until nothing is left
+//     turn_end: pages that have arrived, messages to itself, the topology, what was gathered for
+//               others, what has become durable, the end of the store's turn; again
+//               until nothing is left
 //
 // What drives a node (libuv, virtual time, a test) hands it events and carries out actions. This
 // order is not its business, so the simulator checks the one that ships.
@@ -35,6 +36,7 @@ struct turn {
     // inside
     struct buffer to_self; // encoded messages
     uint64_t durable;      // the log position that the machine knows of
+    uint64_t fetched;      // the same for fetches of pages
     bool topology_changed;
     bool stepping;
 };

@@ -89,6 +89,7 @@ static const struct {
     [KNOB_SHARDS] = {5, {1, 1, 2, 4, 16}},
     [KNOB_VALUE_BYTES] = {4, {8, 24, 100, 400}},
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
+    [KNOB_UNCACHED] = {8, {0, 0, 0, 0, 0, 0, 5, 50}},
     [KNOB_BURY] = {3, {0, 0, 1}},
     [KNOB_FOLD_MS] = {6, {0, 0, 0, 500, 2000, 10000}},
     [KNOB_FOLD_RUNS] = {4, {0, 1, 2, 6}},

@@ -45,6 +45,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->operations_max = (uint32_t)at[KNOB_OPERATIONS];
     out->disk_us = (uint32_t)at[KNOB_DISK_US];
     out->tree_us = tree_job_us(at);
+    out->evictions = (uint32_t)at[KNOB_UNCACHED];
     out->delay_us = (uint32_t)at[KNOB_DELAY_US];
     out->delay_tail_us = (uint32_t)at[KNOB_TAIL_US];
     out->loss = (uint32_t)at[KNOB_LOSS];

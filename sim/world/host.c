@@ -170,6 +170,7 @@ void host_turn_end(struct sim *sim, struct host *host)
         note_set_back(sim, host);
     arm_disk(sim, host);
     arm_tree(sim, host);
+    host_cache_arm(sim, host);
     arm_tick(sim, host);
 }
 
@@ -285,6 +286,7 @@ static int open_store(struct sim *sim, struct host *host)
     int err;
 
     settings_make(sim, host, &settings);
+    host_cache_begin(sim, host);
     disk_memory_eager(host->disk, true);
     tree_memory_eager(host->tree, true);
     err = store_open(&settings, host->disk, host->tree, &host->turn.store, &found);

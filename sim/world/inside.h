@@ -11,6 +11,7 @@
 #define SIM_WORLD_INSIDE_H
 
 #include "base/heap.h"
+#include "node/store/tree/cache_memory.h"
 #include "node/turn/turn.h"
 #include "sim/world/host.h"
 #include "sim/world/sim.h"
@@ -22,6 +23,7 @@ enum happening_kind {
     HAPPEN_MEMBER,  // `host` hears about `other`
     HAPPEN_DISK,    // a job of the disk ends
     HAPPEN_TREE,    // a checkpoint's transaction ends
+    HAPPEN_FETCH,   // uncached pages arrive
     HAPPEN_REQUEST, // of a client
     HAPPEN_REPLY,   // to a client
     HAPPEN_HOST_CALL,
@@ -99,6 +101,7 @@ struct host {
     struct rng process_rng;
     struct disk *disk;
     struct tree *tree;
+    struct cache_memory cache;
     uint64_t disk_room; // bytes free, for both
     struct turn turn;   // without node and store: down
     enum host_state state;
@@ -106,6 +109,7 @@ struct host {
     struct heap_item tick; // of the machine and the store
     bool disk_busy;
     bool tree_busy;
+    bool cache_busy;
     uint64_t stalled_until_us;
     uint32_t disk_slow;     // factor; 0 and 1: none
     uint32_t slow;          // the same, of messages and requests that it handles
@@ -176,6 +180,13 @@ void host_tick(struct sim *sim, struct host *host);
 void host_disk_done(struct sim *sim, struct host *host);
 void host_place_disk(struct host *host, uint64_t room);
 void host_tree_done(struct sim *sim, struct host *host);
+
+// medium.c: the page cache of a process that starts, and the disk's work for it
+void host_cache_begin(struct sim *sim, struct host *host);
+void host_cache_arm(struct sim *sim, struct host *host);
+void host_cache_done(struct sim *sim, struct host *host);
+
+// host.c
 void host_init(struct sim *sim, uint32_t index);
 void host_done(struct host *host);
 

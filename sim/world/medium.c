@@ -30,6 +30,42 @@ void host_stall_disk(struct sim *sim, uint32_t node, uint64_t until_us)
     sim_tell(sim, (int)node, "the disk stalls for %" PRIu64 " ms", (until_us - sim->now_us) / 1000);
 }
 
+void host_cache_begin(struct sim *sim, struct host *host)
+{
+    host->cache_busy = false;
+    cache_memory_init(&host->cache, rng_mix(host->member.id ^ sim->lives), sim->settings.evictions);
+    host->tree->cache = sim->settings.evictions ? &host->cache.cache : NULL;
+}
+
+// A read takes as long as a write of the log, and is slowed and stalled with it.
+void host_cache_arm(struct sim *sim, struct host *host)
+{
+    enum { STALL_LOOK_US = 20000 };
+    struct happening *happening;
+    uint64_t us = sim->settings.disk_us;
+
+    if (host->cache_busy || !cache_memory_waiting(&host->cache))
+        return;
+    us += rng_below(&host->cache.rng, 1 + us);
+    us *= host->disk_slow > 1 ? host->disk_slow : 1;
+    host->cache_busy = true;
+    happening = happening_new(sim, HAPPEN_FETCH, host->index);
+    happening->number = host->life;
+    happening_add(sim, happening,
+                  sim->now_us + (sim->now_us < host->stalled_until_us ? STALL_LOOK_US : us));
+}
+
+// The reads are in flight together: mostly all of them have completed, and otherwise the oldest.
+void host_cache_done(struct sim *sim, struct host *host)
+{
+    bool all = rng_below(&host->cache.rng, 4) > 0;
+
+    host->cache_busy = false;
+    while (sim->now_us >= host->stalled_until_us && cache_memory_complete(&host->cache) && all)
+        continue;
+    probe_hit(sim, PROBE_FETCHED);
+}
+
 // Log and tree share what is free.
 void host_place_disk(struct host *host, uint64_t room)
 {

@@ -40,6 +40,7 @@
     X(SET_BACK, "a node found out that its disk had gone back")                                    \
     X(EMPTIED, "a disk was emptied")                                                               \
     X(ALL_DOWN, "all processes were down at once")                                                 \
+    X(FETCHED, "uncached pages were read")                                                         \
     X(SYNCED, "replicas synchronised")                                                             \
     X(SYNC_STALE, "a sync asked below the floor")                                                  \
     X(FILLED, "a replica was filled")                                                              \

@@ -321,6 +321,12 @@ static void happen(struct sim *sim, struct happening *happening)
         if (host->turn.node && happening->number == host->life)
             host_tree_done(sim, host);
         break;
+    case HAPPEN_FETCH:
+        if (host->turn.node && happening->number == host->life) {
+            host_cache_done(sim, host);
+            host_turn_end(sim, host);
+        }
+        break;
     case HAPPEN_REQUEST:
         request_arrive(sim, happening);
         break;

@@ -85,8 +85,9 @@ struct sim_settings {
     uint64_t calm_us; // node_settings.repair_cool_down_us
     uint32_t fold_lives;
     // disks
-    uint32_t disk_us; // a job takes this to twice this
-    uint32_t tree_us; // a checkpoint
+    uint32_t disk_us;   // a job takes this to twice this
+    uint32_t tree_us;   // a checkpoint
+    uint32_t evictions; // see struct cache_memory; 0: all pages are always cached
     // network
     uint32_t delay_us;                            // a message takes this to twice this
     uint32_t delay_tail_us;                       // and one of 64 up to so much more

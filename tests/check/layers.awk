@@ -46,7 +46,7 @@ BEGIN {
     # come last, except for its interface headers, which every subsystem may include.
     subsystems("node/data", ". planner", "")
     subsystems("node/core", "runtime quorum time auth shard topology types conditional repair " \
-               "observe kv feed admin .", "node event store")
+               "observe kv feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
     subsystems("node/resp", ". script", "script/api")
@@ -54,7 +54,7 @@ BEGIN {
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
-    split("time auth topology types conditional repair observe kv feed admin", with_api, " ")
+    split("time auth topology types conditional repair observe kv feed admin fetch", with_api, " ")
     for (i in with_api)
         public("node/core/" with_api[i], "api")
     # The dispatcher also calls the event handlers that the other headers declare.
@@ -65,9 +65,9 @@ BEGIN {
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
     public("node/data/planner", "chain labels next regional step")
     public("node/store", "engine")
-    public("node/store/tree", "tree tree_lmdb tree_memory lmdb_fault lmdb_version")
+    public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version")
     public("node/store/wal", "disk disk_file disk_memory log record")
-    public("node/store/read", "absence count lookup recount sums walk")
+    public("node/store/read", "absence count fetch lookup recount sums walk")
     public("node/store/index", "index")
     public("node/store/feed", "feed_files feed_log")
     public("node/store/write", "acceptors change fill rebuild registry split strip sweep")

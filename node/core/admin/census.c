@@ -136,13 +136,26 @@ static void record_count(struct node *node, struct census *census, const struct 
     totals_add(&census->running.totals, &size);
 }
 
+static struct store_scan scan_of(const struct census *census, uint32_t shard)
+{
+    return (struct store_scan){.shard = shard,
+                               .after = census->is_inside ? census->after : NULL,
+                               .items_max = STEP_RECORDS,
+                               .bytes_max = SCAN_BYTES_MAX};
+}
+
+// Uncached records are left to a later step, except for the first ones, which an estimate needs.
+static bool shard_waits(struct node *node, const struct census *census, uint32_t shard)
+{
+    const struct store_scan scan = scan_of(census, shard);
+
+    return store_fetch_scan(node->store, &scan, NULL) && census->running.records >= STEP_RECORDS;
+}
+
 // Returns the work that it took, in records.
 static uint32_t shard_read(struct node *node, struct census *census, uint32_t shard)
 {
-    const struct store_scan scan = {.shard = shard,
-                                    .after = census->is_inside ? census->after : NULL,
-                                    .items_max = STEP_RECORDS,
-                                    .bytes_max = SCAN_BYTES_MAX};
+    const struct store_scan scan = scan_of(census, shard);
     struct store_page page = {0};
     uint32_t work = 1;
 
@@ -187,6 +200,8 @@ static void pass_step(struct node *node, struct census *census, uint32_t work_ma
     while ((shard = shard_next(census, shards)) != UINT32_MAX && work < work_max) {
         bool is_served = node_serves(node, shard);
 
+        if (is_served && shard_waits(node, census, shard))
+            break;
         work += is_served ? shard_read(node, census, shard) : 0;
         census->has_after = true;
         if (is_served && census->is_inside)

@@ -233,6 +233,15 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
     return confirmed;
 }
 
+// A key whose pages are missing is left unconfirmed, so that the other keys need not wait for the
+// disk. Its pages are loaded while the coordinator asks for it in full.
+static bool is_cached(struct node *node, const struct key *key)
+{
+    size_t bytes;
+
+    return !store_cache(node->store)->is_partial || store_fetch_key(node->store, key, &bytes) == 0;
+}
+
 // What is not answered is asked for in full, and hears why there is no answer.
 void confirm_asked(struct node *node, uint64_t from, const struct message *message)
 {
@@ -245,11 +254,12 @@ void confirm_asked(struct node *node, uint64_t from, const struct message *messa
     while (node->topology && names_next(node, &question, &named)) {
         store_expect(node->store, named.keys, named.count);
         for (uint32_t i = 0; i < named.count; i++) {
-            struct confirmed confirmed;
+            struct confirmed confirmed = {.state = CONFIRMED_NOT};
 
             if (bucket_is_typed(named.confirms[i].bucket))
                 typed_met(node, from);
-            confirmed = compare(node, &named.confirms[i], &named.keys[i], &objects);
+            if (is_cached(node, &named.keys[i]))
+                confirmed = compare(node, &named.confirms[i], &named.keys[i], &objects);
             confirmed_encode(&confirmed, &answers);
         }
     }

@@ -92,9 +92,15 @@ static uint32_t shards_without_quorum(const struct topology *topology, const boo
 void node_figures(const struct node *node, struct figures *out)
 {
     const struct topology *topology = node->topology;
+    const struct store_cache *cache = store_cache(node->store);
     bool serves[MEMBERS_MAX] = {false};
 
     *out = (struct figures){.slow_requests = node->observe->slow.total,
+                            .disk_waits = node->counts.disk_waits,
+                            .page_reads = cache->reads,
+                            .page_reads_in_flight = cache->reads_in_flight,
+                            .loop_faults = cache->faults,
+                            .is_cached = !cache->is_partial,
                             .siblings = node->observe->siblings,
                             .buckets = &node->observe->traffic.totals};
     if (!topology)

@@ -16,4 +16,7 @@ void repair_status(struct node *node, struct status *status);
 // possible now.
 uint64_t rebuild_start(struct node *node, const struct key *key);
 
+// Loads what a SYNC, SYNCED, FILL or FILLED will read; see store_fetch_key.
+uint64_t repair_fetch(struct node *node, uint64_t from, const struct message *message);
+
 #endif

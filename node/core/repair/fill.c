@@ -59,7 +59,7 @@ void fill_ask(struct node *node, struct pull *pull)
 
 // ---- giving -------------------------------------------------------------------------------------
 
-static uint32_t items_max(const struct node *node, uint64_t to, const struct clock *context)
+uint32_t fill_items_max(const struct node *node, uint64_t to, const struct clock *context)
 {
     uint32_t fit = PAGE_LOG_BYTES / ((context->count + 1) * RUN_BYTES);
     uint32_t shared = node->settings.fill_page_items_shared;
@@ -135,7 +135,7 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
     struct store_ask ask = {.shard = need->shard,
                             .clock = &page->start,
                             .after = need->has_after ? need->after : NULL,
-                            .items_max = items_max(node, from, ours),
+                            .items_max = fill_items_max(node, from, ours),
                             .bytes_max = PAGE_BYTES};
     int err;
 

@@ -11,4 +11,7 @@ void fill_ask(struct node *node, struct pull *pull);
 void fill_asked(struct node *node, uint64_t from, const struct message *message);
 void fill_taken(struct node *node, struct pull *pull, const struct page *page);
 
+// The most keys in a page that is given to a node with this context.
+uint32_t fill_items_max(const struct node *node, uint64_t to, const struct clock *context);
+
 #endif

@@ -65,6 +65,7 @@ struct origin {
     uint8_t kind;
     bool may_not_read; // the client is not told what is there when his condition does not hold
     bool is_applied;   // with `claim`: the local replica has applied the write
+    bool is_past_gate; // the request does not wait for uncached pages again (fetch/)
     uint32_t op;       // the low bits of the id of the last operation that had it, for the slow log
     uint64_t claim;    // the OP_LOCK under which the request runs or waits; 0: none
     uint64_t id;       // ticket, or the peer's op
@@ -210,6 +211,7 @@ struct node {
     uint64_t room_missed_us; // when the store last refused a write whose turn it was
     struct pace pace;        // how many of those make sense
     size_t memory;           // bytes that operations hold
+    size_t gated;            // messages and keys that wait for pages (fetch/)
 
     struct heap waits;
     struct wait *free_waits;
@@ -239,6 +241,7 @@ struct node {
     struct latencies latencies;
     struct {
         uint64_t requests, refused, repairs, hedges, rebuilt, replica_reads, replica_writes;
+        uint64_t disk_waits;
         uint64_t feed_events, feed_gaps, feed_resyncs;
         uint32_t feed_waiting; // requests in flight that may wait for events
     } counts;
@@ -256,6 +259,7 @@ struct node {
     struct observe_state *observe;
     struct kv_state *kv;
     struct admin_state *admin;
+    struct gate *gate; // fetch/
 };
 
 enum {

@@ -20,6 +20,9 @@ void kind_tell(struct node *node, const struct key *key, const struct object *me
 // As range_locate, for an ordered request.
 int ordered_locate(const struct node *node, const struct request *request, struct key *out);
 
+// The key of any request for data.
+int request_locate(const struct node *node, const struct request *request, struct key *out);
+
 // Makes a poll's range an ordered one. Its question lives in `kept`.
 void ordered_begin(struct node *node, struct poll *poll, const struct request *request,
                    struct buffer *kept);
@@ -31,6 +34,11 @@ struct slice ordered_ask(struct node *node, const struct poll *poll, const struc
 // the coordinator knows fewer shards.
 int ordered_read(struct node *node, const struct key *key, const struct range *range,
                  struct slice *out, uint64_t *out_position);
+
+// Load what ordered_read will read, for a peer's question or a request; see store_fetch_key.
+uint64_t ordered_fetch(struct node *node, const struct key *key, const struct range *range);
+uint64_t ordered_fetch_request(struct node *node, const struct request *request,
+                               const struct key *key, uint32_t items_max);
 
 // Merges what has been answered. False: the question has changed, and all must be asked again.
 bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, struct reply *reply);
@@ -47,6 +55,9 @@ int range_locate(const struct node *node, struct slice bucket, struct slice name
 // the position. ERR_DAMAGED: some of it may be hidden.
 int range_read(struct node *node, const struct key *key, const struct range *range,
                struct slice *out, uint64_t *out_position);
+
+// Loads what range_read will read; see store_fetch_key.
+uint64_t range_fetch(struct node *node, const struct key *key, const struct range *range);
 
 // Merges what has been answered.
 void range_merge(struct node *node, const struct poll *poll, struct reply *reply);

@@ -9,6 +9,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/data/typed.h"
 
 // ---- asking -------------------------------------------------------------------------------------
@@ -33,6 +34,24 @@ int ordered_locate(const struct node *node, const struct request *request, struc
     *out = key_of_tree(first, node->topology->shards);
     out->bucket = request->bucket;
     return 0;
+}
+
+int request_locate(const struct node *node, const struct request *request, struct key *out)
+{
+    if (request_is_ordered(request))
+        return ordered_locate(node, request, out);
+    if (request->method == METHOD_GROUP)
+        return range_locate(node, request->bucket, request->key, request->after, out);
+    return key_locate(node, request->bucket, request->key, out);
+}
+
+uint64_t ordered_fetch_request(struct node *node, const struct request *request,
+                               const struct key *key, uint32_t items_max)
+{
+    struct key_span span = span_of(request);
+
+    (void)ordered_clamp(node, key, &span);
+    return ordered_fetch_span(node, key, span, items_max);
 }
 
 static void question_keep(struct node *node, struct poll *poll,

@@ -16,4 +16,8 @@ bool ordered_clamp(struct node *node, const struct key *key, struct key_span *sp
 // Of a range that has been validated; in the arena.
 struct span_question ordered_question(struct node *node, const struct range *range);
 
+// Loads the records that the index has for a span; see store_fetch_key.
+uint64_t ordered_fetch_span(struct node *node, const struct key *key, struct key_span span,
+                            uint32_t items_max);
+
 #endif

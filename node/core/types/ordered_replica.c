@@ -80,23 +80,30 @@ static void page_add(struct reading *reading, struct slice key, const struct obj
 
 // ---- from the index -----------------------------------------------------------------------------
 
-static int index_read(struct reading *reading)
+static struct store_range index_range(const struct node *node, const struct key *key,
+                                      struct key_span span, uint32_t items_max)
 {
-    struct node *node = reading->node;
     struct store_range range = {.seed = node->topology->seed,
-                                .shard = reading->key->shard,
-                                .bucket = reading->key->bucket,
-                                .group = reading->key->key,
-                                .span = reading->span,
-                                .items_max = reading->items_max,
+                                .shard = key->shard,
+                                .bucket = key->bucket,
+                                .group = key->key,
+                                .span = span,
+                                .items_max = items_max,
                                 .bytes_max = PAGE_BYTES};
     struct slice group, rest;
-    struct store_page found;
-    int err;
 
     if (group_decode(range.group, &group, &rest) == 0)
         range.group.size -= rest.size;
-    err = store_range(node->store, &range, &node->arena, &found);
+    return range;
+}
+
+static int index_read(struct reading *reading)
+{
+    struct node *node = reading->node;
+    struct store_range range = index_range(node, reading->key, reading->span, reading->items_max);
+    struct store_page found;
+    int err = store_range(node->store, &range, &node->arena, &found);
+
     if (err)
         return err;
     for (uint32_t i = 0; i < found.count; i++)
@@ -266,4 +273,34 @@ int ordered_read(struct node *node, const struct key *key, const struct range *r
     buffer_done(&bytes);
     *out_position = store_end(node->store); // an absence depends on the log too
     return 0;
+}
+
+// ---- uncached pages -----------------------------------------------------------------------------
+
+uint64_t ordered_fetch_span(struct node *node, const struct key *key, struct key_span span,
+                            uint32_t items_max)
+{
+    struct store_range range = index_range(node, key, span, items_max);
+
+    return store_fetch_range(node->store, &range, &node->arena);
+}
+
+uint64_t ordered_fetch(struct node *node, const struct key *key, const struct range *range)
+{
+    struct span_question question = ordered_question(node, range);
+    const struct page *names = question.page;
+    uint64_t ticket = 0;
+    size_t bytes = 0;
+
+    if (!names || names->has_upto)
+        return ordered_fetch_span(node, key, question.span, range->items_max);
+    for (uint32_t i = 0; i < names->count && bytes <= PAGE_BYTES; i++) {
+        struct key named;
+        size_t size = 0;
+
+        if (key_locate(node, key->bucket, names->items[i].key, &named) == 0)
+            ticket = ticket_join(ticket, store_fetch_key(node->store, &named, &size));
+        bytes += size;
+    }
+    return ticket;
 }

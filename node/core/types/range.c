@@ -135,6 +135,16 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
     return 0;
 }
 
+uint64_t range_fetch(struct node *node, const struct key *key, const struct range *range)
+{
+    const struct store_scan scan = {.shard = key->shard,
+                                    .after = range->has_after ? range->after : NULL,
+                                    .items_max = range->items_max,
+                                    .bytes_max = RANGE_BYTES};
+
+    return store_fetch_scan(node->store, &scan, is_walk(key) ? NULL : key);
+}
+
 // ---- as the coordinator -------------------------------------------------------------------------
 
 struct side {

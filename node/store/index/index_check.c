@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "node/data/group.h"
 #include "node/store/index/index_merge.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
 
@@ -49,6 +50,10 @@ void index_check_turn(struct store *store)
         return;
     if (!check->is_running)
         *check = (struct index_check){.is_running = true, .left = shard_range(0, 1)};
+    if (!range_is_cached(store, &check->left, STEP_COST)) {
+        check->due_ms = store->now_ms + STEP_MS;
+        return;
+    }
     for (int cost = 0; cost < STEP_COST && check->is_running;)
         cost += object_check(store);
     arena_reset(&store->arena);

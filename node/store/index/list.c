@@ -182,3 +182,49 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
         *out = page;
     return err;
 }
+
+// ---------------------------------------------------------------- uncached pages
+
+// For the objects of the first names of a span. Only the seed and the limits of `ask` are used.
+static uint64_t names_fetch(struct store *store, const struct index_span *span,
+                            const struct store_range *ask, struct arena *arena)
+{
+    struct index_merge merge;
+    uint64_t ticket = 0;
+    uint32_t count = 0;
+    size_t bytes = 0;
+    int err = index_merge_begin(&merge, store, span, arena);
+
+    for (uint32_t looks = 0; !err && merge.name.size && looks < LOOKS_MAX; looks++) {
+        struct slice bucket, text;
+        struct key key;
+        size_t size;
+
+        index_name_read(merge.name, &bucket, &text);
+        if (!merge.gone && key_make(ask->seed, store->shards, bucket, text, &key) == 0) {
+            ticket = ticket_join(ticket, store_fetch_key(store, &key, &size));
+            count += 1;
+            bytes += size;
+        }
+        if (count == ask->items_max || bytes > ask->bytes_max)
+            break;
+        err = index_merge_next(&merge);
+    }
+    return ticket;
+}
+
+uint64_t store_fetch_list(struct store *store, const struct store_list *ask, struct arena *arena)
+{
+    const struct store_range limits = {
+        .seed = ask->seed, .items_max = ask->items_max, .bytes_max = SIZE_MAX};
+    struct index_span span = list_span(ask, arena);
+
+    return names_fetch(store, &span, &limits, arena);
+}
+
+uint64_t store_fetch_range(struct store *store, const struct store_range *ask, struct arena *arena)
+{
+    struct index_span span = range_span(ask, arena);
+
+    return names_fetch(store, &span, ask, arena);
+}

@@ -4,6 +4,7 @@
 #include "node/store/read/count.h"
 
 #include "base/err.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/read_state.h"
 #include "node/store/read/walk.h"
@@ -123,6 +124,10 @@ void count_turn(struct store *store)
     }
     if (!count->running)
         count_begin(store);
+    if (count->running && !range_is_cached(store, &count->left, STEP_RECORDS_MIN + count->more)) {
+        count->due_ms = store->now_ms + 1;
+        return;
+    }
     count->stepped = true;
     count->due_ms = store->now_ms + 1;
     for (uint32_t i = 0; i < STEP_RECORDS_MIN + count->more && count->running && !err; i++)

@@ -11,6 +11,7 @@
 #include "node/store/memory/state.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/count.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/read_state.h"
 
 // The pages of so many blocks may have to come from the disk, while requests wait.
@@ -136,6 +137,8 @@ static bool round_step(struct store *store, int *err)
 {
     struct key_range *left = &store->reads->recount.round;
 
+    if (fetch_range(store, left, ROUND_BLOCKS * SUMS_BLOCK_MAX, 0))
+        return false;
     for (int i = 0; i < ROUND_BLOCKS && !*err && !range_is_empty(left); i++) {
         *err = absence_look(store, left);
         if (*err == ERR_DAMAGED)

@@ -153,8 +153,7 @@ int store_scan_group(struct store *store, const struct store_scan *scan,
 int store_glance(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct arena *arena,
                  struct store_page *out)
 {
-    enum { GLANCE_BYTES = 4096 };
-    struct store_scan scan = {.items_max = STORE_GLANCE_ITEMS, .bytes_max = GLANCE_BYTES};
+    struct store_scan scan = {.items_max = STORE_GLANCE_ITEMS, .bytes_max = STORE_GLANCE_BYTES};
     struct key_range range = group_range(tree_key);
 
     return page_read(store, &scan, &range, arena, out);

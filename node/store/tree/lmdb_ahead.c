@@ -124,6 +124,26 @@ static void level_search(const struct lmdb_view *view, struct search *searches, 
     }
 }
 
+int lmdb_ahead_seek(const struct lmdb_view *view, const struct lmdb_page *page,
+                    enum lmdb_page_kind kind, const uint8_t *key)
+{
+    struct search search = {.key = {bytes_u64_big(key), bytes_u64_big(key + 8)}, .page = page};
+
+    level_search(view, &search, 1, kind);
+    if (!search.page)
+        return -1;
+    return search.at >= 0 ? search.at : search.high > 0 ? search.high : 0;
+}
+
+const struct lmdb_node *lmdb_ahead_node(const struct lmdb_view *view, const struct lmdb_page *page,
+                                        int index)
+{
+    struct search search = {.page = page};
+    bool has_key = page->kind == LMDB_LEAF || index > 0;
+
+    return index < 0 ? NULL : node_at(view, &search, index, has_key ? TREE_KEY_SIZE : 0);
+}
+
 static void place_add(const struct lmdb_ahead *ahead, const struct search *search,
                       const uint8_t *key)
 {
@@ -139,7 +159,7 @@ static void place_add(const struct lmdb_ahead *ahead, const struct search *searc
 }
 
 // The newest commit must be that of the snapshot: LMDB may be about to write the other one's page.
-static bool ahead_begin(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint64_t snapshot)
+bool lmdb_ahead_begin(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint64_t snapshot)
 {
     struct lmdb_commit commit;
     struct lmdb_flaw flaw;
@@ -198,6 +218,6 @@ void lmdb_ahead_expect(struct lmdb_ahead *ahead, const struct lmdb_env *env, uin
         if (!lmdb_places_find(ahead->places, snapshot, keys[i], &value))
             memcpy(unknown[unknown_count++], keys[i], TREE_KEY_SIZE);
     }
-    if (unknown_count && ahead_begin(ahead, env, snapshot))
+    if (unknown_count && lmdb_ahead_begin(ahead, env, snapshot))
         search_all(ahead, unknown, unknown_count);
 }

@@ -23,4 +23,18 @@ void lmdb_ahead_clear(struct lmdb_ahead *ahead);
 void lmdb_ahead_expect(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint64_t snapshot,
                        uint8_t (*keys)[TREE_KEY_SIZE], size_t count);
 
+// Sets `view` and `objects` to those of this snapshot. Returns false if there are no objects, or if
+// the snapshot is no longer the newest one.
+bool lmdb_ahead_begin(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint64_t snapshot);
+
+// The index of the last node whose key is not greater than the tree key, or else 0. Returns -1 if
+// the page looks corrupt.
+int lmdb_ahead_seek(const struct lmdb_view *view, const struct lmdb_page *page,
+                    enum lmdb_page_kind kind, const uint8_t *key);
+
+// A node of a page that lmdb_ahead_seek has accepted. NULL if the index is -1, or if the node and
+// its key do not lie within the page.
+const struct lmdb_node *lmdb_ahead_node(const struct lmdb_view *view, const struct lmdb_page *page,
+                                        int index);
+
 #endif

@@ -23,8 +23,7 @@ enum {
 
 const char *const lmdb_env_names[TREE_TABLES] = {"objects", "rests", "dots", "clocks", "meta"};
 
-// -1: not open.
-static int fd_of(const struct lmdb_env *env)
+int lmdb_env_fd(const struct lmdb_env *env)
 {
     mdb_filehandle_t fd;
 
@@ -33,14 +32,14 @@ static int fd_of(const struct lmdb_env *env)
 
 uint64_t lmdb_env_room(const struct lmdb_env *env)
 {
-    return os_free_bytes(fd_of(env));
+    return os_free_bytes(lmdb_env_fd(env));
 }
 
 struct stat lmdb_env_status(const struct lmdb_env *env)
 {
     struct stat status = {0};
 
-    (void)fstat(fd_of(env), &status);
+    (void)fstat(lmdb_env_fd(env), &status);
     return status;
 }
 
@@ -171,7 +170,7 @@ int lmdb_env_check(const char *path, struct lmdb_flaw *flaw)
 
 static int seen_map(struct lmdb_env *env)
 {
-    void *bytes = mmap(NULL, env->map_bytes, PROT_READ, MAP_SHARED, fd_of(env), 0);
+    void *bytes = mmap(NULL, env->map_bytes, PROT_READ, MAP_SHARED, lmdb_env_fd(env), 0);
 
     if (bytes == MAP_FAILED)
         return errno;

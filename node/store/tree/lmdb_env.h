@@ -42,6 +42,9 @@ bool lmdb_env_is_at(const struct lmdb_env *env, const char *path);
 // it means that the disk is full.
 int lmdb_env_err(const struct lmdb_env *env, int code);
 
+// The descriptor of its file; -1 if it is not open.
+int lmdb_env_fd(const struct lmdb_env *env);
+
 // Bytes free on its disk, UINT64_MAX when nobody can tell.
 uint64_t lmdb_env_room(const struct lmdb_env *env);
 

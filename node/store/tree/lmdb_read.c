@@ -82,6 +82,13 @@ void lmdb_expect(struct tree *tree, uint8_t (*tree_keys)[TREE_KEY_SIZE], size_t 
         lmdb_ahead_expect(&lmdb->ahead, &lmdb->env, mdb_txn_id(lmdb->read), tree_keys, count);
 }
 
+const struct lmdb_ahead *lmdb_read_ahead(struct tree_lmdb *lmdb)
+{
+    return !read_begin(lmdb) && lmdb_ahead_begin(&lmdb->ahead, &lmdb->env, mdb_txn_id(lmdb->read))
+               ? &lmdb->ahead
+               : NULL;
+}
+
 static int cursor_begin(struct tree_lmdb *lmdb, enum tree_table table)
 {
     MDB_cursor **cursor = &lmdb->cursors[table];

@@ -12,6 +12,9 @@ int lmdb_sum(struct tree *tree, const struct key_range *range, uint32_t keys_max
              struct tree_sum *out);
 void lmdb_turn_end(struct tree *tree);
 
+// The objects of this turn's snapshot; NULL if there are none, or they cannot be read.
+const struct lmdb_ahead *lmdb_read_ahead(struct tree_lmdb *lmdb);
+
 // Frees the read transaction and its cursors, before the file is mapped again or closed.
 void lmdb_read_close(struct tree_lmdb *lmdb);
 

@@ -67,6 +67,7 @@ struct tree_room {
 };
 
 struct tree;
+struct cache;
 
 struct tree_calls {
     // ERR_NOT_FOUND, ERR_IO, ERR_DAMAGED (the table itself is malformed).
@@ -140,6 +141,7 @@ static inline uint64_t tree_small_bytes(const uint64_t tables[TREE_TABLES])
 
 struct tree {
     const struct tree_calls *calls;
+    struct cache *cache; // NULL: reads never wait for a disk
     uint32_t page_bytes; // what a changed record costs at least; the kernel's page when it was made
     // In a job: waits so many times as long as has passed, and returns the time. NULL: the tree
     // has no disk, and its jobs take no time of their own.

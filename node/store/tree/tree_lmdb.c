@@ -18,6 +18,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/common/os.h"
+#include "node/store/tree/lmdb_cache.h"
 #include "node/store/tree/lmdb_copy.h"
 #include "node/store/tree/lmdb_keys.h"
 #include "node/store/tree/lmdb_read.h"
@@ -249,9 +250,10 @@ static int lmdb_adopt(struct tree *tree)
     lmdb_read_close(lmdb);
     check(lmdb->old.env.env == NULL); // the thread closed it before it took the job
     lmdb->old = (struct old){{.run = old_close, .quiet = true}, lmdb->env};
-    workers_give(&lmdb->workers, 0, &lmdb->old.work);
     lmdb->env = lmdb->copy;
     lmdb->copy = (struct lmdb_env){0};
+    lmdb_cache_switch(lmdb); // first, so that the thread is the last to close the old file
+    workers_give(&lmdb->workers, 0, &lmdb->old.work);
     return lmdb->copy_err;
 }
 
@@ -321,6 +323,7 @@ static void lmdb_close(struct tree *tree)
 {
     struct tree_lmdb *lmdb = lmdb_of(tree);
 
+    lmdb_cache_close(lmdb);
     workers_stop(&lmdb->workers);
     lmdb_read_close(lmdb);
     lmdb_env_close(&lmdb->copy);
@@ -378,6 +381,7 @@ int tree_lmdb_open(const char *path, const struct engine_place *place,
     if (lmdb->aligned_bytes)
         lmdb->ahead.places = lmdb_places_new();
     workers_start(&lmdb->workers, 1, place->wake, place->wake_data);
+    lmdb_cache_open(lmdb, place);
     *out = &lmdb->tree;
     return 0;
 }

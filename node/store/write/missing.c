@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/read/absence.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
 
@@ -155,6 +156,33 @@ int store_missing(struct store *store, const struct store_ask *ask, struct arena
         gathering.out = (struct store_effects){.below_floor = true};
     *out = gathering.out;
     return 0;
+}
+
+uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, struct arena *arena)
+{
+    const struct replica *replica = &store->replicas[ask->shard];
+    struct clock missing = clock_in(arena);
+    uint64_t ticket = 0;
+    size_t bytes = 0;
+
+    clock_copy(&missing, &replica->clock);
+    clock_intersect(&missing, ask->clock);
+    if (clock_overlaps(&missing, &replica->floor))
+        return 0;
+    dot_log_index(&store->dot_log, ask->shard);
+    for (uint32_t i = 0; i < ask->items_max && missing.count && bytes <= ask->bytes_max; i++) {
+        struct dot dot = {missing.runs[0].actor, missing.runs[0].first};
+        const uint8_t *tree_key = dot_log_find(&store->dot_log, ask->shard, dot);
+        struct clock dots = clock_in(arena);
+        size_t size;
+
+        if (!tree_key || !key_dots(store, tree_key, NULL, &dots))
+            break;
+        ticket = ticket_join(ticket, fetch_object_proven(store, tree_key, &size));
+        bytes += size;
+        clock_subtract(&missing, &dots);
+    }
+    return ticket;
 }
 
 // ---------------------------------------------------------------- a page for a fill

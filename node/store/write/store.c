@@ -46,7 +46,8 @@ void store_expect(const struct store *store, const struct key *keys, size_t coun
         expect_bytes(store->replicas[keys[i].shard].clock.runs, EXPECT_RUNS * sizeof(struct run));
         dot_log_expect(&store->dot_log, keys[i].shard);
     }
-    store->tree->calls->expect(store->tree, tree_keys, left);
+    if (!store_cache(store)->is_partial) // the search would wait for missing pages
+        store->tree->calls->expect(store->tree, tree_keys, left);
 }
 
 // ---------------------------------------------------------------- applying

@@ -3,6 +3,7 @@
 #include "node/store/write/sweep.h"
 
 #include "base/err.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
 #include "node/store/write/change.h"
@@ -118,17 +119,39 @@ static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
     return false;
 }
 
+// Whether the next records can be read at once. Otherwise they are fetched for the next call.
+// *checked is the shard for which this is known already.
+static bool sweep_is_cached(struct store *store, uint64_t wall_ms, uint32_t items_max,
+                            uint32_t *checked)
+{
+    const uint8_t *at = store->writes->sweep_at;
+    struct key_range left;
+
+    if (!store_cache(store)->is_partial || !sweep_seek(store, wall_ms) ||
+        key_tree_shard(at, store->shards) == *checked)
+        return true;
+    *checked = key_tree_shard(at, store->shards);
+    left = shard_range(*checked, store->shards);
+    memcpy(left.first, at, TREE_KEY_SIZE);
+    return range_is_cached(store, &left, items_max);
+}
+
 // Goes round: behind the last key it begins again with the first.
 uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max)
 {
+    uint32_t checked = UINT32_MAX;
     uint32_t dropped = 0;
 
-    for (uint32_t i = 0; i < items_max && store->shards; i++) {
+    if (!store->shards)
+        return 0;
+    for (uint32_t i = 0; i < items_max && sweep_is_cached(store, wall_ms, items_max - i, &checked);
+         i++) {
         if (!sweep_step(store, wall_ms, &dropped)) {
             memset(store->writes->sweep_at, 0, TREE_KEY_SIZE);
             break;
         }
     }
+    (void)sweep_is_cached(store, wall_ms, items_max, &(uint32_t){UINT32_MAX});
     arena_reset(&store->arena);
     return dropped;
 }

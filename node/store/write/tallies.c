@@ -232,3 +232,18 @@ int store_tally(struct store *store, const struct key *key, uint64_t wall_ms, st
         drop(tallies, at);
     return err;
 }
+
+uint64_t store_fetch_tally(struct store *store, const struct key *key)
+{
+    const struct tallies *tallies = &store->writes->tallies;
+    struct store_scan scan = {.shard = key->shard, .items_max = PAGE, .bytes_max = PAGE_BYTES};
+    uint8_t tree_key[TREE_KEY_SIZE];
+    int at;
+
+    key_tree(key, tree_key);
+    at = find(tallies, half_of(tree_key));
+    if (at >= 0 && tallies->items[at]->whole)
+        return 0;
+    scan.after = at >= 0 ? tallies->items[at]->reached : NULL;
+    return store_fetch_scan(store, &scan, key);
+}

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+// A request or message whose pages are not cached waits here, before its handler has seen it. The
+// handlers therefore know nothing of the disk. The wait changes the order of events within limits:
+//
+// - Requests for one key, or one group of a typed bucket, keep their order. Pipelining clients and
+//   the locks of Redis keys rely on that. Only plain reads may overtake each other.
+// - A request waits as a parked operation, so its deadline, cancellation and memory are handled as
+//   in any other wait.
+// - A message waits as if the network had delayed it, which the protocols tolerate. It is handled
+//   before any change of its sender's link, and is lost if it has waited for so long that the
+//   retirement of actors would no longer reckon with it.
+//
+// Waiting is never needed for a correct result. What has waited ROUNDS_MAX times, or finds the
+// gate full, proceeds and blocks the loop.
+#include "node/core/fetch/api.h"
+
+#include "node/core/fetch/kept.h"
+#include "node/core/fetch/needs.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
+#include "node/core/types/api.h"
+
+#include <stdlib.h>
+#include <sys/queue.h>
+
+enum {
+    ROUNDS_MAX = 8,     // one for each level of the tree, for a large value and for a block
+    MESSAGE_COST = 512, // bytes beside its own: not sizeof, so that every build decides the same
+    MEMORY_SHARE = 2,   // messages wait only while less than this part of the memory is in use
+    COOL_DOWN_SHARE = 8 // a message may wait for this part of `repair_cool_down_us`
+};
+
+// One message, or the requests for one group, of which the first waits for the ticket.
+struct hold {
+    struct heap_item item; // first; by ticket
+    uint32_t rounds;
+    // requests
+    struct wait_queue requests;
+    uint64_t group;  // the low half of their keys' hashes
+    bool has_key;    // false for a scan or a listing
+    bool has_writes; // some request was more than a plain read
+    // a message
+    uint64_t from; // 0: these are requests
+    uint64_t since_us;
+    struct kept_message kept;
+    TAILQ_ENTRY(hold) entry;
+};
+
+struct gate {
+    struct heap holds;
+    struct table groups;         // low half of a key's hash -> struct hold
+    TAILQ_HEAD(, hold) messages; // in the order of arrival
+};
+
+void gate_new(struct node *node)
+{
+    node->gate = memory_new(sizeof *node->gate);
+    TAILQ_INIT(&node->gate->messages);
+}
+
+// ---- holds --------------------------------------------------------------------------------------
+
+// NULL if the gate is full. A hold outlasts requests that time out, so it is counted by itself.
+static struct hold *hold_new(struct node *node, uint64_t ticket)
+{
+    struct hold *hold;
+
+    if (node->gated >= (size_t)node->settings.operations_max * OPS_PER_REQUEST)
+        return NULL;
+    hold = memory_new(sizeof *hold);
+    heap_add(&node->gate->holds, &hold->item, ticket);
+    node->gated += 1;
+    return hold;
+}
+
+// Returns false if it is to wait no more.
+static bool hold_extend(struct node *node, struct hold *hold, uint64_t ticket)
+{
+    if (!ticket || ++hold->rounds >= ROUNDS_MAX)
+        return false;
+    heap_remove(&node->gate->holds, &hold->item);
+    heap_add(&node->gate->holds, &hold->item, ticket);
+    return true;
+}
+
+static void hold_end(struct node *node, struct hold *hold)
+{
+    check(!queue_first(&hold->requests));
+    heap_remove(&node->gate->holds, &hold->item);
+    if (hold->has_key)
+        table_remove(&node->gate->groups, hold->group);
+    if (hold->from) {
+        TAILQ_REMOVE(&node->gate->messages, hold, entry);
+        node->memory -= MESSAGE_COST + hold->kept.bytes.size;
+    }
+    buffer_done(&hold->kept.bytes);
+    free(hold);
+    node->gated -= 1;
+}
+
+// The parked operations have been freed already.
+void gate_done(struct node *node)
+{
+    struct hold *hold;
+
+    while ((hold = (struct hold *)heap_first(&node->gate->holds))) {
+        hold->requests = (struct wait_queue){0};
+        hold_end(node, hold);
+    }
+    heap_done(&node->gate->holds);
+    table_done(&node->gate->groups);
+    free(node->gate);
+}
+
+// ---- requests -----------------------------------------------------------------------------------
+
+static bool is_plain_read(const struct request *request)
+{
+    return !method_writes(request->method) && !request->lock.mode;
+}
+
+bool gate_holds_request(struct node *node, const struct origin *origin,
+                        const struct request *request, const struct key *key)
+{
+    struct hold *hold = key ? table_find(&node->gate->groups, key->low) : NULL;
+    uint64_t ticket = request->lock.is_bare ? 0 : request_fetch(node, request, key);
+
+    if (!ticket && (!hold || (!hold->has_writes && is_plain_read(request))))
+        return false;
+    if (!hold)
+        hold = hold_new(node, ticket);
+    if (!hold)
+        return false;
+    if (key && !hold->has_key) {
+        hold->has_key = true;
+        hold->group = key->low;
+        table_set(&node->gate->groups, key->low, hold);
+    }
+    hold->has_writes |= !is_plain_read(request);
+    node->counts.disk_waits += 1;
+    park_in(node, origin, request, &hold->requests);
+    return true;
+}
+
+bool gate_lets_get(struct node *node, const struct key *key)
+{
+    const struct hold *hold = table_find(&node->gate->groups, key->low);
+    size_t bytes;
+
+    return (!hold || !hold->has_writes) && store_fetch_key(node->store, key, &bytes) == 0;
+}
+
+// The number of shards may have changed, so the key is located again.
+static uint64_t parked_fetch(struct node *node, const struct hold *hold,
+                             const struct request *request)
+{
+    struct key key;
+
+    if (!hold->has_key)
+        return request_fetch(node, request, NULL);
+    if (request->lock.is_bare || request_locate(node, request, &key))
+        return 0;
+    return request_fetch(node, request, &key);
+}
+
+// A conditional write that was cancelled must not reach the leader by way of another node.
+static void requests_release(struct node *node, struct hold *hold)
+{
+    struct parked *parked;
+
+    while ((parked = (struct parked *)queue_first(&hold->requests))) {
+        if (parked->op.origin.kind == ORIGIN_NONE && request_is_led(&parked->request)) {
+            op_end(node, &parked->op);
+            continue;
+        }
+        if (hold_extend(node, hold, parked_fetch(node, hold, &parked->request)))
+            return;
+        hold->rounds = 0;
+        queue_remove(&parked->turn);
+        op_wake(node, &parked->op, 0, NULL);
+    }
+    hold_end(node, hold);
+}
+
+// ---- messages -----------------------------------------------------------------------------------
+
+bool gate_holds_message(struct node *node, uint64_t from, const struct message *message)
+{
+    bool has_room = node->memory < node->settings.memory_max / MEMORY_SHARE;
+    uint64_t ticket = message_fetch(node, from, message);
+    struct hold *hold = ticket && has_room ? hold_new(node, ticket) : NULL;
+
+    if (!hold)
+        return false;
+    hold->from = from;
+    hold->since_us = node->now_us;
+    message_keep(message, &hold->kept);
+    TAILQ_INSERT_TAIL(&node->gate->messages, hold, entry);
+    node->memory += MESSAGE_COST + hold->kept.bytes.size;
+    node->counts.disk_waits += 1;
+    return true;
+}
+
+// NULL if the message is lost, or waits again.
+static const struct message *message_release(struct node *node, struct hold *hold, bool may_wait)
+{
+    const struct message *message = NULL;
+
+    if (node->now_us - hold->since_us <= node->settings.repair_cool_down_us / COOL_DOWN_SHARE)
+        message = message_restore(&hold->kept, &node->arena);
+    if (message && may_wait && hold_extend(node, hold, message_fetch(node, hold->from, message)))
+        return NULL;
+    hold_end(node, hold);
+    return message;
+}
+
+const struct message *gate_next_of(struct node *node, uint64_t from)
+{
+    const struct message *message = NULL;
+    struct hold *next = TAILQ_FIRST(&node->gate->messages);
+
+    while (next && !message) {
+        struct hold *hold = next;
+
+        next = TAILQ_NEXT(hold, entry);
+        if (hold->from == from)
+            message = message_release(node, hold, false);
+    }
+    return message;
+}
+
+const struct message *gate_next(struct node *node, uint64_t *out_from)
+{
+    uint64_t fetched = store_fetched(node->store);
+    const struct message *message = NULL;
+    struct hold *hold;
+
+    while (!message && (hold = (struct hold *)heap_first(&node->gate->holds)) &&
+           hold->item.key <= fetched) {
+        *out_from = hold->from;
+        if (hold->from)
+            message = message_release(node, hold, true);
+        else
+            requests_release(node, hold);
+    }
+    return message;
+}

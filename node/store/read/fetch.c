@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// Mirrors the reads of lookup.c, walk.c and absence.c. Where it differs from them, a page is loaded
+// in vain or by the loop itself, and no result changes.
+#include "node/store/read/fetch.h"
+
+#include "node/store/read/lookup.h"
+#include "node/store/read/sums.h"
+#include "node/store/tree/cache.h"
+
+const struct store_cache *store_cache(const struct store *store)
+{
+    static const struct store_cache whole;
+
+    return store->tree->cache ? &store->tree->cache->status : &whole;
+}
+
+uint64_t store_fetched(struct store *store)
+{
+    struct cache *cache = store->tree->cache;
+
+    return cache ? cache->calls->fetched(cache) : 0;
+}
+
+void fetch_turn_end(struct store *store)
+{
+    struct cache *cache = store->tree->cache;
+
+    if (cache)
+        cache->calls->turn_end(cache, store->now_ms);
+}
+
+static bool is_on_disk(const struct store *store, const uint8_t *tree_key)
+{
+    return store_cache(store)->is_partial && store->sums && !replica_of(store, tree_key)->tree_void;
+}
+
+// The keys that the checksum of a key's block covers.
+static uint64_t fetch_block(struct store *store, const uint8_t *tree_key)
+{
+    struct cache *cache = store->tree->cache;
+    struct sum_range block;
+
+    sums_find(store->sums, tree_key, &block);
+    if (!block.known)
+        return 0;
+    return cache->calls->fetch_span(cache, &(struct cache_span){block.keys, 4 * SUMS_BLOCK_MAX, 0});
+}
+
+uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], size_t *out_bytes)
+{
+    const struct memtable_entry *entry;
+    struct cache *cache = store->tree->cache;
+    uint64_t ticket;
+
+    *out_bytes = 0;
+    if (!is_on_disk(store, tree_key))
+        return 0;
+    entry = entry_find(store, store->active, tree_key);
+    if (!entry && store->frozen)
+        entry = entry_find(store, store->frozen, tree_key);
+    if (entry) {
+        *out_bytes = entry->record ? entry->size : 0;
+        return 0;
+    }
+    ticket = cache->calls->fetch_key(cache, tree_key, out_bytes);
+    return ticket || *out_bytes ? ticket : fetch_block(store, tree_key);
+}
+
+uint64_t fetch_object_proven(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                             size_t *out_bytes)
+{
+    uint64_t ticket = fetch_object(store, tree_key, out_bytes);
+
+    if (!is_on_disk(store, tree_key) || entry_find(store, store->active, tree_key))
+        return ticket;
+    return ticket_join(ticket, fetch_block(store, tree_key));
+}
+
+uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_t items_max,
+                     size_t bytes_max)
+{
+    struct cache_span span = {*range, items_max, bytes_max};
+    struct cache *cache = store->tree->cache;
+    uint64_t ticket;
+
+    if (!store_cache(store)->is_partial || range_is_empty(range) ||
+        !is_on_disk(store, range->first))
+        return 0;
+    ticket = cache->calls->fetch_span(cache, &span);
+    if (!ticket) // only now is the end known
+        ticket = fetch_block(store, span.keys.last);
+    return ticket_join(ticket, fetch_block(store, range->first));
+}
+
+uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out_bytes)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
+    return fetch_object(store, tree_key, out_bytes);
+}
+
+uint64_t store_fetch_scan(struct store *store, const struct store_scan *scan,
+                          const struct key *group)
+{
+    struct key_range range = shard_range(scan->shard, store->shards);
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    if (group) {
+        key_tree(group, tree_key);
+        range = group_range(tree_key);
+    }
+    range_pass(&range, scan->after);
+    return fetch_range(store, &range, scan->items_max, scan->bytes_max);
+}
+
+uint64_t store_fetch_glance(struct store *store, const struct key *key)
+{
+    struct cache_span span = {.items_max = STORE_GLANCE_ITEMS, .bytes_max = STORE_GLANCE_BYTES};
+    struct cache *cache = store->tree->cache;
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
+    span.keys = group_range(tree_key);
+    return is_on_disk(store, tree_key) ? cache->calls->fetch_span(cache, &span) : 0;
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Loads the pages that a read will need. Each function returns a ticket (tree/cache.h), or 0 if the
+// read will not wait for the disk.
+#ifndef NODE_STORE_READ_FETCH_H
+#define NODE_STORE_READ_FETCH_H
+
+#include "node/store/memory/state.h"
+
+// For object_find. *out_bytes is as in store_fetch_key.
+uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                      size_t *out_bytes);
+
+// For object_find and presence_check.
+uint64_t fetch_object_proven(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                             size_t *out_bytes);
+
+// For a walk over the first records of a range, and over the blocks that they lie in. If
+// `bytes_max` is 0, the walk reads only keys.
+uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_t items_max,
+                     size_t bytes_max);
+
+// For background work, which reads values and is done in a later turn instead of waiting.
+static inline bool range_is_cached(struct store *store, const struct key_range *range,
+                                   uint32_t items_max)
+{
+    enum { BYTES_MAX = 4 << 20 };
+
+    return fetch_range(store, range, items_max, BYTES_MAX) == 0;
+}
+
+// Starts the fetches of this turn.
+void fetch_turn_end(struct store *store);
+
+#endif
