@@ -468,7 +468,7 @@ static void use_tls(const struct cli *cli, struct quorate_client *client)
     exit(EXIT_USAGE);
 }
 
-static void use_login(const struct cli *cli, struct quorate_client *client)
+static void use_login(struct cli *cli, struct quorate_client *client)
 {
     struct buffer password = {0};
     int err;

@@ -27,6 +27,7 @@ struct cli {
     uint64_t pinned;           // the cluster that the command works on; 0: not known yet
     const char *user;          // NULL: nobody logs in
     const char *password_file; // NULL: not given
+    struct buffer password;    // once it has been read
     // requests for keys
     struct quorate_get_options get;
     struct quorate_put_options put;

@@ -65,7 +65,7 @@ static void read_file(const char *path, struct buffer *out)
         exit(err_exit(ERR_INVALID));
 }
 
-void password_of_user(const struct cli *cli, struct buffer *out)
+static void password_ask(const struct cli *cli, struct buffer *out)
 {
     const char *given = getenv("QUORATE_PASSWORD");
 
@@ -78,6 +78,14 @@ void password_of_user(const struct cli *cli, struct buffer *out)
                  cli->user);
         exit(err_exit(ERR_INVALID));
     }
+}
+
+// A command may open several clients, and neither a pipe nor a prompt should be read twice.
+void password_of_user(struct cli *cli, struct buffer *out)
+{
+    if (!cli->password.size)
+        password_ask(cli, &cli->password);
+    buffer_add_slice(out, buffer_slice(&cli->password));
 }
 
 // ---- a new one ----------------------------------------------------------------------------------

@@ -7,7 +7,7 @@
 
 // Of the user who runs a command: from --password-file, QUORATE_PASSWORD_FILE or QUORATE_PASSWORD,
 // else typed at the terminal. Ends the program when there is none of these.
-void password_of_user(const struct cli *cli, struct buffer *out);
+void password_of_user(struct cli *cli, struct buffer *out);
 
 // A new one for `user`: typed twice at the terminal, else the first line of standard input. False:
 // it has complained.

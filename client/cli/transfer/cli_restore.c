@@ -4,11 +4,11 @@
 #include "base/err.h"
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "client/cli/transfer/cli_sorter.h"
 #include "node/dynamo/dynamo.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 static struct slice bucket_of(const struct record *record)
@@ -40,67 +40,67 @@ static bool has_job(const struct json *description)
     return json_member(description, "Renewal");
 }
 
+// The first byte of the value marks it as a string.
+static const struct json *description_read(struct arena *arena, struct quorate_bytes value)
+{
+    struct json *description = NULL;
+
+    if (value.size)
+        (void)json_read(arena, slice_of((const char *)value.data + 1, value.size - 1),
+                        &description);
+    return description;
+}
+
+uint64_t restore_id_of(struct quorate_bytes description)
+{
+    struct arena arena = {0};
+    uint64_t id = 0;
+
+    (void)text_read_id(json_member_text(description_read(&arena, description), "Id"), &id);
+    arena_done(&arena);
+    return id;
+}
+
 void restore_note(struct restore *restore, const struct record *record, bool was_written,
                   bool is_new)
 {
     struct quorate_bytes value = record_value(record, 0);
     struct arena arena = {0};
-    struct json *description = NULL;
-    uint64_t id;
 
-    if (value.size) // its first byte marks it as a string
-        (void)json_read(&arena, slice_of((const char *)value.data + 1, value.size - 1),
-                        &description);
-    if (was_written && text_read_id(json_member_text(description, "Id"), &id) == 0)
-        table_set(&restore->restored, id, restore);
-    restore->has_races |= !is_new || has_job(description);
+    if (was_written)
+        table_set(&restore->restored, restore_id_of(value), restore);
+    restore->has_races |= !is_new || has_job(description_read(&arena, value));
     arena_done(&arena);
 }
 
 // The group of an item or an index entry begins with the id of its table.
-bool restore_overwrites(const struct restore *restore, const struct record *record)
+uint64_t restore_table_of(const struct record *record)
 {
     struct quorate_bytes key = record_key(record).key;
     struct slice group, rest;
     struct reader reader;
 
     if (group_decode(slice_of(key.data, key.size), &group, &rest))
-        return false;
+        return 0;
     reader = reader_of(group);
-    return table_find(&restore->restored, reader_u64(&reader));
+    return reader_u64(&reader);
+}
+
+bool restore_overwrites(const struct restore *restore, const struct record *record)
+{
+    return table_find(&restore->restored, restore_table_of(record));
 }
 
 // ---- the second pass ----------------------------------------------------------------------------
-
-static const char *spool_directory(void)
-{
-    const char *directory = getenv("TMPDIR");
-
-    return directory && *directory ? directory : "/tmp";
-}
 
 static bool spool_fail(struct source *source)
 {
     (void)snprintf(source->why, sizeof source->why,
                    "cannot keep the items of DynamoDB tables in a temporary file in %.200s: %s; "
                    "set TMPDIR, or load from a file",
-                   spool_directory(), strerror(errno));
+                   temporary_directory(), strerror(errno));
     source->input.err = ERR_IO;
     return false;
-}
-
-static FILE *spool_open(void)
-{
-    struct buffer path = {0};
-    int file;
-
-    buffer_add_format(&path, "%s/quorate-load-XXXXXX", spool_directory());
-    buffer_add_u8(&path, 0);
-    file = mkostemp((char *)path.data, O_CLOEXEC);
-    if (file >= 0)
-        (void)unlink((const char *)path.data);
-    buffer_done(&path);
-    return file >= 0 ? fdopen(file, "w") : NULL;
 }
 
 static bool is_rereadable(const struct input *input)
@@ -117,7 +117,7 @@ bool restore_defer(struct restore *restore, struct source *source)
     if (is_rereadable(&source->input))
         return true;
     if (!restore->spool)
-        restore->spool = spool_open();
+        restore->spool = temporary_open();
     if (!restore->spool)
         return spool_fail(source);
     while (++line < source->input.line)

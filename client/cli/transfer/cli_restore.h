@@ -25,6 +25,10 @@ struct restore {
 bool restore_is_description(const struct record *record);
 bool restore_is_of_table(const struct record *record); // an item or an index entry
 
+// The id of a table, from the value of its description or from one of its records; 0: malformed.
+uint64_t restore_id_of(struct quorate_bytes description);
+uint64_t restore_table_of(const struct record *record);
+
 // The description was loaded. `is_new`: the cluster had no table of that name.
 void restore_note(struct restore *restore, const struct record *record, bool was_written,
                   bool is_new);

@@ -27,6 +27,7 @@ struct delivery {
     bool is_unknown;     // the last put may have taken effect
     bool was_unknown;    // an earlier one
     bool is_forced;      // see struct writer
+    bool is_new;         // the same
     // what was there when it was read first
     bool has_read;
     struct buffer context;
@@ -210,7 +211,7 @@ static void context_pass_on(struct delivery *delivery, const struct quorate_resu
 // typed records cannot have one.
 static bool is_conditional(const struct delivery *delivery)
 {
-    return delivery->writer->if_absent && delivery->count == 1 &&
+    return delivery->writer->if_absent && delivery->count == 1 && !delivery->is_new &&
            !bucket_is_typed(slice_of_bytes(delivery->key.bucket));
 }
 
@@ -246,6 +247,7 @@ static void delivery_put(struct delivery *delivery)
     struct writer *writer = delivery->writer;
     struct quorate_put_options options = writer->put;
     uint64_t now_ms = cli_wall_ms();
+    uint64_t expires_ms;
     struct ask put;
 
     while (delivery->at < delivery->count && delivery->values[delivery->at].expires_ms &&
@@ -261,12 +263,17 @@ static void delivery_put(struct delivery *delivery)
         import_put(writer->import, value_of(delivery, 0), quorate_done(put_answered, delivery));
         return;
     }
-    if (delivery->values[delivery->at].expires_ms)
-        options.ttl_ms = delivery->values[delivery->at].expires_ms - now_ms;
+    expires_ms = delivery->values[delivery->at].expires_ms;
+    if (expires_ms && !writer->keeps_expiry)
+        options.ttl_ms = expires_ms - now_ms;
     if (delivery->count > 1)
         options.blind = QUORATE_BLIND_SIBLINGS;
     options.context = quorate_bytes(delivery->context.data, delivery->context.size);
     put = ask_put(delivery->key, value_of(delivery, delivery->at), &options);
+    if (writer->keeps_expiry && (expires_ms || !writer->has_no_ttl)) {
+        put.request.set = PUT_SET_EXPIRES;
+        put.request.expires_ms = expires_ms;
+    }
     ask(delivery, is_conditional(delivery) ? ask_if(CONDITION_ABSENT, put) : put, put_answered);
 }
 
@@ -491,6 +498,7 @@ void writer_add(struct writer *writer, const struct record *record, uint64_t lin
 
     delivery->line = line;
     delivery->is_forced = writer->forces;
+    delivery->has_read = delivery->is_new = writer->is_new;
     writer->count++;
     writer->bytes += delivery->size;
     table_set(&writer->by_key, delivery->hash, delivery);

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// `quorate load` for records that another command supplies.
+#ifndef CLIENT_CLI_TRANSFER_CLI_LOAD_H
+#define CLIENT_CLI_TRANSFER_CLI_LOAD_H
+
+#include "client/cli/transfer/cli_source.h"
+
+struct load_supply {
+    const char *name; // for messages
+    // As source_take. Each key comes once, in the order of order_position. The function sets
+    // source->done and source->total for the progress line.
+    enum source_step (*take)(void *data, struct source *source);
+    void *data;
+    bool is_new;     // none of the keys has a value
+    bool has_no_ttl; // no bucket has a default TTL
+};
+
+// Writes the records with the options in `cli`, prints the summary and returns the exit code.
+int load_supplied(struct cli *cli, const struct load_supply *supply);
+
+#endif

@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/cli/transfer/cli_load_report.h"
+
+#include "base/err.h"
+#include "base/text.h"
+#include "client/cli/cli_json.h"
+#include "client/cli/transfer/cli_redis.h"
+
+#include <inttypes.h>
+
+enum {
+    LOAD_COMPLAINTS_MAX = 20, // failures told one by one
+    LOAD_PROGRESS_US = 200000
+};
+
+static uint64_t now_us(void)
+{
+    return uv_hrtime() / 1000;
+}
+
+static void progress_clear(const struct load *load)
+{
+    if (load->shown_us)
+        (void)fprintf(stderr, "\r\33[K");
+}
+
+// What was under way when the load ended often fails for the same reason: that is told once.
+static void load_failed(struct load *load, uint64_t line, int code, const char *why)
+{
+    bool is_told = load->stop && code == load->code;
+
+    if (!load->code)
+        load->code = code;
+    if (!load->cli->go_on)
+        load->stop = load->writer.stop = true;
+    if (load->complaints < LOAD_NAMED_MAX)
+        load->failed[load->complaints] = line;
+    if (++load->complaints > LOAD_COMPLAINTS_MAX || is_told)
+        return;
+    progress_clear(load);
+    if (line)
+        complain("%s:%" PRIu64 ": %s", load->source.input.name, line, why);
+    else
+        complain("%s: %s", load->source.input.name, why);
+    if (load->complaints == LOAD_COMPLAINTS_MAX)
+        complain("%s: further failures are only counted", load->source.input.name);
+}
+
+void load_report_line(struct load *load)
+{
+    const struct input *input = &load->source.input;
+
+    load->bad_lines++;
+    load_failed(load, input->line, err_exit(input->err ? input->err : ERR_INVALID),
+                load->source.why);
+}
+
+// A record from Redis has no line, and is named by its key.
+static void record_failed(void *data, uint64_t line, struct quorate_key key,
+                          const struct quorate_result *result)
+{
+    struct buffer why = {0};
+
+    if (!line) {
+        buffer_add_format(&why, "%.*s ", (int)key.bucket.size, (const char *)key.bucket.data);
+        text_add_shown(&why, slice_of(key.key.data, key.key.size));
+        buffer_add_format(&why, ": ");
+    }
+    buffer_add(&why, result->message, strlen(result->message) + 1);
+    load_failed(data, line, err_exit(result->unknown ? ERR_TIMEOUT : result->err),
+                (const char *)why.data);
+    buffer_done(&why);
+}
+
+static void record_waits(void *data, const struct quorate_result *result)
+{
+    struct load *load = data;
+
+    progress_clear(load);
+    complain("%s: the load continues and retries failed writes for %d s; for example: %s",
+             load->source.input.name, WRITER_PATIENCE_MS / 1000, result->message);
+}
+
+static void record_would_write(void *data, struct quorate_key key, bool replaces)
+{
+    struct load *load = data;
+    struct buffer line = {0};
+
+    if (load->cli->format == FORMAT_JSON)
+        return;
+    buffer_add_format(&line, "%s\t", replaces ? "replace" : "create");
+    record_write_field(key.bucket.size ? key.bucket : quorate_text("default"), &line);
+    buffer_add_u8(&line, '\t');
+    if (load->cli->output.terminal)
+        text_add_shown(&line, slice_of(key.key.data, key.key.size));
+    else
+        record_write_field(key.key, &line);
+    buffer_add_u8(&line, '\n');
+    output_slice(&load->cli->output, buffer_slice(&line));
+    buffer_done(&line);
+}
+
+static uint64_t rate_of(const struct load *load, uint64_t until_us)
+{
+    uint64_t us = until_us - load->started_us;
+
+    return us > 0 ? writer_handled(&load->writer) * 1000000 / us : 0;
+}
+
+void load_report_progress(struct load *load)
+{
+    uint64_t now = now_us();
+    const struct source *source = &load->source;
+    uint64_t size = source->total ? source->total : source->input.file_size;
+    uint64_t done = source->total ? source->done : input_done(&source->input);
+    unsigned percent;
+    uint64_t left_s;
+
+    if (!load->cli->output.error_terminal || now - load->started_us < LOAD_PROGRESS_US ||
+        now - load->shown_us < LOAD_PROGRESS_US)
+        return;
+    load->shown_us = now;
+    if (load->order.client && !source->total) {
+        (void)fprintf(stderr, "\r\33[Ksorting %" PRIu64 " records", load->records);
+        return;
+    }
+    (void)fprintf(stderr, "\r\33[K%" PRIu64 " records, %" PRIu64 "/s",
+                  writer_handled(&load->writer) + load->filtered, rate_of(load, now));
+    if (size == 0 || done == 0 || done > size || load->is_second_pass)
+        return;
+    percent = (unsigned)(done * 100 / size);
+    left_s = (now - load->started_us) / 1000 * (size - done) / done / 1000;
+    (void)fprintf(stderr, "  [%-25.*s] %u %%, %" PRIu64 ":%02" PRIu64 " left", (int)(percent / 4),
+                  "#########################", percent, left_s / 60, left_s % 60);
+}
+
+struct summary {
+    uint64_t failed;
+    uint64_t us;
+    uint64_t rate;
+    uint64_t p50, p99;
+};
+
+static void summary_json(struct load *load, const struct summary *summary)
+{
+    const struct writer_counts *counts = &load->writer.counts;
+    struct buffer json = {0};
+
+    json_open(&json, NULL, '{');
+    json_number(&json, "written", counts->written);
+    json_number(&json, "failed", summary->failed);
+    json_number(&json, "elapsed_us", summary->us);
+    json_number(&json, "rate", summary->rate);
+    json_number(&json, "p50_us", summary->p50);
+    json_number(&json, "p99_us", summary->p99);
+    json_number(&json, "skipped", counts->skipped);
+    json_number(&json, "expired", counts->expired);
+    json_number(&json, "unknown", counts->unknown);
+    json_number(&json, "kept", counts->kept);
+    json_number(&json, "filtered", load->filtered);
+    if (load->source.redis)
+        json_number(&json, "unsupported", load->source.unsupported);
+    if (load->cli->dry_run) {
+        json_number(&json, "would_create", counts->would_create);
+        json_number(&json, "would_replace", counts->would_replace);
+    }
+    output_object(&load->cli->output, &json);
+}
+
+// What most loads have none of stands behind what all have.
+static void summary_text(struct load *load, const struct summary *summary)
+{
+    const struct writer_counts *counts = &load->writer.counts;
+    struct output *output = &load->cli->output;
+
+    output_format(output,
+                  "%" PRIu64 " written, %" PRIu64 " failed, %" PRIu64 ".%02u s, %" PRIu64
+                  "/s, p50 %" PRIu64 ".%02u ms, p99 %" PRIu64 ".%02u ms",
+                  counts->written, summary->failed, summary->us / 1000000,
+                  (unsigned)(summary->us % 1000000 / 10000), summary->rate, summary->p50 / 1000,
+                  (unsigned)(summary->p50 % 1000 / 10), summary->p99 / 1000,
+                  (unsigned)(summary->p99 % 1000 / 10));
+    if (counts->skipped)
+        output_format(output, ", %" PRIu64 " skipped (there already)", counts->skipped);
+    if (counts->kept)
+        output_format(output, ", %" PRIu64 " kept (the key has another value)", counts->kept);
+    if (load->filtered)
+        output_format(output, ", %" PRIu64 " filtered (another prefix)", load->filtered);
+    if (counts->expired)
+        output_format(output, ", %" PRIu64 " expired (not written)", counts->expired);
+    if (load->source.unsupported)
+        output_format(output, ", %" PRIu64 " unsupported (not copied)", load->source.unsupported);
+    if (counts->unknown)
+        output_format(output, ", %" PRIu64 " unknown (failed, but may take effect)",
+                      counts->unknown);
+    if (load->cli->dry_run)
+        output_format(output, "; dry run: would create %" PRIu64 " and replace %" PRIu64,
+                      counts->would_create, counts->would_replace);
+    output_format(output, "\n");
+}
+
+void load_report_summary(struct load *load)
+{
+    const struct writer *writer = &load->writer;
+    struct summary summary = {
+        .failed = load->bad_lines + writer->counts.failed,
+        .us = writer->last_us > load->started_us ? writer->last_us - load->started_us : 0,
+        .rate = rate_of(load, writer->last_us),
+        .p50 = histogram_quantile(&writer->latency_us, 5000),
+        .p99 = histogram_quantile(&writer->latency_us, 9900)};
+
+    if (load->cli->format == FORMAT_JSON)
+        summary_json(load, &summary);
+    else
+        summary_text(load, &summary);
+}
+
+// For who comes back to a long load.
+static void failures_tell(const struct load *load)
+{
+    const struct writer_counts *counts = &load->writer.counts;
+    const char *name = load->source.input.name;
+    struct buffer lines = {0};
+
+    if (load->complaints == 0 || counts->written + counts->skipped == 0 || load->cli->dry_run)
+        return;
+    if (load->source.redis || load->source.export) {
+        complain("the load is incomplete: fix the cause and run it again");
+        return;
+    }
+    for (uint64_t i = 0; i < load->complaints && i < LOAD_NAMED_MAX; i++)
+        buffer_add_format(&lines, "%s%" PRIu64, i ? ", " : "", load->failed[i]);
+    complain("%s: not loaded: line%s %.*s%s%s. Fix the cause and load the file again; records that "
+             "are already stored are skipped",
+             name, load->complaints > 1 ? "s" : "", (int)lines.size, (const char *)lines.data,
+             load->complaints > LOAD_NAMED_MAX ? ", ..." : "",
+             !load->stop                            ? ""
+             : load->order.client && counts->failed ? ", and other lines"
+                                                    : ", and the rest of the file");
+    buffer_done(&lines);
+}
+
+static void ttls_tell(const struct load *load)
+{
+    if (load->ttls)
+        complain("%s: \"ttl\" is ignored: %" PRIu64
+                 " records were loaded without it; use \"expires_ms\" (milliseconds since 1970) "
+                 "for one record, or --ttl for all",
+                 load->source.input.name, load->ttls);
+}
+
+// The cluster's background work on a table does not wait for a load, and can undo its writes.
+static void tables_tell(const struct load *load)
+{
+    if (load->restore.last_line && !load->is_second_pass)
+        complain("%s: no items of DynamoDB tables were loaded, because they are loaded last",
+                 load->source.input.name);
+    else if (load->restore.has_races && load->writer.counts.written)
+        complain("%s: DynamoDB tables can be incomplete if they already existed or were dumped "
+                 "during a background job; to be sure, wait a few seconds and load the file again "
+                 "before clients "
+                 "write to them (see \"Restore DynamoDB tables\" in the manual)",
+                 load->source.input.name);
+}
+
+// What only the end of the file shows.
+static void end_tell(struct load *load)
+{
+    const char *name = load->source.input.name;
+    char why[160];
+
+    if (load->source.marks.users_omitted)
+        complain("%s: the dumped cluster had users, which a dump does not include; access control "
+                 "is unchanged here (see quorate user and quorate access)",
+                 name);
+    if (!load->ended)
+        return;
+    if (marks_show_loss(&load->source.marks, why)) {
+        complain("%s: %s; only the records that are present were processed", name, why);
+        if (!load->cli->partial && !load->code)
+            load->code = err_exit(ERR_INVALID);
+    } else if (load->records + load->bad_lines == 0) {
+        complain(
+            "%s: there are no records; a dump that failed at its start can also look like this",
+            name);
+    } else if (load->filtered && load->filtered == load->records) {
+        complain("%s: no key begins with %s", name, load->cli->prefix);
+    }
+}
+
+void load_report_end(struct load *load)
+{
+    progress_clear(load);
+    if (load->supply) {
+        if (load->restore.has_races && load->writer.counts.written)
+            complain("%s: a DynamoDB table already existed or had a background job, so its indexes "
+                     "or expiry times can be incomplete (see \"Restore DynamoDB tables\" in the "
+                     "manual)",
+                     load->source.input.name);
+        return;
+    }
+    ttls_tell(load);
+    tables_tell(load);
+    failures_tell(load);
+    if (load->source.redis)
+        redis_source_report(&load->source);
+    else
+        end_tell(load);
+}
+
+void load_report_begin(struct load *load)
+{
+    load->writer.would_write = load->cli->dry_run ? record_would_write : NULL;
+    load->writer.failed = record_failed;
+    load->writer.waits = record_waits;
+    load->writer.data = load;
+    load->started_us = now_us();
+}

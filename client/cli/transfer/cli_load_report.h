@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// The state of a load, and what it reports: progress, failures and the summary.
+#ifndef CLIENT_CLI_TRANSFER_CLI_LOAD_REPORT_H
+#define CLIENT_CLI_TRANSFER_CLI_LOAD_REPORT_H
+
+#include "client/cli/cli_rules.h"
+#include "client/cli/transfer/cli_load.h"
+#include "client/cli/transfer/cli_order.h"
+#include "client/cli/transfer/cli_restore.h"
+#include "client/cli/transfer/cli_writer.h"
+
+enum { LOAD_NAMED_MAX = 10 };
+
+struct load {
+    struct cli *cli;
+    uv_loop_t loop;
+    struct source source;
+    struct rules_list rules; // of buckets, for the end
+    struct writer writer;
+    struct restore restore;
+    struct order order;
+    const struct load_supply *supply; // NULL: the records come from `source`
+    bool is_second_pass;              // see cli_restore.h
+    bool stop;
+    int code;           // of the first failure
+    uint64_t bad_lines; // that are no records
+    uint64_t ttls;      // members of this name, passed over
+    uint64_t records;   // read from the file
+    uint64_t filtered;  // of them, without the prefix
+    bool ended;         // the file was read to its end
+    uint64_t complaints;
+    uint64_t failed[LOAD_NAMED_MAX]; // lines, as far as they are named at the end
+    uint64_t started_us;
+    uint64_t shown_us;
+};
+
+// Starts the clock, and makes the writer report here.
+void load_report_begin(struct load *load);
+
+void load_report_progress(struct load *load);
+
+// The source has failed with source.why.
+void load_report_line(struct load *load);
+
+// After the last write. Sets load->code if the input was incomplete.
+void load_report_end(struct load *load);
+
+void load_report_summary(struct load *load);
+
+#endif

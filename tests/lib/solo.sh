@@ -1,0 +1,23 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Clusters of one node beside that of nodes.sh, which must be sourced first and also ends them.
+
+# solo_start NAME [SETTING...]: sets `solo` to the endpoint of a new, empty cluster.
+solo_start() {
+    local name=$1
+    shift
+    "$QUORATE_BIN/quorate-node" --data "$TMPDIR/$name" --name "$name" --listen 127.0.0.1:0 \
+        --peer 127.0.0.1:0 --gossip 127.0.0.1:0 --gossip-profile local \
+        --port-file "$TMPDIR/$name.ports" "$@" 2>>"$TMPDIR/$name.log" &
+    node_pids[10 + ${#node_pids[@]}]=$!
+    until [ -s "$TMPDIR/$name.ports" ]; do
+        kill -0 $! 2>/dev/null || {
+            fail "$name does not start: $(tail -n 3 "$TMPDIR/$name.log")"
+            exit 1
+        }
+        sleep 0.05
+    done
+    solo=$(sed -n 's/^client=//p' "$TMPDIR/$name.ports")
+    soon 0 -e "$solo" cluster init --nodes 1 --replicas 1 --shards 4 --if-absent
+}
