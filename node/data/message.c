@@ -89,9 +89,9 @@ static const struct slice kind_words[] = {
 
 const char *const member_state_names[] = {"unknown", "alive", "suspect", "dead", "left", NULL};
 const char *const plan_action_names[] = {"show", "add", "commit", "abort", NULL};
-const char *const access_action_names[] = {"show",   "on",        "off",    "add", "password",
-                                           "remove", "grant",     "revoke", "key", "remove-key",
-                                           "seal",   "seal-only", "unseal", NULL};
+const char *const access_action_names[] = {"show",   "on",        "off",    "add",    "password",
+                                           "remove", "grant",     "revoke", "key",    "remove-key",
+                                           "seal",   "seal-only", "unseal", "export", NULL};
 const char *const conflict_names[] = {"siblings", "lww", NULL};
 const char *const condition_names[] = {"none", "absent", "present", "unchanged", "any", NULL};
 const char *const properties_source_names[] = {"unknown", "bucket", "cluster", NULL};

@@ -166,11 +166,12 @@ enum access_action {
     ACCESS_REMOVE_KEY,
     ACCESS_SEAL,      // from now on contexts have a seal; those without are taken as well
     ACCESS_SEAL_ONLY, // .. and those without are not
-    ACCESS_UNSEAL
+    ACCESS_UNSEAL,
+    ACCESS_EXPORT // the whole list with its secrets, for a backup
 };
 
 // "show", "on", "off", "add", "password", "remove", "grant", "revoke", "key", "remove-key", "seal",
-// "seal-only", "unseal", then NULL
+// "seal-only", "unseal", "export", then NULL
 extern const char *const access_action_names[];
 
 enum {
@@ -468,6 +469,11 @@ struct reply {
     // access; `acks` of `w` members have the change on stable storage
     bool access_on;
     enum access_seals access_seals;
+    uint64_t access_digest; // show: of the encoded list
+    bool has_access_export;
+    struct access_export {
+        struct slice list; // encoded
+    } access_export;
     struct access_row *access_rows;
     uint32_t access_count;
     struct access_key *access_keys; // without their secrets

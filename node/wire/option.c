@@ -193,7 +193,7 @@ static const char *wanted(const struct field *field, struct arena *arena)
                : field->more == plan_action_names ? "show, add, commit or abort"
                : field->more == access_action_names
                    ? "show, on, off, add, password, remove, grant, revoke, key, remove-key, seal, "
-                     "seal-only or unseal"
+                     "seal-only, unseal or export"
                    : "siblings or lww";
     default:
         return arena_text(arena, "a whole number 0..%llu", (unsigned long long)field->max);

@@ -336,6 +336,9 @@ static const struct field access_key_fields[] = {FIELD(BIN, access_key, id),
                                                  FIELD(BIN, access_key, user)};
 static const struct shape access_keys = SHAPE(access_key_fields, access_key);
 
+static const struct field access_export_fields[] = {FIELD(BIN, access_export, list)};
+static const struct shape access_export = SHAPE(access_export_fields, access_export);
+
 static const struct field login_fields[] = {FIELD_AS("access", BOOL, reply, access_on)};
 
 static const struct field access_fields[] = {
@@ -345,6 +348,8 @@ static const struct field access_fields[] = {
     FIELD(U32, reply, acks),
     FIELD_AS("members", U32, reply, w),
     FIELD_WORDS("contexts", STATE, reply, access_seals, access_seals_names),
+    FIELD_AS("digest", SOME, reply, access_digest),
+    FIELD_ITEMS("export", MAYBE, reply, access_export, has_access_export, &access_export, 0),
 };
 
 // ---- topology -----------------------------------------------------------------------------------

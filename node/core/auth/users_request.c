@@ -58,7 +58,7 @@ static void row_add(struct reply *reply, const struct access_entry *person,
     row->rights = grant->rights;
 }
 
-// Their secrets go to nobody.
+// Without their secrets.
 static void keys_add(struct node *node, struct reply *reply)
 {
     const struct access *access = &node->auth->access;
@@ -79,6 +79,7 @@ static void access_show(struct node *node, const struct origin *origin)
     const struct access *access = &node->auth->access;
     struct reply *reply = access_reply(node);
 
+    reply->access_digest = access->digest;
     keys_add(node, reply);
     reply->access_rows =
         arena_alloc(&node->arena, (access->count + 1) * sizeof *reply->access_rows);
@@ -95,6 +96,15 @@ static void access_show(struct node *node, const struct origin *origin)
         if (reply->access_count == before)
             row_add(reply, person, NULL);
     }
+    reply_send(node, origin, reply);
+}
+
+static void access_export(struct node *node, const struct origin *origin)
+{
+    struct reply *reply = access_reply(node);
+
+    reply->has_access_export = true;
+    reply->access_export.list = arena_copy(&node->arena, buffer_slice(&node->auth->access.bytes));
     reply_send(node, origin, reply);
 }
 
@@ -426,6 +436,10 @@ void users_request(struct node *node, const struct origin *origin, const struct 
     }
     if (!err && request->access == ACCESS_SHOW) {
         access_show(node, origin);
+        return;
+    }
+    if (!err && request->access == ACCESS_EXPORT) {
+        access_export(node, origin);
         return;
     }
     if (!err)
