@@ -4,11 +4,13 @@
 #include "base/err.h"
 #include "base/version.h"
 #include "client/bench/options.h"
+#include "client/cli/backup/cli_backup.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/observe/cli_observe.h"
 #include "client/cli/security/cli_cert.h"
 #include "client/cli/security/cli_user.h"
 #include "client/demo/demo.h"
+#include "net/secret.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -48,6 +50,30 @@ static const struct command commands[] = {
      "The output is JSON lines, or key<TAB>value lines with --format tsv. Standard error reports "
      "anything that is omitted. Exit code 3 or 4 if records are missing.",
      OPTIONS_NAME | OPTIONS_DUMP, 0, 0, command_dump, NULL},
+    {"backup list", "DIR",
+     "List the restore points of a backup\vEach point has every write that was acknowledged before "
+     "its \"complete to\" time, and none from after its own time.",
+     OPTIONS_SHOW, 1, 1, command_backup_list, NULL},
+    {"backup verify", "DIR",
+     "Check every file of a backup\vExit code 8 if a file is corrupt or missing, 1 if there is no "
+     "restore point.",
+     OPTIONS_SHOW, 1, 1, command_backup_verify, NULL},
+    {"backup prune", "DIR",
+     "Remove old restore points\vThe last point before --before is merged into one file, and all "
+     "earlier points are removed. A backup may run at the same time.",
+     OPTIONS_SHOW, 1, 1, command_backup_prune, &backup_prune_table},
+    {"backup", "DIR",
+     "Add a restore point to the backup in DIR\v"
+     "The first run copies all data, bucket properties and users; later runs copy only changes. An "
+     "interrupted run continues where it stopped. Requires an admin of all buckets. See also "
+     "quorate backup list, quorate backup verify and quorate backup prune.",
+     OPTIONS_SHOW, 1, 1, command_backup, &backup_table},
+    {"restore", "DIR",
+     "Restore a cluster, a bucket or a table from a backup\v"
+     "Without --bucket, --prefix, --to or --table, everything is restored into an empty cluster, "
+     "including users. With them, missing keys are restored into a live cluster. No key is ever "
+     "deleted. The files are verified before anything is written, and sorted in TMPDIR.",
+     OPTIONS_SHOW, 1, 1, command_restore, &restore_table},
     {"keys", "[PREFIX]",
      "List the keys of a bucket that begin with PREFIX\v"
      "Keys are listed in byte order, one per line. In a pipe, tabs, line breaks and backslashes "
@@ -245,7 +271,9 @@ static void command_line(const struct command *command, FILE *to)
 // Commands that share a line, so that all fit a screen: by their first words.
 static const struct family {
     const char *names[3], *text;
-} families[] = {{{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
+} families[] = {{{"load", "dump"}, "Import records from a file; export all records"},
+                {{"backup", "restore"}, "Incremental backups and point-in-time restore"},
+                {{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
                 {{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
                 {{"top", "slow"}, "Find hot keys and slow requests"},
                 {{"user", "access", "cert"}, "Users, permissions and TLS certificates"}};
@@ -395,6 +423,7 @@ static int run(const struct command *command, int argc, char **argv)
     written = output_done(&cli.output);
     buffer_done(&cli.endpoints);
     buffer_done(&cli.context);
+    secret_forget(&cli.password);
     return code ? code : written;
 }
 

@@ -56,6 +56,22 @@ void record_set(struct record *record, struct slice key, struct slice value)
     record->count = 1;
 }
 
+void record_rename(struct record *record, struct slice bucket)
+{
+    size_t rest = record->bytes.size - record->bucket_size;
+    size_t shift = bucket.size - record->bucket_size; // wraps around for a shorter name
+
+    (void)buffer_reserve(&record->bytes, bucket.size);
+    memmove(record->bytes.data + bucket.size, record->bytes.data + record->bucket_size, rest);
+    memcpy(record->bytes.data, bucket.data, bucket.size);
+    record->bytes.size = bucket.size + rest;
+    record->bucket_size = bucket.size;
+    record->key_at += shift;
+    record->field_at += shift;
+    for (uint32_t i = 0; i < record->count; i++)
+        record->values[i].at += shift;
+}
+
 // ---- TSV ----------------------------------------------------------------------------------------
 
 // The byte that stands for a byte behind a backslash, or 0.
@@ -305,6 +321,12 @@ int record_read_json(struct slice line, struct record *record, char why[160])
         return object_read(&(struct json_reading){record, root, why}, root);
     (void)snprintf(why, 160, "the line is not a JSON object");
     return ERR_INVALID;
+}
+
+int record_read_names(const struct json *object, struct record *record, char why[160])
+{
+    record_reset(record);
+    return names_add(&(struct json_reading){record, object, why}, object);
 }
 
 static void value_write(const struct quorate_value *value, struct buffer *out)

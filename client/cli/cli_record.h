@@ -50,6 +50,13 @@ void record_done(struct record *record);
 int record_read_tsv(struct slice line, struct record *record, char why[160]);
 int record_read_json(struct slice line, struct record *record, char why[160]);
 
+// Reads only the members that record_write_names writes; the record has no values.
+struct json;
+int record_read_names(const struct json *object, struct record *record, char why[160]);
+
+// Moves the record to another bucket.
+void record_rename(struct record *record, struct slice bucket);
+
 bool bytes_equal(struct quorate_bytes a, struct quorate_bytes b);
 
 // Makes it a key and a value that never expires.

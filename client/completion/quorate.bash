@@ -17,8 +17,8 @@ _quorate() {
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $command:$word in
-        :get | :put | :del | :expire | :load | :dump | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :user | :access | :bench | :demo | :ping) command=$word ;;
-        counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
+        :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :user | :access | :bench | :demo | :ping) command=$word ;;
+        backup:list | backup:verify | backup:prune | counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
             hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:status | cluster:plan | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
         esac
     done
@@ -64,7 +64,7 @@ _quorate() {
     --from)
         words='now snapshot'
         ;;
-    --cursor | --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
+    --cursor | --cluster-key | --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
@@ -81,18 +81,21 @@ _quorate() {
     -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | \
         --replicas | --window | --shard | --wait | --keys | --theta | --hot-operations | --hot-keys | \
         --value-size | --seed | --connections | --depth | --threads | --rate | --warm-up | \
-        --part | --marks | --duration | --operations | --days | --user | --prefix | --zone | --host | --limit | --after | --separator)
+        --at | --before | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --zone | --host | --limit | --after | --separator)
         return
         ;;
     *)
         case $command:$sub in
-        :) words="get put del expire load dump keys watch counter set hash bucket cluster verify top slow compact cert user access bench demo ping $common" ;;
+        :) words="get put del expire load dump backup restore keys watch counter set hash bucket cluster verify top slow compact cert user access bench demo ping $common" ;;
         get:) words="$read --latest $common" ;;
         put:) words="$write --if-absent --if-present --if --ttl --literal $common" ;;
         del:) words="$write --if $common" ;;
         expire:) words="--ttl --r --w --pw -c --strict --bucket --explain $common" ;;
         load:) words="--w --pw -c --strict --bucket --blind --ttl --continue-on-error --window --key --value --header --separator --if-absent --prefix --dry-run --partial --from-redis --table $common" ;;
         dump:) words="--bucket --r --no-marks $common" ;;
+        backup:) words="list verify prune --follow --interval --file-size $common" ;;
+        backup:prune) words="--before $common" ;;
+        restore:) words="--at --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
         top:) words="--limit --once $common" ;;
         slow:) words="--limit --reset $common" ;;
         keys:) words="--bucket --r --limit --after $common" ;;
@@ -133,6 +136,9 @@ _quorate() {
     case $command:$current in
     load:[!-]* | load:)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
+        ;;
+    backup:[!-]* | backup: | restore:[!-]* | restore:)
+        mapfile -t COMPREPLY < <(compgen -d -W "$words" -- "$current")
         ;;
     put:@*)
         mapfile -t COMPREPLY < <(compgen -f -P @ -- "${current#@}")

@@ -281,18 +281,22 @@ static void fill_held(struct result_box *box, const struct reply *reply)
     box->result.after = bytes_of_slice(reply->after);
 }
 
+struct quorate_bucket result_bucket_of(const struct bucket_properties *from)
+{
+    return (struct quorate_bucket){.lww = from->conflict == CONFLICT_LWW,
+                                   .r = level_to_public(from->r),
+                                   .w = level_to_public(from->w),
+                                   .pr = level_to_public(from->pr),
+                                   .pw = level_to_public(from->pw),
+                                   .ttl_ms = from->ttl_ms,
+                                   .strict = from->strict};
+}
+
 static void fill_bucket(struct result_box *box, const struct reply *reply)
 {
-    const struct bucket_properties *from = &reply->properties;
     struct quorate_bucket *bucket = arena_new(&box->arena, sizeof *bucket);
 
-    *bucket = (struct quorate_bucket){.lww = from->conflict == CONFLICT_LWW,
-                                      .r = level_to_public(from->r),
-                                      .w = level_to_public(from->w),
-                                      .pr = level_to_public(from->pr),
-                                      .pw = level_to_public(from->pw),
-                                      .ttl_ms = from->ttl_ms,
-                                      .strict = from->strict};
+    *bucket = result_bucket_of(&reply->properties);
     box->result.bucket = bucket;
     box->result.source = properties_source_names[reply->source];
 }

@@ -25,6 +25,8 @@ void result_box_done(struct result_box *box);
 // reply has them; all else goes to the box's arena.
 void result_fill(struct result_box *box, const struct reply *reply);
 
+struct quorate_bucket result_bucket_of(const struct bucket_properties *from);
+
 // A terminated copy of a text.
 const char *result_text(struct result_box *box, struct slice text);
 

@@ -14,6 +14,10 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *expire* --ttl TIME [OPTION...] KEY...++
 *quorate* *load* [OPTION...] FILE++
 *quorate* *dump* [OPTION...]++
+*quorate* *backup* [*--follow*] [OPTION...] DIR++
+*quorate* *backup list*|*verify* DIR++
+*quorate* *backup prune* *--before* TIME DIR++
+*quorate* *restore* [*--at* TIME] [OPTION...] DIR++
 *quorate* *keys* [OPTION...] [PREFIX]++
 *quorate* *counter add* [OPTION...] KEY [AMOUNT]++
 *quorate* *counter get* [OPTION...] KEY...++
@@ -158,6 +162,35 @@ key's causal context. Colour and progress appear only on terminals.
 	Exit code 3 or 4 means that some records could not be read, or that too few owners answered to list
 	all keys. The readable records were written, and standard error counts the rest. Use *--r one* to
 	export what remains of a cluster that has permanently lost half of its members.
+
+*backup* DIR [*--follow*] [*--interval* TIME] [*--file-size* SIZE]
+	Adds a restore point to the backup in DIR. The first run copies all data, bucket properties and
+	users; later runs copy only changes, and an interrupted run continues where it stopped. With
+	*--follow*, it keeps running and adds a point every *--interval* (1s). A file is finished after
+	*--file-size* (256M) of uncompressed data. Requires an admin of all buckets. The files contain
+	password hashes and API secrets.
+
+*backup list* DIR
+	Lists the restore points. Each has every write that a strict quorum had acknowledged before its
+	_complete to_ time, and none from after its own time.
+
+*backup verify* DIR
+	Reads every file. Exit code 8 means that a file is corrupt or missing, and 1 that there is no
+	restore point.
+
+*backup prune* DIR *--before* TIME
+	Merges the last restore point before TIME into one file, and removes all earlier points. TIME is
+	a time with its zone, such as _2027-01-05T10:00:00Z_, or an age, such as _7d_.
+
+*restore* DIR [*--at* TIME] [*--overwrite*] [*--dry-run*] [*--continue-on-error*]
+	Restores the newest point, or the last one before TIME, into an empty cluster. The files are
+	verified first, and sorted in _TMPDIR_. Users are restored and access control is turned on before
+	the data is loaded; *--user* must then name an admin. *--cluster-key* FILE decrypts the old API
+	keys; without it, encrypted keys are listed and left out.
+
+	*--bucket* NAME, *--prefix* TEXT or *--table* NAME restores one bucket, some of its keys, or one
+	DynamoDB table into a live cluster, and does not touch users. *--to* NAME gives the bucket a new
+	name. Existing keys keep their values unless *--overwrite* is given. No key is deleted.
 
 *keys* [PREFIX] [*--limit* COUNT] [*--after* KEY]
 	Lists the keys of one bucket (*--bucket*) that begin with PREFIX, in byte order. Every member lists
@@ -462,7 +495,7 @@ Options of single commands:
 	*--nodes*, *--shards* (a power of two, default 256), *--replicas* (default 3), *--if-absent*.
 
 *load*
-	*--continue-on-error*, *--window* (records in flight, default 64), *--key*, *--value*, *--header*=yes|no,
+	*--continue-on-error*, *--window* (records in flight; default 64, or 1024 for a large file and an empty bucket), *--key*, *--value*, *--header*=yes|no,
 	*--separator* (see *FILES*), *--if-absent*, *--prefix*, *--dry-run*, *--partial*,
 	*--from-redis*, *--table*.
 

@@ -20,7 +20,7 @@ BEGIN {
     rule("node/turn", "base node/data node/wire node/core node/store")
     rule("node/io", "base net gossip gossip/cli node/data node/wire node/http node/resp node/dynamo " \
          "node/core node/store node/turn node/observe node/report client")
-    rule("client", "base net node/data node/wire node/report node/dynamo") # the last only for `quorate load`
+    rule("client", "base net node/data node/wire node/report node/dynamo gossip") # the last two for load and restore
     rule("client/bench", "base net node/data node/wire client sim/number sim/workload")
     rule("client/demo", "base net client")
     rule("sim/number", "base")
@@ -51,7 +51,7 @@ BEGIN {
     subsystems("node/io", "config loop auth peer membership frontend .", "")
     subsystems("node/resp", ". script", "script/api")
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
-    subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/observe", "")
+    subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
     split("time auth topology types conditional repair observe kv feed admin fetch", with_api, " ")
@@ -84,7 +84,8 @@ BEGIN {
     public("client/cli/data", "")
     public("client/cli/security", "cli_cert cli_exposure cli_user")
     public("client/cli/cluster", "cli_verify")
-    public("client/cli/transfer", "")
+    public("client/cli/transfer", "cli_committed cli_load cli_order cli_restore cli_sorter")
+    public("client/cli/backup", "cli_backup")
     public("client/cli/observe", "cli_observe")
 }
 

@@ -1,0 +1,368 @@
+// SPDX-License-Identifier: Apache-2.0
+// quorate restore: checks the target and the whole restore point, restores the users, and then
+// supplies the records to load in the order of the target's data files.
+#include "base/json_tree.h"
+#include "base/text.h"
+#include "client/cli/backup/backup_state.h"
+#include "client/cli/backup/backup_users.h"
+#include "client/cli/backup/cli_backup.h"
+#include "client/cli/transfer/cli_load.h"
+#include "client/cli/transfer/cli_order.h"
+#include "client/cli/transfer/cli_restore.h"
+#include "client/lib/api.h"
+#include "client/quorate_access.h"
+#include "node/data/topology.h"
+#include "node/dynamo/dynamo.h"
+
+#include <inttypes.h>
+
+enum { COUNT_POLLS = 100, COUNT_POLL_MS = 100 };
+enum { RELEASE_MIN = 3 }; // 0.3, which accepts an exact expiry time
+
+static struct restore_options {
+    uint64_t at_ms; // 0: the newest point
+    const char *bucket, *prefix, *to, *table;
+    bool overwrite, dry_run, go_on;
+    struct keyring keyring;
+} options;
+
+#define AT(field) OPTION_AT(struct restore_options, field)
+
+static const struct option_row rows[] = {
+    {"at", "TIME", "Restore nothing written after this time, or this long ago, such as 10m",
+     backup_time_read, AT(at_ms)},
+    {"bucket", "NAME", "Restore only this bucket", option_text, AT(bucket), .letter = 'b'},
+    {"prefix", "TEXT", "Restore only the keys of one bucket that begin with TEXT", option_text,
+     AT(prefix)},
+    {"to", "NAME", "Restore the keys of one bucket into this bucket", option_text, AT(to)},
+    {"table", "NAME", "Restore only this DynamoDB table, with its indexes", option_text, AT(table)},
+    {"overwrite", NULL, "Replace the values of keys that exist", option_on, AT(overwrite)},
+    {"dry-run", NULL, "Write nothing; list the keys that would be created or replaced", option_on,
+     AT(dry_run)},
+    {"continue-on-error", NULL, "Count failed records and continue", option_on, AT(go_on)},
+    {"cluster-key", "FILE", "The cluster-key of the old cluster, which decrypts its API keys",
+     backup_keyring_read, AT(keyring)},
+    {0},
+};
+
+const struct option_table restore_table = {.rows = rows, .into = &options};
+
+struct restoration {
+    struct cli *cli;
+    struct quorate_client *client;
+    struct backup_set set;
+    struct backup_label label;
+    struct backup_state state;
+    struct backup_users users;
+    struct load_supply supply;
+    struct slice first; // the first line, which was taken before the load
+    uint64_t table_id;
+};
+
+static bool is_full(void)
+{
+    return !options.bucket && !options.table;
+}
+
+// ---- selecting records --------------------------------------------------------------------------
+
+static bool is_table_named(const struct record *record)
+{
+    struct slice group, name;
+
+    return group_decode(slice_of_bytes(record_key(record).key), &group, &name) == 0 &&
+           slice_is(name, options.table);
+}
+
+// The items of a table are recognised by its id, which only the sorted description gives.
+static bool is_selected(const struct record *record)
+{
+    struct slice bucket = slice_of_bytes(record_key(record).bucket);
+    struct slice key = slice_of_bytes(record_key(record).key);
+    struct slice prefix = slice_of_text(options.prefix ? options.prefix : "");
+
+    if (options.table)
+        return restore_is_description(record) ? is_table_named(record)
+                                              : restore_is_of_table(record);
+    if (slice_is(bucket, BUCKET_PROPERTIES)) // they were deleted
+        return !prefix.size && slice_is(key, options.bucket);
+    if (!slice_is(bucket, options.bucket))
+        return false;
+    return !prefix.size || (!record->has_rules && key.size >= prefix.size &&
+                            slice_equal(slice_of(key.data, prefix.size), prefix));
+}
+
+static enum source_step record_take(void *data, struct source *source)
+{
+    struct restoration *restoration = data;
+    const struct sorter *sorter = &restoration->state.sorter;
+    struct record *record = &source->record;
+    struct slice line = restoration->first;
+
+    restoration->first = (struct slice){0};
+    for (; line.size || backup_state_take(&restoration->state, &line); line.size = 0) {
+        source->done = sorter->taken;
+        source->total = sorter->count;
+        if (record_read_json(line, record, source->why))
+            return SOURCE_WRONG;
+        if (options.to)
+            record_rename(record, slice_of_text(options.to));
+        if (!options.table || restore_is_description(record) ||
+            restore_table_of(record) == restoration->table_id)
+            return SOURCE_RECORD;
+    }
+    if (!sorter->error)
+        return SOURCE_ENDED;
+    sorter_explain(sorter, source->why, sizeof source->why);
+    source->input.err = ERR_IO;
+    return SOURCE_WRONG;
+}
+
+// ---- checks -------------------------------------------------------------------------------------
+
+static const char *bucket_refusal(const char *text)
+{
+    struct slice name = slice_of_text(text);
+
+    if (!name.size || name.size > BUCKET_SIZE_MAX)
+        return "a bucket name has 1 to 255 bytes";
+    if (text[0] != BUCKET_SYSTEM_PREFIX || bucket_is_redis(name))
+        return NULL;
+    return bucket_is_typed(name) ? "this bucket belongs to a DynamoDB table: use --table"
+                                 : "bucket names that begin with '$' are reserved";
+}
+
+static const char *options_refusal(void)
+{
+    const char *refusal;
+
+    if (options.table && (options.bucket || options.prefix || options.to))
+        return "--table cannot be combined with --bucket, --prefix or --to";
+    if (!options.bucket && (options.prefix || options.to))
+        options.bucket = "default";
+    if (options.keyring.count && !is_full())
+        return "--cluster-key applies only to a full restore; other restores do not touch users";
+    refusal = options.bucket ? bucket_refusal(options.bucket) : NULL;
+    if (refusal || !options.to)
+        return refusal;
+    if (bucket_is_redis(slice_of_text(options.to)) !=
+        bucket_is_redis(slice_of_text(options.bucket)))
+        return "either both or neither of --bucket and --to must be named $redis.NAME";
+    return bucket_refusal(options.to);
+}
+
+static int point_find(struct restoration *restoration, size_t *out)
+{
+    const char *directory = restoration->cli->arguments[0];
+    const struct backup_label *label = &restoration->label;
+    int code = backup_set_open(&restoration->set, directory, NULL);
+
+    if (!code)
+        code = backup_set_find(&restoration->set, options.at_ms ? options.at_ms : UINT64_MAX, out,
+                               &restoration->label);
+    if (code)
+        return code;
+    if (*out == SIZE_MAX) {
+        complain("%s: there is no restore point%s%s; see quorate backup list", directory,
+                 options.at_ms ? " at or before " : "",
+                 options.at_ms ? backup_time_of(options.at_ms).text : "");
+        return err_exit(ERR_NOT_FOUND);
+    }
+    complain("restore: point %" PRIu64 " has every write acknowledged before %s, and none from "
+             "after %s",
+             label->number, backup_time_of(label->from_ms).text,
+             backup_time_of(label->until_ms).text);
+    if (!label->is_atomic && !options.bucket)
+        complain("restore: DynamoDB tables were changing at this point, so a transaction between "
+                 "these times may be restored in part; quorate backup list shows other points");
+    return 0;
+}
+
+// The user may exist only in the backup, so a full restore first tries without a login.
+static int target_open(struct restoration *restoration)
+{
+    struct cli *cli = restoration->cli;
+    struct quorate_result *result;
+    int code;
+
+    if (is_full() && cli->user) {
+        restoration->users.login = cli->user;
+        cli->user = NULL;
+        restoration->client = cli_open(cli);
+        if (quorate_access_show(restoration->client, &result) || result->access->on)
+            cli->user = restoration->users.login;
+        quorate_result_free(result);
+        quorate_close(restoration->client);
+    }
+    restoration->users.client = restoration->client = cli_open(cli);
+    code = quorate_topology(restoration->client, &result) ? complain_result(result) : 0;
+    quorate_result_free(result);
+    if (code)
+        return code;
+    if (!client_topology(restoration->client)) {
+        complain("restore: %s: run quorate cluster init first", err_text(ERR_NO_CLUSTER));
+        return err_exit(ERR_NO_CLUSTER);
+    }
+    restoration->state.seed = client_topology(restoration->client)->seed;
+    if (quorate_status(restoration->client, NULL, 0, &result)) {
+        code = complain_result(result);
+    } else if (result->status->oldest_release < RELEASE_MIN) {
+        complain("restore: every member must run release 0.3 or later, and must have been up");
+        code = err_exit(ERR_PRECONDITION);
+    }
+    quorate_result_free(result);
+    return code;
+}
+
+// If the count is only an estimate, each key is written on the condition that it is absent.
+static int emptiness_check(struct restoration *restoration)
+{
+    struct ask ask = ask_of(METHOD_SIZES, 0);
+    struct quorate_result *result = NULL;
+    const struct reply *reply = NULL;
+    uint64_t keys = 0;
+    int code = 0;
+
+    for (int i = 0; !code && i < COUNT_POLLS && (!reply || (reply->is_estimate && !keys)); i++) {
+        quorate_result_free(result);
+        cli_pause(i ? COUNT_POLL_MS : 0);
+        ask.request.start = i == 0;
+        code = ask_wait(restoration->client, ask, &result) ? complain_result(result) : 0;
+        reply = &((const struct result_box *)result)->keys;
+        for (uint32_t at = 0; !code && at < reply->size_count; at++)
+            keys +=
+                slice_is(reply->sizes[at].bucket, BUCKET_PROPERTIES) ? 0 : reply->sizes[at].keys;
+    }
+    restoration->supply.is_new = !code && !keys && !reply->is_estimate;
+    restoration->supply.has_no_ttl = restoration->supply.is_new && reply->size_count == 0;
+    quorate_result_free(result);
+    if (code || !keys || options.overwrite)
+        return code;
+    complain("restore: the cluster is not empty. Use --bucket or --table to restore a part, or "
+             "--overwrite to replace existing values or to continue an interrupted restore");
+    return err_exit(ERR_PRECONDITION);
+}
+
+// The items in the backup would be invisible in a table that was created again.
+static int table_check(struct restoration *restoration, const struct record *description)
+{
+    struct ask ask = ask_get_latest(NULL, record_key(description), NULL);
+    struct quorate_result *result;
+    int code = ask_wait(restoration->client, ask, &result) ? complain_result(result) : 0;
+
+    restoration->table_id = restore_id_of(record_value(description, description->count - 1));
+    for (size_t i = 0; !code && i < result->value_count; i++) {
+        if (restore_id_of(result->values[i].value) == restoration->table_id)
+            continue;
+        complain("restore: another table named %s has been created since; delete it first",
+                 options.table);
+        code = err_exit(ERR_PRECONDITION);
+    }
+    quorate_result_free(result);
+    return code;
+}
+
+// Takes the first line, so that a selection without keys is refused.
+static int selection_check(struct restoration *restoration)
+{
+    struct backup_state *state = &restoration->state;
+    const struct record *record = &state->line.record;
+    bool has_line = backup_state_take(state, &restoration->first) &&
+                    backup_line_read(restoration->first, &state->line);
+    char why[400];
+
+    if (state->sorter.error) {
+        sorter_explain(&state->sorter, why, sizeof why);
+        complain("%s", why);
+        return err_exit(ERR_IO);
+    }
+    if (!has_line)
+        restoration->first = (struct slice){0};
+    if (has_line && options.table && restore_is_description(record))
+        return table_check(restoration, record);
+    if (is_full() || (has_line && !options.table))
+        return 0;
+    complain("restore: this point has no %s %s%s%s; --at selects an earlier one",
+             options.table ? "table" : "keys in bucket",
+             options.table ? options.table : options.bucket, options.prefix ? " with prefix " : "",
+             options.prefix ? options.prefix : "");
+    return err_exit(ERR_NOT_FOUND);
+}
+
+// The cluster is checked both before the long read of the files, to fail early, and after it.
+static int restoration_check(struct restoration *restoration)
+{
+    size_t index = 0;
+    int code = point_find(restoration, &index);
+
+    if (!code)
+        code = target_open(restoration);
+    if (!code && is_full())
+        code = emptiness_check(restoration);
+    if (!code && is_full())
+        code = backup_users_check(&restoration->users, buffer_slice(&restoration->label.users));
+    if (!code)
+        code = backup_state_read(&restoration->state, &restoration->set, index);
+    if (!code)
+        code = selection_check(restoration);
+    if (!code && is_full() && restoration->supply.is_new)
+        code = emptiness_check(restoration);
+    if (!code && options.to && strcmp(options.to, options.bucket) != 0)
+        restoration->supply.is_new =
+            order_finds_empty(restoration->client, slice_of_text(options.to));
+    return code;
+}
+
+// ---- restoring ----------------------------------------------------------------------------------
+
+static int restoration_run(struct restoration *restoration)
+{
+    struct backup_users *users = &restoration->users;
+    struct cli *cli = restoration->cli;
+    bool restores_users = is_full() && !options.dry_run;
+    int code = restores_users ? backup_users_restore(users) : 0;
+
+    if (restores_users && users->saved.is_on && users->login)
+        cli->user = users->login;
+    quorate_close(restoration->client);
+    restoration->client = NULL;
+    cli->set = options.overwrite ? 0 : CLI_IF_ABSENT;
+    cli->dry_run = options.dry_run;
+    cli->go_on = options.go_on;
+    if (!code)
+        code = load_supplied(cli, &restoration->supply);
+    if (code && !options.dry_run)
+        complain("restore: the restore is incomplete; fix the cause and repeat it%s",
+                 is_full() && !options.overwrite ? " with --overwrite" : "");
+    if (code || !restores_users || users->saved.seals <= users->target.seals)
+        return code;
+    restoration->client = cli_open(cli);
+    return backup_users_seal(users, restoration->client);
+}
+
+int command_restore(struct cli *cli)
+{
+    const char *refusal = options_refusal();
+    struct restoration restoration = {
+        .cli = cli,
+        .state = {.selects = is_full() ? NULL : is_selected,
+                  .renamed = options.to,
+                  .shows_progress = cli->output.error_terminal},
+        .users = {.cli = cli, .keyring = options.keyring},
+        .supply = {.name = cli->arguments[0], .take = record_take, .data = &restoration}};
+    int code = refusal ? err_exit(ERR_INVALID) : restoration_check(&restoration);
+
+    if (refusal)
+        complain("restore: %s", refusal);
+    else if (code)
+        complain("restore: nothing was written");
+    else
+        code = restoration_run(&restoration);
+    quorate_close(restoration.client);
+    backup_users_done(&restoration.users);
+    backup_state_done(&restoration.state);
+    backup_label_done(&restoration.label);
+    backup_set_close(&restoration.set);
+    keyring_done(&options.keyring);
+    return code;
+}
