@@ -77,6 +77,12 @@ struct quorate_status {
     uint32_t starting;       /* 1 after a restart, until the other members have answered */
     uint64_t replica_reads;  /* reads of this node's replicas for gets, whoever coordinates */
     uint64_t replica_writes; /* puts and deletes applied to them; repairs do not count */
+    /* The change feed. Releases 0.1 and 0.2 report 0. */
+    uint64_t feed_bytes;   /* size of the change log */
+    uint32_t feed_waiting; /* requests in flight that may wait for events */
+    uint64_t feed_events;  /* sent to consumers since the node started */
+    uint64_t feed_gaps;    /* requests that failed with QUORATE_GAP */
+    uint64_t feed_resyncs; /* shards sent again after a gap */
 };
 
 #endif

@@ -27,7 +27,8 @@ sends each request to an owner of the key. There are two kinds of client:
 	*quorate_status*(), *quorate_ping*(), *quorate_cluster_init*(), *quorate_replicas*(),
 	*quorate_held*(), *quorate_compact*(). Each returns a result that the
 	caller frees with *quorate_result_free*(). *quorate_keys.h* has *quorate_keys*(),
-	which lists the keys of a bucket. *quorate_types.h*, which *quorate.h* includes,
+	which lists the keys of a bucket. *quorate_changes.h* has *quorate_changes*(),
+	which reads the change feed. *quorate_types.h*, which *quorate.h* includes,
 	has counters, sets and
 	hashes: *quorate_counter_add*(), *quorate_set_add*(), *quorate_hash_put*() and
 	others. *quorate_plan.h* has the topology changes:

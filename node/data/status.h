@@ -75,7 +75,12 @@
     X(oldest_release, U32, "", NONE, "oldest release that a member may run: N for 0.N")            \
     X(replica_reads, TOTAL, "", NONE, "reads of this node's replicas for gets")                    \
     X(replica_writes, TOTAL, "", NONE, "puts and deletes applied to this node's replicas")         \
-    X(round_trips, TEXT, "", NONE, "a line for each linked member: its id, a space, microseconds")
+    X(round_trips, TEXT, "", NONE, "a line for each linked member: its id, a space, microseconds") \
+    X(feed_bytes, U64, "bytes", NONE, "of the change log, on disk and in memory")                  \
+    X(feed_waiting, U32, "", NONE, "feed requests in flight that may wait for events")             \
+    X(feed_events, TOTAL, "", NONE, "events sent to feed consumers")                               \
+    X(feed_gaps, TOTAL, "", NONE, "feed requests that failed with GAP")                            \
+    X(feed_resyncs, TOTAL, "", NONE, "shards sent again to a feed after a gap")
 
 enum { STATUS_PING = 6 };
 

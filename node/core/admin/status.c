@@ -57,6 +57,7 @@ static void status_store(struct node *node, struct status *status)
     status->unknown = totals.unknown;
     status->dots = totals.dots;
     status->dots_max = totals.dots_max;
+    status->feed_bytes = totals.feed_bytes;
     status->refusal = totals.refusal;
 }
 
@@ -123,6 +124,10 @@ void status_request(struct node *node, const struct origin *origin, const struct
     status->requests_refused = node->counts.refused;
     status->repairs = node->counts.repairs;
     status->hedges = node->counts.hedges;
+    status->feed_waiting = node->counts.feed_waiting;
+    status->feed_events = node->counts.feed_events;
+    status->feed_gaps = node->counts.feed_gaps;
+    status->feed_resyncs = node->counts.feed_resyncs;
     status->rebuilt = node->counts.rebuilt;
     status->get_p50_us = histogram_quantile(&node->get_us, 5000);
     status->get_p99_us = histogram_quantile(&node->get_us, 9900);
