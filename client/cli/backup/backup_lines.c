@@ -150,16 +150,24 @@ static int transaction_write(struct writing *writing, struct slice stored)
     return err;
 }
 
+// Other internal buckets, such as that of the staged plan, belong to the old cluster.
+static bool is_saved(struct slice bucket)
+{
+    return bucket.data[0] != BUCKET_SYSTEM_PREFIX || bucket_is_typed(bucket) ||
+           slice_is(bucket, BUCKET_PROPERTIES);
+}
+
 static int change_write(struct writing *writing, const struct quorate_item *item)
 {
+    struct slice bucket = slice_of_bytes(item->key.bucket);
     int err = 0;
 
-    if (slice_is(slice_of_bytes(item->key.bucket), TRANSACT_BUCKET)) {
+    if (slice_is(bucket, TRANSACT_BUCKET)) {
         for (size_t i = 0; !err && i < item->value_count; i++)
             err = transaction_write(writing, slice_of_bytes(item->values[i].value));
     } else if (committed_is_needed(item)) {
         err = committed_write(writing, item->key);
-    } else {
+    } else if (bucket.size && is_saved(bucket)) {
         item_write(writing, *item);
     }
     return err;
