@@ -232,6 +232,7 @@ struct quorate_topology {
     size_t member_count;
     uint32_t shared_hosts;               /* cluster_init: shards with two replicas on one host */
     const struct quorate_record *record; /* see quorate_plan.h; NULL: no cluster */
+    const char *const *member_regions;   /* by index into members, as configured; "": none */
 };
 
 #include "quorate_status.h"
@@ -354,14 +355,15 @@ int quorate_result_value(const struct quorate_result *result, struct quorate_byt
 
 /* ---- options --------------------------------------------------------------------------------- */
 
-/* A consistency level is a number of replicas from 1 to 7, or one of these constants. A level above
-   the replication factor fails with QUORATE_INVALID. */
+/* A consistency level: one of these, or a number up to the replication factor (else INVALID). */
 enum {
     QUORATE_LEVEL_DEFAULT = 0, /* the bucket's; else quorum for r and w, none for pr and pw */
     QUORATE_LEVEL_ONE = -2,
     QUORATE_LEVEL_QUORUM = -3, /* more than half */
     QUORATE_LEVEL_ALL = -4,
-    QUORATE_LEVEL_NONE = -5 /* zero replicas: overrides the bucket's pr or pw */
+    QUORATE_LEVEL_NONE = -5,  /* zero replicas: overrides the bucket's pr or pw */
+    QUORATE_LEVEL_LOCAL = -6, /* r, w: more than half in one region; see quorate_location.h */
+    QUORATE_LEVEL_EACH = -7   /* w: more than half in every region */
 };
 
 struct quorate_client_options {
@@ -518,8 +520,7 @@ int quorate_defaults_show(struct quorate_client *client, struct quorate_result *
 int quorate_defaults_set(struct quorate_client *client, unsigned set,
                          const struct quorate_bucket *properties, struct quorate_result **out);
 
-/* Creates a cluster from the nodes in the gossip pool. A second call fails with
-   QUORATE_CLUSTER_EXISTS. */
+/* Creates a cluster from the gossip pool. A second call fails with QUORATE_CLUSTER_EXISTS. */
 int quorate_cluster_init(struct quorate_client *client,
                          const struct quorate_cluster_options *options,
                          struct quorate_result **out);

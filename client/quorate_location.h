@@ -18,6 +18,12 @@ extern "C" {
    Returns QUORATE_INVALID if the name is longer than a zone's name can be. */
 int quorate_use_zone(struct quorate_client *client, const char *zone);
 
+/* Names the client's region (NULL or "": none). The default is the environment variable
+   QUORATE_REGION. Requests for keys then go only to nodes of that region, which is what makes reads
+   at QUORATE_LEVEL_LOCAL see the client's own writes. It has no effect with no_routing, or in a
+   cluster without regions. Returns QUORATE_INVALID if no region can have this name. */
+int quorate_use_region(struct quorate_client *client, const char *region);
+
 #ifdef __cplusplus
 }
 #endif

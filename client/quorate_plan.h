@@ -24,6 +24,7 @@ extern "C" {
 #endif
 
 struct quorate_client;
+struct quorate_cluster_options;
 struct quorate_result;
 
 /* A member of the cluster and its share of the replicas. */
@@ -57,6 +58,13 @@ struct quorate_row {
     bool ready; /* the new replica is complete, or the old one is no longer needed */
 };
 
+/* The replicas of each shard in one region. */
+struct quorate_region {
+    const char *name;
+    uint32_t copies;       /* now */
+    uint32_t copies_after; /* after rebalancing */
+};
+
 /* The topology: the owners of each shard, and the pending moves. */
 struct quorate_record {
     uint64_t epoch;
@@ -70,6 +78,11 @@ struct quorate_record {
     uint32_t copies; /* the target replication factor; equals `replicas` once reached */
     /* Per shard, the next replica to add or remove; NULL: none is planned. */
     const struct quorate_row *rows;
+    /* The regions that have replicas or are to get some, home first; none in a cluster without
+       regions. If some gain and others lose replicas, `copies` is the goal of the present stage. */
+    const struct quorate_region *regions;
+    size_t region_count;
+    const char *const *member_regions; /* by index into members; "": none */
 };
 
 /* The `plan` field of the results of the calls below. */
@@ -81,12 +94,18 @@ struct quorate_plan {
     uint32_t shared_hosts; /* shards that would have two replicas on one host */
 };
 
+/* Like quorate_cluster_init, with a replica count for each region, such as "eu=3,us=3,ap=1", in
+   place of options->replicas. The first region is home: conditional writes are led there. */
+int quorate_cluster_init_regions(struct quorate_client *client,
+                                 const struct quorate_cluster_options *options, const char *counts,
+                                 struct quorate_result **out);
+
 /* Gets the staged steps and the topology that they would produce. */
 int quorate_plan_show(struct quorate_client *client, struct quorate_result **out);
 
 /* Stages a step: "join n4", "leave n2", "replace n3 n7", "remove n3 --dead", "weight n1 200",
-   "label n1 --zone b --host h2", "copies 3", "double" or "fold". An impossible step fails with
-   QUORATE_INVALID and is not staged. */
+   "label n1 --zone b --host h2", "copies 3", "copies eu=3,us=3,ap=1", "double" or "fold". An
+   impossible step fails with QUORATE_INVALID and is not staged. */
 int quorate_plan_add(struct quorate_client *client, const char *step, struct quorate_result **out);
 
 /* Commits the staged steps as the next topology, which a majority of the members must accept. A

@@ -83,6 +83,9 @@ struct quorate_status {
     uint64_t feed_events;  /* sent to consumers since the node started */
     uint64_t feed_gaps;    /* requests that failed with QUORATE_GAP */
     uint64_t feed_resyncs; /* shards sent again after a gap */
+    /* A line for each other region: its name, a space, the number of this node's writes that no
+       replica there is known to have. */
+    const char *region_lags;
 };
 
 #endif

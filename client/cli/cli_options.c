@@ -5,9 +5,11 @@
 #include "client/cli/cli_password.h"
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
+#include "client/quorate_location.h"
 #include "client/quorate_tls.h"
 #include "net/secret.h"
 #include "node/data/message.h"
+#include "node/data/region.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +24,7 @@ static int read_level(const struct option_row *row, void *at, const char *text, 
     int level;
 
     if (level_read(slice_of_text(text), &level) || (level == 0 && row->min > 0))
-        return option_refuse(why, "give a number from %d to %d, or one, quorum or all",
+        return option_refuse(why, "give a number from %d to %d, or one, quorum, all, local or each",
                              (int)row->min, REPLICAS_MAX);
     *(int *)at = level == 0 ? QUORATE_LEVEL_NONE : level;
     return 0;
@@ -35,7 +37,30 @@ static int read_levels(const struct option_row *row, void *into, const char *tex
     int err = read_level(row, &cli->properties.r, text, why);
 
     cli->properties.w = cli->properties.r;
+    if (cli->properties.r == QUORATE_LEVEL_EACH) // the reads that see such writes
+        cli->properties.r = QUORATE_LEVEL_LOCAL;
     return err;
+}
+
+static int read_replicas(const struct option_row *row, void *into, const char *text,
+                         struct buffer *why)
+{
+    const struct option_row number = {.size = sizeof(uint32_t), .min = row->min, .max = row->max};
+    struct cli *cli = into;
+    struct regions regions;
+    const char *wrong = regions_read(slice_of_text(text), &regions);
+
+    cli->region_counts = strchr(text, '=') ? text : NULL;
+    if (!cli->region_counts)
+        return option_number(&number, &cli->cluster.replicas, text, why);
+    return wrong ? option_refuse(why, "%s", wrong) : 0;
+}
+
+static int read_region(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    if (!region_name_valid(slice_of_text(text)))
+        return option_refuse(why, REGION_NAME_RULE);
+    return option_text(row, at, text, why);
 }
 
 // Most who give a number alone mean seconds: they are told what it is, and how to write those.
@@ -172,8 +197,9 @@ static const struct option_row rows[] = {
      .mark = QUORATE_BUCKET_PR, .commands = READS | BUCKET},
     {"pw", "LEVEL", "How many of the --w replicas must be owners", read_level, AT(properties.pw),
      .mark = QUORATE_BUCKET_PW, .commands = WRITES | BUCKET | OPTIONS_EXPIRE | OPTIONS_FIELD_WRITE},
-    {"consistency", "LEVEL", "Set both --r and --w. LEVEL: a number, one, quorum or all",
-     .read = read_levels, .min = 1, .letter = 'c', .mark = QUORATE_BUCKET_R | QUORATE_BUCKET_W,
+    {"consistency", "LEVEL",
+     "Set both --r and --w. LEVEL: a number, one, quorum, all, local or each", .read = read_levels,
+     .min = 1, .letter = 'c', .mark = QUORATE_BUCKET_R | QUORATE_BUCKET_W,
      .commands = READS | WRITES | BUCKET | OPTIONS_EXPIRE},
     {"strict", NULL, "Strict quorum: use owners only, no fallback nodes", option_on,
      AT(properties.strict), .commands = READS | WRITES | OPTIONS_EXPIRE | OPTIONS_FIELD_WRITE},
@@ -222,8 +248,8 @@ static const struct option_row rows[] = {
      NULL, 1, MEMBERS_MAX, .commands = OPTIONS_CLUSTER},
     {"shards", "COUNT", "Number of shards, a power of two (256)", option_number, AT(cluster.shards),
      NULL, 1, SHARDS_MAX, .commands = OPTIONS_CLUSTER},
-    {"replicas", "COUNT", "Replication factor (3)", option_number, AT(cluster.replicas), NULL, 1,
-     REPLICAS_MAX, .commands = OPTIONS_CLUSTER},
+    {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
+     .read = read_replicas, .min = 1, .max = REPLICAS_MAX, .commands = OPTIONS_CLUSTER},
     {"admin", "NAME", "Create this user with full permissions, for when access control is on",
      option_text, AT(admin), .commands = OPTIONS_CLUSTER, .later = true},
     {"dead", NULL, "remove: the node is permanently lost, with any writes that only it has",
@@ -289,6 +315,10 @@ static const struct option_row rows[] = {
      AT(tls_files.certificate), .commands = ASKS, .later = true},
     {"tls-key", "FILE", "Private key, if it is not in the certificate file (QUORATE_TLS_KEY)",
      option_text, AT(tls_files.key), .commands = ASKS, .later = true},
+    {"region", "NAME", "label: the node's region", read_region, AT(region),
+     .commands = OPTIONS_PLAN, .later = true},
+    {"region", "NAME", "Send requests for keys only to nodes of this region (QUORATE_REGION)",
+     read_region, AT(region), .commands = ASKS & ~OPTIONS_PLAN, .later = true},
     {"user", "NAME", "Log in as this user (QUORATE_USER)", option_text, AT(user), .commands = ASKS,
      .later = true},
     {"password-file", "FILE",
@@ -501,6 +531,8 @@ struct quorate_client *cli_open(struct cli *cli)
     if (err)
         open_failed(cli, err);
     client_pin(client, &cli->pinned);
+    if (cli->region)
+        (void)quorate_use_region(client, cli->region);
     use_tls(cli, client);
     use_login(cli, client);
     return client;
@@ -516,6 +548,8 @@ struct quorate_client *cli_attach(struct cli *cli, struct uv_loop_s *loop)
     if (err)
         open_failed(cli, err);
     client_pin(client, &cli->pinned);
+    if (cli->region)
+        (void)quorate_use_region(client, cli->region);
     use_tls(cli, client);
     use_login(cli, client);
     return client;

@@ -28,6 +28,7 @@ struct cli {
     const char *user;          // NULL: nobody logs in
     const char *password_file; // NULL: not given
     struct buffer password;    // once it has been read
+    const char *region;        // NULL: not given
     // requests for keys
     struct quorate_get_options get;
     struct quorate_put_options put;
@@ -43,7 +44,8 @@ struct cli {
     struct quorate_bucket properties;
     // cluster init
     struct quorate_cluster_options cluster;
-    const char *admin; // NULL: not given
+    const char *region_counts; // NULL: --replicas is a number
+    const char *admin;         // NULL: not given
     // cluster plan, cluster status
     bool dead;
     bool wait;

@@ -81,11 +81,11 @@ const char *rules_level(char out[16], int level, const char *otherwise)
     case QUORATE_LEVEL_DEFAULT:
         return otherwise;
     case QUORATE_LEVEL_ONE:
-        return "one";
     case QUORATE_LEVEL_QUORUM:
-        return "quorum";
     case QUORATE_LEVEL_ALL:
-        return "all";
+    case QUORATE_LEVEL_LOCAL:
+    case QUORATE_LEVEL_EACH:
+        return level_name(level);
     case QUORATE_LEVEL_NONE:
         return "0";
     default:

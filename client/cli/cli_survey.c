@@ -29,6 +29,8 @@ static void row_answered(void *data, const struct quorate_result *result)
         arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.waits_for);
     row->status.links_why =
         arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.links_why);
+    row->status.region_lags =
+        arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.region_lags);
     row->status.round_trips =
         arena_text(&row->survey->arena, "%s", row->err ? "" : row->status.round_trips);
     if (--row->survey->waiting == 0)
@@ -53,19 +55,20 @@ static const struct quorate_share *share_find(const struct quorate_record *recor
 }
 
 // Gossip reports what a node was started with; replicas are placed by the record.
-static void row_take_share(struct row *row, const struct quorate_share *share)
+static void row_take_share(struct row *row, const struct quorate_share *share, const char *region)
 {
     struct quorate_member *member = &row->member;
     struct labels configured = {member->id,   member->name,   member->zone,
-                                member->host, member->weight, NULL};
+                                member->host, member->weight, row->region};
     struct labels recorded = {share->id,   share->name,   share->zone,
-                              share->host, share->weight, NULL};
+                              share->host, share->weight, region};
     struct buffer text = {0};
 
     if (strcmp(share->role, "member") == 0 && labels_explain(&configured, &recorded, &text))
         row->not_in_effect =
             arena_text(&row->survey->arena, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);
+    row->region = region;
     member->zone = share->zone;
     member->host = share->host;
     member->weight = share->weight;
@@ -89,6 +92,7 @@ static void record_keep(struct survey *survey, const struct quorate_record *from
 {
     size_t places = from ? (size_t)from->shards * from->replicas : 0;
     struct quorate_share *members;
+    struct quorate_region *regions;
     uint16_t *owners;
 
     if (!from)
@@ -96,6 +100,11 @@ static void record_keep(struct survey *survey, const struct quorate_record *from
     members = arena_new(&survey->arena, from->member_count * sizeof *members);
     for (size_t i = 0; i < from->member_count; i++)
         members[i].id = from->members[i].id;
+    regions = arena_new(&survey->arena, from->region_count * sizeof *regions);
+    for (size_t i = 0; i < from->region_count; i++) {
+        regions[i] = from->regions[i];
+        regions[i].name = arena_text(&survey->arena, "%s", regions[i].name);
+    }
     owners = arena_new(&survey->arena, places * sizeof *owners);
     (void)memcpy(owners, from->owners, places * sizeof *owners);
     survey->record = (struct quorate_record){.epoch = from->epoch,
@@ -104,7 +113,9 @@ static void record_keep(struct survey *survey, const struct quorate_record *from
                                              .copies = from->copies,
                                              .members = members,
                                              .member_count = from->member_count,
-                                             .owners = owners};
+                                             .owners = owners,
+                                             .regions = regions,
+                                             .region_count = from->region_count};
 }
 
 static void rows_fill(struct survey *survey, const struct quorate_topology *topology)
@@ -117,8 +128,11 @@ static void rows_fill(struct survey *survey, const struct quorate_topology *topo
         row->survey = survey;
         row->member = topology->members[i];
         row->not_in_effect = "";
+        row->region = topology->member_regions[i];
         if (share)
-            row_take_share(row, share);
+            row_take_share(row, share,
+                           topology->record->member_regions[share - topology->record->members]);
+        row->region = arena_text(&survey->arena, "%s", row->region);
         row->member.name = arena_text(&survey->arena, "%s", row->member.name);
         row->member.zone = arena_text(&survey->arena, "%s", row->member.zone);
         row->member.host = arena_text(&survey->arena, "%s", row->member.host);
@@ -130,8 +144,9 @@ static void rows_fill(struct survey *survey, const struct quorate_topology *topo
 static int row_order(const void *a, const void *b)
 {
     const struct row *left = a, *right = b;
+    int order = strcmp(left->region, right->region);
 
-    return strverscmp(left->member.name, right->member.name);
+    return order ? order : strverscmp(left->member.name, right->member.name);
 }
 
 // The rows are sorted, so a node's first process precedes its others.

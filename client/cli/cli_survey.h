@@ -15,6 +15,7 @@ struct row {
     struct quorate_member member; // zone, host and weight: those in effect
     const char *not_in_effect;    // the member's settings that differ from them; "": none
     const struct row *first;      // the first process of its node, which may be this row
+    const char *region;           // in effect; "": none
     struct reach reach;
     struct quorate_status status;
     int err;      // 0, or why it did not say
@@ -29,9 +30,9 @@ struct survey {
     int err;        // of the last
     int code;
     struct quorate_topology topology; // without members and record
-    struct quorate_record record;     // owners and the members' ids alone; no cluster yet: zero
+    struct quorate_record record;     // owners, regions and the members' ids; no cluster yet: zero
     size_t moving;                    // copies_moving
-    struct row *rows;                 // topology.member_count, by name
+    struct row *rows;                 // topology.member_count, by region and name
     struct arena arena; // the texts of rows: a result's are gone when its callback returns
     uint32_t waiting;
 };

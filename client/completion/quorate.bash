@@ -4,7 +4,7 @@
 
 _quorate() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
-    local common='-e --endpoint -f --format --timeout --tls --tls-ca --tls-cert --tls-key --user --password-file --no-color --help'
+    local common='-e --endpoint -f --format --timeout --tls --tls-ca --tls-cert --tls-key --user --region --password-file --no-color --help'
     local read='--r --pr -c --strict --bucket --explain'
     local write='--w --pw -c --strict --bucket --context --blind --explain'
     local bench='a b c d f read write mixed= --workload --keys --distribution --theta --hot-operations
@@ -35,7 +35,7 @@ _quorate() {
         esac
         ;;
     --r | --w | --pr | --pw | -c | --consistency)
-        words='one quorum all 1 2 3'
+        words='one quorum all local each 1 2 3'
         ;;
     --blind)
         words='siblings overwrite'
@@ -81,7 +81,7 @@ _quorate() {
     -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | \
         --replicas | --window | --shard | --wait | --keys | --theta | --hot-operations | --hot-keys | \
         --value-size | --seed | --connections | --depth | --threads | --rate | --warm-up | \
-        --at | --before | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --zone | --host | --limit | --after | --separator)
+        --at | --before | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --region | --zone | --host | --limit | --after | --separator)
         return
         ;;
     *)

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/operation.h"
+#include "client/lib/region.h"
 #include "client/lib/types.h"
 #include "client/quorate_plan.h"
 #include "client/quorate_tls.h"
@@ -26,9 +27,10 @@ static bool refresh_is_due(const struct quorate_client *client)
 {
     uint64_t age_ms = turn_now_ms() - client->refreshed_ms;
 
-    if (client->options.no_routing || client->refresh || client->requests < 2)
+    if (client->options.no_routing || client->refresh ||
+        (client->requests < 2 && !region_is_set(client)))
         return false;
-    if (client->refreshed_ms == 0)
+    if (client->refreshed_ms == 0 || (region_is_set(client) && !client->topology))
         return true;
     return age_ms >= (client->outdated ? CLIENT_REFRESH_MS_MIN : CLIENT_REFRESH_MS);
 }
@@ -43,6 +45,8 @@ struct operation *ask_start(struct quorate_client *client, struct ask ask, struc
     client->requests++;
     if (ask_has_type(&ask))
         types_encode(&ask, &record);
+    if (region_is_set(client) && refresh_is_due(client)) // the request may have to wait for it
+        refresh_start(client);
     operation = operation_start(client, &ask.request, ask.address, done);
     operation->is_record = ask.is_record;
     buffer_done(&record);
@@ -497,9 +501,17 @@ int quorate_defaults_set(struct quorate_client *client, unsigned set,
 int quorate_cluster_init(struct quorate_client *client,
                          const struct quorate_cluster_options *options, struct quorate_result **out)
 {
+    return quorate_cluster_init_regions(client, options, "", out);
+}
+
+int quorate_cluster_init_regions(struct quorate_client *client,
+                                 const struct quorate_cluster_options *options, const char *counts,
+                                 struct quorate_result **out)
+{
     uint32_t timeout_ms = options->timeout_ms ? options->timeout_ms : CLIENT_CLUSTER_MS;
     struct ask ask = ask_of(METHOD_CLUSTER_INIT, timeout_ms);
 
+    ask.request.steps = slice_of_text(counts ? counts : "");
     ask.request.nodes = options->nodes;
     ask.request.shards = options->shards ? options->shards : 256;
     ask.request.replicas = options->replicas ? options->replicas : 3;

@@ -7,10 +7,12 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/lib/operation.h"
+#include "client/lib/region.h"
 #include "client/quorate_location.h"
 #include "net/secret.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { CHOICES_MAX = 64 };
@@ -252,7 +254,7 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
         struct site *site = client->view_sites[owners[rank]];
         struct choice choice;
 
-        if (!site)
+        if (!site || region_excludes(client, wish, site))
             continue;
         choice = choice_of(client, site, wish);
         choice.alive = view->state == MEMBER_ALIVE;
@@ -272,13 +274,15 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
 static struct site *choose_any(struct quorate_client *client, const struct wish *wish)
 {
     bool all = client->topology && !client->options.no_routing;
+    bool is_missing = region_is_missing(client, wish); // the request is about to be refused
     struct choice choices[CHOICES_MAX];
     struct site *sites[CHOICES_MAX];
     uint32_t count = 0;
     struct site *site;
 
     TAILQ_FOREACH(site, &client->sites, entry) {
-        if (!site->endpoint && !(all && site->member))
+        if ((!site->endpoint && !(all && site->member)) ||
+            (!is_missing && region_excludes(client, wish, site)))
             continue;
         sites[count] = site;
         choices[count] = choice_of(client, site, wish);
@@ -344,7 +348,9 @@ uint32_t client_choices(const struct quorate_client *client, const struct wish *
     if (wish->address)
         return 1;
     TAILQ_FOREACH(site, &client->sites, entry)
-        count += wish->member ? is_way_to(site, wish->member) : site->endpoint || site->member;
+        count += wish->member
+                     ? is_way_to(site, wish->member)
+                     : (site->endpoint || site->member) && !region_excludes(client, wish, site);
     return count;
 }
 
@@ -502,5 +508,7 @@ int client_init(struct quorate_client *client, const char *endpoints,
     rng_init(&client->rng, random_seed());
     retry_budget_init(&client->budget);
     (void)quorate_use_zone(client, getenv("QUORATE_ZONE")); // too long a name is no member's zone
+    if (getenv("QUORATE_REGION"))
+        (void)snprintf(client->region, sizeof client->region, "%s", getenv("QUORATE_REGION"));
     return endpoints_read(client, endpoints);
 }

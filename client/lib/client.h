@@ -40,8 +40,9 @@ struct quorate_client {
     uint64_t last_site_id;
     struct operation_list operations;
     size_t in_flight;
-    size_t probes;         // of them our own, see client.c
-    struct result_box box; // the result being shown to a callback
+    size_t probes;                    // of them our own, see client.c
+    struct result_box box;            // the result being shown to a callback
+    char region[REGION_SIZE_MAX + 2]; // see region.h; "": none. Too long a name matches no member
     // what is known of the cluster
     struct topology *topology; // NULL: nothing yet
     struct member_view *views; // by member index of the topology

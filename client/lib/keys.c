@@ -391,6 +391,8 @@ static const char *keys_refusal(const struct keys *keys)
         return "keys: a bucket name has at most 255 bytes";
     if (request->prefix.size > KEY_SIZE_MAX || request->behind.size > KEY_SIZE_MAX)
         return "keys: prefix and after are limited to 2048 bytes, like keys";
+    if (keys->r <= LEVEL_LOCAL)
+        return "keys: r cannot be local or each; with all, the list includes every local write";
     return NULL;
 }
 

@@ -144,6 +144,7 @@ struct site {
     uint32_t link_count;
     uint64_t node;           // the member that advertises this address; 0: none
     uint64_t cluster;        // of that member; 0: not known
+    uint64_t greeter;        // the node that last answered here, if the client has a region
     uint32_t failures;       // since it last answered
     uint64_t avoid_until_ms; // prefer others until then
     struct speed speed;      // of its answers to gets and pings

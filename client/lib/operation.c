@@ -20,6 +20,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "client/lib/region.h"
 #include "client/lib/types.h"
 #include "client/lib/why.h"
 #include "node/wire/client.h"
@@ -37,8 +38,10 @@ static void operation_free(struct operation *operation)
     link_forget(&operation->question);
     alarm_clear(&client->turn, &operation->alarm);
     TAILQ_REMOVE(&client->operations, operation, entry);
-    if (client->refresh == operation)
+    if (client->refresh == operation) {
         client->refresh = NULL;
+        region_resume(client);
+    }
     client->in_flight--;
     buffer_done(&operation->why);
     free(operation);
@@ -331,7 +334,8 @@ static void question_greeted(struct question *question)
     struct operation *operation;
 
     operation = (struct operation *)((char *)question - offsetof(struct operation, question));
-    (void)operation_is_torn(operation);
+    if (!operation_is_torn(operation) && region_is_set(operation->client))
+        region_greeted(operation, wish_of(operation));
 }
 
 // ---- attempts -----------------------------------------------------------------------------------
@@ -475,7 +479,7 @@ static void operation_try(struct operation *operation)
     struct wish wish = wish_of(operation);
     uint64_t now_ms = turn_now_ms();
 
-    if (operation_is_torn(operation))
+    if (operation_is_torn(operation) || (region_is_set(client) && region_holds(operation, wish)))
         return;
     operation->site = client_choose(client, &wish);
     operation->tried[operation->attempts++] = operation->site->id;

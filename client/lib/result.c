@@ -17,7 +17,8 @@ static_assert((int)QUORATE_CLOSED == ERR_CLOSED, "errors");
 static_assert((int)QUORATE_INTERNAL == ERR_INTERNAL, "errors");
 // The same for levels and bucket properties.
 static_assert((int)QUORATE_LEVEL_ONE == LEVEL_ONE && (int)QUORATE_LEVEL_QUORUM == LEVEL_QUORUM &&
-                  (int)QUORATE_LEVEL_ALL == LEVEL_ALL,
+                  (int)QUORATE_LEVEL_ALL == LEVEL_ALL && (int)QUORATE_LEVEL_LOCAL == LEVEL_LOCAL &&
+                  (int)QUORATE_LEVEL_EACH == LEVEL_EACH,
               "levels");
 static_assert((int)QUORATE_BUCKET_LWW == BUCKET_SET_CONFLICT &&
                   (int)QUORATE_BUCKET_R == BUCKET_SET_R && (int)QUORATE_BUCKET_W == BUCKET_SET_W &&
@@ -324,11 +325,15 @@ static void fill_member(struct result_box *box, const struct member_view *from,
 static void fill_topology(struct result_box *box, const struct reply *reply)
 {
     struct quorate_topology *topology = arena_new(&box->arena, sizeof *topology);
+    const char **regions = arena_new(&box->arena, reply->member_count * sizeof *regions);
     struct quorate_member *members;
 
     members = arena_new(&box->arena, reply->member_count * sizeof *members);
-    for (uint32_t i = 0; i < reply->member_count; i++)
+    for (uint32_t i = 0; i < reply->member_count; i++) {
         fill_member(box, &reply->members[i], &members[i]);
+        regions[i] = result_text(box, slice_of_text(reply->members[i].member.region));
+    }
+    topology->member_regions = regions;
     if (reply->topology) {
         topology->epoch = reply->topology->epoch;
         topology->cluster = reply->topology->cluster;

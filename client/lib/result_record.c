@@ -2,6 +2,7 @@
 // The cluster's record as the application sees it: members point to each other instead of counting.
 #include "client/lib/result.h"
 #include "node/data/planner/next.h"
+#include "node/data/region.h"
 
 static const char *const roles[] = {
     [ROLE_MEMBER] = "member", [ROLE_LEAVING] = "leaving", [ROLE_DEAD] = "dead"};
@@ -95,6 +96,34 @@ record_rows(struct result_box *box, const struct topology *topology, const struc
     return rows;
 }
 
+// The planned regions, then those that are to lose all their replicas.
+static void record_regions(struct result_box *box, const struct topology *topology,
+                           struct quorate_record *record)
+{
+    const struct regions *after = &topology->regions;
+    struct regions now = after->count ? regions_now(topology) : *after;
+    struct quorate_region *regions = arena_new(&box->arena, 2 * REGIONS_MAX * sizeof *regions);
+    const char **names = arena_new(&box->arena, topology->member_count * sizeof *names);
+    size_t count = 0;
+
+    for (; count < after->count; count++) {
+        regions[count].name = result_text(box, slice_of_text(after->at[count].name));
+        regions[count].copies_after = after->at[count].copies;
+    }
+    for (uint32_t i = 0; i < now.count; i++) {
+        int at = regions_find(after, now.at[i].name);
+        struct quorate_region *region = at < 0 ? &regions[count++] : &regions[at];
+
+        region->name = result_text(box, slice_of_text(now.at[i].name));
+        region->copies = now.at[i].copies;
+    }
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        names[i] = result_text(box, slice_of_text(topology->members[i].region));
+    record->regions = regions;
+    record->region_count = count;
+    record->member_regions = names;
+}
+
 const struct quorate_record *result_record(struct result_box *box, const struct topology *topology)
 {
     struct quorate_record *record;
@@ -127,5 +156,6 @@ const struct quorate_record *result_record(struct result_box *box, const struct 
                                 .move_count = topology->handover_count,
                                 .copies = topology->copies ? topology->copies : topology->replicas,
                                 .rows = record_rows(box, topology, members)};
+    record_regions(box, topology, record);
     return record;
 }

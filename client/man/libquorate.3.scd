@@ -46,6 +46,8 @@ enables authentication.
 A client measures how fast each node answers, and shares its requests among the
 fastest owners of a key. *quorate_use_zone*(), in *quorate_location.h*, or the
 environment variable *QUORATE_ZONE*, makes it prefer those in its own zone.
+In a cluster with regions, *quorate_use_region*() or *QUORATE_REGION* makes it
+send its requests for keys only to that region.
 
 # CONCURRENT WRITES
 

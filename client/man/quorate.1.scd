@@ -310,7 +310,8 @@ key's causal context. Colour and progress appear only on terminals.
 *replace* NAME BY: give a node's replicas and weight to the node BY.++
 *remove* NAME *--dead*: remove a permanently lost node. Writes that only it had are lost.++
 *weight* NAME NUMBER: set a node's share. The default is 100, and 0 owns nothing.++
-*label* NAME [*--zone* ZONE] [*--host* HOST]: set a node's zone and host.++
+*label* NAME [*--region* REGION] [*--zone* ZONE] [*--host* HOST]: set a node's region, zone and host.++
+*copies* REGION=NUMBER,...: set the replicas in each region. The first region is home.++
 *copies* NUMBER: set the replication factor, 1 to 7. Each shard gains or loses one replica at a time.++
 *double*: double the number of shards. No data moves until a later step spreads them.++
 *fold*: compact the clocks, which removes retired actors from clocks and tokens once every member is up.++
@@ -440,7 +441,8 @@ should use full names. The following options apply to all commands and may come 
 *--no-color*
 	Disable colour.
 
-The following options apply to keys. LEVEL is a number of replicas, _one_, _quorum_ (a majority) or _all_.
+The following options apply to keys. LEVEL is a number of replicas, _one_, _quorum_ (a majority), _all_,
+_local_ (a majority in one region; see *--region*) or, for writes, _each_ (a majority in every region).
 The output shows the number that it resolved to.
 
 *--r*=LEVEL, *--w*=LEVEL
@@ -449,6 +451,10 @@ The output shows the number that it resolved to.
 
 *--pr*=LEVEL, *--pw*=LEVEL
 	How many of those replicas must be owners of the key rather than fallback nodes. _0_ is allowed.
+
+*--region*=NAME
+	Send requests for keys only to nodes of this region, so that _local_ always means the same replicas.
+	The default is *QUORATE_REGION*.
 
 *-c*, *--consistency*=LEVEL
 	Sets both *--r* and *--w*.
@@ -492,7 +498,8 @@ Options of single commands:
 	(_none_ for no expiry), *--strict*=yes|no (_yes_ applies *--strict* to every request), *--reset*.
 
 *cluster init*
-	*--nodes*, *--shards* (a power of two, default 256), *--replicas* (default 3), *--if-absent*.
+	*--nodes*, *--shards* (a power of two, default 256), *--replicas* (default 3, or a count for each
+	region, such as _eu=3,us=3,ap=1_), *--if-absent*.
 
 *load*
 	*--continue-on-error*, *--window* (records in flight; default 64, or 1024 for a large file and an empty bucket), *--key*, *--value*, *--header*=yes|no,

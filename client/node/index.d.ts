@@ -5,7 +5,7 @@
 export type Bytes = string | Uint8Array;
 
 /** A consistency level: a number of replicas up to the replication factor, or a name. */
-export type Level = number | 'one' | 'quorum' | 'all';
+export type Level = number | 'one' | 'quorum' | 'all' | 'local' | 'each';
 
 /** All durations are in milliseconds. */
 export interface ReadOptions {

@@ -54,7 +54,7 @@ async function tryMember(bucket, member, topology, options) {
 function wantedOf(r, replicas) {
     const wanted = { one: 1, quorum: (replicas >> 1) + 1, all: replicas }[r] || r;
     if (!(wanted >= 1 && wanted <= replicas))
-        throw new QuorateError('INVALID', `keys: r must be 1 to ${replicas}`);
+        throw new QuorateError('INVALID', `keys: r must be 1 to ${replicas}, one, quorum or all`);
     return wanted;
 }
 

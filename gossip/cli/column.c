@@ -17,6 +17,7 @@ const struct column_kind column_kinds[COLUMNS] = {
     [COLUMN_ACK] = {"ACK", true, 8, 'c'},          [COLUMN_AGE] = {"AGE", true, 12, 'g'},
     [COLUMN_INCARNATION] = {"INC", true, 13, 'i'}, [COLUMN_ACCUSERS] = {"SUSP", true, 4, 'u'},
     [COLUMN_BUILD] = {"BUILD", false, 14, 'd'},    [COLUMN_TAGS] = {"TAGS", false, 15, 0},
+    [COLUMN_REGION] = {"REGION", false, 3, 0},     [COLUMN_LAG] = {"LAG", true, 7, 0},
 };
 
 // --- Writing -------------------------------------------------------------------------------------
@@ -94,6 +95,10 @@ static void write_of_node(enum column column, const struct row *row, bool exact,
         write_bytes(row->load->bytes, exact, out);
     else if (column == COLUMN_LOAD && row->load)
         write_number(row->load->in_flight, out);
+    else if (column == COLUMN_REGION)
+        write_text(row->meta.region, out);
+    else if (column == COLUMN_LAG && row->load && row->meta.region[0])
+        write_number(row->load->lag, out);
     else if (column == COLUMN_RTT)
         write_trip_of(row, exact, out);
     else if (column == COLUMN_ACK && row->ack_age_ms)
@@ -343,16 +348,31 @@ void grid_write(const struct report *report, const struct grid_look *look, struc
     arena_done(&arena);
 }
 
+static void write_plain_cell(enum column column, const struct row *row, struct buffer *out)
+{
+    size_t before = out->size;
+
+    column_write(column, row, true, out);
+    if (out->size == before)
+        buffer_add_u8(out, '-');
+    buffer_add_u8(out, '\t');
+}
+
 void grid_write_plain(const struct report *report, struct buffer *out)
 {
+    bool has_regions = false;
+
+    for (size_t at = 0; at < report->count; at++)
+        has_regions |= report->rows[at].meta.region[0] != 0;
     for (size_t at = 0; at < report->shown_count; at++) {
         for (int i = 0; i < COLUMNS; i++) {
-            size_t before = out->size;
-
-            column_write((enum column)i, report->shown[at], true, out);
-            if (out->size == before)
-                buffer_add_u8(out, '-');
-            buffer_add_u8(out, i + 1 == COLUMNS ? '\n' : '\t');
+            if (i != COLUMN_REGION && i != COLUMN_LAG)
+                write_plain_cell((enum column)i, report->shown[at], out);
         }
+        if (has_regions) {
+            write_plain_cell(COLUMN_REGION, report->shown[at], out);
+            write_plain_cell(COLUMN_LAG, report->shown[at], out);
+        }
+        out->data[out->size - 1] = '\n';
     }
 }

@@ -10,6 +10,7 @@ enum column {
     COLUMN_NAME,
     COLUMN_ADDRESS,
     COLUMN_STATE,
+    COLUMN_REGION,
     COLUMN_ZONE,
     COLUMN_EPOCH,
     COLUMN_SHARDS,
@@ -17,6 +18,7 @@ enum column {
     COLUMN_BYTES,
     COLUMN_LOAD, // requests in flight
     COLUMN_RTT,  // round trip: from here, or else of that acknowledgement
+    COLUMN_LAG,  // writes that it has and some other region lacks
     COLUMN_ACK,  // age of the last direct acknowledgement
     COLUMN_AGE,  // of the state
     COLUMN_INCARNATION,
@@ -61,6 +63,7 @@ void grid_write_verdict(const struct report *report, const struct grid_look *loo
 void grid_write(const struct report *report, const struct grid_look *look, struct buffer *out);
 
 // A line for each shown row, with all cells in full, separated by tabs, - for what is not known.
+// Region and lag come last, and only if some member has a region.
 void grid_write_plain(const struct report *report, struct buffer *out);
 
 #endif

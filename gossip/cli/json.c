@@ -69,6 +69,10 @@ static void add_row(struct buffer *out, const struct row *row)
         add_load(out, row->load);
     if (row->tags.count)
         add_tags(out, &row->tags);
+    if (row->meta.region[0])
+        add_text(out, "region", row->meta.region);
+    if (row->meta.region[0] && row->load)
+        json_number(out, "lag", row->load->lag);
     if (!row->observer)
         add_node(out, &row->meta);
     json_close(out, '}');

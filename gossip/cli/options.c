@@ -114,6 +114,8 @@ static const struct option_row rows[] = {
      .read = add_states},
     {"zone", "PATTERN", "Show only members whose zone matches this pattern (*, ?, [a-z])",
      option_text, AT(filter.zone)},
+    {"region", "PATTERN", "Show only members whose region matches this pattern", option_text,
+     AT(filter.region), .later = true},
     {"name", "PATTERN", "Show only members whose name matches this pattern", option_text,
      AT(filter.name)},
     {"key", "BASE64",

@@ -155,6 +155,8 @@ static bool passes(const struct row *row, const struct filter *filter)
 {
     if (filter->states && !(filter->states & 1U << row->seen->state))
         return false;
+    if (filter->region && fnmatch(filter->region, row->meta.region, 0) != 0)
+        return false;
     if (filter->zone && fnmatch(filter->zone, row_zone(row), 0) != 0)
         return false;
     return !filter->name || fnmatch(filter->name, row_name(row), 0) == 0 ||
@@ -165,8 +167,9 @@ static int compare_rows(const void *left, const void *right)
 {
     const struct row *a = *(const struct row *const *)left;
     const struct row *b = *(const struct row *const *)right;
-    int order = strverscmp(row_name(a), row_name(b));
+    int order = strcmp(a->meta.region, b->meta.region);
 
+    order = order ? order : strverscmp(row_name(a), row_name(b));
     return order ? order : strcmp(a->seen->name, b->seen->name);
 }
 

@@ -28,6 +28,7 @@ struct filter {
     unsigned states; // a bit for each, 1 << MEMBER_ALIVE and so on; 0: all
     const char *zone;
     const char *name;
+    const char *region;
 };
 
 struct report {

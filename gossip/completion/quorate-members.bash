@@ -21,11 +21,11 @@ _quorate_members() {
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
-    -i | --interval | -t | --timeout | --wait | --zone | --name | --key | --label)
+    -i | --interval | -t | --timeout | --wait | --region | --zone | --name | --key | --label)
         return
         ;;
     *)
-        words='--all --diff --watch --interval --wait --timeout --state --zone --name --key
+        words='--all --diff --watch --interval --wait --timeout --state --region --zone --name --key
             --key-file --label --format --no-color --help --version'
         [[ $current == -* ]] || return
         ;;

@@ -36,6 +36,10 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 :< alive, suspect (not answering, but not yet declared dead), dead, or left (gracefully)
 |  *ADDRESS*
 :< gossip address
+|  *REGION*
+:< region; the members are grouped by it
+|  *LAG*
+:< writes that it has and some other region lacks; known only for members that were queried directly (*--all*)
 |  *ZONE*
 :< zone; for a member that is not a quorate node, its zone or dc tag
 |  *SUSP*
@@ -84,15 +88,15 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 	Timeout per address, from 1ms to 1h (default: 3s). With *--wait*, the total time
 	to wait (default: 30s). Write it as 500ms, 3s, 5m, or a number of seconds.
 
-*--state*=STATE[,STATE...], *--zone*=PATTERN, *--name*=PATTERN
-	Show only members with these states, zones or names. Patterns use shell
+*--state*=STATE[,STATE...], *--region*=PATTERN, *--zone*=PATTERN, *--name*=PATTERN
+	Show only members with these states, regions, zones or names. Patterns use shell
 	wildcards: _\*_, _?_, _[a-z]_. The summary line still covers all members.
 
 *-f*, *--format*=FORMAT
 	_table_; _json_, one object on one line; _plain_, a line of cells separated by
 	tabs for each member: name, address, state, zone, epoch, shards, keys, bytes,
 	load, rtt (microseconds), ack, age (milliseconds), incarnation, suspicions,
-	build, tags; _-_ marks an unknown value.
+	build, tags, and if any member has a region: region, lag; _-_ marks an unknown value.
 
 *-n*, *--no-color*
 	Disable colour. Colour is also off if NO_COLOR is set or the output is not a

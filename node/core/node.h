@@ -88,6 +88,9 @@ bool node_has_gathered(const struct node *node);
 // NULL before cluster init. Valid until the next step.
 const struct topology *node_topology(const struct node *node);
 
+// How many of this node's writes the region that is furthest behind is not known to have.
+uint64_t node_region_lag(struct node *node);
+
 // How many requests are in flight (for draining at the end).
 uint32_t node_in_flight(const struct node *node);
 

@@ -134,3 +134,17 @@ uint32_t topology_region_groups(const struct topology *topology, uint32_t shard,
     }
     return count;
 }
+
+struct regions regions_now(const struct topology *topology)
+{
+    uint8_t groups[REGIONS_MAX];
+    struct regions now = {.count = topology_region_groups(topology, 0, groups)};
+
+    for (uint32_t i = 0; i < now.count; i++) {
+        const struct member *first = &topology->members[topology->owners[__builtin_ctz(groups[i])]];
+
+        memcpy(now.at[i].name, first->region, sizeof first->region);
+        now.at[i].copies = (uint32_t)__builtin_popcount(groups[i]);
+    }
+    return now;
+}

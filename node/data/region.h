@@ -27,6 +27,9 @@ bool topology_names_regions(const struct topology *topology);
 // one region, and every rank has its bit.
 uint32_t topology_region_ranks(const struct topology *topology, uint32_t shard, const char *region);
 
+// The counts that the first shard has now, home first. The topology has counts by region.
+struct regions regions_now(const struct topology *topology);
+
 // Divides the ranks of a shard by region, in the order of their first ranks, and returns the number
 // of groups. While the counts change, the groups show the replicas that the shard has now.
 uint32_t topology_region_groups(const struct topology *topology, uint32_t shard,

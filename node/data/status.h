@@ -80,7 +80,9 @@
     X(feed_waiting, U32, "", NONE, "feed requests in flight that may wait for events")             \
     X(feed_events, TOTAL, "", NONE, "events sent to feed consumers")                               \
     X(feed_gaps, TOTAL, "", NONE, "feed requests that failed with GAP")                            \
-    X(feed_resyncs, TOTAL, "", NONE, "shards sent again to a feed after a gap")
+    X(feed_resyncs, TOTAL, "", NONE, "shards sent again to a feed after a gap")                    \
+    X(region_lags, TEXT, "", NONE,                                                                 \
+      "a line for each other region: its name, a space, writes it lacks")
 
 enum { STATUS_PING = 6 };
 

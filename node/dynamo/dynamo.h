@@ -26,6 +26,7 @@ struct dynamo_duty {
     uint64_t monotonic_ms;
     bool is_keeper;   // this node does the background work on tables
     bool has_keepers; // every member runs a release that does so when it is the keeper
+    bool has_regions;
 };
 
 // Starts and resumes background work. Call it a few times a second.

@@ -84,7 +84,7 @@ static int read_add(const struct param *param, const char *text, struct request 
     return typed_integer(slice_of_text(text), &out->amount) ? 0 : ERR_INVALID;
 }
 
-static const char level_wants[] = "one, quorum, all or a number of replicas";
+static const char level_wants[] = "one, quorum, all, local, each or a number of replicas";
 
 static const struct param params[] = {
     {"r", GETS, read_level, level_wants, offsetof(struct request, r)},

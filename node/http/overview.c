@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "node/data/region_report.h"
 #include "node/data/standing.h"
 #include "node/http/moves.h"
 
@@ -141,6 +142,8 @@ static void member_json(const struct look *look, uint32_t member, struct buffer 
     json_id(out, "id", view->member.id);
     json_text(out, "name", view->member.name);
     json_text(out, "state", member_state_name(view->state));
+    if (labels->region[0])
+        json_text(out, "region", labels->region);
     json_text(out, "zone", labels->zone);
     json_text(out, "host", labels->host);
     json_text(out, "address", view->member.client_address);
@@ -162,6 +165,31 @@ static void member_json(const struct look *look, uint32_t member, struct buffer 
     }
     json_text(out, "trouble", look->troubles[member]);
     json_close(out, '}');
+}
+
+static void regions_json(struct look *look, struct buffer *out)
+{
+    const struct topology *topology = look->topology;
+    struct region_member *members =
+        arena_new(&look->arena, topology->member_count * sizeof *members);
+    struct regions counts = regions_now(topology);
+    struct region_report report;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < topology->member_count; i++) {
+        if (topology->members[i].role == ROLE_DEAD)
+            continue;
+        members[count] = (struct region_member){.id = topology->members[i].id,
+                                                .region = topology->members[i].region,
+                                                .is_up = look->here[i]};
+        if (look->here[i]) {
+            members[count].round_trips = look->rows[i]->status.round_trips;
+            members[count].lags = look->rows[i]->status.region_lags;
+        }
+        count += 1;
+    }
+    report = region_report_make(&counts, members, count, &look->arena);
+    region_report_json(&report, true, out);
 }
 
 // ---- shards -------------------------------------------------------------------------------------
@@ -262,6 +290,8 @@ static void state_json(struct look *look, struct buffer *out)
     json_bool(out, "degraded", look->degraded);
     short_json(look, out);
     moves_json(look, out);
+    if (topology && topology->regions.count)
+        regions_json(look, out);
     json_open(out, "members", '[');
     for (uint32_t i = 0; i < look->reply->member_count; i++)
         member_json(look, i, out);

@@ -254,15 +254,20 @@ function rowOf(id) {
         ...COLUMNS.map((label) => make('td', {role: 'cell', 'data-label': label})));
 }
 
+function groupOf({region, zone}) {
+    const parts = [region && `Region ${plain(region)}`, zone && `Zone ${plain(zone)}`];
+
+    return parts.filter(Boolean).join(' · ');
+}
+
 function zoneOf(zone) {
     return make('tr', {class: 'zone', role: 'row'},
-        make('th', {role: 'rowheader', scope: 'rowgroup', colspan: 8},
-            zone ? `Zone ${plain(zone)}` : 'No zone'));
+        make('th', {role: 'rowheader', scope: 'rowgroup', colspan: 8}, zone || 'No zone'));
 }
 
 // Rows move only when members come or go, or change their zone.
 function arrange(members) {
-    const key = JSON.stringify(members.map((one) => [one.zone, one.id]));
+    const key = JSON.stringify(members.map((one) => [groupOf(one), one.id]));
     let body, zone = null;
 
     if (key === arranged)
@@ -270,10 +275,10 @@ function arrange(members) {
     arranged = key;
     document.querySelectorAll('#members tbody').forEach((old) => old.remove());
     for (const member of members) {
-        if (member.zone !== zone) {
-            zone = member.zone;
+        if (groupOf(member) !== zone) {
+            zone = groupOf(member);
             body = $('members').appendChild(make('tbody', {role: 'rowgroup'}));
-            if (members.some((one) => one.zone))
+            if (members.some(groupOf))
                 body.append(zoneOf(zone));
         }
         if (!rows.has(member.id))
@@ -534,7 +539,7 @@ function moveText({kind, from, to, copies, waits_for: away}) {
 
 function show() {
     const members = [...cluster?.members || []].sort((a, b) =>
-        order(a.zone, b.zone) || order(a.name, b.name));
+        order(groupOf(a), groupOf(b)) || order(a.name, b.name));
 
     showVerdict();
     if (!cluster)
@@ -543,6 +548,9 @@ function show() {
         (cluster.epoch ? `, cluster ${cluster.cluster}, epoch ${cluster.epoch}` : ''));
     showLines();
     showMembers(members);
+    $('regions').hidden = !cluster.regions;
+    list($('region-list'), (cluster.regions || []).map(({text, loss}, _, all) =>
+        plain(all.length > 1 ? `${text}; ${loss}` : text)));
     showShards(members.filter((one) => one.owner));
     list($('moves'), cluster.moves.length ? cluster.moves.map(moveText).sort(order) : ['None.']);
 }

@@ -188,6 +188,7 @@ static void on_load(void *data, struct node_load *load)
     load->keys = totals.keys;
     load->bytes = totals.bytes;
     load->unknown = totals.unknown;
+    load->lag = node_region_lag(service->loop.turn.node);
     load->in_flight = node_in_flight(service->loop.turn.node);
 }
 

@@ -141,7 +141,8 @@ static void own_level(struct task *task)
         if (word_is(task->args[i], "default")) {
             *levels[i - 2] = LEVEL_DEFAULT;
         } else if (level_read(task->args[i], levels[i - 2])) {
-            say_error(task, "ERR give one, quorum, all, default or a number of replicas");
+            say_error(task,
+                      "ERR give one, quorum, all, local, each, default or a number of replicas");
             return;
         }
     }

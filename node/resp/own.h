@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // QUORATE: what Redis has no commands for.
 //
-//     QUORATE LEVEL r [w [pr [pw]]]        of this connection: one, quorum, all, default, a number
+//     QUORATE LEVEL r [w [pr [pw]]]        of this connection: a level's name, default, a number
 //     QUORATE GET key                      [context, value, value, ...]: all that stand together
 //     QUORATE PUT key value [CONTEXT c]    replaces what the context has seen
 //     QUORATE DEL key [CONTEXT c]

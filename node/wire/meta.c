@@ -70,6 +70,7 @@ static const struct number load_numbers[] = {
     {"in_flight", offsetof(struct node_load, in_flight), UINT64_MAX},
     {"absent", offsetof(struct node_load, absent), UINT64_MAX},
     {"short", offsetof(struct node_load, short_shards), UINT64_MAX},
+    {"lag", offsetof(struct node_load, lag), UINT64_MAX},
     {NULL, 0, 0},
 };
 

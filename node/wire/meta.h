@@ -72,6 +72,7 @@ struct node_load {
     uint64_t in_flight;    // requests of clients
     uint64_t absent;       // members that own shards and are away, as it sees them
     uint64_t short_shards; // of which half of the owners or more are away
+    uint64_t lag;          // writes that it has and some other region lacks
 };
 
 struct node_view {
@@ -82,7 +83,7 @@ struct node_view {
     uint64_t accusers;   // who suspect it now
 };
 
-// Appends {"v":1,"id":,"keys":,"bytes":,"debt":,"in_flight":,"absent":,"short":,
+// Appends {"v":1,"id":,"keys":,"bytes":,"debt":,"in_flight":,"absent":,"short":,"lag":,
 // "members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not written. count
 // is at most META_VIEWS_MAX.
 void meta_encode_report(const struct node_load *load, const struct node_view *views, size_t count,

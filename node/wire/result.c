@@ -371,6 +371,7 @@ static const struct field member_fields[] = {
     FIELD(U32, member_view, shards),
     FIELD(U64, member_view, epoch),
     FIELD(ID, member_view, digest),
+    MEMBER_TEXT(region),
 };
 static const struct shape members = SHAPE(member_fields, member_view);
 

@@ -134,7 +134,8 @@ static void tick(void *data, uint64_t number)
         .monotonic_ms = sim_now_us(sim) / 1000,
         .is_keeper = !server->is_idle && node_keeps_group(node, slice_of_text(DYNAMO_TABLES_BUCKET),
                                                           slice_of_text(DYNAMO_TABLES_GROUP)),
-        .has_keepers = node_has_keepers(node)};
+        .has_keepers = node_has_keepers(node),
+        .has_regions = node_topology(node) && node_topology(node)->regions.count};
 
     if (rng_below(&server->rng, 4) == 0)
         pages_compare(&server->frontend->setup, server->node, &server->rng);

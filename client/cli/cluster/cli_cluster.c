@@ -8,6 +8,7 @@
 #include "client/cli/cluster/cli_links.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
+#include "client/cli/cluster/cli_regions.h"
 #include "client/cli/security/cli_exposure.h"
 #include "client/cli/security/cli_user.h"
 #include "net/secret.h"
@@ -77,7 +78,7 @@ int command_cluster_init(struct cli *cli)
     if (cli->admin && !password_new(cli->admin, &password))
         return err_exit(ERR_INVALID);
     client = cli_open(cli);
-    is_new = quorate_cluster_init(client, &cli->cluster, &result) == 0;
+    is_new = quorate_cluster_init_regions(client, &cli->cluster, cli->region_counts, &result) == 0;
     if (if_absent && result->err == ERR_CLUSTER_EXISTS) {
         quorate_result_free(result);
         (void)quorate_topology(client, &result);
@@ -136,6 +137,8 @@ static void row_cells(struct cell_table *table, const struct row *row, uint32_t 
     buffer_add_u8(&bytes, 0);
     cell_add(table, COLOUR_BOLD, "%s", row->member.name);
     cell_add(table, is_alive ? COLOUR_GREEN : COLOUR_RED, "%s", row->member.state);
+    if (regions_are_shown(row->survey))
+        cell_add(table, COLOUR_PLAIN, "%s", *row->region ? row->region : "-");
     cell_add(table, COLOUR_PLAIN, "%s", *row->member.zone ? row->member.zone : "-");
     cell_add(table, COLOUR_PLAIN, "%s", row->member.client_address);
     cell_add(table, COLOUR_PLAIN, "%u", row->member.shards);
@@ -315,8 +318,8 @@ static void security_text(const struct survey *survey)
 
 static void survey_text(const struct survey *survey, const struct moves *moves)
 {
-    static const char *const headings[] = {"NODE", "STATE", "ZONE",  "ADDRESS", "SHARDS",
-                                           "KEYS", "BYTES", "EPOCH", ""};
+    static const char *const headings[] = {"NODE",   "STATE", "REGION", "ZONE",  "ADDRESS",
+                                           "SHARDS", "KEYS",  "BYTES",  "EPOCH", ""};
     struct output *output = &survey->cli->output;
     const struct quorate_topology *topology = &survey->topology;
     struct cell_table table = {0};
@@ -336,8 +339,10 @@ static void survey_text(const struct survey *survey, const struct moves *moves)
         output_format(output,
                       "cluster %016" PRIx64 ", epoch %" PRIu64 ", %u shards, %u replicas of each\n",
                       topology->cluster, topology->epoch, topology->shards, topology->replicas);
-    for (int i = 0; i < 9; i++)
-        cell_heading(&table, headings[i]);
+    for (int i = 0; i < 10; i++) {
+        if (strcmp(headings[i], "REGION") != 0 || regions_are_shown(survey))
+            cell_heading(&table, headings[i]);
+    }
     for (size_t i = 0; i < topology->member_count; i++) {
         struct row node;
         uint32_t processes = nodes_merge_row(&survey->rows[i], row_trouble, &node);
@@ -346,6 +351,7 @@ static void survey_text(const struct survey *survey, const struct moves *moves)
             row_cells(&table, &node, processes);
     }
     output_table(output, &table);
+    regions_show_status(survey, NULL);
     links_text(survey, output);
     for (size_t i = 0; i < topology->member_count; i++)
         row_settings(output, &survey->rows[i]);
@@ -404,6 +410,8 @@ static void row_json(struct buffer *out, const struct row *row)
     json_id(out, "id", row->member.id);
     json_text(out, "name", row->member.name);
     json_text(out, "state", row->member.state);
+    if (*row->region)
+        json_text(out, "region", row->region);
     json_text(out, "zone", row->member.zone);
     json_text(out, "address", row->member.client_address);
     json_bool(out, "owner", row->member.owner);
@@ -439,6 +447,8 @@ static void survey_json(const struct survey *survey, const struct moves *moves)
     for (size_t i = 0; i < survey->topology.member_count; i++)
         row_json(&out, &survey->rows[i]);
     json_close(&out, ']');
+    if (survey->record.region_count)
+        regions_show_status(survey, &out);
     if (survey->cli->moves)
         moves_json(moves, &out);
     output_object(&survey->cli->output, &out);

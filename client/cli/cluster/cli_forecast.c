@@ -59,11 +59,15 @@ static uint64_t seconds_guess(const struct quorate_record *record, struct stock 
 }
 
 // NULL among them: nobody.
-static bool zone_is_shared(const struct quorate_share *const *owners, size_t count)
+static bool zone_is_shared(const struct quorate_record *record,
+                           const struct quorate_share *const *owners, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; owners[i] && *owners[i]->zone && k < i; k++)
-            if (owners[k] && strcmp(owners[i]->zone, owners[k]->zone) == 0)
+            if (owners[k] && strcmp(owners[i]->zone, owners[k]->zone) == 0 &&
+                (!record->region_count ||
+                 strcmp(record->member_regions[owners[i] - record->members],
+                        record->member_regions[owners[k] - record->members]) == 0))
                 return true;
     return false;
 }
@@ -100,9 +104,17 @@ static uint32_t zones_shared(const struct quorate_record *record)
             owner_swap(&all[move->shard * width], width, move->owner, move->heir);
     }
     for (size_t shard = 0; shard < record->shards; shard++)
-        shared += zone_is_shared(&all[shard * width], width);
+        shared += zone_is_shared(record, &all[shard * width], width);
     free(all);
     return shared;
+}
+
+static void change_add(struct forecast *forecast, size_t shards, uint32_t now, uint32_t after)
+{
+    if (after > now)
+        forecast->added += shards * (after - now);
+    else
+        forecast->given += shards * (now - after);
 }
 
 struct forecast forecast_make(const struct quorate_record *record, const struct survey *survey)
@@ -113,10 +125,11 @@ struct forecast forecast_make(const struct quorate_record *record, const struct 
 
     for (size_t i = 0; i < record->move_count; i++)
         forecast.moved += record->moves[i].heir != NULL;
-    if (record->copies > record->replicas)
-        forecast.added = (size_t)record->shards * (record->copies - record->replicas);
-    else
-        forecast.given = (size_t)record->shards * (record->replicas - record->copies);
+    if (!record->region_count)
+        change_add(&forecast, record->shards, record->replicas, record->copies);
+    for (size_t i = 0; i < record->region_count; i++)
+        change_add(&forecast, record->shards, record->regions[i].copies,
+                   record->regions[i].copies_after);
     forecast.bytes = stock.bytes * (forecast.moved + forecast.added) / record->shards;
     return forecast;
 }

@@ -9,6 +9,7 @@
 #include "client/cli/cluster/cli_forecast.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
+#include "client/cli/cluster/cli_regions.h"
 #include "node/data/planner/step.h"
 
 #include <inttypes.h>
@@ -112,11 +113,12 @@ static void preview_show(struct cli *cli, const struct quorate_plan *plan,
     if (plan->record->shards != survey->record.shards)
         output_format(output, "%u shards instead of %u\n", plan->record->shards,
                       survey->record.shards);
-    if (plan->record->copies != plan->record->replicas)
+    if (plan->record->copies != plan->record->replicas && !plan->record->region_count)
         output_format(output, "replication factor: %u instead of %u\n", plan->record->copies,
                       plan->record->replicas);
     members_show(output, plan->record);
     nodes_warn(plan->record, &output->buffer);
+    regions_show_plan(output, plan->record, NULL);
     moved_show(output, plan->record, &forecast);
     if (forecast.bytes)
         seconds_show(output, forecast.seconds);
@@ -151,6 +153,8 @@ static void record_json(struct buffer *out, const struct quorate_record *record)
         json_open(out, NULL, '{');
         json_id(out, "id", share->id);
         json_text(out, "name", share->name);
+        if (*record->member_regions[i])
+            json_text(out, "region", record->member_regions[i]);
         json_text(out, "zone", share->zone);
         json_text(out, "host", share->host);
         json_text(out, "role", share->role);
@@ -189,7 +193,11 @@ static void plan_json(struct cli *cli, const struct quorate_plan *plan, const st
     json_number(&json, "shared_hosts", plan->shared_hosts);
     json_number(&json, "shared_zones", forecast.shared_zones);
     json_number(&json, "replicas", plan->record->replicas);
-    json_number(&json, "replicas_after", plan->record->copies);
+    json_number(&json, "replicas_after",
+                plan->record->replicas + forecast.added / plan->record->shards -
+                    forecast.given / plan->record->shards);
+    if (plan->record->region_count)
+        regions_show_plan(&cli->output, plan->record, &json);
     record_json(&json, plan->record);
     output_object(&cli->output, &json);
 }
@@ -352,14 +360,15 @@ static bool word_write(const char *word, struct buffer *out)
 // As it was typed: the node reads it, and says what is wrong with it. False: a word is no word.
 static bool step_write(const struct cli *cli, struct buffer *out)
 {
-    const char *const options[][2] = {{" --zone ", cli->zone}, {" --host ", cli->host}};
+    const char *const options[][2] = {
+        {" --zone ", cli->zone}, {" --host ", cli->host}, {" --region ", cli->region}};
     bool words = true;
 
     for (int i = 0; i < cli->argument_count; i++) {
         buffer_add_format(out, "%s", i ? " " : "");
         words &= word_write(cli->arguments[i], out);
     }
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < 3; i++) {
         if (!options[i][1])
             continue;
         buffer_add_format(out, "%s", options[i][0]);

@@ -145,6 +145,8 @@ static const char *level_text(char out[32], uint32_t number, int level)
     const char *word = level == QUORATE_LEVEL_ONE       ? " (one)"
                        : level == QUORATE_LEVEL_QUORUM  ? " (quorum)"
                        : level == QUORATE_LEVEL_ALL     ? " (all)"
+                       : level == QUORATE_LEVEL_LOCAL   ? " (local)"
+                       : level == QUORATE_LEVEL_EACH    ? " (each)"
                        : level == QUORATE_LEVEL_DEFAULT ? " (default)"
                                                         : "";
 

@@ -528,9 +528,15 @@ static int summary(const struct dump *dump)
 
 int command_dump(struct cli *cli)
 {
-    struct dump *dump = memory_new(sizeof *dump);
+    struct dump *dump;
     int code;
 
+    if (cli->get.r <= QUORATE_LEVEL_LOCAL) {
+        complain(
+            "dump: --r cannot be local or each; with all, the dump includes every local write");
+        return err_exit(ERR_INVALID);
+    }
+    dump = memory_new(sizeof *dump);
     dump->cli = cli;
     dump->names.r = cli->get.r ? cli->get.r : QUORATE_LEVEL_QUORUM;
     dump->verify = (struct verify){.cli = cli, .command = "dump", .client = cli_open(cli)};

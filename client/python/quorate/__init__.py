@@ -85,7 +85,8 @@ class Client:
     Requests accept these options. An omitted option takes the bucket's setting.
 
         r, w      how many replicas must answer a read or store a write durably: a number, "one",
-                  "quorum" or "all"
+                  "quorum", "all", "local" (a majority in the region of the endpoint, so give
+                  endpoints of one region only) or, for w, "each" (a majority in every region)
         pr, pw    how many of those must be owners of the key rather than fallback nodes
         strict    True uses owners only
         context   the causal context of an Entry or Written for the same key; the write replaces

@@ -56,6 +56,8 @@ class Page(NamedTuple):
 
 async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: float | None) -> Page:
     """Asks all members, and again for a while: owners may be about to change."""
+    if r in ("local", "each"):
+        raise Error("INVALID", f"keys: r cannot be {r}; 'all' includes every local write")
     loop = asyncio.get_running_loop()
     end = loop.time() + (timeout or cluster.timeout)
     while True:

@@ -9,7 +9,8 @@ from typing import Any, NamedTuple, Union
 from quorate._errors import Error
 
 Bytes = Union[str, bytes, bytearray, memoryview]
-Level = Union[int, str]  # how many replicas: a number, "one", "quorum" or "all"
+Level = Union[int, str]  # how many replicas: a number, or one of LEVELS
+LEVELS = ("one", "quorum", "all", "local", "each")
 Merge = Callable[[list[bytes]], Union[str, bytes]]
 Change = Callable[[Union[bytes, None]], Union[str, bytes, None]]
 JsonChange = Callable[[Any], Any]
@@ -59,10 +60,10 @@ def options_of(**given: Any) -> dict[str, Any]:
             if value not in ("siblings", "overwrite"):
                 raise Error("INVALID", f"blind is {value!r}: expected 'siblings' or 'overwrite'")
             options[name] = value
-        elif value in ("one", "quorum", "all") or type(value) is int and 0 <= value <= 7:
+        elif value in LEVELS or type(value) is int and 0 <= value <= 7:
             options[name] = value
         else:
-            raise Error("INVALID", f"{name} is {value!r}: use 0 to 7, 'one', 'quorum' or 'all'")
+            raise Error("INVALID", f"{name} is {value!r}: use 0 to 7 or one of {LEVELS}")
     return options
 
 

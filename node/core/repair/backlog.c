@@ -9,6 +9,7 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
 #include "node/core/shard/takeover.h"
+#include "node/data/region_report.h"
 
 enum { KEY_BYTES = 100 }; // of a record, as long as there is none to go by
 
@@ -76,6 +77,58 @@ static void own_copy_backlog(struct node *node, const struct own_copy *own, stru
         older(oldest, node->started_us);
 }
 
+// The writes of our replicas that no owner in the region has reported.
+static uint64_t region_lag(struct node *node, const char *region)
+{
+    const struct replica_table *table = node->replicas;
+    uint64_t lag = 0;
+
+    for (uint32_t shard = 0; table->copies && shard < table->shards; shard++) {
+        const struct own_copy *own = table->copies[shard];
+        uint64_t least = UINT64_MAX;
+
+        for (uint32_t i = 0; own && own->since && i < own->other_count; i++) {
+            const struct peer_copy *other = own->others[i];
+            int member = topology_member(node->topology, other->node);
+            uint64_t lacks;
+
+            if (member < 0 || !other->owner || other->heir || !other->actor ||
+                strcmp(node->topology->members[member].region, region) != 0)
+                continue;
+            lacks = beyond(node, store_clock(node->store, shard), &other->offer.clock);
+            least = lacks < least ? lacks : least;
+        }
+        lag += least < UINT64_MAX ? least : 0;
+    }
+    return lag;
+}
+
+// Returns the largest lag of another region, and adds a line for each unless `lines` is NULL.
+static uint64_t regions_lag(struct node *node, struct buffer *lines)
+{
+    const struct regions *regions = &node->topology->regions;
+    uint64_t most = 0;
+
+    for (uint32_t i = 0; i < regions->count; i++) {
+        uint64_t lag;
+
+        if (strcmp(regions->at[i].name, region_own(node)) == 0)
+            continue;
+        lag = region_lag(node, regions->at[i].name);
+        most = lag > most ? lag : most;
+        if (lines)
+            region_lag_add(lines, regions->at[i].name, lag);
+    }
+    return most;
+}
+
+uint64_t node_region_lag(struct node *node)
+{
+    return node->topology && node->replicas->digest == node->topology_digest
+               ? regions_lag(node, NULL)
+               : 0;
+}
+
 // The first thing that keeps a difference from going away.
 static const char *reason(const struct node *node, const struct status *status)
 {
@@ -114,6 +167,9 @@ void repair_status(struct node *node, struct status *status)
         if (table->copies[shard])
             own_copy_backlog(node, table->copies[shard], status, &oldest);
     }
+    node->scratch.size = 0;
+    (void)regions_lag(node, &node->scratch);
+    status->region_lags = arena_copy(&node->arena, buffer_slice(&node->scratch));
     takeover_look(node, &takeover);
     status->shards_waiting = takeover.shards;
     if (takeover.away)

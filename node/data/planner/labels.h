@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node's region, zone, host and weight settings enter the topology when the node joins. After that
+// A node's region, zone, host and weight settings enter the topology when it joins. After that
 // only a plan changes them, so the settings of a restarted node may differ from what is in effect.
 #ifndef NODE_DATA_PLANNER_LABELS_H
 #define NODE_DATA_PLANNER_LABELS_H

@@ -183,17 +183,8 @@ bool next_set_regions(struct topology *next, const struct regions *regions)
 
 bool next_keep_regions(struct topology *next)
 {
-    const uint16_t *owners = topology_owners(next, 0);
-    struct regions now = {0};
+    struct regions now = regions_now(next);
 
-    for (uint32_t rank = 0; rank < next->replicas; rank++) {
-        const char *name = next->members[owners[rank]].region;
-
-        if (regions_find(&now, name) >= 0)
-            continue;
-        memcpy(now.at[now.count].name, name, sizeof now.at->name);
-        now.at[now.count++].copies = copies_in(next, 0, name);
-    }
     return next_set_regions(next, &now);
 }
 

@@ -142,6 +142,30 @@ static void searched(struct operation *op, void *what, struct known *known, int 
         found(op, known, search);
 }
 
+// The region may not have heard of a new table yet, so only a quorum can say that there is none.
+static void searched_nearby(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    struct search *search = what;
+    struct known *known = !answer->err && answer->found
+                              ? known_add(&op->dynamo->known, answer->value, op->now_ms)
+                              : NULL;
+
+    if (known)
+        found(op, known, search);
+    else
+        catalog_read(op, search->name, searched, search);
+}
+
+// A plain read of a table at `local` must not wait for another region to confirm the description.
+static void search_nearby(struct operation *op, struct search *search)
+{
+    struct place place = place_of_table(search->name);
+    struct dynamo_question question = operation_question(DYNAMO_GET, &place);
+
+    question.level = DYNAMO_DEFAULT;
+    operation_ask(op, &question, searched_nearby, search);
+}
+
 void operation_table(struct operation *op, struct slice name, operation_with_table *then,
                      void *what)
 {
@@ -153,6 +177,8 @@ void operation_table(struct operation *op, struct slice name, operation_with_tab
         known = known_list_find(&op->dynamo->known, name, op->now_ms, op->cache_ms);
     if (known)
         found(op, known, search);
+    else if (op->cache_ms == KNOWN_MS && op->dynamo->duty.has_regions)
+        search_nearby(op, search);
     else
         catalog_read(op, name, searched, search);
 }

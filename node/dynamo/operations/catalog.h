@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // How operations get table descriptions. No rule here depends on a clock, except for plain reads:
 //
-//   plain read        a cached description, up to KNOWN_MS old, or older while it cannot be read
+//   plain read        a cached description, up to KNOWN_MS old, or older while it cannot be read;
+//                     with regions, it is read at the level of the descriptions' bucket
 //   consistent read   a cached one; the current one is read before the response, and the operation
 //                     starts again if the table has been replaced
 //   anything else     the current one; a write reads it again afterwards (write.h)

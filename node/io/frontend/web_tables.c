@@ -103,6 +103,7 @@ static void on_tick(uv_timer_t *timer)
     duty.is_keeper = node_keeps_group(node, slice_of_text(DYNAMO_TABLES_BUCKET),
                                       slice_of_text(DYNAMO_TABLES_GROUP));
     duty.has_keepers = node_has_keepers(node);
+    duty.has_regions = node_topology(node) && node_topology(node)->regions.count;
     records_tick(&web->tables.records);
     dynamo_tick(web->tables.dynamo, &duty);
 }
