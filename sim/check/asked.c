@@ -38,6 +38,15 @@ uint32_t users_timeout_ms(const struct users *users)
     return users->within && timeout_ms < 2000 ? 2000 : timeout_ms;
 }
 
+// Each takes three round trips, and one more if its leader has to begin a term.
+uint32_t users_wan_queue_ms(const struct users *users)
+{
+    const uint64_t *at = users->knobs->at;
+    uint64_t ms = at[KNOB_FIGHTERS] * 4 * 2 * at[KNOB_WAN_US] / 1000;
+
+    return (uint32_t)(ms < TIMEOUT_MS_MAX / 2 ? ms : TIMEOUT_MS_MAX / 2);
+}
+
 // ---- keys ---------------------------------------------------------------------------------------
 
 static struct key users_key(const struct users *users, uint32_t number)

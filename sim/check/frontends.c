@@ -2,6 +2,7 @@
 #include "sim/check/frontends.h"
 
 #include "sim/check/machines.h"
+#include "sim/check/regions.h"
 #include "sim/dynamo/workload.h"
 #include "sim/redis/workload.h"
 
@@ -41,6 +42,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
     struct frontend_setup setup = {.sim = sim,
                                    .verdict = verdict,
                                    .seed = seed,
+                                   .nodes = regions_client_nodes(knobs, seed),
                                    .seconds = (uint32_t)at[KNOB_SECONDS],
                                    .replicas = (uint32_t)at[KNOB_REPLICAS],
                                    .has_faults = has_faults(knobs),

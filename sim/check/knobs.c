@@ -85,6 +85,7 @@ static const struct {
     [KNOB_WAN_US] = {4, {1000, 20000, 40000, 100000}},
     [KNOB_WAN_KIB] = {3, {64, 2048, 0}},
     [KNOB_LOCAL] = {4, {0, 50, 80, 100}},
+    [KNOB_LOCAL_DEFAULT] = {3, {0, 0, 1}},
     [KNOB_EACH] = {3, {0, 30, 100}},
     [KNOB_SHARDS] = {5, {1, 1, 2, 4, 16}},
     [KNOB_VALUE_BYTES] = {4, {8, 24, 100, 400}},

@@ -239,22 +239,41 @@ static void losses_reconcile(struct knobs *knobs, uint64_t seed, const struct kn
         knobs->at[others[i]] = 0;
 }
 
+// The Redis checkers expect every acknowledged write to survive. 0: no region promises that.
+static uint64_t region_for_redis(const struct knobs *knobs, uint64_t seed)
+{
+    struct layout layout = layout_of_knobs(knobs);
+
+    for (uint32_t i = 0; i < layout.count; i++) {
+        uint32_t region = (i + (uint32_t)draw_of(seed, 0x4ed15, layout.count)) % layout.count;
+
+        if (layout.least[region] >= (knobs_destroy(knobs) ? 2 : 1) &&
+            !(knobs->at[KNOB_FAULT_REGION_LOST] && (int)region == layout.losable))
+            return layout.nodes[region];
+    }
+    return 0;
+}
+
+uint64_t regions_client_nodes(const struct knobs *knobs, uint64_t seed)
+{
+    return knobs->at[KNOB_LOCAL_DEFAULT] ? region_for_redis(knobs, seed)
+                                         : (UINT64_C(1) << knobs->at[KNOB_NODES]) - 1;
+}
+
 void regions_reconcile(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob own[] = {KNOB_COPIES,
-                                    KNOB_GAIN,
-                                    KNOB_WAN_US,
-                                    KNOB_WAN_KIB,
-                                    KNOB_LOCAL,
-                                    KNOB_EACH,
-                                    KNOB_FAULT_WAN_CUT,
-                                    KNOB_FAULT_REGION_DOWN,
-                                    KNOB_FAULT_REGION_LOST};
+    static const enum knob own[] = {
+        KNOB_COPIES,           KNOB_GAIN,          KNOB_WAN_US,
+        KNOB_WAN_KIB,          KNOB_LOCAL,         KNOB_EACH,
+        KNOB_LOCAL_DEFAULT,    KNOB_FAULT_WAN_CUT, KNOB_FAULT_REGION_DOWN,
+        KNOB_FAULT_REGION_LOST};
 
     knobs->at[KNOB_REGIONS] = regions_count(knobs, set);
     if (knobs->at[KNOB_REGIONS]) {
         shape_reconcile(knobs, seed, set);
         losses_reconcile(knobs, seed, set);
+        if (knobs->at[KNOB_DYNAMO] || (knobs->at[KNOB_REDIS] && !region_for_redis(knobs, seed)))
+            knobs->at[KNOB_LOCAL_DEFAULT] = 0;
         return;
     }
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
@@ -270,7 +289,6 @@ static void local_promise(const struct layout *layout, uint32_t region, struct a
 {
     uint32_t copies = layout->copies[region];
 
-    asked->word = LEVEL_LOCAL;
     asked->level = asked->durable = (uint8_t)majority(layout->least[region]);
     asked->durable_in[region] = asked->durable;
     asked->op.in_region[region] =
@@ -322,6 +340,7 @@ void regions_choose_level(struct users *users, struct user *user, struct asked *
     if (users->mode == USERS_LOCAL ||
         (is_free && user_draws(user, at[KNOB_LOCAL]) && may_be_local(users, region))) {
         local_promise(layout, region, asked);
+        asked->word = at[KNOB_LOCAL_DEFAULT] ? LEVEL_DEFAULT : LEVEL_LOCAL;
     } else if (is_free && !reads && user_draws(user, at[KNOB_EACH])) {
         each_promise(layout, at[KNOB_MOVES_MS], asked);
     } else if (at[KNOB_MOVES_MS]) {

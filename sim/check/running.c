@@ -47,6 +47,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     struct running *run = data;
     struct acks_told told = {.reply = reply};
 
+    run->wan.has_defaults |= reply->method == METHOD_BUCKET_SET && !reply->err;
     if (counting_reply(run->counting, ticket, reply))
         return;
     told.level = users_asked(run->users, ticket, &told.key);

@@ -157,6 +157,8 @@ static void phase_core(struct running *run)
 {
     uint64_t core = core_choose(run);
 
+    if (run->frontend && run->knobs.at[KNOB_LOCAL_DEFAULT]) // the clients need their region
+        core |= run->frontend->setup.nodes;
     sim_tell(run->sim, -1, "---- a core is healed");
     run->users->stopped = true;
     for (uint32_t node = 0; node < run->knobs.at[KNOB_NODES]; node++) {
@@ -166,9 +168,9 @@ static void phase_core(struct running *run)
     faults_end(run->faults);
     running_settle(run);
     if (run->frontend) {
-        run->frontend->nodes = core;
+        run->frontend->nodes &= core;
         enter(run, FRONTEND_CORE);
-        run->frontend->nodes = (UINT64_C(1) << run->knobs.at[KNOB_NODES]) - 1;
+        run->frontend->nodes = run->frontend->setup.nodes;
         return;
     }
     run->users->nodes = core;
@@ -374,7 +376,7 @@ static void judge_all(struct running *run)
         .replicas = (uint32_t)at[KNOB_REPLICAS],
         .expiry_early = clocks_outvoted(run) ? EXPIRY_EARLY_US : TIME_NEVER,
         .expiry_late = at[KNOB_FAULT_CLOCK] ? TIME_NEVER : EXPIRY_LATE_US,
-        .deadline = 2500000};
+        .deadline = 2500000 + UINT64_C(1000) * users_wan_queue_ms(run->users)};
 
     for (; settings.region_count < run->layout.count; settings.region_count++)
         settings.regions[settings.region_count] = (struct judge_region){

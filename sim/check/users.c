@@ -134,6 +134,13 @@ static void begin_op(struct users *users, const struct user *user, struct asked 
         op->expires = op->began + asked->ttl_ms * 1000;
 }
 
+static uint32_t timeout_ms(const struct users *users, const struct asked *asked)
+{
+    bool queues = users->within && (asked->condition || asked->latest);
+
+    return users_timeout_ms(users) + (queues ? users_wan_queue_ms(users) : 0);
+}
+
 static void send(struct users *users, struct asked *asked)
 {
     struct request request;
@@ -163,7 +170,7 @@ static void send(struct users *users, struct asked *asked)
     }
     request.strict = asked->strict;
     request.ttl_ms = asked->ttl_ms;
-    request.timeout_ms = users_timeout_ms(users);
+    request.timeout_ms = timeout_ms(users, asked);
     sim_tell(users->sim, -1,
              "client %" PRIu32 " op %" PRIu64 " to n%" PRIu32 ": %s%s %s value %" PRIu64
              "%s%s%s, level %u%s%s",
@@ -188,7 +195,7 @@ static void launch(struct users *users, struct user *user, struct asked *asked)
     user->in_flight += 1;
     users->operations += 1;
     send(users, asked);
-    sim_call(users->sim, sim_now_us(users->sim) + (users_timeout_ms(users) + GIVE_UP_MS) * 1000ul,
+    sim_call(users->sim, sim_now_us(users->sim) + (timeout_ms(users, asked) + GIVE_UP_MS) * 1000ul,
              give_up, users, asked->number);
 }
 

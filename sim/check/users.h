@@ -169,4 +169,7 @@ void asked_free(struct users *users, struct asked *asked);
 void asked_record(struct users *users, struct asked *asked, const struct reply *reply);
 uint32_t users_timeout_ms(const struct users *users);
 
+// How long a conditional request may queue, on a healthy WAN, behind those of all other clients.
+uint32_t users_wan_queue_ms(const struct users *users);
+
 #endif

@@ -118,6 +118,26 @@ static void pass(struct running *run, uint64_t us)
     sim_run(run->sim, sim_now_us(run->sim) + us);
 }
 
+// Afterwards no node may use what it has cached of the earlier defaults.
+static bool defaults_set(struct running *run)
+{
+    enum { TICKETS = 1 << 29, CACHED_SECONDS = 70 };
+    struct request request;
+
+    request_init(&request, METHOD_BUCKET_SET);
+    request.set = BUCKET_SET_R | BUCKET_SET_W;
+    request.properties.r = request.properties.w = LEVEL_LOCAL;
+    request.timeout_ms = PLAN_SECONDS * 1000;
+    for (uint32_t i = 0; i < FORM_SECONDS / PLAN_SECONDS && !run->wan.has_defaults; i++) {
+        sim_ask(run->sim, 0, sim_ticket(TICKETS + i, METHOD_BUCKET_SET), &request);
+        pass(run, PLAN_SECONDS * SECOND_US);
+    }
+    pass(run, CACHED_SECONDS * SECOND_US);
+    if (!run->wan.has_defaults)
+        verdict_add(&run->verdict, VERDICT_UNANSWERED, "the default levels cannot be set");
+    return run->wan.has_defaults;
+}
+
 bool wan_form(struct running *run)
 {
     uint32_t regions = run->layout.count - (uint32_t)run->knobs.at[KNOB_GAIN];
@@ -132,7 +152,7 @@ bool wan_form(struct running *run)
     }
     if (!run->wan.is_formed)
         verdict_add(&run->verdict, VERDICT_UNANSWERED, "the regions get no replicas: %s", why);
-    return run->wan.is_formed;
+    return run->wan.is_formed && (!run->knobs.at[KNOB_LOCAL_DEFAULT] || defaults_set(run));
 }
 
 static void clients_run(struct running *run, enum users_mode mode, enum wan_watch watch)

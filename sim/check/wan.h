@@ -20,6 +20,7 @@ struct wan {
     struct layout_network network;
     enum wan_watch watch;
     bool is_formed;       // the regions have got their first replicas
+    bool has_defaults;    // the default levels have been set
     bool has_last;        // the last region has replicas
     uint64_t epoch;       // of the last topology that was checked
     struct table crossed; // by key, dot and region
@@ -27,7 +28,7 @@ struct wan {
 
 void wan_done(struct wan *wan);
 
-// Spreads the cluster that was founded at home over its regions. False is a finding.
+// Spreads the cluster that was founded at home over its regions, and sets its default levels. False is a finding.
 bool wan_form(struct running *run);
 
 // On a converged cluster: clients run with a healthy WAN, then with a cut one, which heals again.

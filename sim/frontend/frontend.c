@@ -166,7 +166,7 @@ struct frontend *frontend_new(const struct frontend_setup *setup,
     struct frontend *frontend = memory_new(sizeof *frontend);
 
     frontend->setup = *setup;
-    frontend->nodes = (UINT64_C(1) << sim_nodes(setup->sim)) - 1;
+    frontend->nodes = setup->nodes ? setup->nodes : (UINT64_C(1) << sim_nodes(setup->sim)) - 1;
     frontend->workload = workload;
     rng_init(&frontend->rng, rng_mix(rng_mix(setup->seed) ^ 0xf407));
     frontend->data = workload->create(frontend);

@@ -30,6 +30,7 @@ struct frontend_setup {
     struct sim *sim;
     struct verdict *verdict;
     uint64_t seed;
+    uint64_t nodes; // that clients use, a bit for each; 0: all
     uint32_t clients;
     uint32_t seconds;   // of FRONTEND_FAULTS
     uint32_t replicas;  // at the start

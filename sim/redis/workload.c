@@ -142,7 +142,7 @@ static void enter(void *data, enum frontend_phase phase)
         set_up(run, strict_setup, sizeof strict_setup);
     } else if (phase == FRONTEND_HEALTHY && run->checks_users) {
         run->ports.user = slice_of_text("app");
-        run->frontend->nodes = members_of(run->frontend->setup.sim); // only they know the users
+        run->frontend->nodes &= members_of(run->frontend->setup.sim); // only they know the users
         set_up(run, user_setup, sizeof user_setup);
     } else {
         start_clients(run, false);
