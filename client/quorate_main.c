@@ -153,6 +153,11 @@ static const struct command commands[] = {
      "  abort                         discard the plan; if nothing is staged,\n"
      "                                cancel the unfinished moves",
      OPTIONS_PLAN, 0, 3, command_cluster_plan, NULL},
+    {"cluster export", "",
+     "Print the topology and load for quorate-sim forecast\v"
+     "The output is JSON, and covers the last 10 to 20 seconds. Requires read permission for all "
+     "buckets. Exit code 3 if a member does not answer.",
+     OPTIONS_SHOW, 0, 0, command_cluster_export, NULL},
     {"verify", "",
      "Check that the replicas of each shard agree\v"
      "Queries every member. Exit code 3 if replicas differ, are incomplete or are unreachable; "

@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "sim/check/command.h"
 #include "sim/cluster/cluster.h"
+#include "sim/forecast/command.h"
 #include "sim/placement/placement.h"
 #include "sim/reproduce/reproduce.h"
 #include "sim/story/command.h"
@@ -16,6 +17,7 @@ static const char help[] =
     "              lookup cost and read staleness\n"
     "  cluster     run the node's code as a cluster in virtual time, and measure latency,\n"
     "              throughput, staleness, load per node and traffic\n"
+    "  forecast    read the export of a live cluster, and forecast its load after changes\n"
     "  story       run a scenario: a script of commands to a small simulated cluster\n"
     "  check       run simulated clusters under random faults and check the guarantees\n"
     "  reproduce   recompute published results and compare them with their sources\n\n"
@@ -27,6 +29,8 @@ int main(int argc, char **argv)
         return placement_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "cluster") == 0)
         return cluster_main(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "forecast") == 0)
+        return forecast_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "check") == 0)
         return check_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "story") == 0)

@@ -37,6 +37,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *cluster init* --nodes COUNT [OPTION...]++
 *quorate* *cluster status* [--moves] [OPTION...]++
 *quorate* *cluster plan* STEP [OPTION...]++
+*quorate* *cluster export* [OPTION...]++
 *quorate* *verify* [OPTION...]++
 *quorate* *top* [*--limit* COUNT] [*--once*] [OPTION...]++
 *quorate* *slow* [*--limit* COUNT] [*--reset*] [OPTION...]++
@@ -333,6 +334,11 @@ key's causal context. Colour and progress appear only on terminals.
 	yet know to be on every owner; an idle cluster has none. The exit code is 3 if replicas differ, are
 	incomplete, have corrupt keys or are unreachable, or if a fallback node (_stand-in_) still holds
 	writes for hinted handoff.
+
+*cluster export*
+	Prints the topology, the staged plan, the round-trip times and the load of the last 10 to 20 seconds as
+	JSON, for *quorate-sim forecast*. It needs read permission for all buckets. The exit code is 3 if a
+	member did not report.
 
 *top*
 	Shows the busiest keys, shards, buckets, clients and members of the last 10 to 20 seconds, and says

@@ -7,11 +7,20 @@ _quorate_sim() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} words='' head=''
 
     if [ "$COMP_CWORD" = 1 ]; then
-        mapfile -t COMPREPLY < <(compgen -W 'placement cluster story check reproduce --help --version' -- "$current")
+        mapfile -t COMPREPLY < <(compgen -W 'placement cluster forecast story check reproduce --help --version' -- "$current")
         return
     fi
     if [ "${COMP_WORDS[1]}" = story ]; then
         mapfile -t COMPREPLY < <(compgen -W '--trace --help' -- "$current" && compgen -f -- "$current")
+        return
+    fi
+    if [ "${COMP_WORDS[1]}" = forecast ]; then
+        case $previous in
+        -f | --format) words='table json' ;;
+        --reads) words='one local quorum all' ;;
+        *) words="--plan --add --reads --sync-ms --seed --format --report" && compopt -o default ;;
+        esac
+        mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
         return
     fi
     if [ "${COMP_WORDS[1]}" = check ]; then

@@ -12,6 +12,8 @@ quorate-sim - simulate quorate clusters and compare placement schemes
 
 *quorate-sim cluster* [_OPTION_...]
 
+*quorate-sim forecast* _FILE_ [_OPTION_...]
+
 *quorate-sim story* [*--trace*] _FILE_...
 
 *quorate-sim check* [_OPTION_...]
@@ -32,6 +34,9 @@ over the repetitions. *--format* csv or json gives all results.
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
 latency, throughput, staleness, load per node and traffic. See *CLUSTER* below.
+
+*quorate-sim forecast* reads the output of *quorate cluster export*, and forecasts
+the load of that cluster after changes and during outages. See *FORECAST* below.
 
 *quorate-sim story* runs a scenario: a file of commands to a small simulated
 cluster, each followed by a line of ----. It prints each command with its output.
@@ -469,6 +474,34 @@ write reported as not applied must leave no trace.
 	promises_tested, probes (counts of rare events that the runs should cover) and
 	bad, a list of seed, findings, faults, replay (a command) and
 	text.
+
+# FORECAST
+
+Names the busiest node of a live cluster, and forecasts each node's replica
+operations after a plan, with more nodes, with twice the shards, after the loss of
+a node, zone or region, and on a consistent-hashing ring. It also estimates
+staleness and latency at each pair of levels. docs/how-to/plan-capacity.md
+describes the model. A _FILE_ of - is standard input. The file may have 64 MiB,
+and the cluster 64 zones.
+
+*--plan* _STEPS_
+	Steps of *quorate cluster plan*, separated by semicolons. The default is the plan
+	that was staged at the time of the export.
+
+*--add* _COUNT_
+	Forecast the addition of this many nodes like the busiest ones (1).
+
+*--reads* one|local|quorum|all
+	The level at which the clients read (quorum).
+
+*--sync-ms* _MS_
+	The time that a node takes to sync its log (0.5).
+
+*--seed* _NUMBER_, *--report* _FILE_, *--format* table|json
+	The JSON has summary, scenarios and staleness. A scenario has kind (now, plan,
+	add, double, loss or ring), name, busiest, replicas_copied, without_majority and
+	members, each with name, operations_per_s and share. An element of staleness has
+	write, read, stale, fresh_after_ms, write_ms and read_ms.
 
 # REPRODUCE
 

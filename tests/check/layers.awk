@@ -32,6 +32,7 @@ BEGIN {
     rule("sim/world", "base gossip node/data node/wire node/core node/store node/turn sim/number")
     rule("sim/cluster", "base node/data node/core node/store sim/number sim/workload " \
          "sim/scheme sim/question sim/output sim/placement sim/world client")
+    rule("sim/forecast", "base node/data sim/number sim/scheme sim/output sim/placement")
     rule("sim/story", "base node/data node/wire node/core node/store sim/number sim/world")
     rule("sim/frontend", "base node/data node/core sim/world sim/checker")
     rule("sim/redis", "base node/data node/core node/resp sim/world sim/checker sim/frontend")

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// quorate top and quorate slow.
+// quorate top, quorate slow and quorate cluster export.
 #ifndef CLIENT_CLI_OBSERVE_CLI_OBSERVE_H
 #define CLIENT_CLI_OBSERVE_CLI_OBSERVE_H
 
@@ -9,5 +9,6 @@ extern const struct option_table top_table, slow_table;
 
 int command_top(struct cli *cli);
 int command_slow(struct cli *cli);
+int command_cluster_export(struct cli *cli);
 
 #endif

@@ -99,6 +99,19 @@ const struct reply *reports_reply(const struct reports *reports, uint32_t member
     return &((const struct result_box *)reports->results[member])->keys;
 }
 
+void reports_top(const struct reports *reports, struct arena *arena, struct top *out)
+{
+    uint32_t count = reports->topology->member_count;
+    struct member_report *loads = arena_new(arena, count * sizeof *loads);
+
+    for (uint32_t member = 0; member < count; member++) {
+        loads[member].err = reports_err(reports, member);
+        if (!loads[member].err)
+            loads[member].load = reports_reply(reports, member)->load;
+    }
+    top_merge(reports->topology, loads, arena, out);
+}
+
 int reports_complain(const struct reports *reports, const char *consequence)
 {
     int code = 0;

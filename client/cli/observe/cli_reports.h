@@ -5,6 +5,7 @@
 
 #include "client/cli/cli_options.h"
 #include "node/data/message.h"
+#include "node/report/top.h"
 
 struct reports {
     struct topology *topology;
@@ -18,6 +19,9 @@ void reports_done(struct reports *reports);
 
 int reports_err(const struct reports *reports, uint32_t member);
 const struct reply *reports_reply(const struct reports *reports, uint32_t member); // NULL: none
+
+// Merges the replies to METHOD_TOP.
+void reports_top(const struct reports *reports, struct arena *arena, struct top *out);
 
 // Names each member that has not answered, and what follows from that. Returns the exit code.
 int reports_complain(const struct reports *reports, const char *consequence);

@@ -183,17 +183,10 @@ static void text_show(struct output *output, const struct top *top)
 
 static void reports_show(struct cli *cli, const struct reports *reports)
 {
-    uint32_t count = reports->topology->member_count;
     struct arena arena = {0};
-    struct member_report *loads = arena_new(&arena, count * sizeof *loads);
     struct top top;
 
-    for (uint32_t member = 0; member < count; member++) {
-        loads[member].err = reports_err(reports, member);
-        if (!loads[member].err)
-            loads[member].load = reports_reply(reports, member)->load;
-    }
-    top_merge(reports->topology, loads, &arena, &top);
+    reports_top(reports, &arena, &top);
     if (cli->format == FORMAT_JSON)
         top_json(&top, options.limit ? options.limit : KEYS_SHOWN, true, &cli->output.buffer);
     else
