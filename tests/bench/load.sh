@@ -5,7 +5,7 @@
 #
 #   KEYS=1000000 MEMORY=128M PARTS='load backup restore' tests/bench/load.sh
 #
-# The processor time of the nodes includes their shutdown, which finishes the last checkpoint.
+# The disk column counts the writes of the whole machine.
 set -u
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh

@@ -13,6 +13,7 @@
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
+#include "node/data/feed.h"
 #include "node/data/item_mark.h"
 #include "node/data/topology.h"
 
@@ -29,6 +30,7 @@ enum {
     STOP_MS = 5000,      // to finish a restore point after a signal
     FILE_MS = 30000,     // the most work that a killed backup repeats
     IDLE_MS = 60000,     // between the restore points of an idle cluster
+    COPIES_MAX = 4,      // of the whole key space in one round
     ROUNDS_MAX = 20      // while transactions are running
 };
 
@@ -70,6 +72,7 @@ struct backup {
     bool is_resyncing;
     // of the current round
     uint64_t mark_ms;
+    uint64_t reset_hashes;
     bool tables_changed;
     // since the last restore point
     bool has_transactions;
@@ -132,6 +135,7 @@ static void event_note(struct backup *backup, const struct quorate_event *event)
         backup->mark_ms = event->time_ms;
     if (event->kind != QUORATE_EVENT_RESET || strcmp(event->reason, "snapshot") == 0)
         return;
+    backup->reset_hashes += event->last - event->first + 1;
     if (!backup->is_resyncing)
         complain("backup: the change log cannot continue for some shards (%s), so they are copied "
                  "in full",
@@ -230,12 +234,22 @@ static int signal_handle(struct backup *backup)
     return err_exit(ERR_IO);
 }
 
+// Otherwise it would copy the shards again and again, until the disk is full.
+static int resyncs_check(const struct backup *backup)
+{
+    if (backup->reset_hashes <= (uint64_t)COPIES_MAX * (FEED_HASH_MAX + 1))
+        return 0;
+    complain("backup: the change log loses writes faster than the shards can be copied; increase "
+             "feed-max on the nodes");
+    return err_exit(ERR_GAP);
+}
+
 static int round_run(struct backup *backup)
 {
     const struct backup_writer *writer = &backup->writer;
     int code = 0;
 
-    backup->mark_ms = 0;
+    backup->mark_ms = backup->reset_hashes = 0;
     backup->tables_changed = false;
     while (!code && !backup->mark_ms) {
         if (writer->path && (writer->error || writer->bytes >= options.file_size ||
@@ -243,6 +257,8 @@ static int round_run(struct backup *backup)
             code = file_finish(backup, 0);
         if (!code)
             code = signal_handle(backup);
+        if (!code)
+            code = resyncs_check(backup);
         if (!code)
             code = page_read(backup);
         if (backup->cli->output.error_terminal && !backup->mark_ms && backup->records)
