@@ -11,7 +11,7 @@ const WAIT_MS = 5000; // for an event, in one request
 const TIMEOUT_MS = 7000;
 const RETRY_MS = 250;
 const TRANSIENT = ['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED', 'NO_CLUSTER', 'NOT_SERVING', 'SHUTDOWN',
-    'CONNECT', 'CLOSED'];
+    'CONNECT', 'CLOSED', 'DAMAGED', 'PRECONDITION'];
 
 function textOrBytes(bytes) {
     const text = bytes.toString();

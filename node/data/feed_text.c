@@ -100,5 +100,5 @@ bool feed_error_is_transient(int err)
 {
     return err == ERR_UNAVAILABLE || err == ERR_TIMEOUT || err == ERR_OVERLOADED ||
            err == ERR_NO_CLUSTER || err == ERR_NOT_SERVING || err == ERR_SHUTDOWN ||
-           err == ERR_CONNECT || err == ERR_CLOSED;
+           err == ERR_CONNECT || err == ERR_CLOSED || err == ERR_DAMAGED || err == ERR_PRECONDITION;
 }

@@ -47,6 +47,8 @@ static const struct {
     uint64_t values[8];
 } choices[KNOBS] = {
     [KNOB_OPEN] = {5, {0, 0, 0, 1, 2}},
+    [KNOB_WATCHERS] = {8, {0, 0, 0, 0, 0, 1, 2, 3}},
+    [KNOB_FEED_KIB] = {6, {1, 4, 64, 16384, 16384, 16384}},
     [KNOB_FOUGHT] = {4, {1, 1, 2, 5}},
     [KNOB_THINK_US] = {4, {2000, 20000, 100000, 300000}},
     [KNOB_READS] = {4, {20, 50, 50, 80}},
@@ -207,7 +209,11 @@ static void reconcile(struct knobs *knobs)
     else
         at[KNOB_BURY] = 0;
     if (at[KNOB_OLD])
-        at[KNOB_FOLD_MS] = 0;
+        at[KNOB_FOLD_MS] = at[KNOB_WATCHERS] = 0;
+    if (!at[KNOB_WATCHERS])
+        at[KNOB_FEED_KIB] = 0;
+    else if (!at[KNOB_FEED_KIB])
+        at[KNOB_FEED_KIB] = 1;
     if (!at[KNOB_PROCESSES] && (at[KNOB_HOSTS] < at[KNOB_REPLICAS] || at[KNOB_MOVES_MS]))
         at[KNOB_HOSTS] = 0; // owners would share hosts
     if (!at[KNOB_FOLD_MS])

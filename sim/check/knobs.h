@@ -33,6 +33,8 @@
     X(REDIS, "redis", 0, 16, "Redis clients, in place of all native ones")                         \
     X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients, in place of all others")                         \
     X(BOOTSTRAP, "bootstrap", 0, 5, "founders of an unattended bootstrap, instead of clients")     \
+    X(WATCHERS, "watchers", 0, 8, "consumers of the change feed, beside any other clients")        \
+    X(FEED_KIB, "feed-kib", 0, 16384, "bound of a node's change log, if there are watchers")       \
     X(FOUGHT, "fought", 1, 64, "additional keys for the compare-and-set clients")                  \
     X(THINK_US, "think-us", 100, 10000000, "pause of a client between operations, on average")     \
     X(BURST, "burst", 0, 1, "1: all pauses are short for a while, then long")                      \

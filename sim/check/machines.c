@@ -34,6 +34,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->indexed = at[KNOB_DYNAMO];
     out->step_bytes = at[KNOB_STEP_BYTES];
     out->dot_log_bytes = at[KNOB_DOT_LOG_KIB] << 10;
+    out->feed_bytes = at[KNOB_FEED_KIB] << 10;
     out->siblings_max = (uint32_t)at[KNOB_SIBLINGS];
     out->fold_lives = (uint32_t)at[KNOB_FOLD_RUNS];
     out->calm_us = 1000 * (4 * at[KNOB_FAULT_LENGTH_MS] + 2 * at[KNOB_BREAK_MS] +

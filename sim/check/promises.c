@@ -124,6 +124,7 @@ void early_applied(struct early *early, const struct sim *sim, uint32_t node, co
     uint32_t shard = key->shard;
     struct pending pending = {.position = store_end(store), .low = key->low};
     size_t count;
+    bool is_put;
 
     pending.shard = topology && topology->doublings ? topology->shards + shard : shard;
     (void)pending_now(early, sim, node, &count);
@@ -136,9 +137,11 @@ void early_applied(struct early *early, const struct sim *sim, uint32_t node, co
         return; // the same again: it may be durable long since
     if (is_filled(store, shard, pending.dot) || is_rebuilt(store, key, pending.dot))
         return;
-    if (delta->count == 1 && users_key_number(key->bucket, key->key) != UINT32_MAX)
+    // A repair with a dot of its own carries versions of other writes.
+    is_put = delta->count == 1 && dot_compare(delta->versions[0].dot, pending.dot) == 0;
+    if (is_put && users_key_number(key->bucket, key->key) != UINT32_MAX)
         pending.value = users_value_number(delta->versions[0].value);
-    else if (delta->count == 1 && !bucket_is_typed(key->bucket))
+    else if (is_put && !bucket_is_typed(key->bucket))
         pending.stamp = delta->versions[0].stamp;
     pending.again = take(early, node, shard, pending.dot);
     buffer_add(&early->pending[node], &pending, sizeof pending);

@@ -42,18 +42,30 @@ static void see_led(struct running *run, uint64_t ticket, const struct reply *re
                     (int)reply->text.size, (const char *)reply->text.data);
 }
 
+// A write that every majority read must see.
+static void see_acknowledged(struct running *run, uint64_t ticket, const struct acks_told *told)
+{
+    const struct asked *asked = table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS);
+
+    if (asked && asked->strict && asked->method != METHOD_GET && !told->reply->err &&
+        told->reply->dot.counter && 2 * told->level > run->knobs.at[KNOB_REPLICAS])
+        watched_acknowledged(watchers_checker(run->watchers), &told->key, told->reply->dot);
+}
+
 static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
 {
     struct running *run = data;
     struct acks_told told = {.reply = reply};
 
     run->wan.has_defaults |= reply->method == METHOD_BUCKET_SET && !reply->err;
-    if (counting_reply(run->counting, ticket, reply))
+    if (watchers_reply(run->watchers, ticket, reply) ||
+        counting_reply(run->counting, ticket, reply))
         return;
     told.level = users_asked(run->users, ticket, &told.key);
     if (told.level)
         wan_see_holders(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),
                         acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict));
+    see_acknowledged(run, ticket, &told);
     see_led(run, ticket, reply);
     users_reply(run->users, ticket, reply);
 }
@@ -62,7 +74,7 @@ static void on_refused(void *data, uint64_t ticket)
 {
     struct running *run = data;
 
-    if (!counting_refused(run->counting, ticket))
+    if (!watchers_reply(run->watchers, ticket, NULL) && !counting_refused(run->counting, ticket))
         users_refused(run->users, ticket);
 }
 
@@ -134,6 +146,7 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
     if (run->moves.newest) {
         users_applied(run->users, node, key, delta);
         see_dots(run, node, key, delta);
+        watched_applied(watchers_checker(run->watchers), key, delta);
         // Dots without a key's name are adopted: the node knew them, and nobody waits for them.
         if (key_is_named(key))
             early_applied(&run->early, run->sim, node, key, delta);

@@ -12,6 +12,7 @@
 #include "sim/check/trial.h"
 #include "sim/check/users.h"
 #include "sim/check/wan.h"
+#include "sim/check/watchers.h"
 #include "sim/checker/issued.h"
 
 enum { ASKED_KEPT = 1024 }; // questions remembered
@@ -23,6 +24,7 @@ struct running {
     struct users *users;
     struct counting *counting;
     struct frontend *frontend; // NULL: the clients use the native API
+    struct watchers *watchers; // NULL: none
     struct faults *faults;
     struct history history;
     struct verdict verdict;

@@ -78,6 +78,13 @@ static bool cluster_make(struct running *run)
                                                     .kept = &run->trial->kept,
                                                     .history = &run->history,
                                                     .verdict = &run->verdict});
+    run->watchers = watchers_new(&(struct watched_setup){.sim = run->sim,
+                                                         .knobs = &run->knobs,
+                                                         .moves = &run->moves,
+                                                         .faults = run->faults,
+                                                         .early = &run->early,
+                                                         .verdict = &run->verdict},
+                                 run->trial->seed);
     run->frontend = frontends_start(run->sim, &run->knobs, run->trial->seed, &run->verdict);
     return true;
 }
@@ -166,6 +173,7 @@ static void phase_core(struct running *run)
             faults_hold(run->faults, node, true);
     }
     faults_end(run->faults);
+    watchers_relax(run->watchers);
     running_settle(run);
     if (run->frontend) {
         run->frontend->nodes &= core;
@@ -270,6 +278,15 @@ static void phase_wan(struct running *run)
     if (!run->layout.count || run->frontend || !all_are_up(run) || differences(run))
         return;
     wan_phase(run);
+    running_settle(run);
+    become_equal(run);
+}
+
+static void phase_feed(struct running *run)
+{
+    if (!run->watchers || !all_are_up(run))
+        return;
+    watchers_finish(run->watchers);
     running_settle(run);
     become_equal(run);
 }
@@ -448,6 +465,7 @@ static void run_done(struct running *run)
     run->users = NULL;
     run->counting = NULL;
     sim_free(run->sim);
+    watchers_free(run->watchers);
     frontend_free(run->frontend);
     counting_free(counting);
     users_free(users);
@@ -478,6 +496,7 @@ void trial_run(const struct trial *trial, struct trial_result *out)
         phase_core(&run);
         phase_converge(&run);
         phase_wan(&run);
+        phase_feed(&run);
         if (all_are_up(&run)) {
             check_gauges(&run);
             judge_states(&run);

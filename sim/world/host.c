@@ -19,12 +19,17 @@ enum { LINGER_US = 1000, STALL_LOOK_US = 20000 };
 
 // ---- the turn -----------------------------------------------------------------------------------
 
+uint64_t sim_wall_ms(const struct sim *sim)
+{
+    return WALL_MS + sim->now_us / 1000;
+}
+
 uint64_t host_wall_ms(const struct sim *sim, uint32_t node)
 {
     const struct host *host = &sim->hosts[node];
     int64_t since_ms = (int64_t)((sim->now_us - host->wall_since_us) / 1000);
-    int64_t ms = (int64_t)(WALL_MS + sim->now_us / 1000) + host->wall_skew_ms +
-                 since_ms * host->wall_drift / 1000;
+    int64_t ms =
+        (int64_t)sim_wall_ms(sim) + host->wall_skew_ms + since_ms * host->wall_drift / 1000;
 
     return ms < 0 ? 0 : (uint64_t)ms;
 }

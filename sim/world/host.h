@@ -102,6 +102,9 @@ void host_set_wall(struct sim *sim, uint32_t node, int64_t skew_ms);
 // It is right now, and gains so many thousandths (negative: loses them).
 void host_drift_wall(struct sim *sim, uint32_t node, int32_t thousandths);
 
+// What a correct wall clock shows, in milliseconds since 1970.
+uint64_t sim_wall_ms(const struct sim *sim);
+
 // What it shows, in milliseconds since 1970.
 uint64_t host_wall_ms(const struct sim *sim, uint32_t node);
 

@@ -53,6 +53,13 @@
     X(CUT_SERVED, "a local request had to succeed in a WAN partition")                             \
     X(CUT_DELETED, "a key was deleted in a WAN partition")                                         \
     X(CROSSED_ONCE, "a write had to cross the WAN only once")                                      \
+    X(FEED_PUT, "a watcher received a put")                                                        \
+    X(FEED_DELETE, "a watcher received a delete")                                                  \
+    X(FEED_MARK, "a watcher received a mark")                                                      \
+    X(FEED_SWEEP, "a watcher received a sweep")                                                    \
+    X(FEED_GAP, "a watcher was told of a gap")                                                     \
+    X(FEED_RESYNC, "a shard was sent to a watcher again")                                          \
+    X(FEED_COMPARED, "a watcher's mirror was compared with a replica")                             \
     X(GUESTED, "a guest took a write")
 
 enum probe {

@@ -40,6 +40,16 @@ export async function use(): Promise<string> {
     return `${first.text} ${first.value} ${first.versions[0].dot} ${acks} ${expires} ${list} ${name}`;
 }
 
+export async function follow(client: Client, cursor?: Buffer): Promise<string | undefined> {
+    for await (const event of client.watch({ cursor, from: 'snapshot', part: [0, 2] })) {
+        if (event.kind === 'put')
+            return event.entry.text;
+        // @ts-expect-error
+        cursor = event.cursor;
+    }
+    return undefined;
+}
+
 export async function misuse(client: Client): Promise<void> {
     // @ts-expect-error
     await client.put('a', 1);

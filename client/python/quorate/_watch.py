@@ -13,7 +13,7 @@ from quorate._words import Bytes, Entry, Merge, bytes_of, seconds
 WAIT = 5.0  # for an event, in one request
 RETRY = 0.25
 TRANSIENT = {"UNAVAILABLE", "TIMEOUT", "OVERLOADED", "NO_CLUSTER", "NOT_SERVING", "SHUTDOWN",
-             "CONNECT", "CLOSED"}
+             "CONNECT", "CLOSED", "DAMAGED", "PRECONDITION"}
 
 
 class Event(NamedTuple):

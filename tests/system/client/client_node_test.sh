@@ -50,6 +50,7 @@ for n in 1 2 3; do
 done
 nodes_found 16
 timeout 120 node tests/system/client/client_node_cases.js || fail 'the cases'
+timeout 120 node tests/system/client/client_node_watch.js || fail 'the change feed'
 
 # All examples of the README, as one program, twice.
 sed -n '/^```js$/,/^```$/{/^```/!p}' client/node/README.md >"$TMPDIR/app/hello.mjs"

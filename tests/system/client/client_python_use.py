@@ -118,6 +118,40 @@ class Use(unittest.TestCase):
         bucket = self.client.bucket("many")
         self.assertEqual(list(bucket.keys(after="01499", prefix="01")), names[1500:2000])
 
+    def test_watch(self) -> None:
+        bucket = self.client.bucket("watched")
+        feed = bucket.watch(prefix="a")
+        cursor = next(feed).cursor
+        bucket.put("b", "outside")
+        bucket.put("a1", "one", w="all")
+        put = next(event for event in feed if event.kind == "put")
+        self.assertEqual((put.key, put.entry.text), (b"a1", "one"))
+        feed.close()
+        bucket.delete("a1", context=put.entry.context, w="all")
+        resumed = bucket.watch(prefix="a", cursor=cursor)
+        self.assertEqual(next(event for event in resumed if event.kind == "delete").key, b"a1")
+        for wrong in ({"cursor": cursor}, {"cursor": b""}, {"part": (2, 2)}):
+            with self.assertRaisesRegex(quorate.Error, "^INVALID"):
+                next(bucket.watch(**wrong))
+
+    def test_watch_ends_with_its_client(self) -> None:
+        async def watch() -> None:
+            client = quorate.AsyncClient(os.environ["QUORATE_ENDPOINTS"], timeout=10)
+            async for event in client.bucket("$redis.watched").watch(snapshot=True, marks=0.001):
+                events.append(event)
+                if event.kind == "mark":
+                    await client.close()
+
+        events: list[quorate.Event] = []
+        self.client.bucket("$redis.watched").hash_add("cart", "tea", 2, w="all")
+        with self.assertRaisesRegex(quorate.Error, "^CLOSED"):
+            asyncio.run(watch())
+        put = next(event for event in events if event.kind == "put")
+        self.assertEqual((put.key, put.type, put.field, put.entry.text),
+                         (b"cart", "hash", b"tea", "2"))
+        self.assertEqual([event.kind for event in events if put.hash in event.hashes],
+                         ["reset", "sweep"])
+
     def test_ids_are_texts(self) -> None:
         status = self.client.status(os.environ["QUORATE_ENDPOINTS"].split(",")[1])
         self.assertEqual((status["name"], len(status["id"])), ("n2", 16))

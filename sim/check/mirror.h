@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a consumer of the change feed builds from its events. It replaces and removes keys, and
+// merges nothing.
+#ifndef SIM_CHECK_MIRROR_H
+#define SIM_CHECK_MIRROR_H
+
+#include "base/table.h"
+#include "node/data/feed.h"
+
+struct mirror_key {
+    struct key key; // as it is stored; `shard` is not set
+    uint32_t hash;
+    struct object object; // its versions
+    struct clock removed; // versions without expiry that it has lost since its last reset
+    bool awaits_put;      // a reset covers it, and the sweep removes it unless a put comes first
+};
+
+struct mirror_calls {
+    // A version without expiry leaves the mirror, by a put or delete or in a resync.
+    void (*removed)(void *data, const struct mirror_key *key, struct dot dot, bool in_resync);
+    // The events contradict each other.
+    void (*wrong)(void *data, const struct key *key, const char *why);
+    void *data;
+};
+
+// Zero it, then set `seed` and `calls`.
+struct mirror {
+    uint64_t seed; // of the key hash
+    struct mirror_calls calls;
+    struct table by_hash;
+    struct mirror_key **keys; // in the order of their first event
+    size_t count;
+    uint8_t is_open[(FEED_HASH_MAX + 1) / 8];  // by hash: between a reset and its sweep
+    uint8_t is_swept[(FEED_HASH_MAX + 1) / 8]; // by hash: was sent in full at some time
+    uint32_t open_count;
+    struct buffer scratch;
+    struct arena arena;
+};
+
+void mirror_done(struct mirror *mirror);
+
+// Returns the key of a put or delete, otherwise NULL.
+const struct mirror_key *mirror_apply(struct mirror *mirror, const struct feed_event *event);
+
+// NULL: the key has had no event.
+const struct mirror_key *mirror_find(const struct mirror *mirror, const struct key *key);
+
+bool mirror_is_swept(const struct mirror *mirror, uint32_t hash);
+
+// NULL if the object has no such version.
+const struct version *mirror_version(const struct object *object, struct dot dot);
+
+#endif

@@ -1,0 +1,515 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/check/watched.h"
+
+#include "base/check.h"
+#include "base/text.h"
+#include "node/data/group.h"
+#include "node/data/typed_text.h"
+#include "sim/world/host.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+enum {
+    COMPARE_PAGES = 8,      // between two comparisons with a replica
+    EXPIRY_EARLY_MS = 2000, // nodes may be so far ahead in dropping expired versions
+    FEED_KIB_AMPLE = 16384  // no run writes so much
+};
+
+struct ack {
+    struct key key; // without its name
+    struct dot dot;
+    uint64_t wall_ms;
+};
+
+// `key` may be NULL.
+__attribute__((format(printf, 3, 4))) static void
+report(const struct consumer *consumer, const struct key *key, const char *format, ...)
+{
+    const struct watched_setup *setup = &consumer->watched->setup;
+    struct buffer name = {0};
+    va_list arguments;
+    char text[256];
+
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    if (key) {
+        text_add_shown(&name, key->bucket);
+        buffer_add_u8(&name, '/');
+        text_add_shown(&name, key->key);
+        buffer_add_u8(&name, ' ');
+    }
+    buffer_add_u8(&name, 0);
+    verdict_add(setup->verdict, VERDICT_FEED, "watcher %" PRIu32 " at %" PRIu64 ": %s%s",
+                consumer->index, sim_now_us(setup->sim), (const char *)name.data, text);
+    buffer_done(&name);
+}
+
+static const struct cursor_place *place_of(const struct cursor *cursor, const struct key *key)
+{
+    return &cursor->places[key_shard(key, cursor->shards)];
+}
+
+static bool is_followed(const struct cursor_place *place)
+{
+    return place->state == CURSOR_LOG;
+}
+
+static bool is_watched(const struct consumer *consumer, const struct key *key)
+{
+    const struct request *request = &consumer->request;
+    struct slice name = group_name(key->bucket, key->key);
+
+    return !request->bucket.size ||
+           (slice_equal(key->bucket, request->bucket) && name.size >= request->prefix.size &&
+            slice_equal(slice_of(name.data, request->prefix.size), request->prefix));
+}
+
+// Whether the events show typed records as one value, which stands for several versions.
+static bool shows_types(const struct consumer *consumer)
+{
+    return !consumer->request.feed.raw && bucket_is_redis(consumer->request.bucket);
+}
+
+// Reading a corrupt record is how its node finds out, so the checker must leave it alone.
+static bool may_be_corrupt(const struct watched_setup *setup, uint32_t node)
+{
+    return faults_is_victim(setup->faults, node) &&
+           (setup->knobs->at[KNOB_FAULT_ROT] || setup->knobs->at[KNOB_FAULT_HIDE]);
+}
+
+// ---- versions that leave or arrive --------------------------------------------------------------
+
+void watched_applied(struct watched *watched, const struct key *key, const struct delta *delta)
+{
+    struct clock *replaced, own, context;
+    struct arena arena = {0};
+
+    if (!watched || clock_size(&delta->dots) != 1)
+        return;
+    replaced = table_find(&watched->replaced, key->high);
+    if (!replaced) {
+        replaced = arena_alloc(&watched->arena, sizeof *replaced);
+        *replaced = clock_in(&watched->arena);
+        table_set(&watched->replaced, key->high, replaced);
+    }
+    own = context = clock_in(&arena);
+    for (uint32_t i = 0; i < delta->count; i++)
+        (void)clock_add(&own, delta->versions[i].dot);
+    clock_copy(&context, &delta->context);
+    clock_subtract(&context, &own);
+    clock_join(replaced, &context);
+    arena_done(&arena);
+}
+
+static bool node_stores(const struct watched_setup *setup, uint32_t node, struct key key,
+                        struct dot dot)
+{
+    struct store *store = host_store(setup->sim, node);
+    struct arena arena = {0};
+    struct store_view view;
+    bool is_stored;
+
+    if (!store || !store_shards(store) || faults_is_victim(setup->faults, node))
+        return false;
+    key.shard = key_shard(&key, store_shards(store));
+    is_stored = store_read(store, &key, &arena, &view) == 0 && mirror_version(&view.object, dot);
+    arena_done(&arena);
+    return is_stored;
+}
+
+// A resync may begin at a replica that lacks the version, and deliver it later.
+static void on_removed(void *data, const struct mirror_key *entry, struct dot dot, bool in_resync)
+{
+    const struct consumer *consumer = data;
+    const struct watched_setup *setup = &consumer->watched->setup;
+    const struct clock *replaced = table_find(&consumer->watched->replaced, entry->key.high);
+
+    if (shows_types(consumer) || (replaced && clock_contains(replaced, dot)) ||
+        (in_resync && !clock_contains(&place_of(&consumer->progress, &entry->key)->done, dot)))
+        return;
+    for (uint32_t node = 0; node < sim_nodes(setup->sim); node++) {
+        if (!node_stores(setup, node, entry->key, dot))
+            continue;
+        report(consumer, &entry->key,
+               "loses (%" PRIx64 ",%" PRIu64 "), which no write replaced and n%" PRIu32 " stores",
+               dot.actor, dot.counter, node + 1);
+        return;
+    }
+}
+
+static void on_wrong(void *data, const struct key *key, const char *why)
+{
+    report(data, key, "%s", why);
+}
+
+// A node that is down may have the version on its disk.
+static bool is_undoable(const struct watched_setup *setup, struct key key, struct dot dot)
+{
+    bool is_pending = false;
+
+    for (uint32_t node = 0; node < sim_nodes(setup->sim); node++) {
+        const struct store *store = host_store(setup->sim, node);
+
+        if (early_is_pending(setup->early, setup->sim, node, &key, dot))
+            is_pending = true;
+        else if (!store ||
+                 (store_shards(store) &&
+                  clock_contains(store_clock(store, key_shard(&key, store_shards(store))), dot)))
+            return false;
+    }
+    return is_pending;
+}
+
+static void key_check(const struct consumer *consumer, const struct mirror_key *entry)
+{
+    const struct watched_setup *setup = &consumer->watched->setup;
+
+    if (!is_watched(consumer, &entry->key))
+        report(consumer, &entry->key, "is outside the filter");
+    for (uint32_t i = 0; i < entry->object.count; i++) {
+        struct dot dot = entry->object.versions[i].dot;
+
+        if (is_undoable(setup, entry->key, dot))
+            report(consumer, &entry->key, "shows (%" PRIx64 ",%" PRIu64 ") before it is durable",
+                   dot.actor, dot.counter);
+    }
+}
+
+// ---- marks --------------------------------------------------------------------------------------
+
+void watched_acknowledged(struct watched *watched, const struct key *key, struct dot dot)
+{
+    struct ack ack = {.key = {.low = key->low, .high = key->high}, .dot = dot};
+
+    if (!watched)
+        return;
+    ack.wall_ms = sim_wall_ms(watched->setup.sim);
+    buffer_add(&watched->acks, &ack, sizeof ack);
+}
+
+// Whether a quorum read itself may miss an acknowledged write, or a mark's time may be wrong.
+static bool marks_are_loose(const struct watched_setup *setup)
+{
+    const uint64_t *at = setup->knobs->at;
+
+    return at[KNOB_FAULT_CLOCK] || at[KNOB_BURY] ||
+           (at[KNOB_FAULT_ROLLBACK] && faults_victim(setup->faults) >= 0);
+}
+
+static void mark_check(struct consumer *consumer, uint64_t time_ms)
+{
+    const struct watched *watched = consumer->watched;
+    const struct ack *acks = (const void *)watched->acks.data;
+    size_t count = watched->acks.size / sizeof *acks, *at = &consumer->acks_marked;
+
+    consumer->has_final_mark = watched->is_healed;
+    if (marks_are_loose(&watched->setup))
+        return;
+    if (time_ms > sim_wall_ms(watched->setup.sim))
+        report(consumer, NULL, "a mark has a time in the future");
+    for (; *at < count && acks[*at].wall_ms < time_ms; ++*at) {
+        const struct ack *ack = &acks[*at];
+        const struct cursor_place *place = place_of(&consumer->progress, &ack->key);
+
+        if (place->state != CURSOR_NONE && !clock_contains(&place->done, ack->dot))
+            report(consumer, NULL,
+                   "a mark precedes (%" PRIx64 ",%" PRIu64 "), acknowledged %" PRIu64 " ms earlier",
+                   ack->dot.actor, ack->dot.counter, time_ms - ack->wall_ms);
+    }
+}
+
+// ---- gaps ---------------------------------------------------------------------------------------
+
+static bool may_lose_names(const struct watched_setup *setup)
+{
+    const uint64_t *at = setup->knobs->at;
+
+    return at[KNOB_FEED_KIB] < FEED_KIB_AMPLE || at[KNOB_FAULT_FULL] || at[KNOB_FAULT_DISK_ERROR] ||
+           at[KNOB_MOVES_MS];
+}
+
+// Owners that did not see a member leave must assume that its disk was lost.
+static void gap_check(const struct consumer *consumer, enum feed_reason reason)
+{
+    const struct watched *watched = consumer->watched;
+    const struct watched_setup *setup = &watched->setup;
+    bool has_lost = faults_victim(setup->faults) >= 0 || setup->knobs->at[KNOB_BURY];
+    const bool has_cause[] = {[FEED_SNAPSHOT] = consumer->request.feed.start == FEED_FROM_SNAPSHOT,
+                              [FEED_TRIMMED] = has_lost || may_lose_names(setup),
+                              [FEED_LOST] = has_lost || setup->knobs->at[KNOB_MOVES_MS],
+                              [FEED_UNREACHABLE] = !watched->is_healed};
+
+    if (!has_cause[reason])
+        report(consumer, NULL, "a gap has the reason \"%s\", but nothing of that kind happened",
+               feed_reason_names[reason]);
+}
+
+void watched_gap(struct watched *watched, const struct consumer *consumer, struct slice text)
+{
+    const uint8_t *colon = text.size ? memchr(text.data, ':', text.size) : NULL;
+
+    probe_hit(watched->setup.sim, PROBE_FEED_GAP);
+    if (consumer->request.feed.resync)
+        report(consumer, NULL, "GAP although the request allows a resync");
+    for (int reason = FEED_TRIMMED; colon && feed_reason_names[reason]; reason++) {
+        if (slice_is(slice_of(text.data, (size_t)(colon - text.data)), feed_reason_names[reason])) {
+            gap_check(consumer, (enum feed_reason)reason);
+            return;
+        }
+    }
+    report(consumer, NULL, "GAP without a reason");
+}
+
+// ---- the mirror and a replica -------------------------------------------------------------------
+
+struct comparison {
+    const struct consumer *consumer;
+    uint32_t node, shard;
+    uint64_t expired_ms; // versions that expire by then may or may not be there
+    struct table stored; // the keys that the replica has
+    struct arena arena;
+};
+
+static bool may_have_expired(const struct comparison *comparison, const struct version *version)
+{
+    return version->expires_ms && version->expires_ms <= comparison->expired_ms;
+}
+
+// The first version of `object` that `other` lacks, or NULL.
+static const struct version *version_extra(const struct comparison *comparison,
+                                           const struct object *object, const struct object *other)
+{
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *version = &object->versions[i];
+        const struct version *same = mirror_version(other, version->dot);
+
+        if (same ? !slice_equal(same->value, version->value) ||
+                       same->expires_ms != version->expires_ms
+                 : !may_have_expired(comparison, version))
+            return version;
+    }
+    return NULL;
+}
+
+static void key_compare(struct comparison *comparison, const struct key *key,
+                        const struct object *stored, const struct object *mirrored)
+{
+    const struct version *missing, *extra;
+    struct version text;
+    struct object view = {.versions = &text};
+
+    for (uint32_t i = 0; shows_types(comparison->consumer) && i < stored->count; i++) {
+        if (may_have_expired(comparison, &stored->versions[i]))
+            return;
+    }
+    if (shows_types(comparison->consumer)) {
+        view.count = typed_text_of(stored->versions, stored->count, &comparison->arena, &text);
+        stored = &view;
+    }
+    missing = version_extra(comparison, stored, mirrored);
+    extra = missing ? missing : version_extra(comparison, mirrored, stored);
+    if (extra)
+        report(comparison->consumer, key,
+               "%s (%" PRIx64 ",%" PRIu64 "), although the cursor has caught up with n%" PRIu32,
+               missing ? "lacks" : "keeps", extra->dot.actor, extra->dot.counter,
+               comparison->node + 1);
+}
+
+// A feed from now owes no event for what was written before it began.
+static bool predates(const struct consumer *consumer, const struct key *key,
+                     const struct store_item *item)
+{
+    bool all = consumer->request.feed.start == FEED_FROM_NOW &&
+               !mirror_is_swept(&consumer->mirror, feed_hash(item->tree_key));
+
+    for (uint32_t i = 0; all && i < item->object.count; i++)
+        all = clock_contains(&place_of(&consumer->start, key)->done, item->object.versions[i].dot);
+    return all;
+}
+
+static void item_compare(struct comparison *comparison, const struct store_item *item)
+{
+    const struct consumer *consumer = comparison->consumer;
+    struct key key = key_of_tree(item->tree_key, 1);
+    const struct mirror_key *entry = mirror_find(&consumer->mirror, &key);
+
+    key.bucket = item->bucket;
+    key.key = item->key;
+    if (!item->object.count || !is_watched(consumer, &key))
+        return;
+    table_set(&comparison->stored, key.high, comparison);
+    if (entry || !predates(consumer, &key, item))
+        key_compare(comparison, &key, &item->object, entry ? &entry->object : &(struct object){0});
+}
+
+static void shard_compare(const struct consumer *consumer, uint32_t node, uint32_t shard)
+{
+    const struct watched_setup *setup = &consumer->watched->setup;
+    struct comparison comparison = {.consumer = consumer, .node = node, .shard = shard};
+    struct store_scan scan = {.shard = shard, .items_max = 256, .bytes_max = 1 << 20};
+    struct store_page page = {.more = true};
+    uint8_t after[TREE_KEY_SIZE];
+
+    comparison.expired_ms =
+        setup->knobs->at[KNOB_FAULT_CLOCK] ? UINT64_MAX : sim_wall_ms(setup->sim) + EXPIRY_EARLY_MS;
+    while (page.more &&
+           store_scan(host_store(setup->sim, node), &scan, &comparison.arena, &page) == 0) {
+        for (uint32_t i = 0; i < page.count; i++)
+            item_compare(&comparison, &page.items[i]);
+        scan.after = memcpy(after, page.reached, sizeof after);
+    }
+    for (size_t i = 0; !page.more && i < consumer->mirror.count; i++) {
+        const struct mirror_key *entry = consumer->mirror.keys[i];
+
+        if (key_shard(&entry->key, consumer->progress.shards) == shard &&
+            !table_find(&comparison.stored, entry->key.high))
+            key_compare(&comparison, &entry->key, &(struct object){0}, &entry->object);
+    }
+    probe_hit(setup->sim, PROBE_FEED_COMPARED);
+    table_done(&comparison.stored);
+    arena_done(&comparison.arena);
+}
+
+// The clock of a complete replica that can be compared with the cursor, or NULL.
+static const struct clock *replica_clock(const struct consumer *consumer, uint32_t node,
+                                         uint32_t shard)
+{
+    const struct store *store = host_store(consumer->watched->setup.sim, node);
+    struct store_shard state;
+
+    if (!store || store_shards(store) != consumer->progress.shards)
+        return NULL;
+    store_shard(store, shard, &state);
+    return state.born && !state.filling && !state.fills ? store_clock(store, shard) : NULL;
+}
+
+// Each call looks at another shard and node.
+static void exact_check(const struct consumer *consumer)
+{
+    const struct watched_setup *setup = &consumer->watched->setup;
+    uint64_t draw = rng_mix(consumer->pages);
+    uint32_t shard = (uint32_t)(draw % consumer->progress.shards), nodes = sim_nodes(setup->sim);
+    const struct cursor_place *place = &consumer->progress.places[shard];
+
+    if (!is_followed(place) || !clock_covers(&place->done, &place->shown))
+        return;
+    for (uint32_t i = 0; i < nodes; i++) {
+        uint32_t node = (uint32_t)(((draw >> 32) + i) % nodes);
+        const struct clock *clock = replica_clock(consumer, node, shard);
+
+        if (clock && clock_equal(clock, &place->done) && !may_be_corrupt(setup, node)) {
+            shard_compare(consumer, node, shard);
+            return;
+        }
+    }
+}
+
+bool watched_is_final(struct watched *watched, struct consumer *consumer)
+{
+    const struct cursor *cursor = &consumer->progress;
+    uint32_t nodes = sim_nodes(watched->setup.sim);
+
+    if (cursor->shards != moves_look(watched->setup.moves)->shards ||
+        (consumer->request.feed.mark_ms && !consumer->has_final_mark))
+        return false;
+    for (uint32_t i = 0; i < cursor->shards * nodes; i++) {
+        const struct cursor_place *place = &cursor->places[i / nodes];
+        const struct clock *clock = replica_clock(consumer, i % nodes, i / nodes);
+
+        if (place->state != CURSOR_NONE &&
+            (!is_followed(place) || (clock && !clock_covers(&place->done, clock))))
+            return false;
+    }
+    for (uint32_t i = 0; i < cursor->shards * nodes; i++) {
+        if (is_followed(&cursor->places[i / nodes]) &&
+            replica_clock(consumer, i % nodes, i / nodes))
+            shard_compare(consumer, i % nodes, i / nodes);
+    }
+    return true;
+}
+
+// ---- pages --------------------------------------------------------------------------------------
+
+static void event_tell(const struct consumer *consumer, const struct feed_event *event)
+{
+    static const enum probe probes[] = {[FEED_PUT] = PROBE_FEED_PUT,
+                                        [FEED_DELETE] = PROBE_FEED_DELETE,
+                                        [FEED_RESET] = PROBE_FEED_RESYNC,
+                                        [FEED_SWEEP] = PROBE_FEED_SWEEP,
+                                        [FEED_MARK] = PROBE_FEED_MARK};
+    struct sim *sim = consumer->watched->setup.sim;
+    struct buffer text = {0};
+
+    if (event->kind != FEED_RESET || event->reason != FEED_SNAPSHOT)
+        probe_hit(sim, probes[event->kind]);
+    if (!sim_listens(sim))
+        return;
+    buffer_add_format(&text, "%s ", feed_event_names[event->kind]);
+    text_add_shown(&text, event->key);
+    for (uint32_t i = 0; i < event->version_count; i++)
+        buffer_add_format(&text, " (%" PRIx64 ",%" PRIu64 ")", event->versions[i].dot.actor,
+                          event->versions[i].dot.counter);
+    if (event->kind == FEED_RESET)
+        buffer_add_format(&text, "from %" PRIu32 ": %s", event->first,
+                          feed_reason_names[event->reason]);
+    sim_line(sim, -1, "watcher %" PRIu32 ": %.*s", consumer->index, (int)text.size,
+             (const char *)text.data);
+    buffer_done(&text);
+}
+
+void watched_page(struct watched *watched, struct consumer *consumer, const struct reply *reply)
+{
+    bool is_first = !consumer->cursor.size;
+
+    consumer->cursor.size = 0;
+    buffer_add_slice(&consumer->cursor, reply->after);
+    arena_reset(&consumer->arena);
+    check(cursor_decode(reply->after, &consumer->arena, &consumer->progress) == 0);
+    if (is_first)
+        check(cursor_decode(reply->after, &watched->arena, &consumer->start) == 0);
+    for (uint32_t i = 0; i < reply->feed.count; i++) {
+        const struct feed_event *event = &reply->feed.events[i];
+        const struct mirror_key *entry;
+
+        event_tell(consumer, event);
+        entry = mirror_apply(&consumer->mirror, event);
+        if (entry)
+            key_check(consumer, entry);
+        else if (event->kind == FEED_RESET)
+            gap_check(consumer, event->reason);
+        else if (event->kind == FEED_MARK)
+            mark_check(consumer, event->time_ms);
+    }
+    if (++consumer->pages % COMPARE_PAGES == 0)
+        exact_check(consumer);
+}
+
+void watched_healed(struct watched *watched)
+{
+    watched->is_healed = true;
+}
+
+void consumer_init(struct consumer *consumer, struct watched *watched, uint32_t index)
+{
+    consumer->index = index;
+    consumer->watched = watched;
+    consumer->mirror.seed = watched->setup.moves->newest->seed;
+    consumer->mirror.calls = (struct mirror_calls){on_removed, on_wrong, consumer};
+}
+
+void consumer_done(struct consumer *consumer)
+{
+    mirror_done(&consumer->mirror);
+    buffer_done(&consumer->cursor);
+    arena_done(&consumer->arena);
+}
+
+void watched_done(struct watched *watched)
+{
+    table_done(&watched->replaced);
+    buffer_done(&watched->acks);
+    arena_done(&watched->arena);
+}
