@@ -28,6 +28,7 @@ names() {
 knobs() {
     printf page-keys=0,step-bytes=0,
     [[ $1 == regions-* ]] || printf regions=0,
+    [[ $1 == feed-* ]] || printf watchers=0,
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,
     case $1 in
     one-source) # one disk is emptied often, and partitions keep writes on two copies of three
