@@ -13,6 +13,7 @@
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/memory/state.h"
+#include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
 #include "node/store/write/acceptors.h"
 #include "node/store/write/split.h"
@@ -230,6 +231,7 @@ static void checkpoint_done(struct checkpoint *checkpoint)
     buffer_done(&checkpoint->load.records);
     buffer_done(&checkpoint->load.sums.head);
     buffer_done(&checkpoint->load.sums.broken);
+    buffer_done(&checkpoint->load.sums.cuts);
     index_load_done(&checkpoint->load.index);
     checkpoint->load = (struct checkpoint_load){0};
 }
@@ -314,6 +316,7 @@ static bool step_adopt(struct store *store)
     if (checkpoint->step != STEP_OBJECTS)
         position_adopt(store);
     broken_take(store, buffer_slice(&load->sums.broken));
+    absence_adopt_all(store, &load->sums.cuts);
     load->from = load->to;
     if (load->from < load->object_count) {
         checkpoint->step = STEP_OBJECTS;

@@ -40,12 +40,19 @@ struct cutting cutting_of(const struct key_range *range)
     return cutting;
 }
 
-int absence_cut(struct store *store, struct cutting *cutting, uint32_t blocks_max,
-                struct buffer *blocks)
+// The tree's `sum` on the loop's thread, or its `sum_next` in a transaction.
+struct adder {
+    struct tree *tree;
+    int (*sum)(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+               struct tree_sum *out);
+};
+
+static int cut(struct adder adder, struct cutting *cutting, uint32_t blocks_max,
+               struct buffer *blocks)
 {
     for (uint32_t i = 0; i < blocks_max && cutting->more; i++) {
         struct tree_sum sum;
-        int err = store->tree->calls->sum(store->tree, &cutting->left, SUMS_BLOCK_CUT, &sum);
+        int err = adder.sum(adder.tree, &cutting->left, SUMS_BLOCK_CUT, &sum);
 
         if (err)
             return err;
@@ -62,19 +69,31 @@ int absence_cut(struct store *store, struct cutting *cutting, uint32_t blocks_ma
     return 0;
 }
 
+int absence_cut(struct store *store, struct cutting *cutting, uint32_t blocks_max,
+                struct buffer *blocks)
+{
+    return cut((struct adder){store->tree, store->tree->calls->sum}, cutting, blocks_max, blocks);
+}
+
 // What the tree shows of a block; when that is too much for one also what it may be cut into.
-static int block_add_up(struct store *store, const struct sum_range *block, struct buffer *blocks,
+static int block_add_up(struct adder adder, const struct sum_range *block, struct buffer *blocks,
                         uint32_t *out_sum)
 {
     struct cutting cutting = cutting_of(&block->keys);
     struct tree_sum all;
-    int err = store->tree->calls->sum(store->tree, &block->keys, SUMS_BLOCK_MAX, &all);
+    int err = adder.sum(adder.tree, &block->keys, SUMS_BLOCK_MAX, &all);
 
     if (!err && all.more)
-        err = absence_cut(store, &cutting, UINT32_MAX, blocks);
+        err = cut(adder, &cutting, UINT32_MAX, blocks);
     if (!err)
         *out_sum = all.more ? cutting.sum : all.sum;
     return err;
+}
+
+int absence_add_up_next(struct tree *tree, const struct sum_range *block, struct buffer *blocks,
+                        uint32_t *out_sum)
+{
+    return block_add_up((struct adder){tree, tree->calls->sum_next}, block, blocks, out_sum);
 }
 
 void absence_adopt(struct store *store, const struct buffer *blocks)
@@ -89,6 +108,24 @@ void absence_adopt(struct store *store, const struct buffer *blocks)
 static bool is_broken(const struct store *store, const struct sum_range *block)
 {
     return key_set_has(&store->broken, block->keys.first);
+}
+
+void absence_adopt_all(struct store *store, const struct buffer *blocks)
+{
+    const struct sum_block *all = (const void *)blocks->data;
+    size_t count = blocks->size / sizeof *all;
+
+    for (size_t at = 0, end; at < count; at = end) {
+        struct sum_range block;
+        uint32_t sum = 0;
+
+        sums_find(store->sums, all[at].first, &block);
+        for (end = at; end < count && range_has(&block.keys, all[end].first); end++)
+            sum += all[end].sums[0];
+        if (sum == block.sum && !is_broken(store, &block) &&
+            memcmp(all[at].first, block.keys.first, TREE_KEY_SIZE) == 0)
+            sums_cut(store->sums, &all[at], (uint32_t)(end - at));
+    }
 }
 
 static bool is_proven(const struct store *store, const uint8_t *tree_key)
@@ -108,7 +145,7 @@ static int block_check(struct store *store, const uint8_t *tree_key, struct sum_
         return 0;
     if (is_broken(store, block))
         return ERR_DAMAGED; // also when it adds up again: nobody has been asked yet
-    err = block_add_up(store, block, &blocks, &sum);
+    err = block_add_up((struct adder){store->tree, store->tree->calls->sum}, block, &blocks, &sum);
     if (!err && sum != block->sum && sums_catch_up(store))
         sums_find(store->sums, tree_key, block);
     if (!err && sum != block->sum) {

@@ -39,4 +39,13 @@ int absence_cut(struct store *store, struct cutting *cutting, uint32_t blocks_ma
 // Takes blocks for what they were cut into; nothing when there are none.
 void absence_adopt(struct store *store, const struct buffer *blocks);
 
+// On the tree's thread: adds up a block as the open transaction leaves it. If it has too many keys,
+// appends the blocks that it should be cut into. ERR_IO.
+int absence_add_up_next(struct tree *tree, const struct sum_range *block, struct buffer *blocks,
+                        uint32_t *out_sum);
+
+// Takes those blocks once the transaction's sums are the tree's. A block that is broken, or that
+// they do not add up to, stays as it is.
+void absence_adopt_all(struct store *store, const struct buffer *blocks);
+
 #endif

@@ -383,13 +383,16 @@ static void objects_take(struct sums *sums, const struct sums_change *change)
 // Adds up the blocks of all keys that are written, as the transaction leaves them. A record that
 // was hidden when it was to be removed may be shown again since. What is written over it is in the
 // tree then and not in the sum: were it hidden in its turn, nobody would miss it.
+//
+// Blocks that have grown too large are cut here. Under sustained writes a checkpoint is always
+// running, so lookups never get to cut them, and every new key would pay for a longer walk.
 static int blocks_look(struct tree *tree, const struct sums *sums, const struct sums_change *change,
                        struct sums_load *load)
 {
     struct sum_range block = {0};
     int err = 0;
 
-    load->broken.size = 0; // it may have been tried before
+    load->broken.size = load->cuts.size = 0; // it may have been tried before
     for (size_t i = 0; i < change->object_count && !err; i++) {
         const uint8_t *tree_key = change->objects[i].entry->tree_key;
         uint32_t shown;
@@ -399,7 +402,7 @@ static int blocks_look(struct tree *tree, const struct sums *sums, const struct 
         block_read(sums, tree_key, true, &block);
         if (!block.known)
             continue;
-        err = tree->calls->sum_next(tree, &block.keys, &shown);
+        err = absence_add_up_next(tree, &block, &load->cuts, &shown);
         if (!err && shown != block.sum)
             buffer_add(&load->broken, block.keys.first, TREE_KEY_SIZE);
     }

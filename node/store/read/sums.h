@@ -81,6 +81,7 @@ struct sums_load {
     struct buffer head;
     size_t head_size;     // without what the job adds
     struct buffer broken; // the first keys of blocks that the job found so
+    struct buffer cuts;   // struct sum_block: what the job would cut oversized blocks into
 };
 
 #define SUMS_HEAD_NAME "sums"

@@ -109,8 +109,9 @@ struct tree_calls {
     // table.
     int (*remove_some)(struct tree *tree, enum tree_table table, const struct key_range *range,
                        uint32_t max, uint32_t *out_removed);
-    // What `sum` will give of all keys of a range when the transaction has been committed.
-    int (*sum_next)(struct tree *tree, const struct key_range *range, uint32_t *out);
+    // What `sum` will give when the transaction has been committed.
+    int (*sum_next)(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+                    struct tree_sum *out);
     // About how many bytes the commit would write for the objects so far. LMDB has them in memory.
     uint64_t (*changed)(struct tree *tree);
     int (*commit)(struct tree *tree);

@@ -150,16 +150,14 @@ static int lmdb_remove_some(struct tree *tree, enum tree_table table, const stru
     return 0;
 }
 
-static int lmdb_sum_next(struct tree *tree, const struct key_range *range, uint32_t *out)
+static int lmdb_sum_next(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+                         struct tree_sum *out)
 {
     struct tree_lmdb *lmdb = lmdb_of(tree);
-    struct tree_sum sum;
     int code = writer_open(lmdb, TREE_OBJECTS);
 
     if (!code)
-        code = lmdb_keys_sum(lmdb->writers[TREE_OBJECTS], range, UINT32_MAX, NULL, &sum);
-    if (!code)
-        *out = sum.sum;
+        code = lmdb_keys_sum(lmdb->writers[TREE_OBJECTS], range, keys_max, NULL, out);
     return lmdb_err(lmdb, code);
 }
 

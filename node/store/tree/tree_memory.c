@@ -158,25 +158,38 @@ static size_t range_end(const struct tree_array *array, const struct key_range *
     return array_find(array, slice_of(range->last, TREE_KEY_SIZE), true);
 }
 
-static int memory_sum(struct tree *tree, const struct key_range *range, uint32_t keys_max,
-                      struct tree_sum *out)
+// Of the records as the changes leave them.
+static int keys_sum(const struct tree_array *array, const struct tree_array *changes,
+                    const struct key_range *range, uint32_t keys_max, struct tree_sum *out)
 {
-    const struct tree_array *array = &memory_of(tree)->tables[TREE_OBJECTS];
+    size_t at = range_begin(array, range), end = range_end(array, range);
+    size_t change = range_begin(changes, range), changes_end = range_end(changes, range);
     struct tree_sum sum = {0};
-    size_t end = range_end(array, range);
 
-    for (size_t at = range_begin(array, range); at < end; at++) {
-        struct slice key = key_of(array->records[at]);
+    while (!sum.more && (at < end || change < changes_end)) {
+        int order = change == changes_end ? -1 : 1;
+        const struct tree_record *record;
 
-        if (array->records[at]->hidden)
+        if (at < end && change < changes_end)
+            order = slice_compare(key_of(array->records[at]), key_of(changes->records[change]));
+        record = order < 0 ? array->records[at] : changes->records[change++];
+        at += order <= 0;
+        if (order < 0 ? record->hidden : record->removed)
             continue;
-        if (key.size != TREE_KEY_SIZE)
+        if (key_of(record).size != TREE_KEY_SIZE)
             return ERR_DAMAGED;
-        if (!tree_sum_add(&sum, key.data, keys_max))
-            break;
+        (void)tree_sum_add(&sum, key_of(record).data, keys_max);
     }
     *out = sum;
     return 0;
+}
+
+static int memory_sum(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+                      struct tree_sum *out)
+{
+    static const struct tree_array none;
+
+    return keys_sum(&memory_of(tree)->tables[TREE_OBJECTS], &none, range, keys_max, out);
 }
 
 // ---------------------------------------------------------------- transactions
@@ -333,25 +346,11 @@ static uint64_t changes_bytes(const struct tree_memory *memory)
     return bytes;
 }
 
-static int memory_sum_next(struct tree *tree, const struct key_range *range, uint32_t *out)
+static int memory_sum_next(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+                           struct tree_sum *out)
 {
-    const struct tree_array *changes = &memory_of(tree)->changes[TREE_OBJECTS];
-    size_t end = range_end(changes, range);
-    struct tree_sum now;
-    int err = memory_sum(tree, range, UINT32_MAX, &now);
-
-    for (size_t at = range_begin(changes, range); at < end && !err; at++) {
-        const struct tree_record *change = changes->records[at];
-        struct slice record;
-
-        if (memory_get(tree, TREE_OBJECTS, key_of(change), &record) == 0)
-            now.sum -= tree_key_sum(change->bytes);
-        if (!change->removed)
-            now.sum += tree_key_sum(change->bytes);
-    }
-    if (!err)
-        *out = now.sum;
-    return err;
+    return keys_sum(&memory_of(tree)->tables[TREE_OBJECTS], &memory_of(tree)->changes[TREE_OBJECTS],
+                    range, keys_max, out);
 }
 
 static uint64_t memory_changed(struct tree *tree)

@@ -23,7 +23,7 @@ struct working {
     struct rng rng;
     uint32_t phase; // more puts in some, more removals in others
     struct key_range range;
-    uint32_t sum; // of its keys, as the transaction said
+    struct tree_sum sum; // of its keys, as the transaction said
 };
 
 static void key_of(uint64_t number, uint8_t out[16])
@@ -83,7 +83,7 @@ static int work(struct tree_job *job)
     for (uint64_t i = 0; i < changes && !err && working->phase % 16 != 15; i++)
         err = change(working);
     if (!err)
-        err = calls->sum_next(working->tree, &working->range, &working->sum);
+        err = calls->sum_next(working->tree, &working->range, UINT32_MAX, &working->sum);
     if (!err)
         err = calls->commit(working->tree);
     if (err)
@@ -107,7 +107,7 @@ static void commit_one(struct working *working)
     assert_int_equal(working->job.err, 0);
     assert_int_equal(working->tree->calls->sum(working->tree, &working->range, UINT32_MAX, &sum),
                      0);
-    assert_int_equal(sum.sum, working->sum);
+    assert_int_equal(sum.sum, working->sum.sum);
     working->tree->calls->turn_end(working->tree);
 }
 

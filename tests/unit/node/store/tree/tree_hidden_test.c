@@ -17,7 +17,7 @@ struct change {
     struct tree *tree;
     enum step step;
     char key[TREE_KEY_SIZE]; // a letter, then zeros
-    uint32_t sum;            // of all keys, as the transaction leaves them
+    struct tree_sum sum;     // of all keys, as the transaction leaves them
 };
 
 static int change_work(struct tree_job *job)
@@ -39,7 +39,7 @@ static int change_work(struct tree_job *job)
     else if (!err)
         err = calls->remove_some(change->tree, TREE_OBJECTS, &range, 9, &removed);
     if (!err)
-        err = calls->sum_next(change->tree, &all, &change->sum);
+        err = calls->sum_next(change->tree, &all, UINT32_MAX, &change->sum);
     return err ? err : calls->commit(change->tree);
 }
 
@@ -55,7 +55,7 @@ static void change_do(struct tree *tree, enum step step, char letter)
     assert_ptr_equal(tree->calls->poll(tree), &change.job);
     assert_int_equal(change.job.err, 0);
     assert_int_equal(tree->calls->sum(tree, &all, UINT32_MAX, &sum), 0);
-    assert_int_equal(sum.sum, change.sum);
+    assert_int_equal(sum.sum, change.sum.sum);
 }
 
 // Both ways of looking see these keys, one letter each, and no others.
