@@ -28,7 +28,8 @@ struct wan {
 
 void wan_done(struct wan *wan);
 
-// Spreads the cluster that was founded at home over its regions, and sets its default levels. False is a finding.
+// Spreads the cluster that was founded at home over its regions, and sets its default levels.
+// False is a finding.
 bool wan_form(struct running *run);
 
 // On a converged cluster: clients run with a healthy WAN, then with a cut one, which heals again.

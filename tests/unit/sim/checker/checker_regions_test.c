@@ -13,13 +13,13 @@
 
 #include <cmocka.h>
 
-struct level {
+struct promise {
     uint8_t asked;
     uint8_t in_region[HISTORY_REGIONS_MAX];
 };
 
-static const struct level local_home = {2, {2, 0}}, local_away = {2, {0, 2}}, each = {4, {2, 2}},
-                          quorum = {3, {1, 0}};
+static const struct promise local_home = {2, {2, 0}}, local_away = {2, {0, 2}}, each = {4, {2, 2}},
+                            quorum = {3, {1, 0}};
 
 static void begin(struct story *story)
 {
@@ -30,7 +30,7 @@ static void begin(struct story *story)
     story->settings.region_count = 2;
 }
 
-static void level_set(struct story *story, uint32_t op, struct level level)
+static void level_set(struct story *story, uint32_t op, struct promise level)
 {
     story->history.ops[op].asked = level.asked;
     memcpy(story->history.ops[op].in_region, level.in_region, sizeof level.in_region);
@@ -53,7 +53,7 @@ static uint64_t findings(struct story *story, enum verdict_kind kind)
 }
 
 // Whether it is a finding that the read misses the write.
-static bool must_see(struct level write, struct level read, bool loses)
+static bool must_see(struct promise write, struct promise read, bool loses)
 {
     struct story story;
 
@@ -66,7 +66,7 @@ static bool must_see(struct level write, struct level read, bool loses)
     return findings(&story, VERDICT_MISSED);
 }
 
-static bool must_outlive_away(struct level write)
+static bool must_outlive_away(struct promise write)
 {
     struct story story;
 
