@@ -9,7 +9,7 @@
 #include "node/core/conditional/leftover.h"
 #include "node/core/conditional/task.h"
 #include "node/core/conditional/term.h"
-#include "node/core/feed/source.h"
+#include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/bucket.h"

@@ -14,7 +14,7 @@
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users_request.h"
 #include "node/core/conditional/leader.h"
-#include "node/core/feed/changes.h"
+#include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/forward.h"

@@ -8,7 +8,7 @@
 //
 // Only an owner's answer changes the cursor, and it adds the answer's events at the same time, so
 // the request may end at any moment with what it has.
-#include "node/core/feed/changes.h"
+#include "node/core/feed/api.h"
 
 #include "node/core/feed/events.h"
 #include "node/core/feed/start.h"

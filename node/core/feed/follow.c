@@ -27,7 +27,6 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
 {
     struct giving *giving = following->giving;
     struct node *node = giving->node;
-    struct store_view view;
     struct key key;
     int err;
 
@@ -39,11 +38,10 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
         return DELIVERED;
     if (!giving_has_room(giving, following->keys_max))
         return NO_ROOM;
-    err = store_read(node->store, &key, &node->arena, &view);
+    err = giving_read(giving, &key);
     place->is_damaged |= err == ERR_DAMAGED;
     if (err)
         return WITHHELD;
-    giving_add(giving, &key, &view.object);
     table_set(&following->given, key.high, following);
     return DELIVERED;
 }

@@ -38,3 +38,22 @@ void giving_add(struct giving *giving, const struct key *key, const struct objec
     giving->keys += 1;
     giving->bytes += giving->events.size - before + (size_t)stored->count * VERSION_BYTES;
 }
+
+int giving_read(struct giving *giving, const struct key *key)
+{
+    struct node *node = giving->node;
+    struct store_view view;
+    size_t bytes = 0;
+    int err;
+
+    if (giving->only_fetches) {
+        giving->ticket = ticket_join(giving->ticket, store_fetch_key(node->store, key, &bytes));
+        giving->keys += 1;
+        giving->bytes += bytes;
+        return 0;
+    }
+    err = store_read(node->store, key, &node->arena, &view);
+    if (!err)
+        giving_add(giving, key, &view.object);
+    return err;
+}

@@ -12,6 +12,8 @@ struct giving {
     struct buffer events;
     uint32_t keys;
     size_t bytes;
+    bool only_fetches; // the keys are counted and their pages loaded, but nothing is read
+    uint64_t ticket;   // for those pages
 };
 
 // Whether the feed's bucket and prefix select this key.
@@ -22,5 +24,8 @@ bool giving_has_room(const struct giving *giving, uint32_t keys_max);
 
 // Adds a key with its stored object.
 void giving_add(struct giving *giving, const struct key *key, const struct object *stored);
+
+// Reads a key and adds it. Errors are those of store_read.
+int giving_read(struct giving *giving, const struct key *key);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // An owner answers from the cursor alone. The rule numbers are those of docs/internals/feed.md.
-#include "node/core/feed/source.h"
+#include "node/core/feed/api.h"
 
 #include "node/core/feed/follow.h"
 #include "node/core/runtime/operation.h"
@@ -178,6 +178,26 @@ static void shard_send(struct giving *giving, struct feed_shard *shard, struct e
         shard->outcome = FED_CURRENT;
 }
 
+// Loads about as many records as shard_send will examine.
+static void shard_fetch(struct giving *giving, struct feed_shard *shard, struct effort *effort)
+{
+    const struct feed_ask *ask = &giving->ask;
+    uint32_t most = ask->bucket.size ? SCAN_RECORDS : ask->keys_max + SCAN_PAGE;
+    struct store_scan scan = {shard->shard, shard->place.has_after ? shard->place.after : NULL,
+                              .bytes_max = ask->bucket.size ? SCAN_BYTES : ask->bytes_max};
+    struct store_shard state;
+
+    if (effort->records >= most)
+        return;
+    scan.items_max = most - effort->records;
+    giving->ticket =
+        ticket_join(giving->ticket, store_fetch_scan(giving->node->store, &scan, NULL));
+    store_shard(giving->node->store, shard->shard, &state);
+    if (state.keys >= most) // few of them may be left, and then the next shard is read as well
+        state.keys = shard->place.has_after ? most / 2 : most;
+    effort->records += SHARD_RECORDS + (uint32_t)state.keys;
+}
+
 // ---- the answer ---------------------------------------------------------------------------------
 
 // Changes get half of the answer while shards are being sent in full, so that neither starves.
@@ -202,7 +222,7 @@ static void changes_give(struct giving *giving)
                scans ? (ask->keys_max + (uint32_t)rng_below(&node->rng, 2)) / 2 : ask->keys_max);
     for (struct feed_shard *shard = ask->list; shard < ask->list + ask->count; shard++) {
         if (shard->outcome == FED_CURRENT && shard->place.state != CURSOR_LOG)
-            shard_send(giving, shard, &effort);
+            (giving->only_fetches ? shard_fetch : shard_send)(giving, shard, &effort);
         if (shard->outcome > FED_UNNAMED)
             shard->place.state = CURSOR_NONE;
     }
@@ -301,4 +321,14 @@ void source_asked(struct node *node, uint64_t from, const struct message *messag
     giving.ask.events = buffer_slice(&giving.events);
     answer_send(node, from, message->op, &giving.ask);
     buffer_done(&giving.events);
+}
+
+uint64_t source_fetch(struct node *node, const struct message *message)
+{
+    struct giving giving = {.node = node, .only_fetches = true};
+
+    if (!feed_ask_decode(message->record, &node->arena, &giving.ask) &&
+        !ask_refusal(node, &giving.ask) && !giving.ask.wants_clocks)
+        changes_give(&giving);
+    return giving.ticket;
 }

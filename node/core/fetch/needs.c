@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/fetch/needs.h"
 
+#include "node/core/feed/api.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
@@ -116,6 +117,8 @@ uint64_t message_fetch(struct node *node, uint64_t from, const struct message *m
     case MESSAGE_FILL:
     case MESSAGE_FILLED:
         return repair_fetch(node, from, message);
+    case MESSAGE_FEED:
+        return source_fetch(node, message);
     default:
         return 0;
     }
