@@ -25,6 +25,26 @@ names() {
     grep -hoE '^\+.*planted\("[a-z-]+"\)' "$patch" | sed 's/.*planted("\(.*\)".*/\1/' | sort -u
 }
 
+# Short runs of a small cluster with many watchers.
+feed_knobs() {
+    local steady=moves-ms=0,fold-ms=0 intact=rot=0,hide=0,rollback=0 log=feed-kib=16384
+    printf watchers=6,old=0,nodes=3,replicas=3,processes=0,seconds=8,think-us=20000,fighters=0,counting=0,
+    case $1 in
+    feed-unnamed-skipped) echo "$steady,keys=300,feed-kib=1" ;;
+    feed-corrupt-deleted)
+        echo "$steady,$log,keys=100,memtable-keys=2,fault-ms=100,hide=20,rot=20,empty=0,rollback=0"
+        ;;
+    feed-any-disk) # many writes reach one disk only, and that disk is lost
+        echo "moves-ms=0,fold-ms=500,$log,$intact,keys=600,fault-ms=2000,fault-length-ms=300,\
+loss=500000,reads=0,open=2,roam=100,disk-us=50,empty=100"
+        ;;
+    feed-both-halves) echo "moves-ms=100,bury=0,fold-ms=0,$log,shards=1,keys=100,fault-ms=3600000" ;;
+    feed-fold-taken) echo "moves-ms=0,fold-ms=500,$log,keys=100,fault-ms=3600000" ;;
+    feed-unsynced) echo "$steady,keys=30,disk-us=5000,delay-us=50" ;;
+    *) echo "$steady,$log,$intact,keys=30,loss=200000,empty=0" ;;
+    esac
+}
+
 knobs() {
     printf page-keys=0,step-bytes=0,
     [[ $1 == regions-* ]] || printf regions=0,
@@ -58,6 +78,7 @@ halves=50,isolate=50,rot=0,rollback=0,empty=0,hide=0
         echo copies=32,nodes=7,moves-ms=0,fold-ms=0,seconds=3,tail-us=0,memtable-kib=256,\
 memtable-keys=1000,local=50,each=50,sloppy=50
         ;;
+    feed-*) feed_knobs "$1" ;;
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-*) echo moves-ms=0,old=0,fold-ms=500 ;;
     *) echo moves-ms=0,fold-ms=0 ;;

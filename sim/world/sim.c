@@ -250,6 +250,8 @@ static void request_arrive(struct sim *sim, struct happening *happening)
     check(request_decode(buffer_slice(&happening->bytes), &host->turn.decoder, &request) == 0);
     check(!request.refused);
     request.request.about = happening->about;
+    if (request.request.method == METHOD_CHANGES) // some Redis runs turn access control on
+        event.who.user = slice_of_text("root");
     event.request = &request.request;
     host_event(sim, host, &event);
 }
