@@ -99,7 +99,7 @@ int backup_state_read(struct backup_state *state, struct backup_set *set, size_t
         state->source_seed = label.seed;
         code = wrong ? err_exit(ERR_DAMAGED) : backup_file_read(path, line_add, state);
     }
-    if (state->shows_progress)
+    if (state->shows_progress && state->lines >= PROGRESS_LINES)
         (void)fprintf(stderr, "\33[K");
     backup_label_done(&label);
     return code;

@@ -311,6 +311,8 @@ static int point_make(struct backup *backup)
     point = backup->label;
     point.records = backup->records;
     point.size = backup->bytes;
+    if (backup->cli->output.error_terminal)
+        (void)fprintf(stderr, "\33[K");
     if (!code)
         backup_report_point(backup->cli, &point);
     backup->records = backup->bytes = 0;
