@@ -8,8 +8,8 @@ solo_start() {
     local name=$1
     shift
     "$QUORATE_BIN/quorate-node" --data "$TMPDIR/$name" --name "$name" --listen 127.0.0.1:0 \
-        --peer 127.0.0.1:0 --gossip 127.0.0.1:0 --gossip-profile local \
-        --port-file "$TMPDIR/$name.ports" "$@" 2>>"$TMPDIR/$name.log" &
+        --peer 127.0.0.1:0 --gossip 127.0.0.1:0 --gossip-profile local --memory 32M \
+        --log-segment 256K --port-file "$TMPDIR/$name.ports" "$@" 2>>"$TMPDIR/$name.log" &
     node_pids[10 + ${#node_pids[@]}]=$!
     until [ -s "$TMPDIR/$name.ports" ]; do
         kill -0 $! 2>/dev/null || {

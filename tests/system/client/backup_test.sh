@@ -21,9 +21,10 @@ for key in old new; do
     (umask 077 && head -c 32 /dev/urandom | base64 >$key.key)
 done
 port=$("$QUORATE_BIN/../tests/system/free_port_main")
-node_start 1 "$QUORATE_BIN/quorate-node" --cluster-key old.key --peer-proof yes --http "127.0.0.1:$port"
+settings=(--cluster-key old.key --peer-proof yes --memory 32M --log-segment 256K)
+node_start 1 "$QUORATE_BIN/quorate-node" "${settings[@]}" --http "127.0.0.1:$port"
 for n in 2 3; do
-    node_start $n "$QUORATE_BIN/quorate-node" --cluster-key old.key --peer-proof yes
+    node_start $n "$QUORATE_BIN/quorate-node" "${settings[@]}"
 done
 nodes_found 8
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Consumers of the change feed on real nodes: under load, through a kill -9 of a node and of a
-# consumer, a join and a doubling, a mirror built from `quorate watch` equals the store.
+# consumer, a join and a doubling, a mirror built from `quorate watch` equals the store, and a
+# restore has the writes from before its restore point and none from after the chosen time.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -10,10 +11,12 @@ cd "$(dirname "$0")/../../.." || exit 1
 node_count=4
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
+# shellcheck source=tests/lib/solo.sh
+. tests/lib/solo.sh
 cd "${TMPDIR:?}" || exit 1
 
 quorate=$QUORATE_BIN/quorate
-writer='' watchers=()
+writer='' watchers=() times=()
 
 all_end() {
     touch stop
@@ -99,12 +102,50 @@ mirror() {
 
 # The bucket in the same form.
 stored() {
-    "$quorate" dump -b data --no-marks 2>dump.log | awk -F '"' '$6 == "key" {
+    "$quorate" dump -b "${1:-data}" --no-marks 2>dump.log | awk -F '"' '$6 == "key" {
         line = $8
         for (i = 1; i < NF; i++)
             if ($i == "value") line = line " " $(i + 2)
         print line
     }' | sort
+}
+
+# restore_check TIME: restores the bucket as it was then into the cluster `solo`. A round begins after
+# the previous one has been acknowledged.
+restore_check() {
+    local complete first last
+    says 0 -e "$solo" restore backup -b data --to "at$1" --at "$(date -u -d "@${1%???}.${1: -3}" +%FT%T.%3NZ)"
+    complete=$(date -d "$(sed -n 's/.*acknowledged before \([^,]*\),.*/\1/p' <<<"$out")" +%s%3N)
+    first=$(awk -v time="$complete" '$2 < time { round = $1 } END { print round + 0 }' rounds)
+    last=$(awk -v time="$1" '$2 <= time { round = $1 } END { print round + 1 }' rounds)
+    QUORATE_ENDPOINTS=$solo stored "at$1" | awk -v first="$first" -v last="$last" '
+        { newest[$1] = 0; for (i = 2; i <= NF; i++) if ($i > newest[$1]) newest[$1] = $i }
+        newest[$1] > last { print $0 " is from after round " last }
+        END {
+            for (round = 1; round <= last; round++) {
+                for (i = 0; i < 40 && round <= first; i++) wanted["k" (round * 37 + i) % 500] = round
+                for (i = 0; i < 8; i++) delete wanted["k" (round * 37 + 250 + i * 3) % 500]
+                if (round <= first) wanted["round-" round] = round
+            }
+            for (key in wanted)
+                if (newest[key] < wanted[key]) print key " lacks round " wanted[key]
+        }' >differences
+    [ "$first" -gt 0 ] || echo 'the point is older than the first round' >>differences
+    [ ! -s differences ] || fail "the restore at $1: $(head differences)"
+}
+
+# Notes a time to restore, once the backup has a new point.
+time_note() {
+    local count deadline=$((SECONDS + 120))
+    count=$(wc -l <points)
+    until [ "$(wc -l <points)" -gt "$count" ]; do
+        ((SECONDS < deadline)) || {
+            fail "the backup makes no progress: $(cat backup.log)"
+            exit 1
+        }
+        sleep 0.05
+    done
+    times+=("$(sed -n '$s/.*"time_ms":\([0-9]*\).*/\1/p' points)")
 }
 
 plan() {
@@ -123,11 +164,15 @@ rounds 5
 soon 0 watch -b data --once
 watch_start 0
 watch_start 1
+: >points
+"$quorate" backup backup --follow --interval 200ms -f json >>points 2>backup.log &
+watchers[2]=$!
 rounds 5
 
 kill -KILL "${node_pids[2]}"
 wait "${node_pids[2]}" 2>/dev/null
 rounds 5
+time_note
 node_start 2 "$QUORATE_BIN/quorate-node"
 node_start 4 "$QUORATE_BIN/quorate-node"
 node_ready 2 4
@@ -138,9 +183,11 @@ watch_start 0
 SOON_HAS='not in the topology' soon 0 cluster status
 plan join n4
 rounds 5
+time_note
 watch_kill 1 # its cursor is from before the doubling
 plan double
 rounds 5
+time_note
 watch_start 1
 rounds 5
 
@@ -153,11 +200,20 @@ for part in 0 1; do
         --cursor cursor$part --once >>events$part || fail "consumer $part does not catch up"
     grep -q '"event":"delete"' events$part || fail "consumer $part saw no delete"
 done
+kill "${watchers[2]}"
+wait "${watchers[2]}" || fail "the backup ends with $?: $(cat backup.log)"
 watchers=()
 stored >store
 [ "$(wc -l <store)" -gt 100 ] || fail "the store has $(wc -l <store) keys"
 { mirror events0 && mirror events1; } | sort | diff - store >differences ||
     fail "the mirror differs from the store: $(head differences)"
+solo_start second-site
+says 0 -e "$solo" restore backup
+QUORATE_ENDPOINTS=$solo stored | diff - store >differences ||
+    fail "the last restore point differs from the store: $(head differences)"
+for time in "${times[@]}"; do
+    restore_check "$time"
+done
 echo "note: $(wc -l <rounds) rounds, $(cat events? | wc -l) events," \
     "$(cat events? | grep -c '"reason":"[tlu]') resyncs"
 [ "$failures" = 0 ]
