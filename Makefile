@@ -76,7 +76,7 @@ endef
 
 .PHONY: all asan clang tsan demo test test-unit test-system check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak plants sim-reference install dist deb clean \
-        bench-members bench-uncached bench-grow deps deps-extra help
+        bench-members bench-uncached bench-regions bench-grow deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -132,6 +132,10 @@ bench-peers: deps ## benchmark against Redis and etcd (installs both)
 bench-scale: deps ## benchmark scaling (keys, shards, nodes, values) and overload; PARTS=..., BENCH=full, WRITE=1
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/disk_main
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/scale.sh $(if $(WRITE),--write)
+
+bench-regions: deps ## benchmark the consistency levels across a simulated WAN; needs root
+	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/system/wan_main
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/regions.sh
 
 bench-tls: deps ## benchmark the cost of TLS and of many concurrent handshakes
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/shake_main
