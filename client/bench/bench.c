@@ -8,6 +8,7 @@
 #include "client/cli/cli_password.h"
 #include "client/lib/result.h"
 #include "net/secret.h"
+#include "node/data/region.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -212,6 +213,21 @@ static struct door door_make(struct bench *bench)
     return door;
 }
 
+static int region_take(struct bench *bench)
+{
+    const struct topology *topology = bench->servers.topology;
+    const char *region = bench->cli->region ? bench->cli->region : getenv("QUORATE_REGION");
+
+    if (!region || !*region || !topology || !topology->regions.count)
+        return 0;
+    bench->servers.region = region;
+    if (topology_region_ranks(topology, 0, region))
+        return 0;
+    buffer_add_format(&bench->why,
+                      "the client's region (QUORATE_REGION or --region) has no replicas");
+    return ERR_INVALID;
+}
+
 static int servers_take(struct bench *bench)
 {
     bool redis = bench->options->protocol == PROTOCOL_REDIS;
@@ -232,6 +248,8 @@ static int servers_take(struct bench *bench)
         err = masters_take(bench, timeout_ms);
     else if (!redis)
         err = servers_learn(&bench->servers, bucket_of(bench), timeout_ms, &bench->why);
+    if (!err)
+        err = region_take(bench);
     return err ? err : servers_enter(&bench->servers, timeout_ms, &bench->why);
 }
 
@@ -325,6 +343,22 @@ static int level_number(int level, int of_bucket, int otherwise, uint32_t replic
     return level_resolve(level == LEVEL_DEFAULT ? otherwise : level, replicas);
 }
 
+// The same for r or w. Without a region of its own, `local` is reported for the home region.
+static int main_level_number(const struct servers *servers, int level, int of_bucket)
+{
+    const struct topology *topology = servers->topology;
+    struct regions now = topology->regions.count ? regions_now(topology) : topology->regions;
+    int own = servers->region ? regions_find(&now, servers->region) : 0;
+    int number = 0;
+
+    level = level == LEVEL_DEFAULT ? of_bucket : level;
+    for (uint32_t i = 0; i < now.count; i++) {
+        if (level == LEVEL_EACH || (level == LEVEL_LOCAL && (int)i == own))
+            number += level_resolve(level, now.at[i].copies);
+    }
+    return number ? number : level_number(level, of_bucket, LEVEL_QUORUM, topology->replicas);
+}
+
 static void report_make(struct bench *bench)
 {
     const struct servers *servers = &bench->servers;
@@ -346,8 +380,8 @@ static void report_make(struct bench *bench)
     replicas = servers->topology->replicas;
     report = &bench->report;
     report->replicas = replicas;
-    report->r = level_number(phrases->get.r, servers->properties.r, LEVEL_QUORUM, replicas);
-    report->w = level_number(phrases->put.w, servers->properties.w, LEVEL_QUORUM, replicas);
+    report->r = main_level_number(servers, phrases->get.r, servers->properties.r);
+    report->w = main_level_number(servers, phrases->put.w, servers->properties.w);
     report->pr = level_number(phrases->get.pr, servers->properties.pr, 0, replicas);
     report->pw = level_number(phrases->put.pw, servers->properties.pw, 0, replicas);
     report->owners_only = bench->cli->get.strict || servers->properties.strict ||

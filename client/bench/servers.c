@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/quorate.h"
 #include "node/data/group.h"
+#include "node/data/region.h"
 #include "node/wire/client.h"
 #include "node/wire/decoder.h"
 #include "node/wire/rpc.h"
@@ -287,6 +288,7 @@ uint32_t servers_owners(const struct servers *servers, struct slice bucket, stru
 {
     const struct topology *topology = servers->topology;
     const uint16_t *owners;
+    uint32_t ranks, count = 0;
     struct key key;
 
     if (servers->slots) {
@@ -297,7 +299,11 @@ uint32_t servers_owners(const struct servers *servers, struct slice bucket, stru
         key_make(topology->seed, topology->shards, bucket, name, &key))
         return 0;
     owners = topology_owners(topology, key.shard);
-    for (uint32_t i = 0; i < topology->replicas; i++)
-        out[i] = servers->server_of[owners[i]];
-    return topology->replicas;
+    ranks =
+        servers->region ? topology_region_ranks(topology, key.shard, servers->region) : UINT32_MAX;
+    for (uint32_t i = 0; i < topology->replicas; i++) {
+        if (ranks >> i & 1)
+            out[count++] = servers->server_of[owners[i]];
+    }
+    return count;
 }

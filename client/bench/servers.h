@@ -18,6 +18,7 @@ struct servers {
     struct door door;          // to ask them
     struct topology *topology; // of a cluster of quorate; else NULL
     uint32_t *server_of;       // by member index
+    const char *region;        // only its owners are asked; NULL: those of any
     uint32_t *slots;           // redis: which of them has a slot; NULL: not known (slots.h)
     // levels that the bucket gives to requests that name none
     struct bucket_properties properties;

@@ -281,6 +281,8 @@ key's causal context. Colour and progress appear only on terminals.
 	endpoint, which relays its requests to the other members.
 
 	Labelled lines follow the table.
+	_region_ gives a region's replicas, and its round-trip time and lag to each other region. _loss_ says what
+	its loss would stop. In JSON, these are _regions_.
 
 	_link_ says which members cannot reach which, and why.
 

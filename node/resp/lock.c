@@ -15,6 +15,8 @@ struct lock_note {
     struct lock_use lock;
     uint32_t size;
     uint8_t database;
+    bool is_local;  // the connection has a level `local`
+    bool to_leader; // instead of the first owner
 };
 
 // ---- permissions --------------------------------------------------------------------------------
@@ -133,10 +135,12 @@ static void notes_add(struct task *task, uint32_t keys, bool releases)
 
     note.lock.is_bare = true;
     note.lock.releases = releases;
-    for (uint32_t i = 0; i < keys; i++) {
-        note.size = (uint32_t)task->locked[i].size;
+    note.is_local = task->scope.r == LEVEL_LOCAL || task->scope.w == LEVEL_LOCAL;
+    for (uint32_t i = 0; i < (releases && task->locks_leader ? 2 * keys : keys); i++) {
+        note.to_leader = i >= keys;
+        note.size = (uint32_t)task->locked[i % keys].size;
         buffer_add(&session->lock_notes, &note, sizeof note);
-        buffer_add_slice(&session->lock_notes, task->locked[i]);
+        buffer_add_slice(&session->lock_notes, task->locked[i % keys]);
     }
     session->is_due = true;
 }
@@ -147,7 +151,9 @@ void lock_use(struct task *task, struct request *request)
     bool is_last = task->is_last_round && task->made == task->parts && !task->retries.size;
 
     request->lock.releases = is_last && task->locked_count == 1;
-    task->holds_lock = !request->lock.releases;
+    // With `local`, the region's first owner is not the leader, and each of them has a lock.
+    task->locks_leader |= task->session->all->has_regions && request_is_led(request);
+    task->holds_lock = !request->lock.releases || task->locks_leader;
     if (task->acquired && now_ms - task->renewed_ms >= RENEW_MS) {
         task->renewed_ms = now_ms;
         notes_add(task, task->acquired, false);
@@ -163,7 +169,7 @@ void task_unlock(struct task *task)
 {
     if (task->holds_lock)
         locks_release(task);
-    task->holds_lock = task->is_continued = false;
+    task->holds_lock = task->locks_leader = task->is_continued = false;
     task->lock = (struct lock_use){0};
 }
 
@@ -185,6 +191,8 @@ void locks_send(struct session *session)
         request.bucket = database_bucket(note.database);
         request.key = buffer_slice(encoded);
         request.lock = note.lock;
+        request.r = note.is_local ? LEVEL_LOCAL : LEVEL_DEFAULT;
+        request.latest = note.to_leader;
         request.timeout_ms = LEASE_MS;
         request.is_authorized = request.is_continued = true;
         session->all->calls->ask(session->client, TASK_ID_NONE, &request);

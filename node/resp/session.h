@@ -66,8 +66,9 @@ struct sessions {
     uint64_t self;         // this node, as in a topology
     uint32_t shards;       // that a scan counts by; 0: no cluster yet
     uint32_t replicas;     // the replication factor
-    uint64_t seed;         // of the hash of keys
-    uint64_t now_ms;       // since 1970
+    bool has_regions;
+    uint64_t seed;   // of the hash of keys
+    uint64_t now_ms; // since 1970
     uint64_t started_ms;
     uint32_t clients;
 

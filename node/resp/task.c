@@ -349,6 +349,9 @@ void task_database(struct task *task, enum method method, struct request *out)
     request_init(out, method);
     out->bucket = database_bucket(task->scope.database);
     out->lock = task->lock;
+    // Either level takes the reads and the writes of a command to the same lock.
+    out->r = task->scope.r == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
+    out->w = task->scope.w == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
     out->is_authorized = task->is_authorized;
     out->is_continued = task->is_continued || command_of(task)->has_written;
     if (method_writes(method) || method == METHOD_ADD) {

@@ -175,7 +175,7 @@ static const char *wanted(const struct field *field, struct arena *arena)
 {
     switch (field->type) {
     case FIELD_LEVEL:
-        return arena_text(arena, "0..%d, one, quorum, all or default", REPLICAS_MAX);
+        return arena_text(arena, "0..%d, one, quorum, all, local, each or default", REPLICAS_MAX);
     case FIELD_BOOL:
         return "true or false";
     case FIELD_I64:

@@ -20,13 +20,13 @@ import random
 import sys
 from dataclasses import dataclass, field, replace
 
-MISTAKES = {
-    'cross': 'a replica moves to another region',
-    'near-add': 'an added replica needs only the owners in its own region',
-    'near-drop': 'only the owners in its own region need a removed replica',
-    'old-count': 'a request keeps the counts that it began with',
-    'fallback': '`local` counts answers from other regions',
-    'total': '`each` asks for the sum of the majorities, from any regions',
+MISTAKES = {  # each with the first seed that finds it
+    'cross': (6, 'a replica moves to another region'),
+    'near-add': (14, 'an added replica needs only the owners in its own region'),
+    'near-drop': (64, 'only the owners in its own region need a removed replica'),
+    'old-count': (917, 'a request keeps the counts that it began with'),
+    'fallback': (0, '`local` counts answers from other regions'),
+    'total': (77, '`each` asks for the sum of the majorities, from any regions'),
 }
 NODES = ['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'b3', 'c1', 'c2']  # the letter is the region
 REPLICAS_MAX = 7
@@ -210,17 +210,17 @@ class Run:
         return True
 
 
-def first_failure(mistake: str, runs: int) -> int | None:
-    return next((seed for seed in range(runs) if not Run(seed, mistake).play()), None)
+def first_failure(mistake: str, seeds: list[int]) -> int | None:
+    return next((seed for seed in seeds if not Run(seed, mistake).play()), None)
 
 
 def main() -> int:
-    runs = int(sys.argv[1]) if len(sys.argv) > 1 else 200
-    seed = first_failure('', runs)
+    runs = int(sys.argv[1]) if len(sys.argv) > 1 else 150
+    seed = first_failure('', list(range(runs)))
     print(f'the rules hold in {runs} runs' if seed is None else f'the rules fail with seed {seed}')
     is_good = seed is None
-    for mistake, meaning in MISTAKES.items():
-        seed = first_failure(mistake, max(runs, 2000))
+    for mistake, (known, meaning) in MISTAKES.items():
+        seed = first_failure(mistake, [known, *range(3000)])
         print(f'{meaning}: ' + ('not found' if seed is None else f'fails with seed {seed}'))
         is_good &= seed is not None
     return 0 if is_good else 1

@@ -318,13 +318,14 @@ static void test_filters(void **state)
         size_t shown;
         size_t wanted; // alive and undisputed among them
     } rows[] = {
-        {{0, NULL, NULL}, 4, 2},
-        {{1U << MEMBER_ALIVE, NULL, NULL}, 3, 2},
-        {{1U << MEMBER_DEAD | 1U << MEMBER_LEFT, NULL, NULL}, 1, 0},
-        {{0, "a*", NULL}, 2, 1},
-        {{0, NULL, "n[12]"}, 2, 2},
-        {{0, NULL, "0000000000000003"}, 1, 0},
-        {{0, "b", "n1"}, 0, 0},
+        {{0, NULL, NULL, NULL}, 4, 2},
+        {{1U << MEMBER_ALIVE, NULL, NULL, NULL}, 3, 2},
+        {{1U << MEMBER_DEAD | 1U << MEMBER_LEFT, NULL, NULL, NULL}, 1, 0},
+        {{0, "a*", NULL, NULL}, 2, 1},
+        {{0, NULL, "n[12]", NULL}, 2, 2},
+        {{0, NULL, "0000000000000003", NULL}, 1, 0},
+        {{0, "b", "n1", NULL}, 0, 0},
+        {{0, NULL, NULL, "eu"}, 0, 0},
     };
 
     (void)state;

@@ -391,7 +391,7 @@ static void cluster(void **state)
                                 .members = &member,
                                 .member_count = 1,
                                 .owners = owners};
-    struct member_view view = {member, MEMBER_ALIVE, true, true, 2, 1, 0x7777};
+    struct member_view view = {member, MEMBER_ALIVE, true, true, 2, 1, 0x7777, 0};
     struct reply reply = {
         .method = METHOD_TOPOLOGY, .topology = &topology, .members = &view, .member_count = 1};
     struct request request;

@@ -310,11 +310,13 @@ static void option_values(void **state)
     (void)state;
     begin_get(&bytes, 1);
     pack_key_u64(&bytes, "r", 8);
-    expect_refusal(&bytes, ERR_INVALID, "get: r must be 0..7, one, quorum, all or default");
+    expect_refusal(&bytes, ERR_INVALID,
+                   "get: r must be 0..7, one, quorum, all, local, each or default");
     begin_get(&bytes, 1);
     pack_text(&bytes, "r");
     pack_text(&bytes, "some");
-    expect_refusal(&bytes, ERR_INVALID, "get: r must be 0..7, one, quorum, all or default");
+    expect_refusal(&bytes, ERR_INVALID,
+                   "get: r must be 0..7, one, quorum, all, local, each or default");
     begin_get(&bytes, 1);
     pack_key_u64(&bytes, "strict", 1);
     expect_refusal(&bytes, ERR_INVALID, "get: strict must be true or false");

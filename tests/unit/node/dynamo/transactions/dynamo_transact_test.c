@@ -46,8 +46,8 @@ static void pass(struct dynamo_client *c, int seconds, bool is_keeper)
 {
     for (int i = 0; i < 4 * seconds; i++) {
         c->memory.now_ms += 250;
-        dynamo_tick(c->dynamo,
-                    &(struct dynamo_duty){c->memory.now_ms, c->memory.now_ms, is_keeper, true});
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){c->memory.now_ms, c->memory.now_ms, is_keeper,
+                                                     true, false});
         dynamo_client_drain(c);
     }
 }
