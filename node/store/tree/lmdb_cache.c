@@ -99,6 +99,23 @@ static enum lmdb_page_kind kind_at(const struct walk *walk, int level)
 
 // ---------------------------------------------------------------- one key
 
+// A key that was found before is read without the branches. Returns its node if its leaf is
+// resident.
+static const struct lmdb_node *place_find(struct walk *walk, const struct lmdb_ahead *ahead,
+                                          const uint8_t *tree_key)
+{
+    const struct lmdb_view *view = walk->view;
+    const uint8_t *value = lmdb_places_guess(ahead->places, ahead->snapshot, tree_key,
+                                             slice_of(view->bytes, view->size));
+
+    if (!value)
+        return NULL;
+    walk->ticket = resident_want(walk->resident, (uint64_t)(value - 1 - view->bytes), 1);
+    if (walk->ticket || memcmp(value - TREE_KEY_SIZE, tree_key, TREE_KEY_SIZE) != 0)
+        return NULL;
+    return (const void *)(value - TREE_KEY_SIZE - LMDB_NODE_HEAD);
+}
+
 static uint64_t fetch_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE],
                           size_t *out_bytes)
 {
@@ -110,6 +127,11 @@ static uint64_t fetch_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_S
     *out_bytes = 0;
     if (!walk_begin(cache, &walk))
         return 0;
+    node = place_find(&walk, ahead, tree_key);
+    if (node || walk.ticket) {
+        *out_bytes = node ? value_guess(node) : 0;
+        return walk.ticket;
+    }
     for (int level = 1; level <= walk.table->depth; level++) {
         enum lmdb_page_kind kind = kind_at(&walk, level);
 
@@ -222,6 +244,7 @@ static void turn_end(struct cache *cache, uint64_t now_ms)
     struct resident *resident = &cache_of(cache)->resident;
 
     fetcher_flush(resident->fetcher);
+    (void)fetched(cache); // background work must advance even if no caller asks
     resident_turn(resident, now_ms);
 }
 

@@ -78,6 +78,21 @@ bool lmdb_places_find(const struct lmdb_places *places, uint64_t snapshot, const
     return false;
 }
 
+const uint8_t *lmdb_places_guess(const struct lmdb_places *places, uint64_t snapshot,
+                                 const uint8_t *key, struct slice mapped)
+{
+    uint64_t hash = hash_of(key);
+    const struct line *line = &places->lines[hash % LINES];
+
+    for (int i = 0; line->snapshot == snapshot && i < LINE_PLACES && line->places[i]; i++) {
+        const uint8_t *value = value_at(line->places[i], tag_of(hash));
+
+        if (value && (uintptr_t)value - (uintptr_t)mapped.data < mapped.size)
+            return value;
+    }
+    return NULL;
+}
+
 void lmdb_places_expect(const struct lmdb_places *places, uint64_t snapshot,
                         uint8_t (*keys)[TREE_KEY_SIZE], size_t count)
 {

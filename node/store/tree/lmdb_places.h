@@ -25,6 +25,10 @@ void lmdb_places_clear(struct lmdb_places *places);
 bool lmdb_places_find(const struct lmdb_places *places, uint64_t snapshot, const uint8_t *key,
                       struct slice *out);
 
+// Where in `mapped` the value of a tree key probably is, without touching it; NULL: not known.
+const uint8_t *lmdb_places_guess(const struct lmdb_places *places, uint64_t snapshot,
+                                 const uint8_t *key, struct slice mapped);
+
 // These keys will be looked for: their places and values come into the processor's cache at one
 // time.
 void lmdb_places_expect(const struct lmdb_places *places, uint64_t snapshot,

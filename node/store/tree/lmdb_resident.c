@@ -5,7 +5,8 @@
 // - An answer is remembered for the rest of a short period. The kernel evicts the pages that have
 //   been unused for longest, so a page that has just been read stays.
 // - Each period samples a few random pages. While the last SAMPLES_WHOLE of them were resident,
-//   and the loop has had no major fault, the file counts as fully cached and no read is checked.
+//   the file counts as fully cached and no read is checked. A major fault of the loop, which may
+//   also be one of code, has all samples taken again.
 #include "node/store/tree/lmdb_resident.h"
 
 #include <sys/mman.h>
@@ -98,11 +99,12 @@ void resident_begin(struct resident *resident)
 
 void resident_turn(struct resident *resident, uint64_t now_ms)
 {
+    bool is_suspect;
+
     if (now_ms - resident->period_ms < PERIOD_MS)
         return;
     resident->period_ms = now_ms;
     resident->period += 1;
-    if (faults_count(resident))
-        resident->samples = 0;
-    file_sample(resident, PERIOD_SAMPLES);
+    is_suspect = faults_count(resident) && !resident->status->is_partial;
+    file_sample(resident, is_suspect ? SAMPLES_WHOLE : PERIOD_SAMPLES);
 }

@@ -127,8 +127,11 @@ static bool sweep_is_cached(struct store *store, uint64_t wall_ms, uint32_t item
     const uint8_t *at = store->writes->sweep_at;
     struct key_range left;
 
-    if (!store_cache(store)->is_partial || !sweep_seek(store, wall_ms) ||
-        key_tree_shard(at, store->shards) == *checked)
+    if (!store_cache(store)->is_partial)
+        return true;
+    if (!sweep_seek(store, wall_ms)) // the round has ended, and the cursor is at its start
+        return false;
+    if (key_tree_shard(at, store->shards) == *checked)
         return true;
     *checked = key_tree_shard(at, store->shards);
     left = shard_range(*checked, store->shards);
@@ -141,17 +144,16 @@ uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max)
 {
     uint32_t checked = UINT32_MAX;
     uint32_t dropped = 0;
+    uint32_t left = store->shards ? items_max : 0;
 
-    if (!store->shards)
-        return 0;
-    for (uint32_t i = 0; i < items_max && sweep_is_cached(store, wall_ms, items_max - i, &checked);
-         i++) {
+    for (; left && sweep_is_cached(store, wall_ms, left, &checked); left--) {
         if (!sweep_step(store, wall_ms, &dropped)) {
             memset(store->writes->sweep_at, 0, TREE_KEY_SIZE);
             break;
         }
     }
-    (void)sweep_is_cached(store, wall_ms, items_max, &(uint32_t){UINT32_MAX});
+    if (store->shards && !left)
+        (void)sweep_is_cached(store, wall_ms, items_max, &(uint32_t){UINT32_MAX});
     arena_reset(&store->arena);
     return dropped;
 }
