@@ -26,7 +26,8 @@ void why_said(struct operation *operation, struct slice text)
     size_t size = strlen(name);
 
     why_begin(operation);
-    if (text.size > size && memcmp(text.data, name, size) == 0)
+    if (operation->failure.err == ERR_GAP || // its text begins with the reason
+        (text.size > size && memcmp(text.data, name, size) == 0))
         buffer_reset(&operation->why, SIZE_MAX);
     buffer_add_slice(&operation->why, text);
 }

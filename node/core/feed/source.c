@@ -313,6 +313,8 @@ void source_asked(struct node *node, uint64_t from, const struct message *messag
                   &(struct message){.kind = MESSAGE_FED, .op = message->op, .err = err});
         return;
     }
+    if (disk_is_new(node))
+        moves_want_disk(node);
     if (giving.ask.wants_clocks)
         clocks_give(node, &giving.ask);
     else

@@ -39,10 +39,12 @@ uint64_t steer_choose(const struct node *node, struct steer *steer)
 
         if ((passed | place->tried) >> rank & 1 || member_is_dead(node, owner))
             continue;
-        if (!steer_reaches(node, owner))
+        if (!steer_reaches(node, owner)) {
             steer->refused |= (uint8_t)(1U << rank);
-        else if (!best || preference(node, steer, owner) > preference(node, steer, best))
+            steer->silent |= (uint8_t)(1U << rank);
+        } else if (!best || preference(node, steer, owner) > preference(node, steer, best)) {
             best = owner;
+        }
     }
     return best;
 }
@@ -71,6 +73,7 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
         break;
     case FED_REFUSED:
         steer->refused |= bit;
+        steer->silent |= answer ? 0 : bit;
         break;
     case FED_DAMAGED:
         steer->damaged |= bit;
@@ -84,10 +87,12 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
     }
 }
 
-static enum steer_verdict stall_judge(const struct node *node, const struct steer *steer)
+// An owner that answers but may not serve has been filled, so its log is unlikely to help.
+static enum steer_verdict stall_judge(const struct node *node, const struct steer *steer,
+                                      enum feed_reason *out_reason)
 {
     struct cursor_place *place = steer->place;
-    bool misses = steer->refused || !steer_reaches(node, place->member);
+    bool misses = steer->silent || (steer->behind && !steer_reaches(node, place->member));
     uint64_t age_ms;
 
     if (!place->stalled_ms || place->stalled_ms > node->wall_ms)
@@ -97,9 +102,10 @@ static enum steer_verdict stall_judge(const struct node *node, const struct stee
         return STEER_WAIT;
     if (steer->damaged || place->is_damaged)
         return STEER_DAMAGED;
-    if ((steer->behind || place->tried) && (misses || age_ms >= STALL_BEHIND_MS))
-        return STEER_GAP;
-    return STEER_UNAVAILABLE;
+    *out_reason = misses || steer->behind ? FEED_UNREACHABLE : FEED_TRIMMED;
+    if (steer->behind)
+        return misses || age_ms >= STALL_BEHIND_MS ? STEER_GAP : STEER_UNAVAILABLE;
+    return place->tried ? STEER_GAP : STEER_UNAVAILABLE;
 }
 
 enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
@@ -118,7 +124,7 @@ enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
         return STEER_GAP;
     }
     *out_reason = FEED_UNREACHABLE;
-    verdict = stall_judge(node, steer);
+    verdict = stall_judge(node, steer, out_reason);
     if (place->is_damaged) { // a rebuilt record can be delivered, so all owners are tried again
         place->tried = 0;
         place->is_damaged = false;

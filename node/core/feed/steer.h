@@ -16,6 +16,7 @@ struct steer {
     bool is_lost;      // an owner knows that the place's disk is lost
     bool wants_change; // the last owner lacks writes that others have had for long
     uint8_t refused;   // did not answer, or may not serve
+    uint8_t silent;    // of those, the ones that did not answer
     uint8_t behind, damaged, strangers;
     uint8_t clocks; // have reported their clocks for a mark
 };

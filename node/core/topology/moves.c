@@ -281,13 +281,18 @@ static void vote_regain(struct node *node)
     register_learn(node);
 }
 
+void moves_want_disk(struct node *node)
+{
+    node->cluster->disk_is_wanted = true;
+}
+
 void moves_upkeep(struct node *node)
 {
     struct due due;
 
-    // Nothing else changes by itself before people have changed something.
+    // Nothing else changes by itself before people have changed something, or use a feed.
     vote_regain(node);
-    if (!node->topology || node->topology->epoch == 1)
+    if (!node->topology || (node->topology->epoch == 1 && !node->cluster->disk_is_wanted))
         return;
     if (node->self < 0)
         remains_erase(node);

@@ -45,6 +45,7 @@ struct cluster_state {
 
     struct vote vote;       // about the next record (register.c)
     uint64_t moves_due_us;  // when we may ask for the next record again
+    bool disk_is_wanted;    // a feed needs the topology to name our new disk
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
     struct past past;
     struct fold fold;

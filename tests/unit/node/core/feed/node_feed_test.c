@@ -369,6 +369,25 @@ static void a_write_that_only_a_lost_disk_had_is_a_gap(void **state)
     consumer_free(consumer);
 }
 
+static void replaced_disks_serve_feeds(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+    (void)state;
+    write_keys(consumer, 0, 0, 20, "v");
+    for (uint32_t node = 0; node < 3; node++) {
+        world_crash(consumer->world, node);
+        world_empty_disk(consumer->world, node);
+        world_restart(consumer->world, node);
+        world_run(consumer->world, 30 * SECOND_US);
+    }
+    consumer->request.feed.start = FEED_FROM_SNAPSHOT;
+    assert_int_equal(page_take(consumer, 0), 0);
+    world_run(consumer->world, 5 * SECOND_US);
+    expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
 static void a_hidden_record_is_neither_deleted_nor_swept(void **state)
 {
     static const uint8_t first[TREE_KEY_SIZE];
@@ -567,6 +586,7 @@ int main(void)
         cmocka_unit_test(a_trimmed_log_is_a_gap_and_a_resync_sweeps),
         cmocka_unit_test(a_corrupt_log_costs_no_change),
         cmocka_unit_test(a_write_that_only_a_lost_disk_had_is_a_gap),
+        cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
         cmocka_unit_test(a_delete_by_read_repair_has_an_event),
         cmocka_unit_test(siblings_follow_the_bucket_rule),
