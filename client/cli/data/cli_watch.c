@@ -244,13 +244,9 @@ static int page_take(struct watch *watch, const struct quorate_changes *page)
 
 static int failure_report(const struct quorate_result *result)
 {
-    static const char title[] = "changes: ";
-    const size_t size = sizeof title - 1;
-
     if (result->err != QUORATE_GAP)
         return complain_result(result);
-    complain("watch: GAP %s; use --resync",
-             result->message + (strncmp(result->message, title, size) ? 0 : size));
+    complain("watch: GAP %s; use --resync", result->message);
     return err_exit(ERR_GAP);
 }
 
