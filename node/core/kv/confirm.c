@@ -89,19 +89,34 @@ static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner
            !member_is_dead(node, owner) && owner_serves(node, shard, owner);
 }
 
-// Of those in `ranks`; NULL: none can be asked.
+// Of those in `ranks`; NULL: none can be asked. The same candidates give the same choice throughout
+// a turn, so the last one is remembered.
 static struct peer *other_owner(struct node *node, uint32_t shard, uint32_t ranks)
 {
+    struct kv_state *kv = node->kv;
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
+    bool has_chosen = false;
+    uint64_t among = 0;
     uint32_t able = 0;
 
+    for (uint32_t rank = 0; rank < count; rank++) {
+        among += ranks >> rank & 1 ? owners[rank] : 0;
+        has_chosen |= ranks >> rank & 1 && owners[rank] == kv->chosen;
+    }
+    if (kv->gathered.size && has_chosen && among == kv->chosen_among &&
+        can_be_asked(node, shard, kv->chosen))
+        return peer_find(node, kv->chosen);
     for (uint32_t rank = 0; rank < count; rank++) {
         if (owners[rank] != node->settings.self.id && ranks >> rank & 1 &&
             can_be_asked(node, shard, owners[rank]))
             able |= 1u << rank;
     }
-    return able ? peer_find(node, owners[ask_choose(node, owners, able)]) : NULL;
+    if (!able)
+        return NULL;
+    kv->chosen = owners[ask_choose(node, owners, able)];
+    kv->chosen_among = among;
+    return peer_find(node, kv->chosen);
 }
 
 // Those of this turn for this owner.

@@ -12,6 +12,8 @@ struct kv_state {
 
     struct buffer gathered; // ids of operations that are asked at the end of the turn (confirm.c)
     uint64_t order;         // decides which of equally fast owners is asked (ask.c)
+    uint64_t chosen;        // the owner that confirms the get that was gathered last
+    uint64_t chosen_among;  // the sum of the ids of the owners that it was chosen from
     struct table behind;    // key -> struct line: the writes that wait for its read (behind.c)
     struct table locks;     // group -> struct key_lock (lock.c)
     struct table claims;    // command and group -> struct claim

@@ -61,8 +61,7 @@ static void gets_of_a_turn_share_a_question(void **state)
         query_put_ok(world, 0, keys[i], "value");
         gets[i] = query_get(keys[i]);
     }
-    for (int i = 0; i < 64; i++) // a node's first requests order the owners by rank
-        query_expect(world, 0, keys[0], "value");
+    query_expect(world, 0, keys[0], "value");
     world_run(world, 1000000);
     asked = world_sent(world, MESSAGE_CONFIRM);
     for (uint32_t i = 0; i < GETS - 1; i++)

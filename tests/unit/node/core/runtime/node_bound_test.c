@@ -165,6 +165,7 @@ static void a_forwarded_write_times_out_honestly(void **state)
     struct world_reply reply;
 
     (void)state;
+    world_run(world, 1000000); // until it has heard from every owner, it may pass over the first
     query_put_ok(world, stranger, "k", "warm");
     query_owners(world, "k", owners);
     world_cut(world, owners[0], owners[1], false);
