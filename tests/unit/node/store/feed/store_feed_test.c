@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The change log: what it gives back after checkpoints, crashes, trimming and corruption. Most tests
-// run over files in memory and in a directory.
+// The change log: what it gives back after checkpoints, crashes, trimming and corruption. Most
+// tests run over files in memory and in a directory.
 #include "node/store/feed/feed_files.h"
 #include "tests/lib/files.h"
 #include "tests/lib/store_kit.h"
