@@ -249,6 +249,8 @@ static void rot(struct faults *faults, const struct fault *fault)
     bool done = log ? host_rot_log(faults->sim, faults->victim, fault->draw)
                     : host_rot_tree(faults->sim, faults->victim, tables[choice % 8], fault->draw);
 
+    if (done && fault->draw >> 58 & 1)
+        host_rot_feed(faults->sim, faults->victim, rng_mix(fault->draw));
     if (done)
         lose(faults, 0, false);
 }

@@ -85,6 +85,9 @@ void host_lose_index(struct sim *sim, uint32_t node);
 // Flips bits somewhere in the log.
 bool host_rot_log(struct sim *sim, uint32_t node, uint64_t draw);
 
+// Flips bits in a file of the change log, if there is one.
+void host_rot_feed(struct sim *sim, uint32_t node, uint64_t draw);
+
 // Keeps an image of what is on stable storage now (an older one goes).
 void host_save(struct sim *sim, uint32_t node);
 

@@ -136,6 +136,12 @@ void host_show_tree(struct sim *sim, uint32_t node)
     sim_tell(sim, (int)node, "the tree hides nothing");
 }
 
+void host_rot_feed(struct sim *sim, uint32_t node, uint64_t draw)
+{
+    if (sim->settings.feed_bytes)
+        (void)feed_files_memory_flip(sim->hosts[node].feed, draw);
+}
+
 bool host_rot_log(struct sim *sim, uint32_t node, uint64_t draw)
 {
     struct host *host = &sim->hosts[node];

@@ -136,8 +136,8 @@ check_http() {
     refused 405 'Allow: GET, POST' live -X PUT
 }
 
-# 24 MB do not fit the socket buffers, so the node must hold back what the reader does not take. It
-# then finds that all but the last key were deleted.
+# 24 MB do not fit the socket buffers, so the node must hold back what the reader does not take. A
+# value that is written and deleted meanwhile is never sent.
 check_slow_reader() {
     local i line
     head -c 250000 /dev/zero | tr '\0' '\1' >large # six times as large in JSON
@@ -148,7 +148,14 @@ check_slow_reader() {
     for i in $(seq 16); do
         says 0 put -b large "k$i" @large
     done
+    streams 1 'large?prefix=unread&marks=500ms' # a reader that keeps up sees it
     says 0 put -b large unread 'never seen'
+    appears 'never seen'
+    for i in 1 2; do
+        : >stream
+        appears '"event":"mark"'
+    done
+    reader_end
     says 0 del -b large unread --w all
     says 0 put -b large last 'the end'
     timeout 60 sed '/the end/q' <&3 >stream || fail 'a slow reader loses its stream'
