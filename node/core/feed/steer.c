@@ -87,7 +87,7 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
     }
 }
 
-// An owner that answers but may not serve has been filled, so its log is unlikely to help.
+// An owner that answers but may not serve is being filled, and may have names in its log.
 static enum steer_verdict stall_judge(const struct node *node, const struct steer *steer,
                                       enum feed_reason *out_reason)
 {
@@ -103,9 +103,9 @@ static enum steer_verdict stall_judge(const struct node *node, const struct stee
     if (steer->damaged || place->is_damaged)
         return STEER_DAMAGED;
     *out_reason = misses || steer->behind ? FEED_UNREACHABLE : FEED_TRIMMED;
-    if (steer->behind)
+    if (steer->behind || place->tried)
         return misses || age_ms >= STALL_BEHIND_MS ? STEER_GAP : STEER_UNAVAILABLE;
-    return place->tried ? STEER_GAP : STEER_UNAVAILABLE;
+    return STEER_UNAVAILABLE;
 }
 
 enum steer_verdict steer_judge(const struct node *node, struct steer *steer,

@@ -13,7 +13,15 @@ static bool mints(const struct node *node, uint32_t shard)
            store_is_born(node->store, shard);
 }
 
-// Anti-entropy reaches the owners that this does not, and all of them if the key has no name.
+static bool is_in_own_region(const struct node *node, uint64_t id)
+{
+    const struct member *members = node->topology->members;
+
+    return strcmp(members[topology_member(node->topology, id)].region,
+                  members[node->self].region) == 0;
+}
+
+// Anti-entropy reaches the other regions, and all owners if the key has no name.
 static void owners_send(struct node *node, const struct key *key, const struct delta *delta)
 {
     struct object object = {delta->versions, delta->count, delta->context}, copy;
@@ -27,7 +35,8 @@ static void owners_send(struct node *node, const struct key *key, const struct d
     object_copy(&node->arena, &object, &copy); // the values may belong to an operation
     message.delta = (struct delta){copy.versions, copy.count, copy.rest, .dots = delta->dots};
     for (uint32_t i = 0; i < count; i++) {
-        if (owners[i] != node->settings.self.id && node_reachable(node, owners[i]))
+        if (owners[i] != node->settings.self.id && node_reachable(node, owners[i]) &&
+            is_in_own_region(node, owners[i]))
             node_send(node, owners[i], &message);
     }
 }
