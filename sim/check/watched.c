@@ -463,9 +463,21 @@ static void event_tell(const struct consumer *consumer, const struct feed_event 
     buffer_done(&text);
 }
 
+// A resync that was decided under faults may begin only after they have ended.
+static bool awaits_unreachable_reset(const struct cursor *cursor)
+{
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        if (cursor->places[shard].state == CURSOR_NEW &&
+            cursor->places[shard].reason == FEED_UNREACHABLE)
+            return true;
+    }
+    return false;
+}
+
 void watched_page(struct watched *watched, struct consumer *consumer, const struct reply *reply)
 {
     bool is_first = !consumer->cursor.size;
+    bool was_decided = !is_first && awaits_unreachable_reset(&consumer->progress);
 
     consumer->cursor.size = 0;
     buffer_add_slice(&consumer->cursor, reply->after);
@@ -481,7 +493,7 @@ void watched_page(struct watched *watched, struct consumer *consumer, const stru
         entry = mirror_apply(&consumer->mirror, event);
         if (entry)
             key_check(consumer, entry);
-        else if (event->kind == FEED_RESET)
+        else if (event->kind == FEED_RESET && !(was_decided && event->reason == FEED_UNREACHABLE))
             gap_check(consumer, event->reason);
         else if (event->kind == FEED_MARK)
             mark_check(consumer, event->time_ms);
