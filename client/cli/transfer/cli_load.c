@@ -299,7 +299,7 @@ int command_load(struct cli *cli)
     if (!code)
         code = marks_check(load);
     if (!code && !cli->dry_run && !cli->table)
-        order_begin(&load->order, cli, load->source.input.file_size);
+        order_begin(&load->order, cli, &load->source.input);
     if (!code)
         code = load_all(load);
     load_free(load);

@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 enum {
     SORTED_FILE_MIN = 4 << 20, // bytes
@@ -74,20 +75,28 @@ bool order_finds_empty(struct quorate_client *client, struct slice bucket)
 
 // ---- a load -------------------------------------------------------------------------------------
 
-// Short lines grow by their headers, so the estimate is generous.
-static bool has_room(uint64_t file_size)
+// Each record gains headers, so the number of lines is estimated from the start of the file. Half
+// of the free space is left to others.
+static bool has_room(const struct input *input)
 {
+    enum { SAMPLE = 64 << 10, HEADERS = 80 };
+    uint8_t sample[SAMPLE];
+    ssize_t size = pread(input->file, sample, SAMPLE, 0);
+    uint64_t lines = 0;
     struct statvfs about;
 
+    for (ssize_t i = 0; i < size; i++)
+        lines += sample[i] == '\n';
     return statvfs(temporary_directory(), &about) == 0 && !(about.f_flag & ST_RDONLY) &&
-           (uint64_t)about.f_bavail * about.f_frsize / 4 > file_size;
+           (uint64_t)about.f_bavail * about.f_frsize / 2 >
+               input->file_size / SAMPLE * (SAMPLE + lines * HEADERS);
 }
 
-void order_begin(struct order *order, struct cli *cli, uint64_t file_size)
+void order_begin(struct order *order, struct cli *cli, const struct input *input)
 {
-    if (file_size < SORTED_FILE_MIN)
+    if (input->file_size < SORTED_FILE_MIN)
         return;
-    if (!has_room(file_size)) {
+    if (!has_room(input)) {
         complain("%s has too little free space to sort the records; set TMPDIR for a faster load",
                  temporary_directory());
         return;

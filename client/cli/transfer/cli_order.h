@@ -10,6 +10,7 @@
 #include "base/table.h"
 #include "client/cli/cli_options.h"
 #include "client/cli/cli_record.h"
+#include "client/cli/transfer/cli_input.h"
 #include "client/cli/transfer/cli_sorter.h"
 #include "node/data/key.h"
 
@@ -36,7 +37,7 @@ struct order {
 };
 
 // Sorts the load if the file is large enough to gain from it, and TMPDIR has room for a copy.
-void order_begin(struct order *order, struct cli *cli, uint64_t file_size);
+void order_begin(struct order *order, struct cli *cli, const struct input *input);
 
 // Both return false after an error of the sorter; order_take also does at the end. *out_is_new:
 // the key had no value before the load, and no earlier record has the same key.

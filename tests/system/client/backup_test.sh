@@ -144,6 +144,9 @@ says 0 -e "$solo" restore b --at "$first_time"
 contents -e "$solo" | diff first - || fail 'the first point differs'
 says 7 -e "$solo" restore b
 has 'not empty'
+says 0 -e "$solo" restore b --overwrite
+contents -e "$solo" | grep -e marked -e '"data"' | diff <(grep -e marked -e '"data"' second) - ||
+    fail 'the second point differs'
 
 says 0 backup prune b --before "$second_time"
 [ "$(cd b && echo *)" = "$(cd b && echo *.base.zst)" ] || fail "after prune: $(ls b)"
