@@ -309,6 +309,7 @@ static void empty(struct faults *faults, const struct fault *fault)
     take_down(faults, faults->victim, HOST_POWER_OFF, sim_now_us(faults->sim) + fault->length_us);
     host_empty(faults->sim, faults->victim);
     faults->is_old = false;
+    faults->restored_us = 0; // the empty disk may be taken for a restored one, but has lost more
     lose(faults, 0, true);
 }
 

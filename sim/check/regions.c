@@ -239,15 +239,18 @@ static void losses_reconcile(struct knobs *knobs, uint64_t seed, const struct kn
         knobs->at[others[i]] = 0;
 }
 
-// The Redis checkers expect every acknowledged write to survive. 0: no region promises that.
+// The Redis checkers expect every acknowledged write to survive, and reads to see it. A local read
+// sees a conditional write only if every global majority overlaps the region's. 0: no region fits.
 static uint64_t region_for_redis(const struct knobs *knobs, uint64_t seed)
 {
     struct layout layout = layout_of_knobs(knobs);
+    uint32_t total = copies_total(&layout, layout.copies);
 
     for (uint32_t i = 0; i < layout.count; i++) {
         uint32_t region = (i + (uint32_t)draw_of(seed, 0x4ed15, layout.count)) % layout.count;
 
         if (layout.least[region] >= (knobs_destroy(knobs) ? 2 : 1) &&
+            total - majority(total) < majority(layout.least[region]) &&
             !(knobs->at[KNOB_FAULT_REGION_LOST] && (int)region == layout.losable))
             return layout.nodes[region];
     }
