@@ -3,6 +3,8 @@
 #
 # quorate backup and restore: every kind of data, increments, a killed backup, restores into an empty
 # and a live cluster, corrupt files, prune, and users.
+# Bucket names begin with a dollar sign.
+# shellcheck disable=SC2016
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -96,7 +98,7 @@ kill -KILL "${node_pids[9]}"
 wait "${node_pids[9]}" 2>/dev/null
 node_pids[9]=
 says 0 backup b -f json
-(($(sed 's/.*"records":\([0-9]*\).*/\1/' <<<"$out") < 9500)) || fail "it starts again: $out"
+[[ $out =~ \"records\":([0-9]+) && ${BASH_REMATCH[1]} -lt 9500 ]] || fail "it starts again: $out"
 [ "$(stat -c %a b b/*.zst | sort -u | xargs)" = '400 700' ] || fail "permissions: $(ls -la b)"
 says 0 backup b
 point_time
