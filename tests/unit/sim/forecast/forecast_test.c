@@ -135,22 +135,22 @@ static void zones_share_the_load(void **state)
     const struct scenario *one = scenario_named(fixture, "now");
 
     (void)state;
-    assert_float_equal(load_total(&one->load), 3 * writes + 2 * reads, 0.01);
+    assert_float_equal(load_total(&one->load), (3 * writes + 2 * reads), 0.01);
     assert_float_equal(scenario_peak(one), 8 * (10 + 20) + 400, 0.01);
     one = scenario_named(fixture, "double the shards");
     assert_true(one->moved == 0 && one->topology->shards == 2 * SHARDS);
     assert_float_equal(scenario_peak(one), 640, 0.01);
     one = scenario_named(fixture, "lose zone b");
     assert_true(scenario_peak(one) >= 8 * (10 + 30) + 600);
-    assert_float_equal(load_total(&one->load), 3 * writes + 2 * reads, 0.01);
+    assert_float_equal(load_total(&one->load), (3 * writes + 2 * reads), 0.01);
     assert_float_equal(one->load.without_majority, 0, 0);
     one = scenario_named(fixture, "join spare;copies 5");
     assert_true(one->topology->replicas == 5 && one->topology->member_count == NODES + 1);
-    assert_float_equal(load_total(&one->load), 5 * writes + 3 * reads, 0.01);
+    assert_float_equal(load_total(&one->load), (5 * writes + 3 * reads), 0.01);
     one = scenario_named(fixture, "add 3 nodes");
     assert_true(one->moved > 0 && scenario_peak(one) < 640 && scenario_peak(one) > 400);
     one = scenario_named(fixture, "consistent hashing");
-    assert_float_equal(load_total(&one->load), 3 * writes + 2 * reads, 0.01);
+    assert_float_equal(load_total(&one->load), (3 * writes + 2 * reads), 0.01);
     assert_true(one->peak_low <= scenario_peak(one) && scenario_peak(one) < one->peak_high);
     assert_null(pair_of(fixture, LEVEL_OF_LOCAL, LEVEL_OF_LOCAL));
     assert_float_equal(pair_of(fixture, LEVEL_OF_QUORUM, LEVEL_OF_QUORUM)->stale, 0, 0);
@@ -167,7 +167,7 @@ static void reads_stay_near_their_clients(void **state)
     (void)state;
     for (int us = 3; us < NODES; us++)
         assert_float_equal(now->operations[us], 160, 0.01);
-    assert_float_equal(load_total(now), 5 * 160 + 2 * 1080, 0.01);
+    assert_float_equal(load_total(now), (5 * 160 + 2 * 1080), 0.01);
     assert_float_equal(scenario_named(fixture, "lose region eu")->load.without_majority, 0, 0);
     assert_float_equal(scenario_named(fixture, "lose region us")->load.without_majority, 1240,
                        0.01);
