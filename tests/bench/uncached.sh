@@ -53,10 +53,10 @@ measure() {
     row "$title" "$(calc "$bench_rate" %.0f)" "$(calc "$p50" %.0f)" "$(calc "$p99" %.0f)" "${disk[@]}"
 }
 
-# hot_beside KEYS: one connection reads 100 keys while 64 others read this many.
+# hot_beside KEYS: one connection reads 10 keys while 64 others read this many.
 hot_beside() {
     client --keys "$1" --r 1 --warm-up 0 --duration "$(calc "$duration + 1")" read >/dev/null &
-    client --keys 100 --r 1 --warm-up 0.5 --duration "$duration" --connections 1 read && wait $!
+    client --keys 10 --r 1 --warm-up 0.5 --duration "$duration" --connections 1 read && wait $!
 }
 
 # table TITLE BIN
@@ -66,8 +66,8 @@ table() {
     say
     head_row "$1" rate/s 'p50 us' 'p99 us' 'disk reads/s' 'to fio' 'reads in flight'
     measure 'Uniform reads, R=1' client "${all[@]}" --r 1 read
-    measure '100 hot keys beside those' hot_beside "$keys"
-    measure '100 hot keys beside cached reads' hot_beside 100
+    measure '10 hot keys beside those' hot_beside "$keys"
+    measure '10 hot keys beside cached reads' hot_beside 100
     for work in c b a; do
         measure "YCSB ${work^^}" client "${all[@]}" "$work"
     done
