@@ -82,7 +82,7 @@ static bool key_open(const struct backup_users *users, const struct access_key *
 static bool is_added(const struct backup_users *users, const struct access_entry *entry)
 {
     struct access_entry owner = {.kind = ACCESS_PERSON, .user = entry->user};
-    const struct access_entry *present;
+    const struct access_entry *present, *saved;
     struct access_key key;
 
     if (entry->kind == ACCESS_SWITCH || entry->is_gone || access_find(&users->target, entry) ||
@@ -91,7 +91,9 @@ static bool is_added(const struct backup_users *users, const struct access_entry
     if (access_key_read(entry, &key))
         owner.user = key.user;
     present = access_find(&users->target, &owner);
-    return !present || !present->is_gone;
+    saved = access_find(&users->saved, &owner);
+    // With another password, it may be another person under an old name.
+    return !present || (!present->is_gone && saved && slice_equal(present->secret, saved->secret));
 }
 
 static int keys_check(const struct backup_users *users)
@@ -178,7 +180,8 @@ static void plan_report(const struct backup_users *users)
         if (present && (present->is_gone || !slice_equal(present->secret, entry->secret)))
             complain("restore: user %.*s %s", (int)entry->user.size, (const char *)entry->user.data,
                      present->is_gone ? "was removed from this cluster, and is left out"
-                                      : "exists, and keeps the current password");
+                                      : "has another password here, and gets none of the old "
+                                        "grants or API keys");
     }
     if (users->saved.count)
         complain("restore: %u users to add; access control %s", count,

@@ -234,7 +234,6 @@ static int emptiness_check(struct restoration *restoration)
                 slice_is(reply->sizes[at].bucket, BUCKET_PROPERTIES) ? 0 : reply->sizes[at].keys;
     }
     restoration->supply.is_new = !code && !keys && !reply->is_estimate;
-    restoration->supply.has_no_ttl = restoration->supply.is_new && reply->size_count == 0;
     quorate_result_free(result);
     if (code || !keys || options.overwrite)
         return code;

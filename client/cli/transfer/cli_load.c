@@ -254,7 +254,6 @@ static void writer_prepare(struct load *load)
     if (load->supply) {
         writer->is_new = load->supply->is_new && !cli->dry_run;
         writer->keeps_expiry = true;
-        writer->has_no_ttl = load->supply->has_no_ttl;
     }
     load_report_begin(load);
     writer_init(writer, &load->loop);

@@ -11,8 +11,7 @@ struct load_supply {
     // source->done and source->total for the progress line.
     enum source_step (*take)(void *data, struct source *source);
     void *data;
-    bool is_new;     // none of the keys has a value
-    bool has_no_ttl; // no bucket has a default TTL
+    bool is_new; // none of the keys has a value
 };
 
 // Writes the records with the options in `cli`, prints the summary and returns the exit code.

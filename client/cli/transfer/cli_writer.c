@@ -270,7 +270,7 @@ static void delivery_put(struct delivery *delivery)
         options.blind = QUORATE_BLIND_SIBLINGS;
     options.context = quorate_bytes(delivery->context.data, delivery->context.size);
     put = ask_put(delivery->key, value_of(delivery, delivery->at), &options);
-    if (writer->keeps_expiry && (expires_ms || !writer->has_no_ttl)) {
+    if (writer->keeps_expiry) {
         put.request.set = PUT_SET_EXPIRES;
         put.request.expires_ms = expires_ms;
     }

@@ -47,7 +47,6 @@ struct writer {
     bool is_new;    // their keys are known to have no value, so they are not read first
     // Expiry times are stored exactly, and a bucket's default TTL is not applied. Requires 0.3.
     bool keeps_expiry;
-    bool has_no_ttl; // no bucket has a default TTL
     // Not NULL: values are the bodies of PutItem requests, which this runs. Requires `blind`.
     struct import *import;
     // Not NULL: a dry run. Nothing is written, and this is called instead.

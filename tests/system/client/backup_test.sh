@@ -142,7 +142,11 @@ says 0 -e "$solo" restore b -b '$redis.0' --dry-run
 has 'would create 3 '
 [ -z "$(contents -e "$solo")" ] || fail 'a refused restore or a dry run has written'
 
+says 0 -e "$solo" bucket set data --ttl 1h
 says 0 -e "$solo" restore b --at "$first_time"
+says 0 -e "$solo" get -b data key100 --format json
+grep -Eq '"expires[a-z_]*":"?[1-9]' <<<"$out" && fail "a permanent key took the target's TTL: $out"
+says 0 -e "$solo" bucket set data --reset
 contents -e "$solo" | diff first - || fail 'the first point differs'
 says 7 -e "$solo" restore b
 has 'not empty'
@@ -208,4 +212,10 @@ for wanted in key1:200 key2:403; do
         "http://127.0.0.1:$port/kv/data/${wanted%:*}")
     [ "$status" = "${wanted#*:}" ] || fail "the restored API key gets $status for $wanted"
 done
+says 0 --user root user remove app
+echo other | "$quorate" --user root user add app >/dev/null || fail 'user add'
+says 0 --user root restore b --overwrite --cluster-key old.key
+has 'user app has another password here'
+says 0 --user root user list
+[[ $out != *key1* ]] || fail "a new user got the grants of an old one: $out"
 [ "$failures" = 0 ]
