@@ -161,7 +161,7 @@ int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
 {
     struct slice body = slice_of(bytes.data, bytes.size > SUM_SIZE ? bytes.size - SUM_SIZE : 0);
     struct reader reader = reader_of(body);
-    struct cursor cursor;
+    struct cursor cursor = {0};
     uint64_t shards;
 
     if (reader_u8(&reader) != VERSION || hash_64(body) != bytes_u64(body.data + body.size))
@@ -177,8 +177,13 @@ int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
     cursor.shards = (uint32_t)shards;
     cursor.places = arena_alloc(arena, cursor.shards * sizeof *cursor.places);
     for (uint32_t shard = 0; shard < cursor.shards; shard++) {
-        if (cursor_place_decode(&reader, arena, &cursor.places[shard]) ||
-            cursor.places[shard].state == CURSOR_NOW)
+        struct cursor_place *place = &cursor.places[shard];
+
+        if (cursor_place_decode(&reader, arena, place) || place->state == CURSOR_NOW)
+            return ERR_INVALID;
+        cursor.runs +=
+            place->done.count + place->shown.count + place->due.count + place->goal.count;
+        if (cursor.runs > cursor_runs_max(cursor.shards))
             return ERR_INVALID;
     }
     if (!reader_finished(&reader))

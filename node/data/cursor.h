@@ -43,6 +43,7 @@ struct cursor {
     uint64_t filter; // a hash of the bucket, prefix and part
     uint64_t epoch;  // the newest topology under which a page was served
     uint32_t shards;
+    uint64_t runs;               // in all its clocks when it was decoded
     uint64_t marked_ms;          // the time of the last mark
     uint64_t goal_ms;            // the time of the pending mark; 0: there is none
     struct cursor_place *places; // by shard
@@ -64,7 +65,13 @@ void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena);
 // the places, and a u64 checksum of all that.
 void cursor_encode(const struct cursor *cursor, struct buffer *out);
 
-// ERR_INVALID if the bytes are not a cursor.
+// Decoded clocks take far more memory than their bytes, so the runs of a cursor are limited.
+static inline uint64_t cursor_runs_max(uint32_t shards)
+{
+    return 4 * (uint64_t)CLOCK_RUNS_MAX + 32 * (uint64_t)shards;
+}
+
+// ERR_INVALID if the bytes are not a cursor, or one with too many runs.
 int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out);
 
 #endif

@@ -50,6 +50,7 @@ struct changes {
     uint64_t asked_ms;    // PHASE_CLOCKS
     uint64_t wait_end_us;
     uint64_t pause_us;
+    bool has_new_stall;     // the client's cursor does not have its start time yet
     bool has_failed_clocks; // a quorum has not answered; it is not asked again in this request
 };
 
@@ -267,8 +268,10 @@ static void shard_assign(struct node *node, struct changes *changes, struct stee
 {
     while (!steer->is_settled && !(steer->asked = steer_choose(node, steer))) {
         enum feed_reason reason;
+        bool was_stalled = steer->place->stalled_ms;
         enum steer_verdict verdict = steer_judge(node, steer, &reason);
 
+        changes->has_new_stall |= !was_stalled && steer->place->stalled_ms;
         if (verdict == STEER_GAP && changes->request.feed.resync &&
             steer->place->state >= CURSOR_SCAN) {
             shard_resync(node, changes, steer, reason);
@@ -347,7 +350,9 @@ static void round_begin(struct node *node, struct changes *changes)
         if (steer->asked)
             table_set(&changes->awaited, steer->asked, changes);
     }
-    if (trouble.count)
+    if (trouble.count && trouble.verdict == STEER_UNAVAILABLE && changes->has_new_stall)
+        changes_reply(node, &changes->op); // an error has no cursor, so the stall would begin again
+    else if (trouble.count)
         trouble_reply(node, changes, &trouble);
     else if (changes->awaited.count)
         members_ask(node, changes, PHASE_CHANGES);

@@ -97,6 +97,10 @@ static const char *cursor_fault(struct node *node, const struct request *request
 
     if (cursor_decode(request->after, arena, out))
         return corrupt;
+    if (out->runs * (node->topology->shards / out->shards) >
+        cursor_runs_max(node->topology->shards))
+        return "changes: the cursor would be too large for the doubled shards: start again without "
+               "a cursor";
     if (out->cluster != node->topology->cluster)
         return "changes: the cursor belongs to another cluster: start again without a cursor";
     if (out->filter != filter_of(node, request))

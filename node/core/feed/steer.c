@@ -21,8 +21,8 @@ bool steer_reaches(const struct node *node, uint64_t member)
 static int preference(const struct node *node, const struct steer *steer, uint64_t owner)
 {
     if (owner == steer->place->member)
-        return steer->wants_change ? 1 : 4;
-    return owner == node->settings.self.id ? 3 : 2;
+        return steer->wants_change ? 1 : 5;
+    return owner == node->settings.self.id ? 4 : member_is_remote(node, owner) ? 2 : 3;
 }
 
 uint64_t steer_choose(const struct node *node, struct steer *steer)

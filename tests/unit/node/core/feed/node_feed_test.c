@@ -544,6 +544,41 @@ static void a_cursor_is_bound_to_its_feed(void **state)
     consumer_free(consumer);
 }
 
+// Gives each of the four shards so many runs, in `done` and again in `shown`.
+static void cursor_inflate(struct consumer *consumer, uint64_t runs, struct buffer *bytes)
+{
+    struct arena arena = {0};
+    struct cursor cursor;
+
+    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    for (struct cursor_place *at = cursor.places; at < cursor.places + cursor.shards; at++) {
+        at->done.count = 0;
+        for (uint64_t i = 1; i <= runs; i++)
+            clock_add(&at->done, (struct dot){7, 2 * i});
+        clock_copy(&at->shown, &at->done);
+    }
+    bytes->size = 0;
+    cursor_encode(&cursor, bytes);
+    consumer->request.after = buffer_slice(bytes);
+    arena_done(&arena);
+}
+
+static void huge_cursors_are_refused(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+    struct buffer bytes = {0};
+
+    (void)state;
+    assert_non_null(page_get(consumer, 0));
+    cursor_inflate(consumer, 20000, &bytes);
+    plan_run(consumer, "double");
+    expect_error(consumer, 0, ERR_INVALID, "too large");
+    cursor_inflate(consumer, 40000, &bytes);
+    expect_error(consumer, 0, ERR_INVALID, "corrupt");
+    buffer_done(&bytes);
+    consumer_free(consumer);
+}
+
 // The checksum is no signature, so a client can send anything that has the right one.
 static void altered_cursors_get_a_reply(void **state)
 {
@@ -593,6 +628,7 @@ int main(void)
         cmocka_unit_test(a_redis_bucket_shows_keys_fields_and_totals),
         cmocka_unit_test(a_marked_item_shows_its_old_image),
         cmocka_unit_test(a_cursor_is_bound_to_its_feed),
+        cmocka_unit_test(huge_cursors_are_refused),
         cmocka_unit_test(altered_cursors_get_a_reply),
     };
 
