@@ -22,9 +22,11 @@ static int refuse(struct buffer *why)
 static bool may_rebuild(const struct directory *directory)
 {
     const struct settings *settings = directory->settings;
-    bool was_alone = directory->known->listen && !directory->known->count;
+    uint32_t siblings = settings->processes.count > 1 ? settings->processes.count - 1 : 0;
+    bool knows_others = directory->known->count > siblings;
+    bool was_alone = directory->known->listen && !knows_others;
 
-    if (directory->known->count || (settings->join_count && !was_alone))
+    if (knows_others || (settings->join_count && !was_alone))
         return true;
     log_alarm("--rebuild: %s/ring lists no other node to rebuild from: nothing was changed; to "
               "start empty, use another --data DIR",

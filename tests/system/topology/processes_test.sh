@@ -134,4 +134,13 @@ logged 4 'another process-port-step' || fail "no advice on the port: $(cat "$TMP
 is_gone "$(pid_of 4 1)" 2>/dev/null || fail 'the first process outlived a failed start'
 [ ! -e "$TMPDIR/ports4" ] || fail 'a node that failed to start reported that it is ready'
 stop 3
+
+# ---- a node cannot be rebuilt from its own processes
+
+start 5 --processes 2
+soon 0 cluster init --nodes 1 --replicas 1 --shards 4
+stop 5
+launch 5 --rebuild
+ends 5 2
+logged 5 'no other node to rebuild from' || fail "a lone node rebuilds: $(cat "$TMPDIR/n5.log")"
 [ "$failures" = 0 ]
