@@ -19,83 +19,6 @@
 #include "base/err.h"
 #include "node/store/read/read_state.h"
 
-// ---------------------------------------------------------------- adding up
-
-// The shortest key not before `from` and not behind `key`, zeros apart.
-static void key_short(const uint8_t *from, const uint8_t *key, uint8_t out[TREE_KEY_SIZE])
-{
-    int at = 0;
-
-    while (at < TREE_KEY_SIZE - 1 && from[at] == key[at])
-        at += 1;
-    memset(out, 0, TREE_KEY_SIZE);
-    memcpy(out, key, (size_t)at + 1);
-}
-
-struct cutting cutting_of(const struct key_range *range)
-{
-    struct cutting cutting = {.left = *range, .more = true};
-
-    memcpy(cutting.next.first, range->first, TREE_KEY_SIZE);
-    return cutting;
-}
-
-// The tree's `sum` on the loop's thread, or its `sum_next` in a transaction.
-struct adder {
-    struct tree *tree;
-    int (*sum)(struct tree *tree, const struct key_range *range, uint32_t keys_max,
-               struct tree_sum *out);
-};
-
-static int cut(struct adder adder, struct cutting *cutting, uint32_t blocks_max,
-               struct buffer *blocks)
-{
-    for (uint32_t i = 0; i < blocks_max && cutting->more; i++) {
-        struct tree_sum sum;
-        int err = adder.sum(adder.tree, &cutting->left, SUMS_BLOCK_CUT, &sum);
-
-        if (err)
-            return err;
-        if (cutting->records && sum.count)
-            key_short(cutting->left.first, sum.first, cutting->next.first);
-        cutting->next.sums[0] = sum.sum;
-        buffer_add(blocks, &cutting->next, sizeof cutting->next);
-        cutting->sum += sum.sum;
-        cutting->records += sum.count;
-        cutting->more = sum.more;
-        if (sum.more)
-            range_pass(&cutting->left, sum.last);
-    }
-    return 0;
-}
-
-int absence_cut(struct store *store, struct cutting *cutting, uint32_t blocks_max,
-                struct buffer *blocks)
-{
-    return cut((struct adder){store->tree, store->tree->calls->sum}, cutting, blocks_max, blocks);
-}
-
-// What the tree shows of a block; when that is too much for one also what it may be cut into.
-static int block_add_up(struct adder adder, const struct sum_range *block, struct buffer *blocks,
-                        uint32_t *out_sum)
-{
-    struct cutting cutting = cutting_of(&block->keys);
-    struct tree_sum all;
-    int err = adder.sum(adder.tree, &block->keys, SUMS_BLOCK_MAX, &all);
-
-    if (!err && all.more)
-        err = cut(adder, &cutting, UINT32_MAX, blocks);
-    if (!err)
-        *out_sum = all.more ? cutting.sum : all.sum;
-    return err;
-}
-
-int absence_add_up_next(struct tree *tree, const struct sum_range *block, struct buffer *blocks,
-                        uint32_t *out_sum)
-{
-    return block_add_up((struct adder){tree, tree->calls->sum_next}, block, blocks, out_sum);
-}
-
 void absence_adopt(struct store *store, const struct buffer *blocks)
 {
     if (blocks->size)
@@ -145,7 +68,7 @@ static int block_check(struct store *store, const uint8_t *tree_key, struct sum_
         return 0;
     if (is_broken(store, block))
         return ERR_DAMAGED; // also when it adds up again: nobody has been asked yet
-    err = block_add_up((struct adder){store->tree, store->tree->calls->sum}, block, &blocks, &sum);
+    err = cutting_add_up(store->tree, block, &blocks, &sum);
     if (!err && sum != block->sum && sums_catch_up(store))
         sums_find(store->sums, tree_key, block);
     if (!err && sum != block->sum) {

@@ -4,7 +4,7 @@
 #define NODE_STORE_READ_ABSENCE_H
 
 #include "node/store/memory/state.h"
-#include "node/store/read/sums.h"
+#include "node/store/read/cutting.h"
 
 // The tree says that it has no such key: 0 when that is so, ERR_DAMAGED when its block is broken,
 // ERR_IO.
@@ -21,30 +21,10 @@ int absence_check_range(struct store *store, const struct key_range *range, uint
 // broken; ERR_IO.
 int absence_look(struct store *store, struct key_range *range);
 
-// Keys of one shard and one piece while they are cut into new blocks (absence.c).
-struct cutting {
-    struct key_range left;
-    struct sum_block next;
-    uint32_t sum; // so far
-    uint64_t records;
-    bool more;
-};
-
-struct cutting cutting_of(const struct key_range *range);
-
-// Goes on and appends at most so many blocks (struct sum_block). ERR_IO.
-int absence_cut(struct store *store, struct cutting *cutting, uint32_t blocks_max,
-                struct buffer *blocks);
-
 // Takes blocks for what they were cut into; nothing when there are none.
 void absence_adopt(struct store *store, const struct buffer *blocks);
 
-// On the tree's thread: adds up a block as the open transaction leaves it. If it has too many keys,
-// appends the blocks that it should be cut into. ERR_IO.
-int absence_add_up_next(struct tree *tree, const struct sum_range *block, struct buffer *blocks,
-                        uint32_t *out_sum);
-
-// Takes those blocks once the transaction's sums are the tree's. A block that is broken, or that
+// Takes the blocks of cutting_add_up_next() once the transaction's sums are the tree's. A block that is broken, or that
 // they do not add up to, stays as it is.
 void absence_adopt_all(struct store *store, const struct buffer *blocks);
 

@@ -108,7 +108,7 @@ static int part_step(struct store *store)
 
     if (recount->serial != store->sums->serial)
         part_begin(store, left.first);
-    err = absence_cut(store, &recount->cutting, PART_BLOCKS, &recount->blocks);
+    err = cutting_step(store->tree, &recount->cutting, PART_BLOCKS, &recount->blocks);
     if (err || recount->cutting.more)
         return err;
     recount->records += recount->cutting.records;

@@ -402,7 +402,7 @@ static int blocks_look(struct tree *tree, const struct sums *sums, const struct 
         block_read(sums, tree_key, true, &block);
         if (!block.known)
             continue;
-        err = absence_add_up_next(tree, &block, &load->cuts, &shown);
+        err = cutting_add_up_next(tree, &block, &load->cuts, &shown);
         if (!err && shown != block.sum)
             buffer_add(&load->broken, block.keys.first, TREE_KEY_SIZE);
     }

@@ -129,7 +129,7 @@ int store_broken_whole(struct store *store, const struct store_broken *broken)
     if (store->frozen || key_set_next(&store->damaged_keys, &block.keys))
         return ERR_AGAIN;
     cutting = cutting_of(&block.keys);
-    err = absence_cut(store, &cutting, UINT32_MAX, &blocks);
+    err = cutting_step(store->tree, &cutting, UINT32_MAX, &blocks);
     hidden = block.sum - cutting.sum;
     if (!err && hidden != broken->hidden)
         err = ERR_STALE;
