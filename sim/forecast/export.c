@@ -187,7 +187,7 @@ static bool members_read(const struct json *list, const uint8_t *sites, struct e
         one->clients = all > 0 ? one->clients / all : 1.0 / out->site_count;
         for (uint32_t to = 0; to < out->site_count; to++)
             one->round_trip_ms[to] =
-                one->round_trip_ms[to] ? one->round_trip_ms[to] : unmeasured_ms;
+                one->round_trip_ms[to] > 0 ? one->round_trip_ms[to] : unmeasured_ms;
     }
     return true;
 }

@@ -263,7 +263,9 @@ static void item_note(struct node *node, const struct page *page, struct page_it
         rebuild_start(node, &key);
 }
 
-static bool ends_some(const struct delta *delta, const struct object *object)
+// An expired version does not count: the other replica has removed it, and this one will.
+static bool ends_some(const struct node *node, const struct delta *delta,
+                      const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
         struct dot dot = object->versions[i].dot;
@@ -271,7 +273,8 @@ static bool ends_some(const struct delta *delta, const struct object *object)
 
         for (uint32_t j = 0; j < delta->count; j++)
             there |= dot_compare(delta->versions[j].dot, dot) == 0;
-        if (!there && clock_contains(&delta->context, dot))
+        if (!there && clock_contains(&delta->context, dot) &&
+            !version_over(node, &object->versions[i]))
             return true;
     }
     return false;
@@ -291,7 +294,7 @@ static void record_merge(struct node *node, const struct page *page, const struc
             theirs = &page->items[i];
     }
     page_item_delta(page, theirs, &node->arena, &delta);
-    if (!ends_some(&delta, &ours->object))
+    if (!ends_some(node, &delta, &ours->object))
         return;
     key.bucket = ours->bucket;
     key.key = ours->key;

@@ -46,7 +46,7 @@ static bool holds(const struct object *object, struct dot dot)
     return false;
 }
 
-static bool version_over(const struct node *node, const struct version *version)
+bool version_over(const struct node *node, const struct version *version)
 {
     return version->expires_ms && version->expires_ms <= node->expiry_ms;
 }

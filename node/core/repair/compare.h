@@ -7,6 +7,9 @@
 
 struct pull;
 
+// Whether the version has expired by this node's time.
+bool version_over(const struct node *node, const struct version *version);
+
 void compare_ask(struct node *node, struct pull *pull);
 
 // Asks for what the other holds behind a key (NULL: from the first on); it answers with FILLED.
