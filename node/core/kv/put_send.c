@@ -15,6 +15,7 @@
 
 #include "base/rng.h"
 #include "node/core/quorum/guest.h"
+#include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -28,10 +29,9 @@
 enum {
     OFFER_SHARE = 4, // of a write's age, between two offers to an owner that has no room
     OFFER_US_MIN = 20000,
-    OFFER_US_MAX = 80000,     // at most,
-    OFFER_BYTES_US = 16,      // and a microsecond for so many bytes
-    RELAY_US = 100000,        // for the second hop and the disk, on top of the round trips
-    RELAY_SILENT_US = 1500000 // a healthy peer speaks more often than this
+    OFFER_US_MAX = 80000, // at most,
+    OFFER_BYTES_US = 16,  // and a microsecond for so many bytes
+    RELAY_US = 100000     // for the second hop and the disk, on top of the round trips
 };
 
 // The delta as it was sent first, for those that stand in later and those that had no room: made
@@ -72,22 +72,12 @@ static void look_by(struct node *node, struct put *put, uint64_t due_us)
         op_look_at(node, &put->poll.op, due_us);
 }
 
-// The first owner, so that the writes of a shard arrive in order; but not one that seems to hang.
-static uint32_t relay_choose(const struct node *node, const struct poll *poll, uint32_t ranks)
-{
-    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
-        if (ranks >> rank & 1 && !peer_is_silent(node, poll->answers[rank].node, RELAY_SILENT_US))
-            return rank;
-    }
-    return (uint32_t)__builtin_ctz(ranks);
-}
-
 // `ranks` are the reachable owners of one remote region. A node that follows a topology with
 // regions knows relays.
 static void region_send(struct node *node, struct put *put, uint32_t ranks, struct message *delta)
 {
     struct poll *poll = &put->poll;
-    uint32_t relay = relay_choose(node, poll, ranks);
+    uint32_t relay = relay_choose(node, poll->key.shard, ranks);
     bool counts = quorum_counts(&poll->quorum, relay);
     uint64_t *others = arena_alloc(&node->arena, REPLICAS_MAX * sizeof *others);
     uint64_t to = poll->answers[relay].node;

@@ -2,10 +2,12 @@
 #include "node/core/quorum/minted.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/nearest.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
+#include "node/data/region.h"
 
 static bool mints(const struct node *node, uint32_t shard)
 {
@@ -13,15 +15,32 @@ static bool mints(const struct node *node, uint32_t shard)
            store_is_born(node->store, shard);
 }
 
-static bool is_in_own_region(const struct node *node, uint64_t id)
+// Like a write, the delta crosses the WAN once for each region (kv/put_send.c). `remote` are the
+// ranks of the reachable owners in other regions.
+static void relays_send(struct node *node, uint32_t shard, uint32_t remote, struct message message)
 {
-    const struct member *members = node->topology->members;
+    uint64_t owners[REPLICAS_MAX];
+    uint8_t groups[REGIONS_MAX];
+    uint32_t count = topology_region_groups(node->topology, shard, groups);
 
-    return strcmp(members[topology_member(node->topology, id)].region,
-                  members[node->self].region) == 0;
+    owners_list(node, shard, owners);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t ranks = groups[i] & remote, relay;
+        uint64_t *others;
+
+        if (!ranks)
+            continue;
+        relay = relay_choose(node, shard, ranks);
+        others = arena_alloc(&node->arena, REPLICAS_MAX * sizeof *others);
+        message.relay_to = others;
+        message.relay_count = 0;
+        for (uint32_t rest = ranks & ~(1U << relay); rest; rest &= rest - 1)
+            others[message.relay_count++] = owners[ranks_first(rest)];
+        node_send(node, owners[relay], &message);
+    }
 }
 
-// Anti-entropy reaches the other regions, and all owners if the key has no name.
+// If the key has no name, only anti-entropy reaches the other owners.
 static void owners_send(struct node *node, const struct key *key, const struct delta *delta)
 {
     struct object object = {delta->versions, delta->count, delta->context}, copy;
@@ -31,14 +50,20 @@ static void owners_send(struct node *node, const struct key *key, const struct d
                               .key = arena_copy(&node->arena, key->key)};
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = key_is_named(key) ? owners_list(node, key->shard, owners) : 0;
+    uint32_t remote = 0;
 
     object_copy(&node->arena, &object, &copy); // the values may belong to an operation
     message.delta = (struct delta){copy.versions, copy.count, copy.rest, .dots = delta->dots};
     for (uint32_t i = 0; i < count; i++) {
-        if (owners[i] != node->settings.self.id && node_reachable(node, owners[i]) &&
-            is_in_own_region(node, owners[i]))
+        if (owners[i] == node->settings.self.id || !node_reachable(node, owners[i]))
+            continue;
+        if (member_is_remote(node, owners[i]))
+            remote |= 1U << i;
+        else
             node_send(node, owners[i], &message);
     }
+    if (remote)
+        relays_send(node, key->shard, remote, message);
 }
 
 // `own_rest` is the key's stored extra context. It and `state->rest` may name dots of this actor

@@ -54,3 +54,16 @@ uint32_t nearest_in(const struct node *node, const struct poll *poll, uint32_t r
         ids[rank] = poll->answers[rank].node;
     return nearest_of(node, ids, ranks);
 }
+
+uint32_t relay_choose(const struct node *node, uint32_t shard, uint32_t ranks)
+{
+    enum { SILENT_US = 1500000 }; // a healthy peer speaks more often than this
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners);
+
+    for (uint32_t rank = 0; rank < count; rank++) {
+        if (ranks >> rank & 1 && !peer_is_silent(node, owners[rank], SILENT_US))
+            return rank;
+    }
+    return ranks_first(ranks);
+}

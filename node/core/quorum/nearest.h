@@ -13,6 +13,10 @@ uint32_t nearest_of(const struct node *node, const uint64_t *ids, uint32_t ranks
 // The same for the nodes of a poll.
 uint32_t nearest_in(const struct node *node, const struct poll *poll, uint32_t ranks);
 
+// Which of `ranks`, the reachable owners in one remote region, relays a write to the others: the
+// first, so that the writes of a shard arrive in order, but not one that seems to hang.
+uint32_t relay_choose(const struct node *node, uint32_t shard, uint32_t ranks);
+
 // The lowest of `ranks`, which is not empty.
 static inline uint32_t ranks_first(uint32_t ranks)
 {

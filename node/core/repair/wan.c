@@ -13,7 +13,6 @@
 #include "node/core/shard/takeover.h"
 
 enum {
-    IN_FLIGHT_US = OFFER_US, // an offer can overtake a write, which takes the detour over a relay
     STALLED_US = 10000000,
     SLOT_BYTES_PER_S = 4 * PAGE_BYTES // so the pages in flight take a quarter of a second at most
 };
@@ -21,6 +20,13 @@ enum {
 static bool lacks_for(const struct node *node, const struct peer_copy *other, uint64_t us)
 {
     return node->now_us - other->we_lack_us >= us;
+}
+
+// An offer can overtake a write, which may come from a third region and takes the detour over a
+// relay.
+static bool is_overdue(const struct node *node, const struct peer_copy *other)
+{
+    return lacks_for(node, other, OFFER_US + peer_distance_us(node, other->node));
 }
 
 static bool is_first_in_region(const struct node *node, const struct own_copy *own)
@@ -46,7 +52,7 @@ bool wan_is_open(const struct node *node, const struct own_copy *own, const stru
     if (!other->we_lack_us || !shard.born || shard.filling || takeover_waits(node, own->shard))
         return true;
     if (is_first_in_region(node, own)) // no write is on its way to a pending replica
-        return !owner_is_self(node, own->shard) || lacks_for(node, other, IN_FLIGHT_US);
+        return !owner_is_self(node, own->shard) || is_overdue(node, other);
     return lacks_for(node, other, STALLED_US) &&
            node->now_us - node->repair->caught_up_us >= STALLED_US;
 }
@@ -60,8 +66,7 @@ uint64_t wan_backlog(struct node *node, uint32_t shard)
         const struct peer_copy *other = own->others[i];
         struct clock missing = clock_in(&node->arena);
 
-        if (!other->we_lack_us || !lacks_for(node, other, IN_FLIGHT_US) ||
-            !member_is_remote(node, other->node))
+        if (!other->we_lack_us || !is_overdue(node, other) || !member_is_remote(node, other->node))
             continue;
         clock_copy(&missing, &other->offer.clock);
         clock_subtract(&missing, store_clock(node->store, shard));
