@@ -36,6 +36,7 @@ struct redis_run {
     // workload.c
     const struct request *setup; // the requests that remain before the phase can begin
     uint32_t setup_count;
+    uint64_t unverified; // a bit for each member that has not yet shown strict defaults
 };
 
 // Whether no fault has occurred since that time. The topology may have changed.

@@ -22,7 +22,8 @@ enum {
 };
 
 static const struct request strict_setup[] = {
-    {.method = METHOD_BUCKET_SET, .set = BUCKET_SET_STRICT, .properties = {.strict = true}}};
+    {.method = METHOD_BUCKET_SET, .set = BUCKET_SET_STRICT, .properties = {.strict = true}},
+    {.method = METHOD_BUCKET_SHOW}}; // at every member, as the manual says: it may miss the change
 
 // The clients may use the keys of the workload, and no others.
 static const struct request user_setup[] = {
@@ -59,21 +60,24 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_renames_start(run->renames);
 }
 
-static void setup_answer(void *data, uint64_t number, const struct reply *reply)
+static void setup_answer(void *data, uint64_t node, const struct reply *reply)
 {
     struct redis_run *run = data;
     struct sim *sim = run->frontend->setup.sim;
+    bool verifies = run->setup->method == METHOD_BUCKET_SHOW;
+    bool repeats = reply->err || (verifies && !reply->properties.strict);
 
-    (void)number;
-    if (reply->err) {
+    if (reply->err)
         sim_tell(sim, 0, "redis setup: %s %.*s", err_code(reply->err), (int)reply->text.size,
                  (const char *)reply->text.data);
-    } else {
+    if (!repeats && verifies)
+        run->unverified &= ~(UINT64_C(1) << node);
+    if (!repeats && !(verifies && run->unverified)) {
         run->setup += 1;
         run->setup_count -= 1;
     }
     if (run->setup_count)
-        sim_call(sim, sim_now_us(sim) + (reply->err ? SETUP_RETRY_US : 0), setup_step, run, 0);
+        sim_call(sim, sim_now_us(sim) + (repeats ? SETUP_RETRY_US : 0), setup_step, run, 0);
     else
         sim_call(sim, sim_now_us(sim) + (run->ports.user.size ? SETUP_SPREAD_US : 0), start_clients,
                  run, true);
@@ -86,12 +90,12 @@ static void setup_ask(void *data, uint64_t node)
 
     request.r = request.w = request.pr = request.pw = LEVEL_DEFAULT;
     if (!host_node(run->frontend->setup.sim, (uint32_t)node)) {
-        setup_answer(run, 0, &(struct reply){.err = ERR_CONNECT, .text = TEXT("")});
+        setup_answer(run, node, &(struct reply){.err = ERR_CONNECT, .text = TEXT("")});
         return;
     }
     (void)frontend_ask(
         run->frontend, (uint32_t)node,
-        &(struct frontend_question){&request, {.is_node = true}, setup_answer, run, 0});
+        &(struct frontend_question){&request, {.is_node = true}, setup_answer, run, node});
 }
 
 // A bit for each node that is a member according to the first node.
@@ -107,11 +111,13 @@ static uint64_t members_of(const struct sim *sim)
     return members;
 }
 
-// Always at the same member, which then knows what the previous step did.
+// Changes are made at the same member, which then knows what the previous step did.
 static void setup_step(void *data, uint64_t number)
 {
     struct redis_run *run = data;
-    uint32_t node = (uint32_t)__builtin_ctzll(members_of(run->frontend->setup.sim));
+    uint32_t node = (uint32_t)__builtin_ctzll(run->setup->method == METHOD_BUCKET_SHOW
+                                                  ? run->unverified
+                                                  : members_of(run->frontend->setup.sim));
 
     (void)number;
     frontend_send(run->frontend, node, (struct frontend_call){setup_ask, run, node});
@@ -139,6 +145,7 @@ static void enter(void *data, enum frontend_phase phase)
                  true);
     }
     if (phase == FRONTEND_PREPARE && run->is_strict) {
+        run->unverified = members_of(run->frontend->setup.sim);
         set_up(run, strict_setup, sizeof strict_setup);
     } else if (phase == FRONTEND_HEALTHY && run->checks_users) {
         run->ports.user = slice_of_text("app");

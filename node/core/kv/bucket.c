@@ -22,6 +22,7 @@ enum {
     FETCH_TIMEOUT_MS = 2000,
     BUCKET_FRESH_US = 10000000, // properties older than this are read again
     BUCKET_STALE_US = 60000000, // older than this: not used before that has been tried
+    BUCKET_RETRY_US = 250000,   // between failed reads of properties that are known to have changed
     BUCKETS_MAX = 4096,
 };
 
@@ -30,12 +31,14 @@ struct bucket {
     struct slice name; // heap
     struct bucket_properties properties;
     struct buffer token; // of the read that brought them: what a change has seen
+    struct dot dot;      // of the version that this read found; a counter of 0: it found none
     uint64_t fetched_us;
     uint64_t read_us;      // when the read began that brought them; 0: it was a local one
     uint64_t tried_us;     // when they were last asked for
     uint64_t fetching;     // operation that reads it; 0: none
     uint64_t fetching_far; // the same two for a read beyond the region
     uint64_t tried_far_us;
+    uint64_t retry_us; // when the read after a change is repeated; 0: it has not failed
     bool known;
     bool set;      // somebody has set them: else the cluster's defaults hold
     bool stale;    // changed since they were read
@@ -127,10 +130,28 @@ static struct bucket *bucket_take(struct node *node, const struct key *key)
     return bucket;
 }
 
+// Whether a read has missed a change that is cached already. Only a minority can miss one.
+static bool read_is_behind(struct node *node, const struct bucket *bucket, const struct poll *poll,
+                           const struct object *merged)
+{
+    struct clock seen = clock_in(&node->arena);
+    int latest = object_latest(merged);
+
+    if (!bucket->known || quorum_count(&poll->quorum) > replicas_count(node) / 2)
+        return false;
+    if (bucket->dot.counter)
+        return !clock_contains(&merged->rest, bucket->dot);
+    return latest >= 0 &&
+           token_decode(buffer_slice(&bucket->token), slice_of_text(BUCKET_PROPERTIES),
+                        bucket->name, &seen) == 0 &&
+           clock_contains(&seen, merged->versions[latest].dot);
+}
+
 static void bucket_learn(struct node *node, struct bucket *bucket, const struct object *merged)
 {
     int latest = object_latest(merged);
 
+    bucket->dot = latest >= 0 ? merged->versions[latest].dot : (struct dot){0};
     bucket->properties = bucket_properties_default;
     bucket->set = latest >= 0 && bucket_properties_decode(merged->versions[latest].value,
                                                           &bucket->properties) == 0;
@@ -139,10 +160,6 @@ static void bucket_learn(struct node *node, struct bucket *bucket, const struct 
     bucket->token.size = 0;
     token_encode(slice_of_text(BUCKET_PROPERTIES), bucket->name, &merged->rest, &bucket->token);
     bucket->known = true;
-    bucket->stale = bucket->outdated;
-    if (bucket->outdated)
-        bucket->tried_us = 0;
-    bucket->fetched_us = node->now_us;
 }
 
 static void bucket_fetched(struct node *node, const struct poll *poll, int err,
@@ -153,8 +170,14 @@ static void bucket_fetched(struct node *node, const struct poll *poll, int err,
 
     if (is_far || (bucket && bucket->fetching == poll->op.id)) {
         *(is_far ? &bucket->fetching_far : &bucket->fetching) = 0;
+        bucket->retry_us = err && bucket->stale ? node->now_us + BUCKET_RETRY_US : 0;
         if (!err) {
-            bucket_learn(node, bucket, merged);
+            if (!read_is_behind(node, bucket, poll, merged))
+                bucket_learn(node, bucket, merged);
+            bucket->stale = bucket->outdated;
+            if (bucket->outdated)
+                bucket->tried_us = 0;
+            bucket->fetched_us = node->now_us;
             bucket->read_us = poll->quorum.remote ? 0 : poll->op.started_us;
             bucket->tried_far_us = is_far ? poll->op.started_us : 0;
         }
@@ -201,12 +224,15 @@ static bool bucket_wants_fetch(const struct node *node, const struct bucket *buc
     bool tried = bucket->tried_us && node->now_us - bucket->tried_us <= BUCKET_FRESH_US;
     bool old = bucket->stale || node->now_us - bucket->fetched_us > BUCKET_FRESH_US;
 
-    return !bucket->known || (old && !tried);
+    return !bucket->known || (old && !tried) ||
+           (bucket->retry_us && node->now_us >= bucket->retry_us);
 }
 
-// Too old to go by while somebody can still be asked.
+// Too old to go by while somebody can still be asked. Requests do not wait for a series of retries.
 static bool bucket_is_stale(const struct node *node, const struct bucket *bucket)
 {
+    if (bucket->retry_us && bucket->tried_us <= bucket->retry_us + BUCKET_FRESH_US)
+        return false;
     return bucket->stale || node->now_us - bucket->fetched_us > BUCKET_STALE_US;
 }
 
@@ -330,7 +356,7 @@ void bucket_forget(struct node *node, struct slice name)
         return;
     bucket->outdated = true;
     bucket->stale = true;
-    bucket->tried_us = 0;
+    bucket->tried_us = bucket->retry_us = 0;
     // Read at once: later this node may be alone, and what it knew must do then.
     if (!bucket->fetching)
         bucket_fetch(node, bucket, &key);
@@ -341,7 +367,12 @@ void bucket_changed(struct node *node, const struct poll *poll, bool is_set, str
 {
     struct message message = {.kind = MESSAGE_PROPERTIES,
                               .bucket = arena_copy(&node->arena, poll->key.key)};
+    struct bucket *bucket = bucket_find(node, &poll->key);
 
+    if (bucket) { // in case the read that follows fails
+        bucket->properties = poll->properties;
+        bucket->set = is_set;
+    }
     reply->properties = poll->properties;
     reply->source =
         is_set && !is_defaults(&poll->key) ? PROPERTIES_OF_BUCKET : PROPERTIES_OF_CLUSTER;

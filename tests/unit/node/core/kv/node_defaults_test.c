@@ -215,6 +215,113 @@ static void who_cannot_read_them_refuses(void **state)
     world_free(world);
 }
 
+static enum conflict_rule shown(struct world *world, uint32_t node)
+{
+    struct world_reply reply = ask_bucket(world, node, "", 0, NULL);
+
+    assert_int_equal(reply.err, 0);
+    return reply.reply->properties.conflict;
+}
+
+// The first node that is, or is not, an owner of the defaults.
+static uint32_t node_find(struct world *world, bool owns)
+{
+    bool owners[NODES];
+    uint32_t node = 0;
+
+    owners_find(world, BUCKET_DEFAULTS, owners);
+    while (owners[node] != owns)
+        node++;
+    return node;
+}
+
+// Changes the defaults at an owner. The reads that follow the change are lost and time out.
+static uint32_t change_and_lose_reads(struct world *world)
+{
+    uint32_t writer = node_find(world, true);
+    uint64_t applies = world_sent(world, MESSAGE_APPLY), ticket;
+    struct request request;
+
+    expect(world, "", CONFLICT_SIBLINGS, PROPERTIES_OF_CLUSTER);
+    request_init(&request, METHOD_BUCKET_SET);
+    request.set = BUCKET_SET_CONFLICT;
+    request.properties.conflict = CONFLICT_LWW;
+    ticket = world_request(world, writer, &request);
+    while (world_sent(world, MESSAGE_APPLY) == applies)
+        world_run(world, 1);
+    world_set_mute(world, MESSAGE_READ, true);
+    assert_int_equal(world_wait(world, ticket).err, 0);
+    world_run(world, 3000000);
+    return writer;
+}
+
+static void the_writer_applies_a_change_that_it_cannot_read_back(void **state)
+{
+    uint32_t reads;
+    struct world *world = world_of(7, &reads);
+
+    (void)state;
+    assert_int_equal(shown(world, change_and_lose_reads(world)), CONFLICT_LWW);
+    world_free(world);
+}
+
+static void a_failed_read_of_a_change_is_repeated_without_delaying_requests(void **state)
+{
+    uint32_t reads;
+    struct world *world = world_of(7, &reads);
+    uint32_t other = node_find(world, false);
+    uint64_t began_us;
+
+    (void)state;
+    change_and_lose_reads(world);
+    began_us = world_now_us(world);
+    assert_int_equal(shown(world, other), CONFLICT_SIBLINGS);
+    assert_true(world_now_us(world) - began_us < MOMENT_US);
+    world_set_mute(world, MESSAGE_READ, false);
+    world_run(world, 3000000);
+    (void)shown(world, other);
+    world_run(world, MOMENT_US);
+    assert_int_equal(shown(world, other), CONFLICT_LWW);
+    world_free(world);
+}
+
+// One owner misses a change or a reset, and then is the only owner that another node can reach.
+static void an_owner_that_missed_a_change_does_not_undo_it(void **state)
+{
+    (void)state;
+    for (int resets = 0; resets < 2; resets++) {
+        uint32_t reads;
+        struct world *world = world_of(8, &reads);
+        uint32_t behind = node_find(world, true), other = node_find(world, false);
+        uint32_t writer = behind + 1;
+        bool owners[NODES];
+        enum conflict_rule now = resets ? CONFLICT_SIBLINGS : CONFLICT_LWW;
+
+        owners_find(world, BUCKET_DEFAULTS, owners);
+        while (!owners[writer])
+            writer++;
+        if (resets)
+            set_conflict(world, writer, "", CONFLICT_LWW);
+        for (uint32_t node = 0; node < NODES; node++) {
+            if (node != behind)
+                world_cut(world, behind, node, false);
+        }
+        if (resets)
+            reset(world, writer, "", now);
+        else
+            set_conflict(world, writer, "", now);
+        assert_int_equal(shown(world, other), now);
+        world_heal(world);
+        for (uint32_t node = 0; node < NODES; node++) {
+            if (node != behind && node != other)
+                world_crash(world, node);
+        }
+        world_run(world, 61000000);
+        assert_int_equal(shown(world, other), now);
+        world_free(world);
+    }
+}
+
 static void names_and_numbers_are_checked(void **state)
 {
     struct bucket_properties to = {.w = 4};
@@ -238,6 +345,9 @@ int main(void)
         cmocka_unit_test(a_bucket_gets_them_back),
         cmocka_unit_test(once_known_they_cost_no_reads),
         cmocka_unit_test(who_cannot_read_them_refuses),
+        cmocka_unit_test(the_writer_applies_a_change_that_it_cannot_read_back),
+        cmocka_unit_test(a_failed_read_of_a_change_is_repeated_without_delaying_requests),
+        cmocka_unit_test(an_owner_that_missed_a_change_does_not_undo_it),
         cmocka_unit_test(names_and_numbers_are_checked),
     };
 
