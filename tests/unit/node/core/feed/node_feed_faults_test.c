@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+// The change feed through restarts, changes of the topology, lost disks and corruption.
+#include "base/err.h"
+#include "node/store/engine.h"
+#include "node/store/feed/feed_files.h"
+#include "node/store/tree/tree_memory.h"
+#include "tests/lib/consumer.h"
+#include "tests/lib/level.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static void checkpoint(struct consumer *consumer, uint32_t node)
+{
+    store_checkpoint(world_node(consumer->world, node)->turn.store);
+    world_run(consumer->world, SECOND_US);
+}
+
+static void restart(struct consumer *consumer, uint32_t node)
+{
+    world_crash(consumer->world, node);
+    world_restart(consumer->world, node);
+    world_run(consumer->world, 4 * SECOND_US);
+}
+
+static void a_cursor_survives_restarts_doubling_folds_and_a_departure(void **state)
+{
+    struct consumer *consumer = consumer_new(4, 3, LOG_BYTES);
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 0, 60, "one");
+    checkpoint(consumer, 0);
+    consumer_write(consumer, 1, 40, 100, "two");
+    for (uint32_t node = 0; node < 4; node++)
+        restart(consumer, node);
+    consumer_plan(consumer, "double");
+    consumer_write(consumer, 2, 20, 50, "");
+    consumer_plan(consumer, "fold");
+    assert_int_equal(node_topology(world_node(consumer->world, 0)->turn.node)->fold, 1);
+    consumer_write(consumer, 0, 90, 120, "three");
+    consumer_plan(consumer, "leave n1");
+    assert_int_equal(node_topology(world_node(consumer->world, 1)->turn.node)->member_count, 3);
+    consumer_expect_mirror(consumer, 1);
+    assert_int_equal(consumer->counts[FEED_RESET], 0);
+    consumer_free(consumer);
+}
+
+static void another_owner_names_a_delete_that_came_without_a_name(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_crash(consumer->world, 0);
+    consumer_write(consumer, 1, 0, 20, "v");
+    consumer_expect_mirror(consumer, 1);
+    consumer_write(consumer, 1, 0, 20, "");
+    world_restart(consumer->world, 0);
+    level_wait(consumer->world, 60 * SECOND_US);
+    world_crash(consumer->world, 1);
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
+static void a_trimmed_log_is_a_gap_and_a_resync_sweeps(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, 2048);
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 0, 20, "v");
+    consumer_expect_mirror(consumer, 0);
+    consumer_write(consumer, 0, 0, 10, "");
+    consumer_write(consumer, 0, 10, KEYS, "w");
+    consumer_expect_error(consumer, 0, ERR_GAP, "trimmed: ");
+    consumer->request.feed.resync = true;
+    consumer_expect_mirror(consumer, 0);
+    assert_int_equal(consumer->reason, FEED_TRIMMED);
+    consumer_free(consumer);
+}
+
+static void a_corrupt_log_costs_no_change(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 0, 50, "v");
+    checkpoint(consumer, 0);
+    assert_true(feed_files_memory_flip(world_node(consumer->world, 0)->feed, UINT64_C(100) << 32));
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
+static void a_write_that_only_a_lost_disk_had_is_a_gap(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+    struct request put = query_put("7", "only here");
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_cut(consumer->world, 0, 1, true);
+    world_cut(consumer->world, 0, 2, true);
+    put.w = 1;
+    assert_int_equal(query(consumer->world, 0, &put).err, 0);
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    assert_string_equal(consumer->mirror[7], "only here");
+    world_crash(consumer->world, 0);
+    assert_int_equal(consumer_take(consumer, 1), 0);
+    world_run(consumer->world, 11 * SECOND_US);
+    consumer_expect_error(consumer, 1, ERR_GAP, "unreachable: ");
+    world_empty_disk(consumer->world, 0);
+    world_heal(consumer->world);
+    world_restart(consumer->world, 0);
+    world_run(consumer->world, 30 * SECOND_US);
+    consumer_expect_error(consumer, 1, ERR_GAP, "lost: ");
+    consumer->request.feed.resync = true;
+    consumer_expect_mirror(consumer, 1);
+    consumer_free(consumer);
+}
+
+static void replaced_disks_serve_feeds(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+    (void)state;
+    consumer_write(consumer, 0, 0, 20, "v");
+    for (uint32_t node = 0; node < 3; node++) {
+        world_crash(consumer->world, node);
+        world_empty_disk(consumer->world, node);
+        world_restart(consumer->world, node);
+        world_run(consumer->world, 30 * SECOND_US);
+    }
+    consumer->request.feed.start = FEED_FROM_SNAPSHOT;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_run(consumer->world, 5 * SECOND_US);
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
+static void a_hidden_record_is_neither_deleted_nor_swept(void **state)
+{
+    static const uint8_t first[TREE_KEY_SIZE];
+    uint8_t last[TREE_KEY_SIZE];
+
+    (void)state;
+    memset(last, 0xff, sizeof last);
+    for (int start = FEED_FROM_NOW; start <= FEED_FROM_SNAPSHOT; start++) {
+        struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+        if (start == FEED_FROM_NOW)
+            assert_int_equal(consumer_take(consumer, 0), 0);
+        consumer->request.feed.start = (enum feed_start)start;
+        consumer_write(consumer, 0, 0, 50, "v");
+        checkpoint(consumer, 0);
+        assert_int_equal(tree_memory_hide(world_node(consumer->world, 0)->tree,
+                                          slice_of(first, sizeof first),
+                                          slice_of(last, sizeof last)),
+                         50);
+        consumer_expect_mirror(consumer, 0);
+        assert_int_equal(consumer->counts[FEED_DELETE], 0);
+        consumer_free(consumer);
+    }
+}
+
+static void a_delete_by_read_repair_has_an_event(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+    struct request delete = query_delete("7"), get = query_get("7");
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 7, 8, "v");
+    consumer_expect_mirror(consumer, 0);
+    world_set_mute(consumer->world, MESSAGE_OFFER, true);
+    world_set_mute(consumer->world, MESSAGE_APPLY, true);
+    delete.blind = BLIND_OVERWRITE;
+    delete.w = 1;
+    assert_int_equal(query(consumer->world, 1, &delete).err, 0);
+    world_run(consumer->world, 10000);
+    world_set_mute(consumer->world, MESSAGE_APPLY, false);
+    get.r = LEVEL_ALL;
+    assert_false(query(consumer->world, 1, &get).reply->found);
+    world_run(consumer->world, 10000);
+    consumer->truth[7][0] = 0;
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_cursor_survives_restarts_doubling_folds_and_a_departure),
+        cmocka_unit_test(another_owner_names_a_delete_that_came_without_a_name),
+        cmocka_unit_test(a_trimmed_log_is_a_gap_and_a_resync_sweeps),
+        cmocka_unit_test(a_corrupt_log_costs_no_change),
+        cmocka_unit_test(a_write_that_only_a_lost_disk_had_is_a_gap),
+        cmocka_unit_test(replaced_disks_serve_feeds),
+        cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
+        cmocka_unit_test(a_delete_by_read_repair_has_an_event),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
