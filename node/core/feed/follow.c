@@ -7,6 +7,8 @@
 
 enum {
     LOG_BYTES = 1 << 20,               // read for one question
+    AHEAD_BYTES = 128 << 10,           // searched for more entries of the keys in a full answer
+    AHEAD_RUNS = 4096,                 // which that search may add to a whole cursor
     DONE_RUNS_MAX = CLOCK_RUNS_MAX / 4 // a cursor must stay decodable
 };
 
@@ -16,6 +18,7 @@ struct following {
     struct feed_shard **lagging; // by shard; NULL: nothing is missing, or it was not asked for
     struct table given;          // the high halves of the hashes of the keys in this answer
     struct clock missing;
+    bool is_full; // a key did not fit into the answer
 };
 
 enum delivery { DELIVERED, WITHHELD, NO_ROOM };
@@ -72,6 +75,7 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
     }
     if (delivery == DELIVERED)
         clock_join(&place->done, &following->missing);
+    following->is_full |= delivery == NO_ROOM;
     return delivery != NO_ROOM;
 }
 
@@ -85,6 +89,23 @@ static bool change_take(void *data, const struct store_change *change)
         if (following->lagging[shard] && !shard_take(following, following->lagging[shard], change))
             return false;
     }
+    return true;
+}
+
+// The state in the answer also reflects the key's later entries. Without their dots, a consumer
+// that is behind would receive that state again for each write. They leave holes in `done`.
+static bool repeat_take(void *data, const struct store_change *change)
+{
+    struct following *following = data;
+    uint32_t shards = following->giving->ask.shards;
+    struct feed_shard *shard = following->lagging[change->low & (shards - 1)];
+    struct key key;
+
+    if (shard && change->kind == STORE_CHANGE_KEY &&
+        shard->place.done.count < shard->place.shown.count + AHEAD_RUNS / shards &&
+        !key_locate(following->giving->node, change->bucket, change->key, &key) &&
+        table_find(&following->given, key.high))
+        (void)shard_take(following, shard, change);
     return true;
 }
 
@@ -146,6 +167,9 @@ void follow_log(struct giving *giving, uint32_t keys_max)
     }
     if (changes.from < end)
         reached = store_changes(node->store, &changes);
+    if (following.is_full && following.given.count && !giving->only_fetches)
+        (void)store_changes(node->store,
+                            &(struct store_changes){reached, AHEAD_BYTES, repeat_take, &following});
     for (uint32_t i = 0; i < giving->ask.count; i++) {
         if (following.lagging[giving->ask.list[i].shard])
             shard_settle(&giving->ask.list[i], reached, end);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed through restarts, changes of the topology, lost disks and corruption.
 #include "base/err.h"
+#include "node/data/cursor.h"
 #include "node/store/engine.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/tree/tree_memory.h"
@@ -122,6 +123,43 @@ static void a_write_that_only_a_lost_disk_had_is_a_gap(void **state)
     consumer_free(consumer);
 }
 
+// As if a former owner had shown a write to shard 0 that the present owners never receive.
+static void cursor_set_ahead(struct consumer *consumer, struct buffer *bytes)
+{
+    const struct topology *topology = node_topology(world_node(consumer->world, 0)->turn.node);
+    struct arena arena = {0};
+    struct cursor cursor;
+    int former = 0;
+
+    while (topology_rank(topology, 0, former) >= 0)
+        former++;
+    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    cursor.places[0].member = topology->members[former].id;
+    cursor.places[0].disk = topology->members[former].disk;
+    clock_add(&cursor.places[0].shown, (struct dot){7, 1});
+    cursor_encode(&cursor, bytes);
+    consumer->request.after = buffer_slice(bytes);
+    arena_done(&arena);
+}
+
+// With more owners to try, a request would use up its rounds before the stall is ten seconds old.
+static void long_polls_reach_the_gap_of_owners_that_stay_behind(void **state)
+{
+    struct consumer *consumer = consumer_new(2, 1, LOG_BYTES);
+    struct buffer bytes = {0};
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    cursor_set_ahead(consumer, &bytes);
+    consumer->request.feed.wait_ms = 30000;
+    assert_int_equal(consumer_take(consumer, 0), 0); // its cursor has the start of the stall
+    consumer_expect_error(consumer, 0, ERR_UNAVAILABLE, "shard 0 ");
+    world_run(consumer->world, 50 * SECOND_US);
+    consumer_expect_error(consumer, 0, ERR_GAP, "unreachable: ");
+    buffer_done(&bytes);
+    consumer_free(consumer);
+}
+
 static void replaced_disks_serve_feeds(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
@@ -198,6 +236,7 @@ int main(void)
         cmocka_unit_test(a_trimmed_log_is_a_gap_and_a_resync_sweeps),
         cmocka_unit_test(a_corrupt_log_costs_no_change),
         cmocka_unit_test(a_write_that_only_a_lost_disk_had_is_a_gap),
+        cmocka_unit_test(long_polls_reach_the_gap_of_owners_that_stay_behind),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
         cmocka_unit_test(a_delete_by_read_repair_has_an_event),

@@ -52,6 +52,20 @@ static void a_snapshot_keeps_to_the_limit_while_keys_change(void **state)
     consumer_free(consumer);
 }
 
+static void a_backlog_costs_an_event_for_each_key(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+    (void)state;
+    consumer->request.items_max = 2;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    for (int i = 0; i < 30; i++)
+        consumer_write(consumer, 0, 0, 20, i % 2 ? "odd" : "even");
+    consumer_expect_mirror(consumer, 0);
+    assert_int_equal(consumer->counts[FEED_PUT], 20);
+    consumer_free(consumer);
+}
+
 static void parts_and_prefixes_divide_the_keys(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
@@ -196,6 +210,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_feed_from_now_has_later_changes_only),
         cmocka_unit_test(a_snapshot_keeps_to_the_limit_while_keys_change),
+        cmocka_unit_test(a_backlog_costs_an_event_for_each_key),
         cmocka_unit_test(parts_and_prefixes_divide_the_keys),
         cmocka_unit_test(a_waiting_request_ends_with_the_next_change),
         cmocka_unit_test(a_mark_waits_for_writes_that_a_quorum_has),
