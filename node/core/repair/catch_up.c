@@ -51,8 +51,8 @@ static void pull_ask(struct node *node, struct pull *pull)
         pull_over(node, pull, ERR_CLOSED);
         return;
     }
-    if (!budgets_allow(node, pull) &&
-        !(pull->kind == PULL_SYNC && requests_wait(node, pull->shard)))
+    pull->urgent = pull->kind == PULL_SYNC && requests_wait(node, pull->shard);
+    if (!pull->urgent && !budgets_allow(node, pull))
         return;
     wait_us = other->pull_wait_us > AGAIN_US_MIN ? other->pull_wait_us : AGAIN_US_MIN;
     pull->op = node->next_op++;
@@ -352,6 +352,14 @@ void pulls_turn(struct node *node)
     }
 }
 
+// Nothing limits the number of urgent pages, so an exhausted budget is not charged for them. The
+// debt would stop all other repair for as long as those pages would have taken at its rate.
+static void page_charge(struct budget *budget, const struct pull *pull, size_t bytes, uint32_t keys)
+{
+    if (!pull->urgent || budget_allows(budget))
+        budget_spend(budget, bytes, keys);
+}
+
 static void page_arrived(struct node *node, struct pull *pull, const struct message *message)
 {
     struct repair *repair = node->repair;
@@ -361,9 +369,9 @@ static void page_arrived(struct node *node, struct pull *pull, const struct mess
     uint64_t backlog = remote ? 0 : wan_backlog(node, page->shard);
 
     pull->refusals = 0;
-    budget_spend(&node->replicas->budget, message->encoded.size, page->count);
+    page_charge(&node->replicas->budget, pull, message->encoded.size, page->count);
     if (remote)
-        budget_spend(wan_budget(node), message->encoded.size, 0);
+        page_charge(wan_budget(node), pull, message->encoded.size, 0);
     repair->pulled_bytes += message->encoded.size;
     repair->pulled_items += page->count;
     if (pull->kind == PULL_SYNC)

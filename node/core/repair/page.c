@@ -53,7 +53,8 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
 
     named.shard = shard_name(node, page->shard);
     page_encode(&named, &bytes);
-    budget_spend(&node->replicas->budget, bytes.size, page->count);
+    if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (catch_up.c)
+        budget_spend(&node->replicas->budget, bytes.size, page->count);
     message.encoded = arena_copy(&node->arena, buffer_slice(&bytes));
     answer_when_durable(node, to, &message, position);
     buffer_done(&bytes);

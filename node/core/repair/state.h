@@ -24,6 +24,7 @@ struct pull {
     uint64_t op;       // of the question under way; 0: the next one waits for the budget
     uint64_t due_us;   // when the answer is late
     uint32_t refusals; // for want of budget, since the last page
+    bool urgent;       // requests wait for the answer, so the question bypassed the budget
     bool has_after;    // compare
     uint8_t after[TREE_KEY_SIZE];
 };

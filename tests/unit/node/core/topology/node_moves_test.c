@@ -2,6 +2,7 @@
 // Owners change while clients read and write: nodes join, leave, are replaced, are declared dead.
 #include "base/check.h"
 #include "base/err.h"
+#include "node/core/shard/copies.h"
 #include "sim/world/host.h"
 #include "sim/world/sim.h"
 
@@ -250,6 +251,35 @@ static void taking_over_waits_for_no_fill(void **state)
     end(&play);
 }
 
+// n2 needs 2,000 writes before it can serve its shards again, and fetches them past a budget of 30
+// keys a second. Neither n2 nor its sources may then suspend repair to make up for them.
+static void taking_over_leaves_no_debt(void **state)
+{
+    struct play play;
+
+    (void)state;
+    begin_within(&play, 3, 64, 3, 30);
+    sim_run(play.sim, sim_now_us(play.sim) + 3 * SECOND);
+    host_stop(play.sim, 1, HOST_KILLED);
+    for (uint32_t key = 0; key < 3000; key++) {
+        struct request request;
+
+        request_init(&request, METHOD_PUT);
+        request.bucket = slice_of_text("b");
+        request.key = request.value = (struct slice){(const uint8_t *)&key, sizeof key};
+        assert_int_equal(ask(&play, 0, &request), 0);
+    }
+    assert_int_equal(host_start(play.sim, 1), 0);
+    sim_run(play.sim, sim_now_us(play.sim) + 3 * SECOND);
+    commit(&play, 0, "copies 2");
+    sim_run(play.sim, sim_now_us(play.sim) + 20 * SECOND);
+    assert_int_equal(newest(&play)->replicas, 2);
+    assert_int_equal(newest(&play)->handover_count, 0);
+    for (uint32_t node = 0; node < 3; node++)
+        assert_true(repair_allows(host_node(play.sim, node)));
+    end(&play);
+}
+
 // What a node owns no more it does not keep.
 static void only_owners_hold(const struct play *play)
 {
@@ -325,7 +355,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(joins_and_leaves), cmocka_unit_test(taking_over_waits_for_no_fill),
-        cmocka_unit_test(one_node_becomes_three), cmocka_unit_test(dead_member_comes_back)};
+        cmocka_unit_test(taking_over_leaves_no_debt), cmocka_unit_test(one_node_becomes_three),
+        cmocka_unit_test(dead_member_comes_back)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
