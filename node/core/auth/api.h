@@ -14,6 +14,9 @@ void users_admit(struct node *node, const struct topology *next);
 // Fails if the list cannot be stored.
 int users_bootstrap(struct node *node);
 
+// Whether users or permissions have changed on this node at that time or later.
+bool users_changed_since(const struct node *node, uint64_t since_us);
+
 void users_status(const struct node *node, struct status *status);
 
 #endif

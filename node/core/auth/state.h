@@ -8,6 +8,7 @@
 struct auth_state {
     struct access access;     // users and rights (users.c)
     uint64_t access_position; // of the log, where they become durable
+    uint64_t changed_us;      // when they last changed
     uint64_t access_due_us;   // when the others are told its digest
     uint64_t access_alarm_us; // when a corrupt list or a refused non-member was last logged
     uint32_t exposures;       // see node_set_exposures

@@ -63,11 +63,18 @@ int users_take(struct node *node, const struct access *news)
                      : "access is off: clients need no authentication");
     if (merged.seals != node->auth->access.seals)
         node_log(node, LOG_INFO, "contexts are %s", access_seals_names[merged.seals]);
+    if (merged.digest != node->auth->access.digest)
+        node->auth->changed_us = node->now_us;
     access_done(&node->auth->access);
     node->auth->access = merged;
     node->seals = merged.seals != SEALS_NONE;
     node->auth->access_position = position;
     return 0;
+}
+
+bool users_changed_since(const struct node *node, uint64_t since_us)
+{
+    return node->auth->changed_us >= since_us;
 }
 
 // The entries have the lowest stamps, so every later change replaces them.

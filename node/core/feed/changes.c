@@ -10,6 +10,7 @@
 // the request may end at any moment with what it has.
 #include "node/core/feed/api.h"
 
+#include "node/core/auth/api.h"
 #include "node/core/feed/events.h"
 #include "node/core/feed/start.h"
 #include "node/core/feed/steer.h"
@@ -495,6 +496,9 @@ static void changes_look(struct node *node, struct op *op)
 
     if (op->origin.kind == ORIGIN_NONE) {
         op_end(node, op);
+    } else if (changes->phase == PHASE_PAUSE && changes->request.feed.wait_ms &&
+               users_changed_since(node, op->origin.since_us)) {
+        changes_reply(node, op); // the client's next request is checked against the new permissions
     } else if (changes->phase == PHASE_PAUSE) {
         op->origin.since_us = node->now_us; // waiting for events does not make a request slow
         poll_start(node, changes);

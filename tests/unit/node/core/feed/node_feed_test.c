@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed on a healthy cluster: which events a consumer receives, and what they show.
+#include "base/err.h"
 #include "node/data/item_mark.h"
 #include "node/data/typed.h"
 #include "tests/lib/consumer.h"
+#include "tests/lib/people.h"
 #include "tests/lib/typed.h"
 
 #include <setjmp.h>
@@ -104,6 +106,36 @@ static void a_waiting_request_ends_with_the_next_change(void **state)
     assert_int_equal(world_reply(world, ticket).reply->feed.count, 1);
     assert_int_equal(consumer_get(consumer, 0)->count, 1);
     assert_int_equal(consumer_get(consumer, 0)->count, 0);
+    consumer_free(consumer);
+}
+
+static void a_waiting_request_ends_when_permissions_change(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+    struct world *world = consumer->world;
+    struct request revoke = people_wish(ACCESS_TAKE, "reader"), put = query_put("1", "secret");
+    struct identity root = people_user("root"), reader = people_user("reader");
+    struct world_reply reply;
+    uint64_t ticket;
+
+    (void)state;
+    assert_non_null(consumer_get(consumer, 0));
+    people_add(world);
+    world_run(world, SECOND_US);
+    consumer->request.feed.wait_ms = 60000;
+    ticket = world_request_as(world, 1, &consumer->request, reader);
+    world_run(world, 5 * SECOND_US);
+    assert_false(world_reply(world, ticket).came);
+    revoke.rights = ACCESS_READ;
+    revoke.bucket = put.bucket;
+    assert_int_equal(people_ask(world, 0, &revoke, root).err, 0);
+    assert_int_equal(people_ask(world, 0, &put, root).err, 0);
+    reply = world_wait(world, ticket);
+    assert_int_equal(reply.err, 0);
+    assert_int_equal(reply.reply->feed.count, 0);
+    consumer->request.after = reply.reply->after;
+    assert_int_equal(people_ask(world, 1, &consumer->request, reader).err, ERR_DENIED);
+    assert_int_equal(people_ask(world, 1, &consumer->request, root).reply->feed.count, 1);
     consumer_free(consumer);
 }
 
@@ -213,6 +245,7 @@ int main(void)
         cmocka_unit_test(a_backlog_costs_an_event_for_each_key),
         cmocka_unit_test(parts_and_prefixes_divide_the_keys),
         cmocka_unit_test(a_waiting_request_ends_with_the_next_change),
+        cmocka_unit_test(a_waiting_request_ends_when_permissions_change),
         cmocka_unit_test(a_mark_waits_for_writes_that_a_quorum_has),
         cmocka_unit_test(siblings_follow_the_bucket_rule),
         cmocka_unit_test(a_redis_bucket_shows_keys_fields_and_totals),
