@@ -318,6 +318,7 @@ static void upkeep(struct node *node)
     fold_upkeep(node, tasks_have_old_write(node));
     leftover_upkeep(node);
     observe_upkeep(node);
+    gate_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
     if (node->expiry_ms && repair_allows(node))

@@ -9,7 +9,7 @@
 void gate_new(struct node *node);
 void gate_done(struct node *node);
 
-// Whether anything may have to wait. If not, the next three need not be called.
+// Whether anything may have to wait. If not, the next four need not be called.
 static inline bool gate_is_on(const struct node *node)
 {
     return node->gated || store_cache(node->store)->is_partial;
@@ -19,6 +19,9 @@ static inline bool gate_is_on(const struct node *node)
 // or a listing.
 bool gate_holds_request(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key);
+
+// Keeps the locks of the commands whose requests wait.
+void gate_upkeep(struct node *node);
 
 // Whether a get of this key may be answered at once.
 bool gate_lets_get(struct node *node, const struct key *key);

@@ -4,6 +4,7 @@
 //
 // - Requests for one key, or one group of a typed bucket, keep their order. Pipelining clients and
 //   the locks of Redis keys rely on that. Only plain reads may overtake each other.
+// - A Redis command keeps its key's lock while one of its requests waits.
 // - A request waits as a parked operation, so its deadline, cancellation and memory are handled as
 //   in any other wait.
 // - A message waits as if the network had delayed it, which the protocols tolerate. It is handled
@@ -16,6 +17,7 @@
 
 #include "node/core/fetch/kept.h"
 #include "node/core/fetch/needs.h"
+#include "node/core/kv/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -139,8 +141,23 @@ bool gate_holds_request(struct node *node, const struct origin *origin,
     }
     hold->has_writes |= !is_plain_read(request);
     node->counts.disk_waits += 1;
+    if (key)
+        lock_keep(node, origin, request, key->low);
     park_in(node, origin, request, &hold->requests);
     return true;
+}
+
+void gate_upkeep(struct node *node)
+{
+    const struct hold *hold;
+    size_t at = 0;
+
+    while ((hold = table_next(&node->gate->groups, &at))) {
+        const struct parked *parked = (struct parked *)queue_first(&hold->requests);
+
+        for (; parked; parked = (struct parked *)queue_next(&parked->turn))
+            lock_keep(node, &parked->op.origin, &parked->request, hold->group);
+    }
 }
 
 bool gate_lets_get(struct node *node, const struct key *key)

@@ -17,6 +17,7 @@
 // reads and its conditions are judged by the shard's leader, so it destroys nothing unseen.
 #include "node/core/kv/lock.h"
 
+#include "node/core/kv/api.h"
 #include "node/core/kv/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
@@ -135,9 +136,9 @@ static struct claim *claim_new(struct node *node, const struct request *request,
 // ---- requests -----------------------------------------------------------------------------------
 
 static uint64_t claim_name(const struct origin *origin, const struct request *request,
-                           const struct key *key)
+                           uint64_t group)
 {
-    uint64_t parts[] = {origin->peer, request->lock.id, key->low};
+    uint64_t parts[] = {origin->peer, request->lock.id, group};
 
     return request->lock.id ? hash_64(slice_of(parts, sizeof parts)) | 1 : 0;
 }
@@ -207,6 +208,20 @@ static void lock_look(struct node *node, struct op *op)
     op_look_at(node, op, node->now_us + HEARTBEAT_US);
 }
 
+void lock_keep(struct node *node, const struct origin *origin, const struct request *request,
+               uint64_t group)
+{
+    uint64_t name = claim_name(origin, request, group);
+    struct claim *claim = name ? table_find(&node->kv->claims, name) : NULL;
+
+    if (origin->kind == ORIGIN_NONE || !bucket_is_redis(request->bucket))
+        return;
+    if (claim && claim->op.deadline.item.key < node->now_us + IDLE_US)
+        op_expire_at(node, &claim->op, node->now_us + IDLE_US);
+    if (origin->kind == ORIGIN_PEER && node->now_us - origin->since_us >= HEARTBEAT_US)
+        clocks_ask(node, origin->peer, 0);
+}
+
 bool lock_applies(const struct node *node, const struct request *request)
 {
     return request->lock.mode || node->kv->locks.count || request->method == METHOD_EXPIRE;
@@ -222,7 +237,7 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     if (!claim && !needs_claim(node, request, key))
         return true;
     if (!claim) {
-        name = claim_name(origin, request, key);
+        name = claim_name(origin, request, key->low);
         claim = name ? table_find(&node->kv->claims, name) : NULL;
         if (!claim && !only_releases)
             claim = claim_new(node, request, key, name);

@@ -3,7 +3,7 @@
 // when it is told to, so its latency is as long as a test needs.
 #include "base/err.h"
 #include "node/store/tree/cache_memory.h"
-#include "tests/lib/query.h"
+#include "tests/lib/typed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -263,6 +263,77 @@ static void a_full_gate_lets_messages_through(void **state)
     assert_int_equal(sent, 4 * 4096 + 1);
 }
 
+// The owners of a Redis key, the first one first.
+static void redis_owners(const char *group, uint32_t out[NODES])
+{
+    const struct topology *topology = node_topology(world_node(world, 0)->turn.node);
+    struct request request = typed_request(METHOD_GET, group, "");
+    struct key key;
+
+    assert_int_equal(key_make(topology->seed, topology->shards, request.bucket, request.key, &key),
+                     0);
+    for (uint32_t rank = 0; rank < NODES; rank++)
+        out[rank] = (uint32_t)(topology->members[topology_owners(topology, key.shard)[rank]].id -
+                               world_node(world, 0)->member.id);
+}
+
+static uint64_t redis_put(uint32_t node, const char *value, struct lock_use lock)
+{
+    struct request request = typed_put("k", "", value);
+
+    request.lock = lock;
+    request.timeout_ms = 20000;
+    return world_request(world, node, &request);
+}
+
+// A command takes the lock, and a rival's write queues behind it. The command's last write then
+// waits for the disk for much longer than an idle lock lasts. The rival must still come second.
+static void a_lock_does_not_expire_while_its_holder_waits(void **state)
+{
+    struct lock_use lock = {.id = 7, .mode = LOCK_EXCLUSIVE};
+    struct request read = typed_request(METHOD_GET, "k", "");
+    uint32_t owners[NODES];
+    uint64_t rival, last;
+
+    (void)state;
+    redis_owners("k", owners);
+    read.lock = lock;
+    assert_true(query(world, owners[1], &read).came);
+    rival = redis_put(owners[2], "rival", (struct lock_use){0});
+    world_run(world, 450000);
+    evict(owners[0]);
+    lock.releases = true;
+    last = redis_put(owners[1], "holder", lock);
+    world_run(world, 3000000);
+    assert_false(world_reply(world, last).came);
+    assert_false(world_reply(world, rival).came);
+    disk_complete(owners[0]);
+    assert_int_equal(world_wait(world, last).err, 0);
+    assert_int_equal(world_wait(world, rival).err, 0);
+    assert_string_equal(typed_shown(world, owners[0], "k", ""), "rival");
+}
+
+// Another owner would order the later writes under a lock of its own.
+static void a_first_owner_that_waits_is_not_passed_over(void **state)
+{
+    enum { WRITES = 30 };
+    uint32_t owners[NODES];
+    uint64_t tickets[WRITES];
+
+    (void)state;
+    redis_owners("k", owners);
+    assert_string_equal(typed_shown(world, owners[0], "k", ""), "");
+    evict(owners[0]);
+    for (int i = 0; i < WRITES; i++) {
+        tickets[i] = redis_put(owners[1], "v", (struct lock_use){0});
+        world_run(world, 550000);
+        assert_false(world_reply(world, tickets[i]).came);
+    }
+    disk_complete(owners[0]);
+    for (int i = 0; i < WRITES; i++)
+        assert_int_equal(world_wait(world, tickets[i]).err, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -278,6 +349,8 @@ int main(void)
         TEST(a_message_that_has_waited_too_long_is_lost),
         TEST(anti_entropy_waits_for_pages),
         TEST(a_full_gate_lets_messages_through),
+        TEST(a_lock_does_not_expire_while_its_holder_waits),
+        TEST(a_first_owner_that_waits_is_not_passed_over),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
