@@ -35,16 +35,17 @@ while timeout 60 "$QUORATE_BIN/quorate" dump | grep -q '"value":"[^"]'; do
     sleep 0.1
 done
 
-says 0 load "$TMPDIR/all.json"
+says 0 load "$TMPDIR/all.json" --w all # the next reads ask one replica
 has ' 0 failed'
 [[ $out != *DynamoDB* ]] || fail "a warning about a table that did not exist: $out"
 says 0 load "$TMPDIR/all.json"
-[[ $out == '0 written'* && $out != *DynamoDB* ]] || fail "the second load: $out"
+[[ $'\n'$out == *$'\n0 written'* && $out != *DynamoDB* ]] || fail "the second load: $out"
 dynamo_ask GetItem '{"TableName":"links","Key":{"code":{"S":"b"}}}' 200 '"owner":{"S":"ann"}'
 dynamo_ask Query "$by_owner" 200 '"Count":3'
 dynamo_ask Scan '{"TableName":"links"}' 200 '"Count":3'
 says 0 bucket show '$table.links'
 has 'r         1'
+says 0 bucket set '$table.links' --r quorum
 
 # An item that expires does so in the store, too.
 dynamo_ask UpdateTimeToLive '{"TableName":"links","TimeToLiveSpecification":{"AttributeName":"until",
@@ -54,6 +55,11 @@ dynamo_ask PutItem '{"TableName":"links","Item":{"code":{"S":"d"},"until":{"N":"
 timeout 60 "$QUORATE_BIN/quorate" dump | grep "$until" | grep -Eq "\"expires_ms\":${until%??}[0-9]{5}" ||
     fail 'the item stays for ever'
 
+# A dump that is taken before the TTL job has ended contains the job, and load then warns.
+until says 0 dump && [[ $out != *Renewal* ]]; do
+    sleep 0.1
+done
+
 # A load directly after DeleteTable races the removal of the items. The description comes last.
 seq 1000 | sed 's/.*/{"Item":{"code":{"S":"k&"},"owner":{"S":"ann"}}}/' >"$TMPDIR/items.json"
 says 0 load --table links "$TMPDIR/items.json"
@@ -61,7 +67,8 @@ says 0 load --table links "$TMPDIR/items.json"
 for input in "$TMPDIR/all.json" -; do
     dynamo_ask DeleteTable '{"TableName":"links"}' 200 DELETING
     out=$(timeout 120 "$QUORATE_BIN/quorate" load "$input" < <(cat "$TMPDIR/all.json") 2>&1)
-    [[ $out == '2008 written, 0 failed'* ]] || fail "load $input: $out"
+    [[ $'\n'$out == *$'\n2008 written, 0 failed'* && $out != *DynamoDB* ]] ||
+        fail "load $input: $out"
     dynamo_ask Scan '{"TableName":"links","Select":"COUNT"}' 200 '"Count":1004,'
     dynamo_ask Query "$by_owner" 200 '"Count":1003,'
 done
@@ -74,10 +81,11 @@ has 'DynamoDB tables can be incomplete'
 dynamo_ask GetItem '{"TableName":"links","Key":{"code":{"S":"b"}}}' 200 '"owner":{"S":"ann"}'
 
 # What dead coordinators have left (node/data/item_mark.h): a dump has the committed value of each
-# marked item, and neither placeholders nor transaction records.
+# marked item, and neither placeholders nor transaction records. The final "!" is a malformed list of
+# items, which keeps the nodes from completing the transaction in the background.
 record() { # KEY STATE
     printf '{"bucket":"$table.$transactions","key":"\\u0002t%s","value":"\\u0000\\u000%s%s"}\n' \
-        "$1" "$2" attempt1________________
+        "$1" "$2" 'attempt1________________!'
 }
 mark() { # KEY OLD; the new value is "new"
     printf '{"bucket":"$table.marked","key":"\\u0001%s","value":"\\u0000\\u0000mark1\\u0002t%s%s%s"}\n' \
