@@ -198,18 +198,31 @@ static void item_stays(struct quorate_bytes bucket)
     buffer_done(&name);
 }
 
-static int item_apply(const struct rules_item *item, struct quorate_client *client,
-                      struct quorate_bytes bucket)
+static void ttl_report(struct quorate_bytes bucket)
+{
+    struct buffer name = {0};
+
+    text_add_shown(&name, slice_of(bucket.data, bucket.size));
+    complain("the saved TTL was set on bucket %.*s and applies to new writes (see quorate bucket "
+             "show)",
+             (int)name.size, (const char *)name.data);
+    buffer_done(&name);
+}
+
+static int item_apply(const struct rules_list *list, const struct rules_item *item,
+                      struct quorate_client *client, struct quorate_bytes bucket)
 {
     struct quorate_result *result;
     int code = rules_show(client, bucket, &result);
 
-    if (!code && !rules_are_set(bucket, result)) {
+    if (!code && !list->sets_none && !rules_are_set(bucket, result)) {
         quorate_result_free(result);
         code = rules_set(client, bucket, RULES_ALL, &item->rules, &result);
         if (!code && rules_are_for_all(bucket))
             complain("the cluster's bucket defaults were set from the file; they apply to all "
                      "buckets without their own properties");
+        if (!code && list->reports_ttl && item->rules.ttl_ms)
+            ttl_report(bucket);
     } else if (!code && !rules_equal(result->bucket, &item->rules)) {
         item_stays(bucket);
     }
@@ -230,9 +243,10 @@ int rules_apply(const struct rules_list *list, struct cli *cli)
         int failed = 0;
 
         if (!cli->bucket)
-            failed = item_apply(item, client, quorate_bytes(item->bucket.data, item->bucket.size));
+            failed =
+                item_apply(list, item, client, quorate_bytes(item->bucket.data, item->bucket.size));
         else if (!list->mixed)
-            failed = item_apply(item, client, quorate_text(cli->bucket));
+            failed = item_apply(list, item, client, quorate_text(cli->bucket));
         code = code ? code : failed;
     }
     quorate_close(client);

@@ -47,6 +47,8 @@ struct rules_list {
     size_t count;
     struct buffer bucket; // of the file's first record
     bool mixed;           // others are of other buckets
+    bool sets_none;       // rules_apply only reports the properties that differ
+    bool reports_ttl;     // rules_apply reports each TTL that it sets
 };
 
 // The file has a record, or rules, of the bucket.

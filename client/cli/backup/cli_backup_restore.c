@@ -55,7 +55,8 @@ struct restoration {
     struct backup_state state;
     struct backup_users users;
     struct load_supply supply;
-    struct slice first; // the first line, which was taken before the load
+    struct buffer ahead;  // the lines that the checks have taken, each after its size
+    struct reader unread; // the part of `ahead` that the load has yet to take
     uint64_t table_id;
 };
 
@@ -92,15 +93,24 @@ static bool is_selected(const struct record *record)
                             slice_equal(slice_of(key.data, prefix.size), prefix));
 }
 
+static bool line_take(struct restoration *restoration, struct slice *out)
+{
+    struct reader *unread = &restoration->unread;
+
+    if (!reader_left(unread))
+        return backup_state_take(&restoration->state, out);
+    *out = reader_slice(unread, reader_varint(unread));
+    return true;
+}
+
 static enum source_step record_take(void *data, struct source *source)
 {
     struct restoration *restoration = data;
     const struct sorter *sorter = &restoration->state.sorter;
     struct record *record = &source->record;
-    struct slice line = restoration->first;
+    struct slice line;
 
-    restoration->first = (struct slice){0};
-    for (; line.size || backup_state_take(&restoration->state, &line); line.size = 0) {
+    while (line_take(restoration, &line)) {
         source->done = sorter->taken;
         source->total = sorter->count;
         if (record_read_json(line, record, source->why))
@@ -242,50 +252,68 @@ static int emptiness_check(struct restoration *restoration)
     return err_exit(ERR_PRECONDITION);
 }
 
-// The items in the backup would be invisible in a table that was created again.
+// If the table was created again, either its items or those in the backup would be unreachable.
 static int table_check(struct restoration *restoration, const struct record *description)
 {
     struct ask ask = ask_get_latest(NULL, record_key(description), NULL);
     struct quorate_result *result;
     int code = ask_wait(restoration->client, ask, &result) ? complain_result(result) : 0;
+    struct slice group, name = {0};
 
+    (void)group_decode(slice_of_bytes(record_key(description).key), &group, &name);
     restoration->table_id = restore_id_of(record_value(description, description->count - 1));
     for (size_t i = 0; !code && i < result->value_count; i++) {
         if (restore_id_of(result->values[i].value) == restoration->table_id)
             continue;
-        complain("restore: another table named %s has been created since; delete it first",
-                 options.table);
+        complain("restore: another table named %.*s has been created since; delete it first",
+                 (int)name.size, (const char *)name.data);
         code = err_exit(ERR_PRECONDITION);
     }
     quorate_result_free(result);
     return code;
 }
 
-// Takes the first line, so that a selection without keys is refused.
+// Takes the descriptions of tables, which sort first, and one more line. It refuses a selection
+// without keys.
 static int selection_check(struct restoration *restoration)
 {
     struct backup_state *state = &restoration->state;
     const struct record *record = &state->line.record;
-    bool has_line = backup_state_take(state, &restoration->first) &&
-                    backup_line_read(restoration->first, &state->line);
+    struct slice line;
     char why[400];
+    int code = 0;
 
+    while (!code && backup_state_take(state, &line)) {
+        buffer_add_varint(&restoration->ahead, line.size);
+        buffer_add_slice(&restoration->ahead, line);
+        if (!backup_line_read(line, &state->line) || !restore_is_description(record))
+            break;
+        if (!restoration->supply.is_new)
+            code = table_check(restoration, record);
+    }
+    restoration->unread = reader_of(buffer_slice(&restoration->ahead));
     if (state->sorter.error) {
         sorter_explain(&state->sorter, why, sizeof why);
         complain("%s", why);
         return err_exit(ERR_IO);
     }
-    if (!has_line)
-        restoration->first = (struct slice){0};
-    if (has_line && options.table && restore_is_description(record))
-        return table_check(restoration, record);
-    if (is_full() || (has_line && !options.table))
-        return 0;
+    if (code || is_full() || (options.table ? restoration->table_id : restoration->ahead.size))
+        return code;
     complain("restore: this point has no %s %s%s%s; --at selects an earlier one",
              options.table ? "table" : "keys in bucket",
              options.table ? options.table : options.bucket, options.prefix ? " with prefix " : "",
              options.prefix ? options.prefix : "");
     return err_exit(ERR_NOT_FOUND);
+}
+
+// The properties of a bucket that is in use may have been removed on purpose.
+static void bucket_check(struct restoration *restoration)
+{
+    const char *name = options.to ? options.to : options.bucket;
+    bool is_empty = order_finds_empty(restoration->client, slice_of_text(name));
+
+    restoration->supply.is_new = is_empty && strcmp(name, options.bucket) != 0;
+    restoration->supply.keeps_properties = !is_empty;
 }
 
 // The cluster is checked both before the long read of the files, to fail early, and after it.
@@ -306,9 +334,8 @@ static int restoration_check(struct restoration *restoration)
         code = selection_check(restoration);
     if (!code && is_full() && restoration->supply.is_new)
         code = emptiness_check(restoration);
-    if (!code && options.to && strcmp(options.to, options.bucket) != 0)
-        restoration->supply.is_new =
-            order_finds_empty(restoration->client, slice_of_text(options.to));
+    if (!code && options.bucket)
+        bucket_check(restoration);
     return code;
 }
 
@@ -358,6 +385,7 @@ int command_restore(struct cli *cli)
     else
         code = restoration_run(&restoration);
     quorate_close(restoration.client);
+    buffer_done(&restoration.ahead);
     backup_users_done(&restoration.users);
     backup_state_done(&restoration.state);
     backup_label_done(&restoration.label);

@@ -273,7 +273,7 @@ static int load_all(struct load *load)
     (void)uv_run(&load->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&load->loop) == 0);
     load_report_summary(load);
-    if (cli->dry_run && load->rules.count)
+    if (cli->dry_run && load->rules.count && !load->rules.sets_none)
         complain("dry run: the file's bucket properties would be set where a bucket has none");
     code = load->stop || cli->dry_run ? 0 : rules_apply(&load->rules, cli);
     return load->code ? load->code : code;
@@ -312,6 +312,8 @@ int load_supplied(struct cli *cli, const struct load_supply *supply)
 
     load->cli = cli;
     load->supply = supply;
+    load->rules.sets_none = supply->keeps_properties;
+    load->rules.reports_ttl = true;
     load->source.cli = cli;
     load->source.input.name = supply->name;
     code = load_all(load);

@@ -25,13 +25,15 @@ static void progress_clear(const struct load *load)
 }
 
 // What was under way when the load ended often fails for the same reason: that is told once.
-static void load_failed(struct load *load, uint64_t line, int code, const char *why)
+// A restore continues after a Redis key of another type, which says nothing about the other keys.
+static void load_failed(struct load *load, uint64_t line, int err, const char *why)
 {
+    int code = err_exit(err);
     bool is_told = load->stop && code == load->code;
 
     if (!load->code)
         load->code = code;
-    if (!load->cli->go_on)
+    if (!load->cli->go_on && !(load->supply && err == ERR_KIND))
         load->stop = load->writer.stop = true;
     if (load->complaints < LOAD_NAMED_MAX)
         load->failed[load->complaints] = line;
@@ -51,14 +53,14 @@ void load_report_line(struct load *load)
     const struct input *input = &load->source.input;
 
     load->bad_lines++;
-    load_failed(load, input->line, err_exit(input->err ? input->err : ERR_INVALID),
-                load->source.why);
+    load_failed(load, input->line, input->err ? input->err : ERR_INVALID, load->source.why);
 }
 
 // A record from Redis has no line, and is named by its key.
 static void record_failed(void *data, uint64_t line, struct quorate_key key,
                           const struct quorate_result *result)
 {
+    const struct load *load = data;
     struct buffer why = {0};
 
     if (!line) {
@@ -66,9 +68,11 @@ static void record_failed(void *data, uint64_t line, struct quorate_key key,
         text_add_shown(&why, slice_of(key.key.data, key.key.size));
         buffer_add_format(&why, ": ");
     }
-    buffer_add(&why, result->message, strlen(result->message) + 1);
-    load_failed(data, line, err_exit(result->unknown ? ERR_TIMEOUT : result->err),
-                (const char *)why.data);
+    buffer_add_format(
+        &why, "%s%s", result->message,
+        load->supply && result->err == ERR_KIND ? "; delete the key to restore its old type" : "");
+    buffer_add_u8(&why, 0);
+    load_failed(data, line, result->unknown ? ERR_TIMEOUT : result->err, (const char *)why.data);
     buffer_done(&why);
 }
 

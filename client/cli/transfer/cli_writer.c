@@ -215,13 +215,21 @@ static bool is_conditional(const struct delivery *delivery)
            !bucket_is_typed(slice_of_bytes(delivery->key.bucket));
 }
 
+// A Redis key of another type is not absent.
+static bool is_kept_type(const struct delivery *delivery, const struct quorate_result *result)
+{
+    return result->err == ERR_KIND && delivery->writer->if_absent &&
+           bucket_is_redis(slice_of_bytes(delivery->key.bucket));
+}
+
 static void put_answered(void *data, const struct quorate_result *result)
 {
     struct delivery *delivery = data;
     struct writer *writer = delivery->writer;
 
     writer->last_us = now_us();
-    if (result->err == ERR_PRECONDITION && result->found && is_conditional(delivery)) {
+    if ((result->err == ERR_PRECONDITION && result->found && is_conditional(delivery)) ||
+        is_kept_type(delivery, result)) {
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     }
@@ -338,8 +346,7 @@ static void get_answered(void *data, const struct quorate_result *result)
     struct writer *writer = delivery->writer;
 
     writer->last_us = now_us();
-    if (result->err == ERR_KIND && writer->if_absent &&
-        bucket_is_redis(slice_of_bytes(delivery->key.bucket))) {
+    if (is_kept_type(delivery, result)) {
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     }

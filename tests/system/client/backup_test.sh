@@ -75,10 +75,11 @@ for code in a b c; do
     dynamo_ask PutItem '{"TableName":"links","Item":{"code":{"S":"'$code'"},"owner":{"S":"ann"}}}' 200 '{}'
 done
 
-# A transaction without a coordinator has marked an item (node/data/item_mark.h).
+# A transaction without a coordinator has marked an item (node/data/item_mark.h). The final "!" is
+# a malformed second item, which keeps the nodes from completing the transaction in the background.
 transaction() { # STATE
     printf '{"bucket":"$table.$transactions","key":"\\u0002tx","value":"\\u0000\\u000%s%s%s"}\n' \
-        "$1" attempt1________________ '\r$table.marked\u0001x\u0000' >transaction.json
+        "$1" attempt1________________ '\r$table.marked\u0001x\u0000!' >transaction.json
     says 0 load transaction.json
 }
 transaction 1
@@ -124,7 +125,8 @@ has "$first_time"
 
 # ---- full restores ---------------------------------------------------------------------------------
 
-solo_start empty
+solo_port=$("$QUORATE_BIN/../tests/system/free_port_main")
+solo_start empty --http "127.0.0.1:$solo_port"
 says 7 -e "$solo" backup b
 has 'use a new directory'
 says 1 -e "$solo" restore b --at 1d
@@ -181,6 +183,37 @@ says 0 restore b -b timed --to copy
 contents -b copy | sed 's/"copy"/"timed"/' | diff <(contents -b timed) - || fail 'the copy differs'
 says 2 restore b -b '$redis.0' --to plain
 
+# A bucket that is in use does not get back a TTL that was removed.
+says 0 -e "$solo" bucket set timed --reset
+says 0 -e "$solo" restore b -b timed --overwrite
+has 'the properties of bucket timed differ'
+says 0 -e "$solo" bucket show timed --format json
+has '"ttl_ms":null'
+says 0 -e "$solo" del -b timed lasting
+says 0 -e "$solo" restore b -b timed
+has 'the saved TTL was set on bucket timed'
+
+# A Redis key of another type is reported, and the other keys are restored.
+says 0 -e "$solo" counter del visits ada
+says 0 -e "$solo" set add visits member
+says 0 -e "$solo" put -b '$redis.0' ada text
+says 0 -e "$solo" restore b -b '$redis.0'
+has '2 kept'
+says 0 -e "$solo" del -b data key1 key2 key3
+says 2 -e "$solo" restore b --overwrite
+has 'visits: the key holds a set'
+has '3 written, 2 failed'
+
+# Replacing the description of a table that was created again would orphan its items.
+dynamo_connect "$solo_port"
+dynamo_ask DeleteTable '{"TableName":"links"}' 200 DELETING
+dynamo_ask CreateTable "$dynamo_links" 200 '"TableName":"links"'
+for option in --overwrite --table=links; do
+    says 7 -e "$solo" restore b "$option"
+    has 'another table named links has been created'
+    has 'nothing was written'
+done
+
 # ---- users -----------------------------------------------------------------------------------------
 
 echo secret | "$quorate" user add root >/dev/null || fail 'user add'
@@ -189,10 +222,14 @@ says 0 user add app --no-password
 says 0 user grant app read data --prefix key1
 says 0 user key app
 token=$(grep -o 'Q[A-Z0-9]\{19\}\.[A-Za-z0-9_-]*' <<<"$out")
+echo secret | "$quorate" user add reader >/dev/null || fail 'user add'
+says 0 user grant reader read --all
 contents >third
 says 0 access on
 says 7 backup b
 export QUORATE_PASSWORD=secret
+says 7 --user reader backup denied
+[ -z "$(ls denied)" ] || fail "a user who is no admin has written $(ls denied)"
 says 0 --user root backup b
 
 port=$("$QUORATE_BIN/../tests/system/free_port_main")
