@@ -92,7 +92,7 @@ const char *regions_refusal(const struct topology *topology, struct arena *arena
         if (!topology->members[i].region[0])
             return arena_text(arena,
                               "%s has no region, but the cluster places its replicas by region: "
-                              "restart it with --region",
+                              "restart it with --region, which needs release 0.3",
                               topology->members[i].name);
     }
     for (uint32_t at = 0; at < topology->regions.count; at++) {
@@ -126,7 +126,8 @@ const char *regions_found(struct topology *first, struct slice counts, struct ar
             why =
                 arena_text(arena,
                            "%s and %s are not in the same region: start every node with --region, "
-                           "and give each region a replica count, as in --replicas eu=3,us=3,ap=1",
+                           "and give each region a replica count, such as eu=3,us=3,ap=1, in "
+                           "--replicas or the setting bootstrap-regions",
                            members[0].name, members[i].name);
     }
     if (why)
