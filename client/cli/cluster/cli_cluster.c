@@ -426,9 +426,9 @@ static void row_json(struct buffer *out, const struct row *row)
         links_json(row, out);
     }
     json_number(out, "weight", row->member.weight);
-    json_text(out, "node", row->first->member.name);
     json_text(out, "not_in_effect", row->not_in_effect);
     json_text(out, "trouble", row_trouble(row));
+    json_text(out, "node", row->first->member.name);
     json_close(out, '}');
 }
 
