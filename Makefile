@@ -76,7 +76,8 @@ endef
 
 .PHONY: all asan clang tsan demo test test-unit test-system check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak plants sim-reference install dist deb clean \
-        bench-members bench-uncached bench-regions bench-grow deps deps-extra help
+        bench-members bench-uncached bench-regions bench-grow bench-processes bench-large \
+        deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -144,6 +145,14 @@ bench-tls: deps ## benchmark the cost of TLS and of many concurrent handshakes
 bench-uncached: deps ## benchmark data of four times the nodes' memory; needs fio
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/cache_limit.so
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/uncached.sh
+
+bench-processes: deps ## benchmark a node with several processes against a node with one
+	$(Q)$(MAKE) CFG=release cfg-programs
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/processes.sh
+
+bench-large: deps ## benchmark writes to a large data file against RocksDB; needs rocksdb-tools
+	$(Q)$(MAKE) CFG=release cfg-programs
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/large.sh
 
 bench-members: deps ## benchmark writes to large sets and hashes against single keys
 	$(Q)$(MAKE) CFG=release cfg-programs

@@ -3,8 +3,7 @@
 #
 # Writes to a large data file: one node with one replica of each key, beside RocksDB's db_bench
 # (Debian's rocksdb-tools). Each loads the keys in random order and then overwrites random ones.
-#   tests/bench/large.sh        SETS='10000:100 10000000:100 1000000:1024' (keys:bytes of a value),
-#                               OPERATIONS=1200000 overwrites; about 4 GB of disk space
+#   make bench-large            SETS='KEYS:BYTES:OVERWRITES ...', where BYTES is the size of a value
 #
 # Both sync their log, with 256 writes in flight or in a batch. RocksDB does not compress, and its
 # CPU time includes the compactions that the writes cause. It is a library: it has no network, and a
@@ -14,7 +13,7 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
-operations=${OPERATIONS:-1200000}
+sets=${SETS:-10000:100:1200000 10000000:100:1200000 400000:1024:400000}
 command -v db_bench >/dev/null || bench_fail 'db_bench is not installed (rocksdb-tools)'
 
 # CPU time of the node so far, in microseconds.
@@ -26,7 +25,7 @@ quorate_run() {
     before=$(used_us)
     bench_run large write 0 --endpoint "$cluster_endpoints" --workload write --keys "$keys" \
         --value-size "$bytes" --connections 64 --depth 4 --timeout 1m --warm-up 0 "${@:2}"
-    bench_await tree_is_calm
+    until tree_is_calm; do sleep 0.5; done # the CPU time includes the last checkpoint
     rate=$bench_rate cpu_us=$(calc "($(used_us) - $before) / $1" %.1f)
 }
 
@@ -48,8 +47,9 @@ say "$(bench_machine)"
 say
 head_row store keys 'value B' 'load MB/s' 'CPU us' 'overwrites /s' 'CPU us'
 cluster_init=(--replicas 1)
-for set in ${SETS:-10000:100 10000000:100 1000000:1024}; do
-    keys=${set%:*} bytes=${set#*:}
+for set in $sets; do
+    IFS=: read -r keys bytes operations <<<"$set"
+    [ -n "$operations" ] || bench_fail "SETS: $set is not KEYS:BYTES:OVERWRITES"
     progress "quorate: $keys keys of $bytes bytes"
     cluster_start large 1
     quorate_run "$keys" --load-only

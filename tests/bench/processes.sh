@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The throughput of a node with several processes against one with a single process, with one replica
-# of each key. It takes about a minute.
-#   tests/bench/processes.sh    PROCESSES=2, ROUNDS=5, DURATION=2 seconds a run, KEYS=100000
+# of each key. It takes about three minutes.
+#   make bench-processes        PROCESSES=2, ROUNDS=5, DURATION=8 seconds a run, KEYS=100000
 #
 # The client runs on the same machine. If it leaves the node fewer cores than it has processes, the
 # net rate is the measured one scaled up to a core for each process. That is an extrapolation, so the
@@ -21,7 +21,7 @@ measure() {
     : >"$bench_dir/results"
     bench_run processes "$1" 0 --endpoint "${endpoint[$2]}" --watch "${watch[$2]}" --workload "$1" \
         --keys "$keys" --connections 16 --depth 64 --threads $(((several + 3) / 4)) \
-        --warm-up 0.3 --duration "${DURATION:-2}"
+        --warm-up 0.3 --duration "${DURATION:-8}"
     awk -F '\t' -v processes="$2" -v cores="$(nproc)" '{
         left = cores - $4 * $10 / 1e6
         print $4, (left > 0 && left < processes ? $4 * processes / left : $4), $8
