@@ -43,13 +43,15 @@ static int take_place(const struct directory *directory, uint64_t *out_node)
     struct buffer why = {0};
 
     snprintf(path, sizeof path, "%s/identity", settings->data);
-    *out_node = replace_noted(directory->known, settings->replace);
-    if (!*out_node && access(path, F_OK) == 0) {
+    if (!replace_noted(directory->known, settings->replace) && access(path, F_OK) == 0) {
         log_info("--replace %s is ignored: %s already has a node identity", settings->replace,
                  settings->data);
         return 0;
     }
-    return replace_find(settings, directory->guard, out_node, &why) ? refuse(&why) : 0;
+    if (replace_find(settings, directory->guard, directory->known, out_node, &why))
+        return refuse(&why);
+    buffer_done(&why);
+    return 0;
 }
 
 int directory_open(const struct directory *directory, struct store **out_store,

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "node/io/config/log_text.h"
+#include "node/io/config/processes.h"
 
 #include <inttypes.h>
 #include <unistd.h>
@@ -91,9 +92,9 @@ static void say_cluster(const struct settings *settings, const struct node_meta 
                         const struct places *places)
 {
     if (settings->replace && !meta->cluster)
-        log_info("replacing %s: this node copies its shards from other replicas; if its address "
+        log_info("replacing %.*s: this node copies its shards from other replicas; if its address "
                  "has changed, the cluster accepts it once the old node has been dead for 30 s",
-                 meta->name);
+                 processes_node_size(settings, meta->name), meta->name);
     else if (settings->rebuild && !meta->cluster)
         log_info("waiting for the topology from other nodes");
     else if (meta->cluster)

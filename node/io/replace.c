@@ -6,13 +6,17 @@
 
 #include "base/err.h"
 #include "client/quorate.h"
+#include "client/quorate_plan.h"
 #include "client/quorate_tls.h"
 #include "gossip/cli/survey.h"
 #include "node/data/hash.h"
 #include "node/data/planner/labels.h"
+#include "node/data/process.h"
 #include "node/io/config/log_text.h"
+#include "node/io/config/processes.h"
 #include "node/wire/meta.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum { ASK_MS = 3000, PLACE_SIZE = SETTINGS_HOST_MAX + 16 };
@@ -20,25 +24,44 @@ enum { ASK_MS = 3000, PLACE_SIZE = SETTINGS_HOST_MAX + 16 };
 struct search {
     const struct settings *settings;
     const char *name;
-    uint64_t id;       // of the member; 0: nobody has named it
-    bool is_noted;     // the id was known before, so gossip has all the answers
-    bool denied;       // a member requires a login
-    bool several;      // another one has the same name
-    bool asked;        // somebody has answered
-    char seen_by[128]; // who still sees it; empty: nobody
+    uint64_t id;        // of the member; 0: nobody has named it
+    uint32_t processes; // the highest number among the member's other processes; 0: it has none
+    bool is_noted;      // the id was known before, so gossip has all the answers
+    bool denied;        // a member requires a login
+    bool several;       // another one has the same name
+    bool asked;         // somebody has answered
+    char seen_by[128];  // who still sees it; empty: nobody
     struct buffer names;
 };
 
-void replace_note(struct known *known, const struct topology *topology, const struct member *self)
+// The highest number among the other processes of the member; 0: it has none.
+static uint32_t processes_of(const struct topology *topology, uint64_t id)
+{
+    int first = topology_member(topology, id);
+    uint32_t highest = 0;
+
+    for (uint32_t i = 0; first >= 0 && i < topology->member_count; i++) {
+        uint32_t number = process_number_of(&topology->members[first], &topology->members[i]);
+
+        if (number > 1 && number > highest && topology->members[i].role != ROLE_DEAD)
+            highest = number;
+    }
+    return highest;
+}
+
+void replace_note(struct known *known, const struct topology *topology, const struct member *self,
+                  const struct settings *settings)
 {
     uint64_t namesake = labels_namesake(topology, self->id, self->name);
+    uint32_t processes = namesake ? processes_of(topology, namesake) : 0;
 
     if (namesake)
         log_warning("%s is already a member, with another data directory, so this node is waiting. "
-                    "If that directory is lost, restart this node with --replace %s. Otherwise, "
+                    "If that directory is lost, restart this node with --replace %.*s. Otherwise, "
                     "give this node another name",
-                    self->name, self->name);
-    known->changed |= namesake != known->namesake;
+                    self->name, processes_node_size(settings, self->name), self->name);
+    known->changed |= namesake != known->namesake || processes != known->namesake_processes;
+    known->namesake_processes = processes;
     known->namesake = namesake;
     known->namesake_hash = hash_64(slice_of_text(self->name));
 }
@@ -52,6 +75,37 @@ static bool is_there(const struct quorate_member *member)
 {
     return member->linked || strcmp(member->state, "alive") == 0 ||
            strcmp(member->state, "suspect") == 0;
+}
+
+// The share of a member that has not been removed, or NULL.
+static const struct quorate_share *share_of(const struct quorate_record *record, uint64_t id)
+{
+    for (size_t i = 0; record && i < record->member_count; i++) {
+        if (record->members[i].id == id && strcmp(record->members[i].role, "dead") != 0)
+            return &record->members[i];
+    }
+    return NULL;
+}
+
+// The first process checks for all of them, so that a refusal leaves no node half replaced.
+static void processes_look(struct search *search, const struct quorate_topology *topology,
+                           const char *teller)
+{
+    const struct quorate_share *first = share_of(topology->record, search->id);
+
+    for (size_t i = 0; first && i < topology->member_count; i++) {
+        const struct quorate_member *member = &topology->members[i];
+        uint32_t number = process_number(search->name, member->name);
+        const struct quorate_share *share =
+            number > 1 ? share_of(topology->record, member->id) : NULL;
+
+        if (!share || !first->host[0] || strcmp(first->host, share->host) != 0)
+            continue;
+        if (number > search->processes)
+            search->processes = number;
+        if (is_there(member))
+            snprintf(search->seen_by, sizeof search->seen_by, "%s", teller);
+    }
 }
 
 static void members_look(struct search *search, const struct quorate_topology *topology,
@@ -71,6 +125,7 @@ static void members_look(struct search *search, const struct quorate_topology *t
         if (is_there(member))
             snprintf(search->seen_by, sizeof search->seen_by, "%s", teller);
     }
+    processes_look(search, topology, teller);
     search->asked = true;
 }
 
@@ -124,29 +179,36 @@ static void ring_ask(struct search *search, const struct settings *settings,
     survey_done(&survey);
 }
 
-int replace_find(const struct settings *settings, const struct guard *guard, uint64_t *node,
-                 struct buffer *why)
+int replace_find(const struct settings *settings, const struct guard *guard,
+                 const struct known *known, uint64_t *node, struct buffer *why)
 {
-    struct search search = {
-        .settings = settings, .name = settings->replace, .id = *node, .is_noted = *node};
-    int err = ERR_INVALID;
+    uint64_t noted = replace_noted(known, settings->replace);
+    struct search search = {.settings = settings,
+                            .name = settings->replace,
+                            .id = noted,
+                            .processes = noted ? known->namesake_processes : 0,
+                            .is_noted = noted};
+    int node_size = processes_node_size(settings, search.name), err = ERR_INVALID;
 
     ring_ask(&search, settings, guard);
-    buffer_add_format(why, "--replace %s: ", search.name);
+    buffer_add_format(why, "--replace %.*s: ", node_size, search.name);
     if (!search.asked && search.denied)
         buffer_add_format(why,
                           "access is on, so this node must learn the topology first: start it with "
-                          "--name %s and without --replace, and follow the advice in its log",
-                          search.name);
+                          "--name %.*s and without --replace, and follow the advice in its log",
+                          node_size, search.name);
     else if (!search.asked)
         buffer_add_format(why, "no member of the cluster answers: give a member's gossip address "
                                "with --join HOST:PORT");
-    else if (!search.id)
+    else if (!search.id && settings->processes.number <= 1)
         buffer_add_format(why, "the cluster has no member of that name; its members are%.*s",
                           (int)search.names.size, (const char *)search.names.data);
     else if (search.several)
         buffer_add_format(
             why, "two members have that name: start with the identity file of the one to replace");
+    else if (search.processes > settings->processes.count)
+        buffer_add_format(why, "that node has %" PRIu32 " processes: add --processes %" PRIu32,
+                          search.processes, search.processes);
     else if (search.seen_by[0])
         buffer_add_format(
             why,

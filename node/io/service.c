@@ -108,7 +108,7 @@ static void describe_cluster(struct service *service, const struct topology *top
     service->meta.shards = index < 0 ? 0 : topology_owned(topology, index);
     redis_learn(&service->redis, topology);
     supervised_learn(&service->process, topology, service->self.id);
-    replace_note(&service->known, topology, &service->self);
+    replace_note(&service->known, topology, &service->self, service->settings);
 }
 
 static void on_topology(void *data, const struct topology *topology)

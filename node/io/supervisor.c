@@ -14,16 +14,19 @@
 #include "node/io/greeting.h"
 #include "node/io/loop/board.h"
 #include "node/io/notify.h"
+#include "node/store/tree/lmdb_fault.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
@@ -120,6 +123,7 @@ static void join_first(struct settings *settings, const struct sockaddr *gossip)
 // Runs in the new process.
 static void child_begin(const struct supervisor *supervisor, uint32_t number, pid_t parent)
 {
+    static char node_directory[PATH_MAX];
     struct settings *settings = supervisor->settings;
     const struct board *board = supervisor->board;
 
@@ -129,6 +133,8 @@ static void child_begin(const struct supervisor *supervisor, uint32_t number, pi
     sigprocmask(SIG_SETMASK, &supervisor->signals_before, NULL);
     log_set_process(number);
     settings->processes.board = supervisor->board;
+    snprintf(node_directory, sizeof node_directory, "%s", settings->data);
+    lmdb_fault_set_node_directory(node_directory);
     processes_derive(settings, number);
     if (supervisor->has_started) { // these apply to one start only
         settings->rebuild = false;
@@ -264,6 +270,17 @@ static int directory_lock(struct supervisor *supervisor)
     return 0;
 }
 
+// Binding does not exclude another supervisor while none of this node's processes is listening.
+// An abstract socket does: its name is unique in the network namespace until the node ends.
+static bool address_is_claimed(const char *text)
+{
+    struct sockaddr_un name = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "quorate-node %s", text);
+    return fd >= 0 && bind(fd, (struct sockaddr *)&name, sizeof name) && errno == EADDRINUSE;
+}
+
 // SO_REUSEPORT would let the processes share the port with another node of the same user, so it is
 // bound without that option first. The socket never listens, and stays open to reserve the port.
 static int port_reserve(struct endpoint *endpoint, const char *what)
@@ -285,6 +302,11 @@ static int port_reserve(struct endpoint *endpoint, const char *what)
         bind(fd, (struct sockaddr *)&address, size) ||
         getsockname(fd, (struct sockaddr *)&address, &size)) {
         log_alarm("cannot listen for %s on %s: %s", what, text, uv_strerror(-errno));
+        return ERR_CONNECT;
+    }
+    address_text((struct sockaddr *)&address, text);
+    if (address_is_claimed(text)) {
+        log_alarm("cannot listen for %s on %s: %s", what, text, uv_strerror(UV_EADDRINUSE));
         return ERR_CONNECT;
     }
     endpoint->port = address_port((struct sockaddr *)&address);

@@ -17,6 +17,7 @@
 #include "node/store/engine.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/memory/state.h"
+#include "node/store/tree/lmdb_fault.h"
 #include "node/store/tree/tree_lmdb.h"
 #include "node/store/wal/disk_file.h"
 
@@ -73,7 +74,7 @@ static int fail_data(struct opening *opening, int err, const char *what)
     return fail(
         opening, err,
         "%s: to rebuild this node from other replicas, run: quorate-node --data %.256s --rebuild",
-        what, opening->at->path);
+        what, lmdb_fault_node_directory(opening->at->path));
 }
 
 // For errors of system calls that have no story of their own.

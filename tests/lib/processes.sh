@@ -44,6 +44,17 @@ start() {
     export QUORATE_ENDPOINTS
 }
 
+has_started_or_ended() { [ -s "$TMPDIR/ports$1" ] || ! kill -0 "${supervisors[$1]}"; }
+
+# tries NUMBER [SETTING...]: launches the node, and fails if it refuses to start.
+tries() {
+    launch "$@"
+    await "n$1 starts or refuses" has_started_or_ended "$1"
+    [ ! -s "$TMPDIR/ports$1" ] || return 0
+    ends "$1" 8
+    return 1
+}
+
 # ends NUMBER CODE: waits for the node to exit with that code.
 ends() {
     local code
@@ -64,6 +75,9 @@ pid_of() {
     [ "$2" = 1 ] || folder+=/$2
     head -n 1 "$folder/lock"
 }
+
+# rows COUNT PATTERN: so many rows of the status match.
+rows() { [ "$("$QUORATE_BIN/quorate" cluster status | grep -cE "$2")" = "$1" ]; }
 
 # logged NUMBER WORDS
 logged() { grep -qF -- "$2" "$TMPDIR/n$1.log"; }

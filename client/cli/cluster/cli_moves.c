@@ -37,18 +37,21 @@ static bool can_vote(const struct row *row)
 const char *lost_advice(const struct survey *survey, const char *name, struct arena *arena)
 {
     uint32_t members = 0, votes = 0, staying = 0;
+    const char *node = name;
 
     for (size_t i = 0; i < survey->topology.member_count; i++) {
         const struct row *row = &survey->rows[i];
 
         if (!row->member.owner || row->removed)
             continue;
+        if (strcmp(row->member.name, name) == 0)
+            node = row->first->member.name;
         members += 1;
         votes += can_vote(row);
         staying += !row->err && !row->leaving && row->member.weight;
     }
     if (votes <= members / 2 || staying < survey->topology.replicas || survey->topology.epoch == 1)
-        return arena_text(arena, "start a new node with quorate-node --replace %s", name);
+        return arena_text(arena, "start a new node with quorate-node --replace %s", node);
     return arena_text(arena, "quorate cluster plan remove %s --dead", name);
 }
 

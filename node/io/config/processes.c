@@ -126,6 +126,13 @@ bool processes_have_data(const struct settings *settings, uint32_t number)
     return access(path, F_OK) == 0;
 }
 
+int processes_node_size(const struct settings *settings, const char *text)
+{
+    uint32_t number = settings->processes.number;
+
+    return (int)strlen(text) - (number > 1 ? snprintf(NULL, 0, ".%" PRIu32, number) : 0);
+}
+
 void processes_derive(struct settings *settings, uint32_t number)
 {
     struct processes *processes = &settings->processes;

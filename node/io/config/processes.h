@@ -19,6 +19,10 @@ bool processes_have_data(const struct settings *settings, uint32_t number);
 // for each process instead.
 bool processes_share_redis(const struct settings *settings);
 
+// The length of the node's name or directory, which `text` of this process begins with: n1 in n1.2,
+// and DIR in DIR/2.
+int processes_node_size(const struct settings *settings, const char *text);
+
 // Turns the node's settings into those of one process: its name, directory and ports.
 void processes_derive(struct settings *settings, uint32_t number);
 

@@ -16,6 +16,13 @@
 // that it had, a core as a rule.
 void lmdb_fault_catch(void);
 
+// For a node with several processes: the advice to rebuild names this directory instead of the
+// store's own. The text must remain valid.
+void lmdb_fault_set_node_directory(const char *path);
+
+// That directory, or `otherwise` if none was set.
+const char *lmdb_fault_node_directory(const char *otherwise);
+
 // Ends the process. `path`: the environment's directory, DIR/tree. `what`: why, half a sentence.
 // `at`: the byte of its file, or LMDB_FAULT_NOWHERE. May be called in a handler of signals.
 _Noreturn void lmdb_fault_end(const char *path, const char *what, uint64_t at);

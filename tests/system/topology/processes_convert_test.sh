@@ -21,9 +21,6 @@ commit() {
 data() { "$QUORATE_BIN/quorate" dump | sed -E 's/"(context|token)":"[^"]*"//g' | grep '"key"' | sort; }
 data_is_same() { data | cmp -s - "$TMPDIR/before"; }
 
-# rows COUNT PATTERN: so many rows of the status match.
-rows() { [ "$("$QUORATE_BIN/quorate" cluster status | grep -cE "$2")" = "$1" ]; }
-
 tar xJf tests/released/b1c87e17/killed.tar.xz -C "$TMPDIR" --exclude ring || exit 1
 for n in 4 3 2 1; do start "$n" --processes 2 --log-segment 16M; done
 soon 0 cluster status
@@ -48,14 +45,25 @@ stop 4
 
 kill -KILL "${supervisors[3]}"
 ends 3 137
-await 'n3 is dead' rows 1 '^n3 +dead'
 # With the same ports, the cluster accepts the replacement without waiting for 30 s.
-rm -r "$TMPDIR"/n3/{,2/}{identity,log,tree}
-start 3 --processes 2 --replace n3
-await 'n3 is back' rows 4 ' 2 processes$'
+rm -r "$TMPDIR"/n3/{,2/}{identity,log,tree} "$TMPDIR/n3/processes"
+tries 3 --replace n3 && fail 'one process replaces two'
+logged 3 'n3: that node has 2 processes: add --processes 2' || fail "$(tail -n 5 "$TMPDIR/n3.log")"
+# The replacement is refused, and takes no identity, while any member sees either process.
+deadline=$((SECONDS + 60))
+until tries 3 --processes 2 --replace n3; do
+    if ((SECONDS > deadline)) || [ -e "$TMPDIR/n3/identity" ]; then
+        fail "n3 is not replaced as a whole: $(tail -n 15 "$TMPDIR/n3.log")"
+        exit 1
+    fi
+    sleep 0.3
+done
+await 'n3 is back' rows 1 '^n3 +alive .* 2 processes$'
+soon 0 cluster status
 
 says 0 cluster plan leave n2.2
 commit
+QUORATE_ENDPOINTS=$(address 2 client)
 await 'n2 knows that its second process has left' rows 1 "^n2\.2 .*not in the topology"
 stop 2
 start 2 --processes 1

@@ -38,8 +38,8 @@ for n in 1 2 3; do
     start "$n" --processes 2 --bootstrap n1,n2,n3 --bootstrap-shards 16 --config "$TMPDIR/config"
 done
 soon 0 cluster status
-[ "$(grep -cE '^n[123] +alive .* 16 .* 2 processes$' <<<"$out")" = 3 ] || fail "status: $out"
-[[ $out != *n1.2* ]] || fail "status shows a healthy process: $out"
+await 'each node has one row' rows 3 '^n[123] +alive .* 16 .* 2 processes$'
+await 'no process has a row of its own' rows 0 '^n[123]\.2 '
 says 0 cluster init --nodes 3 --if-absent
 has ': 3 nodes'
 says 2 cluster plan leave n3
@@ -100,8 +100,7 @@ for pid in "${pids[@]}"; do
     is_gone "$pid" 2>/dev/null || fail "process $pid outlived its supervisor"
 done
 wait "$writer"
-soon 0 cluster status
-has '2 processes'
+SOON_HAS='2 processes' soon 0 cluster status
 soon 0 dump
 while read -r key; do
     has "\"value${key#key}\""
@@ -133,7 +132,21 @@ ends 4 8
 logged 4 'another process-port-step' || fail "no advice on the port: $(cat "$TMPDIR/n4.log")"
 is_gone "$(pid_of 4 1)" 2>/dev/null || fail 'the first process outlived a failed start'
 [ ! -e "$TMPDIR/ports4" ] || fail 'a node that failed to start reported that it is ready'
-stop 3
+
+# The port also belongs to n3 while its processes are waiting for their restart.
+kill -STOP "${supervisors[3]}"
+for process in 1 2; do
+    kill -KILL "$(pid_of 3 "$process")"
+    await "process $process has ended" is_gone "$(pid_of 3 "$process")"
+done
+rm "$TMPDIR/n4.log"
+if tries 4 --processes 2 --redis "$(address 3 redis)"; then
+    fail 'two nodes share a Redis port'
+    stop 4
+fi
+logged 4 'cannot listen for Redis clients' || fail "no reason: $(cat "$TMPDIR/n4.log")"
+kill -KILL "${supervisors[3]}"
+ends 3 137
 
 # ---- a node cannot be rebuilt from its own processes
 
@@ -141,6 +154,11 @@ start 5 --processes 2
 soon 0 cluster init --nodes 1 --replicas 1 --shards 4
 stop 5
 launch 5 --rebuild
-ends 5 2
+ends 5 8
 logged 5 'no other node to rebuild from' || fail "a lone node rebuilds: $(cat "$TMPDIR/n5.log")"
+
+# Advice names the node's directory, even if the data of a later process is corrupt.
+yes | head -c 65536 1<>"$TMPDIR/n5/2/tree/data.mdb"
+tries 5 && fail 'a process starts with a corrupt data file'
+logged 5 "--data $TMPDIR/n5 --rebuild" || fail "advice: $(tail -n 5 "$TMPDIR/n5.log")"
 [ "$failures" = 0 ]

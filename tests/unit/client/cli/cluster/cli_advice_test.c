@@ -20,7 +20,7 @@ static bool advises_removal(const char *members, uint64_t epoch)
     bool removal;
 
     for (size_t i = 0; members[i]; i++) {
-        rows[i].member = (struct quorate_member){.owner = true, .weight = 100};
+        rows[i].member = (struct quorate_member){.name = "", .owner = true, .weight = 100};
         rows[i].err = members[i] == 'd' ? ERR_CONNECT : 0;
         rows[i].status.vote_lost = members[i] == 'n';
         rows[i].leaving = members[i] == 'l';
@@ -56,12 +56,25 @@ static void an_unchanged_cluster_replaces(void **state)
     assert_false(advises_removal("uuduud", 1));
 }
 
+static void a_process_is_replaced_with_its_node(void **state)
+{
+    struct row rows[2] = {{.member = {.name = "n3", .owner = true}, .first = rows},
+                          {.member = {.name = "n3.2", .owner = true}, .first = rows}};
+    struct survey survey = {.topology = {.epoch = 1, .member_count = 2}, .rows = rows};
+
+    (void)state;
+    assert_string_equal(lost_advice(&survey, "n3.2", &survey.arena),
+                        "start a new node with quorate-node --replace n3");
+    arena_done(&survey.arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(removal_needs_a_majority_of_votes),
         cmocka_unit_test(removal_needs_members_for_all_replicas),
         cmocka_unit_test(an_unchanged_cluster_replaces),
+        cmocka_unit_test(a_process_is_replaced_with_its_node),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
