@@ -24,8 +24,8 @@ int absence_look(struct store *store, struct key_range *range);
 // Takes blocks for what they were cut into; nothing when there are none.
 void absence_adopt(struct store *store, const struct buffer *blocks);
 
-// Takes the blocks of cutting_add_up_next() once the transaction's sums are the tree's. A block that is broken, or that
-// they do not add up to, stays as it is.
+// Takes the blocks of cutting_add_up_next() once the transaction's sums are the tree's. A block
+// that is broken, or that they do not add up to, stays as it is.
 void absence_adopt_all(struct store *store, const struct buffer *blocks);
 
 #endif

@@ -20,8 +20,8 @@ struct cutting cutting_of(const struct key_range *range);
 int cutting_step(struct tree *tree, struct cutting *cutting, uint32_t blocks_max,
                  struct buffer *blocks);
 
-// Computes the checksum of a block from the tree. If the block has too many keys, appends the blocks
-// that it should be split into. ERR_IO.
+// Computes the checksum of a block from the tree. If the block has too many keys, appends the
+// blocks that it should be split into. ERR_IO.
 int cutting_add_up(struct tree *tree, const struct sum_range *block, struct buffer *blocks,
                    uint32_t *out_sum);
 
