@@ -39,18 +39,17 @@ static void a_cursor_is_bound_to_its_feed(void **state)
 }
 
 // Gives each of the four shards so many runs, in `done` and again in `shown`.
-static void cursor_inflate(struct consumer *consumer, uint64_t runs, struct buffer *bytes)
+static void cursor_inflate(struct consumer *consumer, uint32_t runs, struct buffer *bytes)
 {
     struct arena arena = {0};
+    struct clock clock = {arena_alloc(&arena, runs * sizeof(struct run)), runs, runs, &arena};
     struct cursor cursor;
 
     assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
-    for (struct cursor_place *at = cursor.places; at < cursor.places + cursor.shards; at++) {
-        at->done.count = 0;
-        for (uint64_t i = 1; i <= runs; i++)
-            clock_add(&at->done, (struct dot){7, 2 * i});
-        clock_copy(&at->shown, &at->done);
-    }
+    for (uint32_t i = 0; i < runs; i++) // clock_add validates the whole clock in sanitizer builds
+        clock.runs[i] = (struct run){7, 2 * i + 2, 2 * i + 2};
+    for (struct cursor_place *at = cursor.places; at < cursor.places + cursor.shards; at++)
+        at->done = at->shown = clock;
     bytes->size = 0;
     cursor_encode(&cursor, bytes);
     consumer->request.after = buffer_slice(bytes);
