@@ -13,7 +13,7 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
-sets=${SETS:-10000:100:1200000 10000000:100:1200000 400000:1024:400000}
+sets=${SETS:-10000:100:1200000 5000000:100:1200000 400000:1024:400000}
 command -v db_bench >/dev/null || bench_fail 'db_bench is not installed (rocksdb-tools)'
 
 # CPU time of the node so far, in microseconds.
