@@ -9,8 +9,8 @@
 //          ▲                   │              │
 //          ╚═══════════════════╧══════════════╛  acknowledgements, if the level can use them
 //
-// A write that still waits after two round trips goes to the others directly. What a failed relay
-// leaves undelivered of a finished write is left to anti-entropy.
+// A write that waits too long for a relay goes to the others directly. What a failed relay leaves
+// undelivered of a finished write is left to anti-entropy.
 #include "node/core/kv/put_send.h"
 
 #include "base/rng.h"
@@ -31,7 +31,9 @@ enum {
     OFFER_US_MIN = 20000,
     OFFER_US_MAX = 80000, // at most,
     OFFER_BYTES_US = 16,  // and a microsecond for so many bytes
-    RELAY_US = 100000     // for the second hop and the disk, on top of the round trips
+    RELAY_SHARE = 4,      // of a write's timeout, for the second hop and two disks
+    RELAY_US_MIN = 100000,
+    RELAY_US_MAX = 500000
 };
 
 // The delta as it was sent first, for those that stand in later and those that had no room: made
@@ -72,6 +74,16 @@ static void look_by(struct node *node, struct put *put, uint64_t due_us)
         op_look_at(node, &put->poll.op, due_us);
 }
 
+// Disks that are only slow should not double the WAN traffic, so a write waits as long as it can
+// afford to. A relay that hangs delays few writes, because relay_choose soon avoids it.
+static uint64_t relay_wait_us(const struct node *node, const struct op *op, uint64_t relay)
+{
+    uint64_t us = op_time_us(op) / RELAY_SHARE;
+
+    us = us < RELAY_US_MIN ? RELAY_US_MIN : us > RELAY_US_MAX ? RELAY_US_MAX : us;
+    return 2 * peer_round_trip_us(node, relay) + us;
+}
+
 // `ranks` are the reachable owners of one remote region. A node that follows a topology with
 // regions knows relays.
 static void region_send(struct node *node, struct put *put, uint32_t ranks, struct message *delta)
@@ -81,7 +93,7 @@ static void region_send(struct node *node, struct put *put, uint32_t ranks, stru
     bool counts = quorum_counts(&poll->quorum, relay);
     uint64_t *others = arena_alloc(&node->arena, REPLICAS_MAX * sizeof *others);
     uint64_t to = poll->answers[relay].node;
-    uint64_t direct_us = node->now_us + 2 * peer_round_trip_us(node, to) + RELAY_US;
+    uint64_t direct_us = node->now_us + relay_wait_us(node, &poll->op, to);
     struct message message;
 
     delta_again(node, put, delta);
