@@ -12,7 +12,8 @@
 //   retirement of actors would no longer reckon with it.
 //
 // Waiting is never needed for a correct result. What has waited ROUNDS_MAX times, or finds the
-// gate full, proceeds and blocks the loop.
+// gate full, proceeds and blocks the loop. The requests of a group wait in batches that share these
+// rounds, so a request waits for at most two batches, however long the queue is.
 #include "node/core/fetch/api.h"
 
 #include "node/core/fetch/kept.h"
@@ -33,15 +34,16 @@ enum {
     COOL_DOWN_SHARE = 8 // a message may wait for this part of `repair_cool_down_us`
 };
 
-// One message, or the requests for one group, of which the first waits for the ticket.
+// One message, or the requests for one group, of which the first batch waits for the ticket.
 struct hold {
     struct heap_item item; // first; by ticket
     uint32_t rounds;
     // requests
     struct wait_queue requests;
-    uint64_t group;  // the low half of their keys' hashes
-    bool has_key;    // false for a scan or a listing
-    bool has_writes; // some request was more than a plain read
+    uint64_t batch_last; // the operation id of the last request that shares the current rounds
+    uint64_t group;      // the low half of their keys' hashes
+    bool has_key;        // false for a scan or a listing
+    bool has_writes;     // some request was more than a plain read
     // a message
     uint64_t from; // 0: these are requests
     uint64_t since_us;
@@ -181,6 +183,24 @@ static uint64_t parked_fetch(struct node *node, const struct hold *hold,
     return request_fetch(node, request, &key);
 }
 
+// Returns false if the first request may proceed. Otherwise the pages of its whole batch are loaded
+// together, because one read after the other would take longer than the requests' timeouts.
+static bool batch_waits(struct node *node, struct hold *hold, const struct parked *first)
+{
+    const struct parked *parked = first;
+    uint64_t ticket;
+
+    if (first->op.id > hold->batch_last) {
+        hold->batch_last = queue_last(&hold->requests)->id;
+        hold->rounds = 0;
+    }
+    ticket = hold->rounds < ROUNDS_MAX ? parked_fetch(node, hold, &first->request) : 0;
+    while (ticket && (parked = (struct parked *)queue_next(&parked->turn)) &&
+           parked->op.id <= hold->batch_last)
+        ticket = ticket_join(ticket, parked_fetch(node, hold, &parked->request));
+    return hold_extend(node, hold, ticket);
+}
+
 // A conditional write that was cancelled must not reach the leader by way of another node.
 static void requests_release(struct node *node, struct hold *hold)
 {
@@ -191,9 +211,8 @@ static void requests_release(struct node *node, struct hold *hold)
             op_end(node, &parked->op);
             continue;
         }
-        if (hold_extend(node, hold, parked_fetch(node, hold, &parked->request)))
+        if (batch_waits(node, hold, parked))
             return;
-        hold->rounds = 0;
         queue_remove(&parked->turn);
         op_wake(node, &parked->op, 0, NULL);
     }

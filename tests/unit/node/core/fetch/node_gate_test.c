@@ -334,6 +334,55 @@ static void a_first_owner_that_waits_is_not_passed_over(void **state)
         assert_int_equal(world_wait(world, tickets[i]).err, 0);
 }
 
+// Writes many members of one set at its first owner. Returns how many reads of the disk, one after
+// the other, the last write has waited for. Only the pages in `kept` survive until the next read.
+static int set_write_waits(uint64_t kept)
+{
+    enum { MEMBERS = 100 };
+    uint32_t owners[NODES];
+    uint64_t tickets[MEMBERS];
+    struct cache_memory *cache;
+    int waits = 0;
+
+    redis_owners("k", owners);
+    assert_string_equal(typed_shown(world, owners[0], "k", ""), "");
+    cache = &caches[owners[0]];
+    evict(owners[0]);
+    for (int i = 0; i < MEMBERS; i++) {
+        char member[16];
+        struct request request;
+
+        snprintf(member, sizeof member, "s%d", i);
+        request = typed_put("k", member, "");
+        request.timeout_ms = 20000;
+        tickets[i] = world_request(world, owners[0], &request);
+    }
+    for (; !world_reply(world, tickets[MEMBERS - 1]).came; waits++) {
+        while (cache_memory_complete(cache))
+            continue;
+        cache->resident &= kept;
+        assert_int_equal(turn_end(&world_node(world, owners[0])->turn, world_now_us(world) / 1000),
+                         0);
+        world_run(world, MOMENT_US);
+    }
+    for (int i = 0; i < MEMBERS; i++)
+        assert_int_equal(world_wait(world, tickets[i]).err, 0);
+    return waits;
+}
+
+// One read for the branches and one for the leaves.
+static void queued_requests_load_their_pages_together(void **state)
+{
+    (void)state;
+    assert_int_equal(set_write_waits(UINT64_MAX), 2);
+}
+
+static void evictions_do_not_multiply_the_wait_by_the_queue_length(void **state)
+{
+    (void)state;
+    assert_int_equal(set_write_waits(BRANCHES), 8);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -351,6 +400,8 @@ int main(void)
         TEST(a_full_gate_lets_messages_through),
         TEST(a_lock_does_not_expire_while_its_holder_waits),
         TEST(a_first_owner_that_waits_is_not_passed_over),
+        TEST(queued_requests_load_their_pages_together),
+        TEST(evictions_do_not_multiply_the_wait_by_the_queue_length),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
