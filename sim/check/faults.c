@@ -304,6 +304,18 @@ void faults_set_back(struct faults *faults, uint32_t node)
     faults->restored_us = 0;
 }
 
+// A memtable can mask a corrupt record, so corruption can also destroy writes that are acknowledged
+// after the fault. That is permitted only with an alarm, and only where one replica is a quorum.
+// Writes that another node has acknowledged must still survive.
+void faults_write_lost(struct faults *faults, uint32_t node)
+{
+    const struct layout *layout = &faults->layout;
+
+    if (faults_victim(faults) == (int)node && layout->count &&
+        layout->least[layout_region(layout, node)] < 2)
+        lose(faults, 0, false);
+}
+
 static void empty(struct faults *faults, const struct fault *fault)
 {
     take_down(faults, faults->victim, HOST_POWER_OFF, sim_now_us(faults->sim) + fault->length_us);

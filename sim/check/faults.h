@@ -101,4 +101,7 @@ bool faults_is_victim(const struct faults *faults, uint32_t node);
 void faults_closed(struct faults *faults, uint32_t node);
 void faults_set_back(struct faults *faults, uint32_t node);
 
+// A node reports that corruption has destroyed the only replica of a write.
+void faults_write_lost(struct faults *faults, uint32_t node);
+
 #endif

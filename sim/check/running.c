@@ -119,6 +119,14 @@ static void on_set_back(void *data, uint32_t node)
     faults_set_back(((struct running *)data)->faults, node);
 }
 
+static void on_write_lost(void *data, uint32_t node)
+{
+    struct running *run = data;
+
+    if (run->faults)
+        faults_write_lost(run->faults, node);
+}
+
 // S4, in every log.
 static void see_dots(struct running *run, uint32_t node, const struct key *key,
                      const struct delta *delta)
@@ -247,6 +255,7 @@ struct sim_calls running_calls(const struct running *run)
                               .started = on_started,
                               .closed = on_closed,
                               .set_back = on_set_back,
+                              .write_lost = on_write_lost,
                               .topology = on_topology,
                               .applied = on_applied,
                               .message = on_message,

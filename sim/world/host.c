@@ -45,6 +45,9 @@ static void action_log(struct sim *sim, const struct host *host, const struct ac
         sim->counts.lacking_alarms += 1;
     if (action->level == LOG_ALARM && strstr(action->text, "has seen the same writes and holds"))
         sim->counts.digest_alarms += 1;
+    if (action->level == LOG_ALARM && strstr(action->text, "no other replica has") &&
+        sim->settings.calls.write_lost)
+        sim->settings.calls.write_lost(sim->settings.data, host->index);
     sim_tell(sim, (int)host->index, "%s: %s", words[action->level], action->text);
 }
 

@@ -40,6 +40,8 @@ struct sim_calls {
     void (*started)(void *data, uint32_t node, uint64_t actor);
     // A node has found out that its disk was set back.
     void (*set_back)(void *data, uint32_t node);
+    // A node raises the alarm that a corrupt record held the only replica of a write.
+    void (*write_lost)(void *data, uint32_t node);
     // The process of a node has ended: its clients see their connections close.
     void (*closed)(void *data, uint32_t node);
     // A node has made a topology durable.
