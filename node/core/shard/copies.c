@@ -245,11 +245,27 @@ static void own_copy_follow(struct node *node, uint32_t shard)
         own_copy_take(node, shard);
 }
 
+// A node that has left the cluster receives no more offers but still forwards requests. With its
+// last offers it would pass over an owner for ever, long after that replica became complete.
+static void copies_forget(struct node *node)
+{
+    struct replica_table *table = node->replicas;
+
+    table->listener->renewed(node, false);
+    for (uint32_t shard = 0; shard < table->shards; shard++) {
+        if (table->copies[shard])
+            own_copy_free(node, table->copies[shard]);
+    }
+    table->digest = 0;
+}
+
 bool repair_ready(struct node *node)
 {
     struct replica_table *table = node->replicas;
     const struct topology *topology = node->topology;
 
+    if (node->self < 0 && table->digest)
+        copies_forget(node);
     if (!topology || node->self < 0)
         return false;
     if (table->digest == node->topology_digest && table->copies)
