@@ -319,6 +319,7 @@ static void upkeep(struct node *node)
     leftover_upkeep(node);
     observe_upkeep(node);
     gate_upkeep(node);
+    locks_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
     if (node->expiry_ms && repair_allows(node))

@@ -58,8 +58,7 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
 // ---- lock.c -------------------------------------------------------------------------------------
 
 // A request for this group waits for the disk and has not reached the key's lock yet. Keeps its
-// command's lock from expiring, and keeps the node that sent it from turning to another owner. Call
-// it when the wait begins and then every UPKEEP_US.
+// command's lock from expiring. Call it when the wait begins and then every UPKEEP_US.
 void lock_keep(struct node *node, const struct origin *origin, const struct request *request,
                uint64_t group);
 

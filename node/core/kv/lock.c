@@ -19,6 +19,7 @@
 
 #include "node/core/kv/api.h"
 #include "node/core/kv/state.h"
+#include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/queue.h"
@@ -29,8 +30,9 @@
 #include <stdlib.h>
 
 enum {
-    IDLE_US = 500000,     // a claim expires this long after its last request was answered
-    HEARTBEAT_US = 125000 // to a node whose request waits; far below FORWARD_SILENT_US
+    IDLE_US = 500000, // a claim expires this long after its last request was answered
+    HEARTBEAT_US =
+        50000 // a request's age before the first one; with UPKEEP_US below FORWARD_SILENT_US
 };
 
 // One holder's place in the queue of a key.
@@ -188,24 +190,33 @@ static void time_share(struct node *node, struct claim *claim, const struct requ
     *time = claim->time;
 }
 
-static void claim_wait(struct node *node, struct claim *claim, const struct origin *origin,
-                       const struct request *request)
+// Whether another node has waited for this operation's reply to a Redis request for some time.
+static bool needs_heartbeat(const struct node *node, const struct op *op)
 {
-    if (claim->peer && !claim->op.look.item.place)
-        op_look_at(node, &claim->op, node->now_us + HEARTBEAT_US);
-    park_in(node, origin, request, &claim->op.waiters);
+    if (op->origin.kind != ORIGIN_PEER || op_age_us(node, op) < HEARTBEAT_US)
+        return false;
+    if (op->form->kind == OP_PARKED)
+        return bucket_is_redis(((const struct parked *)op)->request.bucket);
+    return op->form->kind < OP_POLLS && bucket_is_redis(((const struct poll *)op)->key.bucket);
 }
 
 // A node that hears nothing while its request waits would take this owner for stuck and send the
-// key's next commands to the second owner, past the lock. Any message prevents that.
-static void lock_look(struct node *node, struct op *op)
+// key's next commands to the second owner, past the lock. Any message prevents that, and clocks_ask
+// sends at most one to each node.
+void locks_upkeep(struct node *node)
 {
-    const struct claim *claim = (const struct claim *)op;
+    uint64_t *peers = arena_alloc(&node->arena, (node->ops.count + 1) * sizeof *peers);
+    const struct op *op;
+    size_t count = 0;
+    size_t at = 0;
 
-    if (claim->is_granted)
-        return;
-    clocks_ask(node, claim->peer, 0);
-    op_look_at(node, op, node->now_us + HEARTBEAT_US);
+    while ((op = table_next(&node->ops, &at))) {
+        if (needs_heartbeat(node, op))
+            peers[count++] = op->origin.peer;
+    }
+    ids_sort(peers, count, sizeof *peers);
+    for (size_t i = 0; i < count; i++)
+        clocks_ask(node, peers[i], 0);
 }
 
 void lock_keep(struct node *node, const struct origin *origin, const struct request *request,
@@ -218,8 +229,6 @@ void lock_keep(struct node *node, const struct origin *origin, const struct requ
         return;
     if (claim && claim->op.deadline.item.key < node->now_us + IDLE_US)
         op_expire_at(node, &claim->op, node->now_us + IDLE_US);
-    if (origin->kind == ORIGIN_PEER && node->now_us - origin->since_us >= HEARTBEAT_US)
-        clocks_ask(node, origin->peer, 0);
 }
 
 bool lock_applies(const struct node *node, const struct request *request)
@@ -249,7 +258,7 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
         return false;
     }
     if (!claim->is_granted)
-        claim_wait(node, claim, origin, request);
+        park_in(node, origin, request, &claim->op.waiters);
     else if (claim->is_exclusive)
         time_share(node, claim, request, time);
     return claim->is_granted;
@@ -320,6 +329,5 @@ static const struct op_form claim_form = {
     .size = sizeof(struct claim),
     .ended = claim_ended,
     .peer_gone = lock_peer_gone,
-    .look = lock_look,
     .timed_out = op_end,
 };

@@ -25,6 +25,9 @@ void lock_applied(struct node *node, struct origin *origin);
 // Passes locks on after the replies and writes of this step. Returns false if there were none.
 bool locks_step(struct node *node);
 
+// Sends heartbeats to the nodes whose Redis requests wait here, whatever they wait for.
+void locks_upkeep(struct node *node);
+
 void locks_done(struct node *node);
 
 #endif

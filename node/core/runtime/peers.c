@@ -133,8 +133,8 @@ bool peer_is_stuck(const struct node *node, uint64_t id)
     const struct peer *peer = peer_find(node, id);
     uint64_t age_us = peer ? node->now_us - peer->forwarded_us : 0;
 
-    return peer && peer->forwarded_us > peer->received_us && age_us >= STUCK_US &&
-           age_us < STUCK_US_MAX;
+    return peer && peer->forwarded_us > peer->received_us && age_us < STUCK_US_MAX &&
+           age_us >= STUCK_US + peer_distance_us(node, id);
 }
 
 void peer_forwarded(struct node *node, uint64_t id)

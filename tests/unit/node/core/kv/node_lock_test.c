@@ -271,6 +271,46 @@ static void test_lock_holder_sees_a_delete_of_a_minority(void **state)
     assert_int_equal(reply->items[0].version_count, 0);
 }
 
+static void forwards_count(void *data, uint32_t from, uint32_t to, const struct message *message)
+{
+    (void)from;
+    ((uint32_t *)data)[to] += message->kind == MESSAGE_FORWARD;
+}
+
+// The forwarding node owns no replica, so only heartbeats tell it that the first owner is running.
+static void test_owner_that_waits_for_replicas_is_not_passed_over(void **state)
+{
+    enum { WRITES = 8 };
+    uint32_t forwards[NODES + 1] = {0};
+    const struct world_settings settings = {.nodes = NODES + 1,
+                                            .seed = 1,
+                                            .delay_us_max = 500,
+                                            .watch = forwards_count,
+                                            .watch_data = forwards};
+    struct world *world = world_new(&settings);
+    struct request put = typed_put("k", "", "v");
+    uint32_t outsider = 0;
+
+    (void)state;
+    assert_int_equal(world_init(world, 1, NODES), 0);
+    world_run(world, 3000000);
+    while (outsider == owner(world, 0) || outsider == owner(world, 1) ||
+           outsider == owner(world, 2))
+        outsider += 1;
+    ask_ok(world, outsider, put);
+    memset(forwards, 0, sizeof forwards);
+    world_set_mute(world, MESSAGE_APPLIED, true);
+    put.timeout_ms = 20000;
+    for (int i = 0; i < WRITES; i++) {
+        uint64_t ticket = world_request(world, outsider, &put);
+
+        world_run(world, 550000);
+        assert_false(world_reply(world, ticket).came);
+    }
+    assert_int_equal(forwards[owner(world, 0)], WRITES);
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +326,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_member_inherits_expiry_past_expired_ones, begin, end),
         cmocka_unit_test_setup_teardown(test_sums_that_overflow_together, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_holder_sees_a_delete_of_a_minority, begin, end),
+        cmocka_unit_test(test_owner_that_waits_for_replicas_is_not_passed_over),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
