@@ -267,7 +267,7 @@ static bool scan_is_held(struct node *node, const struct origin *origin,
                          const struct request *request)
 {
     return (request->method == METHOD_SCAN || request->method == METHOD_HELD ||
-            request->method == METHOD_KEYS) &&
+            request->method == METHOD_KEYS || request->method == METHOD_SIZES) &&
            gate_is_on(node) && gate_holds_request(node, origin, request, NULL);
 }
 

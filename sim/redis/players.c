@@ -21,7 +21,7 @@ enum {
     JITTER_US = 600,
     RETRY_US = 300000,
     COUNT_LAG_US = 2000000,    // for which a node may reuse its count of keys
-    COUNT_TIMEOUT_US = 250000, // for which INFO waits for the other members
+    COUNT_TIMEOUT_US = 249000, // for which INFO waits at least: 250 ms, rounded down on a restart
     RETRIES_MAX = 20,          // of a final read
     // Percent of pipelines.
     PROBES = 3,

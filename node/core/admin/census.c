@@ -6,6 +6,7 @@
 // records read so far are a sample.
 #include "node/core/admin/census.h"
 
+#include "node/core/admin/api.h"
 #include "node/core/admin/state.h"
 #include "node/core/shard/copies.h"
 #include "node/data/hash.h"
@@ -15,7 +16,7 @@
 enum {
     STEP_RECORDS = 1024,
     STEP_US = 10000,
-    FIRST_STEPS = 8,
+    FIRST_RECORDS = 8 * STEP_RECORDS,
     // Between passes. Unless a client sets `start`, passes run for a tenth of the time at most.
     PAUSE_US = 100000,
     PAUSE_RECORD_US = 10 * STEP_US / STEP_RECORDS,
@@ -32,6 +33,7 @@ struct pass {
 struct census {
     struct pass last, running;
     bool has_last, is_running;
+    bool is_awaited; // the request that started the pass has waited for its pages
     uint64_t due_us;
     uint8_t after[TREE_KEY_SIZE]; // the running pass has read everything up to here
     bool has_after;
@@ -149,7 +151,8 @@ static bool shard_waits(struct node *node, const struct census *census, uint32_t
 {
     const struct store_scan scan = scan_of(census, shard);
 
-    return store_fetch_scan(node->store, &scan, NULL) && census->running.records >= STEP_RECORDS;
+    return !census->is_awaited && store_fetch_scan(node->store, &scan, NULL) &&
+           census->running.records >= STEP_RECORDS;
 }
 
 // Returns the work that it took, in records.
@@ -227,6 +230,51 @@ uint64_t census_deadline(const struct node *node)
                                                                   : UINT64_MAX;
 }
 
+// Whether the first step of a pass can read all records. It measures work as shard_read does.
+static bool is_small(struct node *node)
+{
+    uint64_t work = 0;
+    struct store_shard replica;
+
+    for (uint32_t shard = 0; shard < node->topology->shards && work < FIRST_RECORDS; shard++) {
+        if (!node_serves(node, shard))
+            continue;
+        store_shard(node->store, shard, &replica);
+        work += 1 + replica.keys + (replica.bytes >> 10);
+    }
+    return work < FIRST_RECORDS;
+}
+
+static uint64_t pause_us(const struct census *census)
+{
+    return PAUSE_US + census->last.records * PAUSE_RECORD_US;
+}
+
+static bool pass_is_due(const struct node *node, const struct request *request)
+{
+    const struct census *census = node->admin->census;
+
+    if (!census)
+        return true;
+    return !census->is_running && (request->start || !census->has_last ||
+                                   node->now_us - census->last.ended_us >= pause_us(census));
+}
+
+// A larger node answers with an estimate or its previous count, so waiting would gain nothing.
+uint64_t census_fetch(struct node *node, const struct request *request)
+{
+    struct store_scan scan = {.items_max = FIRST_RECORDS, .bytes_max = FIRST_RECORDS << 10};
+    uint64_t ticket = 0;
+
+    if (!pass_is_due(node, request) || !is_small(node))
+        return 0;
+    for (; scan.shard < node->topology->shards; scan.shard++) {
+        if (node_serves(node, scan.shard))
+            ticket = ticket_join(ticket, store_fetch_scan(node->store, &scan, NULL));
+    }
+    return ticket;
+}
+
 // ---- results ------------------------------------------------------------------------------------
 
 static void extrapolate(struct node *node, const struct request *request, struct reply *out)
@@ -253,18 +301,19 @@ static void extrapolate(struct node *node, const struct request *request, struct
 void census_list(struct node *node, const struct request *request, struct reply *out)
 {
     struct census *census = node->admin->census ? node->admin->census : memory_new(sizeof *census);
-    uint64_t pause_us = PAUSE_US + census->last.records * PAUSE_RECORD_US;
     uint64_t idle_us = node->now_us - census->last.ended_us;
 
     node->admin->census = census;
-    if (request->start || idle_us > 2 * pause_us + STALE_US)
+    if (request->start || idle_us > 2 * pause_us(census) + STALE_US)
         census->has_last = false;
-    if (!census->is_running && (!census->has_last || idle_us >= pause_us)) {
+    if (pass_is_due(node, request)) {
         census->is_running = true;
         census->has_after = census->is_inside = false;
         census->group = 0;
         census->running.began_us = node->now_us;
-        pass_step(node, census, FIRST_STEPS * STEP_RECORDS);
+        census->is_awaited = is_small(node);
+        pass_step(node, census, FIRST_RECORDS);
+        census->is_awaited = false;
     }
     if (census->has_last)
         totals_list(&census->last.totals, request, 1, &node->arena, out);

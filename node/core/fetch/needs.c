@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/fetch/needs.h"
 
+#include "node/core/admin/api.h"
 #include "node/core/feed/api.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/owners.h"
@@ -77,6 +78,8 @@ uint64_t request_fetch(struct node *node, const struct request *request, const s
 {
     if (!node->topology)
         return 0;
+    if (request->method == METHOD_SIZES)
+        return census_fetch(node, request);
     if (!key)
         return request->method == METHOD_KEYS ? keys_fetch(node, request)
                                               : scan_fetch(node, request);

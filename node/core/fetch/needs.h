@@ -6,7 +6,7 @@
 
 #include "node/core/runtime/machine.h"
 
-// `key` is NULL for a scan or a listing.
+// `key` is NULL for a scan, a listing or a count.
 uint64_t request_fetch(struct node *node, const struct request *request, const struct key *key);
 
 uint64_t message_fetch(struct node *node, uint64_t from, const struct message *message);

@@ -383,6 +383,34 @@ static void evictions_do_not_multiply_the_wait_by_the_queue_length(void **state)
     assert_int_equal(set_write_waits(BRANCHES), 8);
 }
 
+// The node has more records than one step of the count reads.
+static void a_small_node_loads_its_pages_and_counts_exactly(void **state)
+{
+    enum { KEYS = 2000 };
+    struct request request;
+    struct world_reply reply;
+    uint64_t ticket;
+    char key[16];
+
+    (void)state;
+    for (int i = 1; i < KEYS; i++) {
+        snprintf(key, sizeof key, "k%d", i);
+        query_put_ok(world, 0, key, "v");
+    }
+    world_run(world, MOMENT_US);
+    evict(0);
+    request_init(&request, METHOD_SIZES);
+    request.prefix = slice_of_text("b");
+    ticket = world_request(world, 0, &request);
+    world_run(world, MOMENT_US);
+    assert_false(world_reply(world, ticket).came);
+    disk_complete(0);
+    reply = world_reply(world, ticket);
+    assert_true(reply.came && !reply.err);
+    assert_false(reply.reply->is_estimate);
+    assert_int_equal(reply.reply->sizes[0].keys, KEYS);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -402,6 +430,7 @@ int main(void)
         TEST(a_first_owner_that_waits_is_not_passed_over),
         TEST(queued_requests_load_their_pages_together),
         TEST(evictions_do_not_multiply_the_wait_by_the_queue_length),
+        TEST(a_small_node_loads_its_pages_and_counts_exactly),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

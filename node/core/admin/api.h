@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+// What other subsystems may call of the administrative methods.
+#ifndef NODE_CORE_ADMIN_API_H
+#define NODE_CORE_ADMIN_API_H
+
+#include "node/core/runtime/machine.h"
+
+// Starts to load the pages that a `sizes` request will wait for, and returns a ticket as
+// store_fetch_key does. Needs a topology.
+uint64_t census_fetch(struct node *node, const struct request *request);
+
+#endif
