@@ -85,6 +85,10 @@ struct quorate_event {
     uint32_t first, last;       /* reset, sweep: a range of hashes, both included */
     const char *reason;         /* reset: "snapshot", "trimmed", "lost" or "unreachable" */
     uint64_t time_ms;           /* mark: the cluster's time, in milliseconds since 1970 */
+    /* put, in a last-write-wins or typed bucket: what concurrent writes leave when the value
+       expires. Each is the key's value from the expiry of the one before it. Usually none. */
+    const struct quorate_value *later;
+    size_t later_count;
 };
 
 /* The `changes` field of a result. */

@@ -223,7 +223,9 @@ static void fill_changes(struct result_box *box, const struct reply *reply)
             .first = from->first,
             .last = from->last,
             .reason = from->kind == FEED_RESET ? feed_reason_names[from->reason] : NULL,
-            .time_ms = from->time_ms};
+            .time_ms = from->time_ms,
+            .later = from->later_count ? public_values(box, from->later, from->later_count) : NULL,
+            .later_count = from->later_count};
     }
     *changes = (struct quorate_changes){.events = events,
                                         .event_count = reply->feed.count,

@@ -107,8 +107,11 @@ export interface KeyEvent {
 }
 
 export type FeedEvent =
-    /** The key now has these values. */
-    | KeyEvent & { kind: 'put'; entry: Entry }
+    /**
+     * The key now has these values. In a last-write-wins or typed bucket, `later` has what
+     * concurrent writes leave when the value expires, each from the expiry of the one before it.
+     */
+    | KeyEvent & { kind: 'put'; entry: Entry; later?: Version[] }
     /** The key now has no value. */
     | KeyEvent & { kind: 'delete' }
     /** The keys whose hash is from `first` to `last` are about to be sent again. */

@@ -21,7 +21,7 @@ function textOrBytes(bytes) {
 function eventOf({ event: kind, ...event }, entryOf) {
     if (kind !== 'put' && kind !== 'delete')
         return { kind, ...event };
-    const { key, hash, type, field, values, context } = event;
+    const { key, hash, type, field, values, later, context } = event;
     const shown = { kind, key: textOrBytes(key), hash };
     if (type)
         shown.type = type;
@@ -29,6 +29,8 @@ function eventOf({ event: kind, ...event }, entryOf) {
         shown.field = textOrBytes(field);
     if (kind === 'put')
         shown.entry = entryOf({ found: true, values, context, replies: 1, r: 1, unanimous: true });
+    if (later)
+        shown.later = later;
     return shown;
 }
 

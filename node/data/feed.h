@@ -53,6 +53,9 @@ struct feed_event {
     // put
     struct version *versions; // without expired ones; never empty
     uint32_t version_count;
+    // Where readers see one value: those that follow it, each from the expiry of the one before
+    struct version *later;
+    uint32_t later_count;
     struct slice token;
     // reset, sweep: a range of hashes, both included
     uint32_t first, last;

@@ -31,13 +31,19 @@ static void version_json(const struct version *version, struct buffer *out)
     json_close(out, '}');
 }
 
-void versions_json(const struct version *versions, uint32_t count, struct slice token,
-                   struct buffer *out)
+static void list_json(const char *name, const struct version *versions, uint32_t count,
+                      struct buffer *out)
 {
-    json_open(out, "values", '[');
+    json_open(out, name, '[');
     for (uint32_t i = 0; i < count; i++)
         version_json(&versions[i], out);
     json_close(out, ']');
+}
+
+void versions_json(const struct version *versions, uint32_t count, struct slice token,
+                   struct buffer *out)
+{
+    list_json("values", versions, count, out);
     base64_json("context", token, out);
 }
 
@@ -51,6 +57,8 @@ static void key_json(const struct feed_event *event, struct buffer *out)
         json_bytes(out, (struct json_bytes){"field", "field_encoding", false}, event->field);
     if (event->kind == FEED_PUT)
         versions_json(event->versions, event->version_count, event->token, out);
+    if (event->later_count)
+        list_json("later", event->later, event->later_count, out);
     json_number(out, "hash", event->hash);
 }
 

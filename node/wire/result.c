@@ -127,6 +127,7 @@ static const struct field event_fields[] = {
     FIELD(U32, feed_event, last),
     FIELD_WORDS("reason", STATE, feed_event, reason, feed_reason_names),
     FIELD(U64, feed_event, time_ms),
+    FIELD_ITEMS("later", LIST, feed_event, later, later_count, &versions, OBJECT_VERSIONS_MAX),
 };
 static const struct shape events = SHAPE(event_fields, feed_event);
 
@@ -141,13 +142,15 @@ static const struct field changes_fields[] = {
 static uint32_t event_rows(const struct feed_event *event)
 {
     enum { KEY = 0x27, TYPE = 0x18, VALUES = 0xc0, RANGE = 0x301, REASON = 0x400, MARK = 0x801 };
+    enum { LATER = 0x1000 };
     static const uint32_t rows[] = {[FEED_PUT] = KEY | VALUES,
                                     [FEED_DELETE] = KEY,
                                     [FEED_RESET] = RANGE | REASON,
                                     [FEED_SWEEP] = RANGE,
                                     [FEED_MARK] = MARK};
 
-    return rows[event->kind] | (event->type == FEED_PLAIN ? 0 : TYPE);
+    return rows[event->kind] | (event->type == FEED_PLAIN ? 0 : TYPE) |
+           (event->later_count ? LATER : 0);
 }
 
 static void changes_write(const struct reply *reply, struct buffer *out)

@@ -86,8 +86,8 @@ static void replace(struct mirror *mirror, struct mirror_key *entry, const struc
 
         if (old->expires_ms || mirror_version(object, old->dot))
             continue;
-        mirror->calls.removed(mirror->calls.data, entry, old->dot, entry->awaits_put);
-        if (!entry->awaits_put)
+        if (mirror->calls.removed(mirror->calls.data, entry, old->dot, entry->awaits_put) &&
+            !entry->awaits_put)
             (void)clock_add(&entry->removed, old->dot);
     }
     for (uint32_t i = 0; i < object->count; i++) {
@@ -138,6 +138,12 @@ const struct mirror_key *mirror_apply(struct mirror *mirror, const struct feed_e
         range_apply(mirror, event);
     if (event->kind != FEED_PUT && event->kind != FEED_DELETE)
         return NULL;
+    if (event->later_count) {
+        object.count += event->later_count;
+        object.versions = arena_alloc(&mirror->arena, object.count * sizeof *object.versions);
+        object.versions[0] = event->versions[0];
+        memcpy(object.versions + 1, event->later, event->later_count * sizeof *event->later);
+    }
     entry = key_of(mirror, event);
     replace(mirror, entry, &object);
     return entry;

@@ -10,14 +10,15 @@
 struct mirror_key {
     struct key key; // as it is stored; `shard` is not set
     uint32_t hash;
-    struct object object; // its versions
+    struct object object; // its versions, then the later ones
     struct clock removed; // versions without expiry that it has lost since its last reset
     bool awaits_put;      // a reset covers it, and the sweep removes it unless a put comes first
 };
 
 struct mirror_calls {
-    // A version without expiry leaves the mirror, by a put or delete or in a resync.
-    void (*removed)(void *data, const struct mirror_key *key, struct dot dot, bool in_resync);
+    // A version without expiry leaves the mirror, by a put or delete or in a resync. Returns
+    // false if the store may still have it, hidden by another.
+    bool (*removed)(void *data, const struct mirror_key *key, struct dot dot, bool in_resync);
     // The events contradict each other.
     void (*wrong)(void *data, const struct key *key, const char *why);
     void *data;

@@ -121,23 +121,27 @@ static bool node_stores(const struct watched_setup *setup, uint32_t node, struct
 }
 
 // A resync may begin at a replica that lacks the version, and deliver it later.
-static void on_removed(void *data, const struct mirror_key *entry, struct dot dot, bool in_resync)
+static bool on_removed(void *data, const struct mirror_key *entry, struct dot dot, bool in_resync)
 {
     const struct consumer *consumer = data;
     const struct watched_setup *setup = &consumer->watched->setup;
     const struct clock *replaced = table_find(&consumer->watched->replaced, entry->key.high);
+    bool is_replaced = replaced && clock_contains(replaced, dot);
 
-    if (shows_types(consumer) || (replaced && clock_contains(replaced, dot)) ||
+    if (shows_types(consumer))
+        return is_replaced;
+    if (is_replaced ||
         (in_resync && !clock_contains(&place_of(&consumer->progress, &entry->key)->done, dot)))
-        return;
+        return true;
     for (uint32_t node = 0; node < sim_nodes(setup->sim); node++) {
         if (!node_stores(setup, node, entry->key, dot))
             continue;
         report(consumer, &entry->key,
                "loses (%" PRIx64 ",%" PRIu64 "), which no write replaced and n%" PRIu32 " stores",
                dot.actor, dot.counter, node + 1);
-        return;
+        break;
     }
+    return true;
 }
 
 static void on_wrong(void *data, const struct key *key, const char *why)
@@ -297,28 +301,59 @@ static const struct version *version_extra(const struct comparison *comparison,
     return NULL;
 }
 
-static void key_compare(struct comparison *comparison, const struct key *key,
-                        const struct object *stored, const struct object *mirrored)
+// Returns whether they differ.
+static bool versions_compare(struct comparison *comparison, const struct key *key,
+                             const struct object *stored, const struct object *mirrored)
 {
-    const struct version *missing, *extra;
-    struct version text;
-    struct object view = {.versions = &text};
+    const struct version *missing = version_extra(comparison, stored, mirrored);
+    const struct version *extra = missing ? missing : version_extra(comparison, mirrored, stored);
 
-    for (uint32_t i = 0; shows_types(comparison->consumer) && i < stored->count; i++) {
-        if (may_have_expired(comparison, &stored->versions[i]))
-            return;
-    }
-    if (shows_types(comparison->consumer)) {
-        view.count = typed_text_of(stored->versions, stored->count, &comparison->arena, &text);
-        stored = &view;
-    }
-    missing = version_extra(comparison, stored, mirrored);
-    extra = missing ? missing : version_extra(comparison, mirrored, stored);
     if (extra)
         report(comparison->consumer, key,
                "%s (%" PRIx64 ",%" PRIu64 "), although the cursor has caught up with n%" PRIu32,
                missing ? "lacks" : "keeps", extra->dot.actor, extra->dot.counter,
                comparison->node + 1);
+    return extra;
+}
+
+// Compares what a reader and the consumer will see at a time, if nothing more is written.
+static bool views_compare(struct comparison *comparison, const struct key *key,
+                          const struct object *stored, const struct object *mirrored,
+                          uint64_t at_ms)
+{
+    struct version text = {0};
+    struct object left, seen, view = {.versions = &text};
+
+    if (at_ms < comparison->expired_ms)
+        return false;
+    object_copy(&comparison->arena, stored, &left);
+    object_copy(&comparison->arena, mirrored, &seen);
+    object_expire(&left, at_ms);
+    object_expire(&seen, at_ms);
+    view.count = typed_text_of(left.versions, left.count, &comparison->arena, &text);
+    text.expires_ms = 0;
+    seen.count = seen.count > 0;
+    if (seen.count)
+        seen.versions[0].expires_ms = 0;
+    return versions_compare(comparison, key, &view, &seen);
+}
+
+static void key_compare(struct comparison *comparison, const struct key *key,
+                        const struct object *stored, const struct object *mirrored)
+{
+    bool differs;
+
+    if (!shows_types(comparison->consumer)) {
+        (void)versions_compare(comparison, key, stored, mirrored);
+        return;
+    }
+    differs = views_compare(comparison, key, stored, mirrored, comparison->expired_ms);
+    for (uint32_t i = 0; !differs && i < stored->count; i++) {
+        uint64_t expires_ms = stored->versions[i].expires_ms;
+
+        differs = expires_ms && (views_compare(comparison, key, stored, mirrored, expires_ms - 1) ||
+                                 views_compare(comparison, key, stored, mirrored, expires_ms));
+    }
 }
 
 // A feed from now owes no event for what was written before it began.

@@ -150,6 +150,19 @@ static struct slice slice_from(struct quorate_bytes bytes)
     return slice_of(bytes.data, bytes.size);
 }
 
+static struct version *versions_from(const struct quorate_value *values, size_t count,
+                                     struct arena *arena)
+{
+    struct version *versions = arena_alloc(arena, (count + 1) * sizeof *versions);
+
+    for (size_t i = 0; i < count; i++)
+        versions[i] = (struct version){.dot = {values[i].dot.actor, values[i].dot.counter},
+                                       .stamp = values[i].stamp,
+                                       .expires_ms = values[i].expires_ms,
+                                       .value = slice_from(values[i].value)};
+    return versions;
+}
+
 static struct feed_event event_of(const struct quorate_event *from, struct arena *arena)
 {
     const struct quorate_item *item = &from->item;
@@ -160,20 +173,14 @@ static struct feed_event event_of(const struct quorate_event *from, struct arena
                                .field = slice_from(from->field),
                                .hash = from->hash,
                                .version_count = (uint32_t)item->value_count,
+                               .later_count = (uint32_t)from->later_count,
                                .token = slice_from(item->context),
                                .first = from->first,
                                .last = from->last,
                                .time_ms = from->time_ms};
 
-    event.versions = arena_alloc(arena, (item->value_count + 1) * sizeof *event.versions);
-    for (size_t i = 0; i < item->value_count; i++) {
-        const struct quorate_value *value = &item->values[i];
-
-        event.versions[i] = (struct version){.dot = {value->dot.actor, value->dot.counter},
-                                             .stamp = value->stamp,
-                                             .expires_ms = value->expires_ms,
-                                             .value = slice_from(value->value)};
-    }
+    event.versions = versions_from(item->values, item->value_count, arena);
+    event.later = versions_from(from->later, from->later_count, arena);
     for (int i = 0; from->reason && feed_reason_names[i]; i++) {
         if (strcmp(from->reason, feed_reason_names[i]) == 0)
             event.reason = (enum feed_reason)i;

@@ -27,6 +27,8 @@ class Event(NamedTuple):
     cursor  `cursor` continues the feed after the events so far
 
     In a typed bucket, `type` is "string", "hash" or "set", and `field` names the field or member.
+    There and in a last-write-wins bucket, `later` has the versions that concurrent writes leave
+    when the value expires. Each is the key's value from the expiry of the one before it.
     """
 
     kind: str
@@ -39,6 +41,7 @@ class Event(NamedTuple):
     reason: str | None = None
     time_ms: int = 0
     cursor: bytes = b""
+    later: tuple[dict[str, Any], ...] = ()
 
 
 def event_of(event: dict[str, Any], merge: Merge | None) -> Event:
@@ -50,7 +53,8 @@ def event_of(event: dict[str, Any], merge: Merge | None) -> Event:
                      reason=event.get("reason"))
     one_replica = {"replies": 1, "r": 1, "unanimous": True}
     return Event(kind, event["key"], Entry(event | one_replica, merge) if kind == "put" else None,
-                 event["hash"], event.get("type"), event.get("field", b""))
+                 event["hash"], event.get("type"), event.get("field", b""),
+                 later=tuple(event.get("later", ())))
 
 
 def feed_options(prefix: Bytes, cursor: bytes | None, snapshot: bool, resync: bool,

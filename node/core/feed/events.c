@@ -3,7 +3,6 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/read_repair.h"
-#include "node/core/types/api.h"
 #include "node/data/feed_ask.h"
 #include "node/data/item_mark.h"
 #include "node/data/typed_text.h"
@@ -28,12 +27,11 @@ int events_append(struct node *node, struct events *events, struct slice bytes, 
     return 0;
 }
 
-// A Redis key, with the field or member that the record stands for, and its one value.
-static void redis_show(struct node *node, struct feed_event *event, struct object *object)
+// A Redis key, with the field or member that the record stands for.
+static void redis_name(struct feed_event *event)
 {
     enum group_kind kind = group_kind_of(event->key);
     struct slice group, rest;
-    struct version shown;
 
     if (group_decode(event->key, &group, &rest))
         return;
@@ -41,30 +39,75 @@ static void redis_show(struct node *node, struct feed_event *event, struct objec
     event->key = group;
     if (rest.size)
         event->field = slice_of(rest.data + 1, rest.size - 1);
-    object->count = typed_text_of(object->versions, object->count, &node->arena, &shown);
-    if (object->count)
-        object->versions[0] = shown;
 }
 
 // While a transaction has marked an item, the old image is shown. The write that removes the mark
-// has its own event.
-static void item_show(struct node *node, struct slice bucket, struct object *object)
+// has its own event. Returns false if there was no item.
+static bool item_show(struct node *node, struct slice bucket, struct version *version)
 {
-    struct version *version = object->versions;
     struct item_mark mark;
     struct slice text;
 
-    if (!object->count || !typed_is_text(version->value))
-        return;
+    if (!typed_is_text(version->value))
+        return true;
     text = slice_of(version->value.data + 1, version->value.size - 1);
     if (!item_is_marked(bucket, text) || item_mark_read(text, &mark))
-        return;
+        return true;
     node->scratch.size = 0;
     typed_write_text(mark.old.value, &node->scratch);
     version->value = arena_copy(&node->arena, buffer_slice(&node->scratch));
     version->expires_ms = mark.old.expires_ms;
-    object->count = mark.old.value.size > 0;
-    *object = object_unexpired(node, object);
+    return mark.old.value.size > 0;
+}
+
+// The one value that a reader sees at a time, if any. Expired versions are removed from `object`.
+static bool value_at(struct node *node, const struct feed_event *event, struct object *object,
+                     uint64_t at_ms, struct version *out)
+{
+    object_expire(object, at_ms);
+    if (!object->count)
+        return false;
+    if (event->type != FEED_PLAIN)
+        return typed_text_of(object->versions, object->count, &node->arena, out);
+    *out = object->versions[object_latest(object)];
+    return item_show(node, event->bucket, out) && (!out->expires_ms || out->expires_ms > at_ms);
+}
+
+// When the shown value or any version expires next; 0: never.
+static uint64_t next_expiry(const struct object *object, const struct version *shown)
+{
+    uint64_t next_ms = shown->expires_ms;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        uint64_t expires_ms = object->versions[i].expires_ms;
+
+        if (expires_ms && (!next_ms || expires_ms < next_ms))
+            next_ms = expires_ms;
+    }
+    return next_ms;
+}
+
+// Each version expires by itself, so a hidden one can outlive the winner, and a counter can lose a
+// part of its total. Expiry has no event, so this one has all values that a reader is going to see.
+static void values_show(struct node *node, struct feed_event *event, struct object *object)
+{
+    struct version *values = arena_alloc(&node->arena, (object->count + 1) * sizeof *values);
+    uint64_t at_ms = node->expiry_ms;
+    uint32_t count = 0;
+    struct version value;
+
+    while (value_at(node, event, object, at_ms, &value)) {
+        if (!count || dot_compare(value.dot, values[count - 1].dot) != 0 ||
+            !slice_equal(value.value, values[count - 1].value))
+            values[count++] = value;
+        values[count - 1].expires_ms = at_ms = next_expiry(object, &value);
+        if (!at_ms)
+            break;
+    }
+    event->versions = values;
+    event->version_count = count > 0;
+    event->later = values + 1;
+    event->later_count = count - event->version_count;
 }
 
 static void key_show(struct node *node, struct feed_record *record, bool raw,
@@ -73,16 +116,14 @@ static void key_show(struct node *node, struct feed_record *record, bool raw,
     struct feed_event *event = &record->event;
     struct object object = object_unexpired(node, &record->object);
 
-    if (!raw && bucket_is_redis(event->bucket)) {
-        redis_show(node, event, &object);
-    } else if (!raw) {
-        object = object_shown(node, &object, bucket_is_typed(event->bucket) ? CONFLICT_LWW : rule);
-        item_show(node, event->bucket, &object);
-    }
-    event->kind = object.count ? FEED_PUT : FEED_DELETE;
     event->versions = object.versions;
     event->version_count = object.count;
-    if (object.count && event->type == FEED_PLAIN)
+    if (!raw && bucket_is_redis(event->bucket))
+        redis_name(event);
+    if (!raw && (bucket_is_typed(event->bucket) || rule == CONFLICT_LWW))
+        values_show(node, event, &object);
+    event->kind = event->version_count ? FEED_PUT : FEED_DELETE;
+    if (event->version_count && event->type == FEED_PLAIN)
         event->token = context_token(node, event->bucket, event->key, &record->object.rest);
 }
 

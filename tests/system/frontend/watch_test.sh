@@ -80,6 +80,12 @@ check_events() {
     says 0 watch -b shop eu/ --cursor cursor --once --marks 1s
     has '{"event":"mark","time_ms":'
     lacks '"key"'
+    says 0 put -b outlived k loser
+    says 0 put -b outlived k winner --ttl 1h --w all
+    says 0 bucket set outlived --conflict lww
+    SOON_HAS='"later":' soon 0 watch -b outlived --from snapshot --once
+    has '"values":[{"value":"winner",'
+    has '"later":[{"value":"loser",'
     says 0 hash put cart tea 2
     says 0 watch -b "\$redis.0" --from snapshot --once
     has '"reason":"snapshot"}'

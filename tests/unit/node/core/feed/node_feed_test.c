@@ -187,6 +187,40 @@ static void siblings_follow_the_bucket_rule(void **state)
     consumer_free(consumer);
 }
 
+static void losers_that_outlive_the_winner_are_later_values(void **state)
+{
+    static const char *const values[] = {"forever", "brief", "hour", "minute"};
+    static const uint64_t ttls_ms[] = {0, 30000, 3600000, 60000};
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+    const struct feed_event *event;
+    struct request set;
+
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        struct request put = query_put("1", values[i]);
+
+        put.ttl_ms = ttls_ms[i];
+        assert_int_equal(query(consumer->world, 0, &put).err, 0);
+    }
+    request_init(&set, METHOD_BUCKET_SET);
+    set.bucket = slice_of_text("b");
+    set.set = BUCKET_SET_CONFLICT;
+    set.properties.conflict = CONFLICT_LWW;
+    assert_int_equal(query(consumer->world, 0, &set).err, 0);
+    consumer->request.feed.start = FEED_FROM_SNAPSHOT;
+    event = consumer_get(consumer, 0)->events;
+    while (event->kind != FEED_PUT)
+        event += 1;
+    assert_true(event->version_count == 1 && slice_is(event->versions->value, "minute"));
+    assert_int_equal(event->later_count, 2);
+    assert_true(slice_is(event->later[0].value, "hour"));
+    assert_true(event->later[0].expires_ms > event->versions->expires_ms);
+    assert_true(slice_is(event->later[1].value, "forever") && !event->later[1].expires_ms);
+    world_run(consumer->world, 61 * SECOND_US);
+    query_expect(consumer->world, 0, "1", "hour");
+    consumer_free(consumer);
+}
+
 static void a_redis_bucket_shows_keys_fields_and_totals(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
@@ -248,6 +282,7 @@ int main(void)
         cmocka_unit_test(a_waiting_request_ends_when_permissions_change),
         cmocka_unit_test(a_mark_waits_for_writes_that_a_quorum_has),
         cmocka_unit_test(siblings_follow_the_bucket_rule),
+        cmocka_unit_test(losers_that_outlive_the_winner_are_later_values),
         cmocka_unit_test(a_redis_bucket_shows_keys_fields_and_totals),
         cmocka_unit_test(a_marked_item_shows_its_old_image),
     };
