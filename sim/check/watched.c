@@ -23,6 +23,11 @@ struct ack {
     uint64_t wall_ms;
 };
 
+struct drop {
+    const struct mirror_key *entry;
+    struct dot dot;
+};
+
 // `key` may be NULL.
 __attribute__((format(printf, 3, 4))) static void
 report(const struct consumer *consumer, const struct key *key, const char *format, ...)
@@ -120,28 +125,49 @@ static bool node_stores(const struct watched_setup *setup, uint32_t node, struct
     return is_stored;
 }
 
-// A resync may begin at a replica that lacks the version, and deliver it later.
+static void loss_check(const struct consumer *consumer, const struct key *key, struct dot dot)
+{
+    const struct watched_setup *setup = &consumer->watched->setup;
+
+    for (uint32_t node = 0; node < sim_nodes(setup->sim); node++) {
+        if (!node_stores(setup, node, *key, dot))
+            continue;
+        report(consumer, key,
+               "loses (%" PRIx64 ",%" PRIu64 "), which no write replaced and n%" PRIu32 " stores",
+               dot.actor, dot.counter, node + 1);
+        return;
+    }
+}
+
 static bool on_removed(void *data, const struct mirror_key *entry, struct dot dot, bool in_resync)
 {
-    const struct consumer *consumer = data;
-    const struct watched_setup *setup = &consumer->watched->setup;
+    struct consumer *consumer = data;
     const struct clock *replaced = table_find(&consumer->watched->replaced, entry->key.high);
     bool is_replaced = replaced && clock_contains(replaced, dot);
 
-    if (shows_types(consumer))
+    if (shows_types(consumer) || is_replaced)
         return is_replaced;
-    if (is_replaced ||
-        (in_resync && !clock_contains(&place_of(&consumer->progress, &entry->key)->done, dot)))
-        return true;
-    for (uint32_t node = 0; node < sim_nodes(setup->sim); node++) {
-        if (!node_stores(setup, node, entry->key, dot))
-            continue;
-        report(consumer, &entry->key,
-               "loses (%" PRIx64 ",%" PRIu64 "), which no write replaced and n%" PRIu32 " stores",
-               dot.actor, dot.counter, node + 1);
-        break;
-    }
+    if (in_resync)
+        buffer_add(&consumer->drops, &(struct drop){entry, dot}, sizeof(struct drop));
+    else
+        loss_check(consumer, &entry->key, dot);
     return true;
+}
+
+// A resync may begin at a replica that lacks a version, and deliver it later, even in the same
+// page. The cursor describes only the end of the page, so the mirror is compared with it there.
+static void drops_check(struct consumer *consumer)
+{
+    const struct drop *drops = (const void *)consumer->drops.data;
+
+    for (size_t i = 0; i < consumer->drops.size / sizeof *drops; i++) {
+        const struct mirror_key *entry = drops[i].entry;
+
+        if (!entry->awaits_put && !mirror_version(&entry->object, drops[i].dot) &&
+            clock_contains(&place_of(&consumer->progress, &entry->key)->done, drops[i].dot))
+            loss_check(consumer, &entry->key, drops[i].dot);
+    }
+    consumer->drops.size = 0;
 }
 
 static void on_wrong(void *data, const struct key *key, const char *why)
@@ -533,6 +559,7 @@ void watched_page(struct watched *watched, struct consumer *consumer, const stru
         else if (event->kind == FEED_MARK)
             mark_check(consumer, event->time_ms);
     }
+    drops_check(consumer);
     if (++consumer->pages % COMPARE_PAGES == 0)
         exact_check(consumer);
 }
@@ -554,6 +581,7 @@ void consumer_done(struct consumer *consumer)
 {
     mirror_done(&consumer->mirror);
     buffer_done(&consumer->cursor);
+    buffer_done(&consumer->drops);
     arena_done(&consumer->arena);
 }
 

@@ -46,6 +46,7 @@ struct consumer {
     struct cursor progress; // `cursor`, decoded
     struct cursor start;    // the first cursor
     struct arena arena;     // of `progress`
+    struct buffer drops;    // versions that resyncs have removed in this page
     size_t acks_marked;     // so many of watched.acks precede its last mark
     uint64_t pages;
     bool has_final_mark;
