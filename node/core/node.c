@@ -290,10 +290,11 @@ static void link_changed(struct node *node, const struct event *event)
 
 static void sweep(struct node *node)
 {
+    uint64_t expiry_ms = locks_expiry_ms(node);
     uint32_t dropped = SWEEP_ITEMS;
 
     for (int round = 0; round < SWEEP_ROUNDS && dropped >= SWEEP_ITEMS / 4; round++) {
-        dropped = store_sweep(node->store, node->expiry_ms, SWEEP_ITEMS);
+        dropped = store_sweep(node->store, expiry_ms, SWEEP_ITEMS);
         repair_spend(node, 0, dropped);
     }
 }

@@ -71,6 +71,8 @@ static void coordinate_in_turn(struct node *node, const struct origin *origin,
 void request_coordinate(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key)
 {
+    if (!node->kv->serves_redis)
+        node->kv->serves_redis = bucket_is_redis(key->bucket);
     if (lock_applies(node, request))
         coordinate_in_turn(node, origin, request, key);
     else

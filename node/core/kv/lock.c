@@ -19,9 +19,9 @@
 
 #include "node/core/kv/api.h"
 #include "node/core/kv/state.h"
-#include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/time/api.h"
@@ -30,9 +30,10 @@
 #include <stdlib.h>
 
 enum {
-    IDLE_US = 500000, // a claim expires this long after its last request was answered
-    HEARTBEAT_US =
-        50000 // a request's age before the first one; with UPKEEP_US below FORWARD_SILENT_US
+    // A claim expires this long, plus the round-trip time, after its last request was answered.
+    IDLE_US = 500000,
+    // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
+    HEARTBEAT_US = 50000
 };
 
 // One holder's place in the queue of a key.
@@ -190,14 +191,24 @@ static void time_share(struct node *node, struct claim *claim, const struct requ
     *time = claim->time;
 }
 
-// Whether another node has waited for this operation's reply to a Redis request for some time.
+uint64_t locks_expiry_ms(const struct node *node)
+{
+    uint64_t oldest_ms = node->expiry_ms;
+    const struct claim *claim;
+    size_t at = 0;
+
+    while ((claim = table_next(&node->kv->claims, &at))) {
+        if (claim->time.expiry_ms && claim->time.expiry_ms < oldest_ms)
+            oldest_ms = claim->time.expiry_ms;
+    }
+    return oldest_ms;
+}
+
+// Any unanswered request makes this node look stuck, whatever its bucket. Feeds are the exception.
 static bool needs_heartbeat(const struct node *node, const struct op *op)
 {
-    if (op->origin.kind != ORIGIN_PEER || op_age_us(node, op) < HEARTBEAT_US)
-        return false;
-    if (op->form->kind == OP_PARKED)
-        return bucket_is_redis(((const struct parked *)op)->request.bucket);
-    return op->form->kind < OP_POLLS && bucket_is_redis(((const struct poll *)op)->key.bucket);
+    return op->origin.kind == ORIGIN_PEER && op_age_us(node, op) >= HEARTBEAT_US &&
+           op->form->kind != OP_CHANGES && op->form->kind != OP_FED;
 }
 
 // A node that hears nothing while its request waits would take this owner for stuck and send the
@@ -205,18 +216,21 @@ static bool needs_heartbeat(const struct node *node, const struct op *op)
 // sends at most one to each node.
 void locks_upkeep(struct node *node)
 {
-    uint64_t *peers = arena_alloc(&node->arena, (node->ops.count + 1) * sizeof *peers);
     const struct op *op;
+    uint64_t *peers;
     size_t count = 0;
     size_t at = 0;
 
+    if (!node->kv->serves_redis)
+        return;
+    peers = arena_alloc(&node->arena, (node->ops.count + 1) * sizeof *peers);
     while ((op = table_next(&node->ops, &at))) {
         if (needs_heartbeat(node, op))
             peers[count++] = op->origin.peer;
     }
     ids_sort(peers, count, sizeof *peers);
     for (size_t i = 0; i < count; i++)
-        clocks_ask(node, peers[i], 0);
+        clocks_ask(node, peers[i], node->now_us);
 }
 
 void lock_keep(struct node *node, const struct origin *origin, const struct request *request,
@@ -227,6 +241,7 @@ void lock_keep(struct node *node, const struct origin *origin, const struct requ
 
     if (origin->kind == ORIGIN_NONE || !bucket_is_redis(request->bucket))
         return;
+    node->kv->serves_redis = true;
     if (claim && claim->op.deadline.item.key < node->now_us + IDLE_US)
         op_expire_at(node, &claim->op, node->now_us + IDLE_US);
 }
@@ -274,7 +289,8 @@ void lock_applied(struct node *node, struct origin *origin)
 
 static void claim_review(struct node *node, struct claim *claim)
 {
-    uint64_t due_us = node->now_us + IDLE_US;
+    uint64_t due_us =
+        node->now_us + IDLE_US + (claim->peer ? peer_distance_us(node, claim->peer) : 0);
 
     if (claim->is_released && claim->pending == 0)
         op_end(node, &claim->op);

@@ -25,7 +25,11 @@ void lock_applied(struct node *node, struct origin *origin);
 // Passes locks on after the replies and writes of this step. Returns false if there were none.
 bool locks_step(struct node *node);
 
-// Sends heartbeats to the nodes whose Redis requests wait here, whatever they wait for.
+// The oldest time by which a running command decides what has expired, or else the present. Such a
+// command must still find every record that expires later.
+uint64_t locks_expiry_ms(const struct node *node);
+
+// Once this node serves Redis keys, sends heartbeats to the nodes whose requests wait here.
 void locks_upkeep(struct node *node);
 
 void locks_done(struct node *node);

@@ -106,15 +106,34 @@ void forward_refuse(struct node *node, const struct origin *origin, const struct
     reply_error(node, origin, request->method, err, text);
 }
 
+// The ranks among which the first owner is chosen. Only owners know whose replica is incomplete.
+// Any other node learns that from a refusal, and must then reach the same Redis lock as they do.
+static uint32_t first_ranks(const struct node *node, const struct forward *forward)
+{
+    const struct poll *poll = &forward->poll;
+    uint32_t ranks = locality_of(node, &forward->request, poll->key.shard).first;
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count;
+
+    if (!forward->was_sent || !bucket_is_redis(forward->request.bucket))
+        return ranks;
+    count = owners_list(node, poll->key.shard, owners);
+    for (uint32_t rank = 0; rank < count; rank++) {
+        int at = poll_rank(poll, owners[rank]);
+
+        if (at >= 0 && poll->answers[at].state == ANSWER_FAILED)
+            ranks &= ~(1u << rank);
+    }
+    return ranks;
+}
+
 // In typed buckets, unless it has refused already.
 static struct answer *forward_first(const struct node *node, struct forward *forward)
 {
     struct poll *poll = &forward->poll;
     bool typed = bucket_is_typed(forward->request.bucket) && !request_is_led(&forward->request);
-    uint32_t shard = poll->key.shard;
     int rank = typed
-                   ? poll_rank(poll, first_owner(node, shard,
-                                                 locality_of(node, &forward->request, shard).first))
+                   ? poll_rank(poll, first_owner(node, poll->key.shard, first_ranks(node, forward)))
                    : -1;
 
     if (rank < 0 || poll->answers[rank].state != ANSWER_UNASKED ||
@@ -193,6 +212,7 @@ bool forward_next(struct node *node, struct forward *forward)
         return false;
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
+    forward->was_sent = true;
     peer_forwarded(node, answer->node);
     request = arena_alloc(&node->arena, sizeof *request);
     *request = forward->request; // its slices stay where the operation keeps them

@@ -13,6 +13,7 @@ struct forward {
     struct request request;
     int refusal;           // why this owner does not coordinate itself; 0: it is none
     bool bucket_lacks_ttl; // for certain; looked up only for a value that must never expire
+    bool was_sent;         // to at least one owner
 };
 
 // A write that this owner must refuse for a reason of its own goes to another owner, who may have

@@ -17,6 +17,7 @@ struct kv_state {
     struct table behind;    // key -> struct line: the writes that wait for its read (behind.c)
     struct table locks;     // group -> struct key_lock (lock.c)
     struct table claims;    // command and group -> struct claim
+    bool serves_redis;      // it has coordinated a request for a Redis key
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;

@@ -3,6 +3,7 @@
 #include "node/store/write/sweep.h"
 
 #include "base/err.h"
+#include "node/data/group.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
@@ -10,7 +11,7 @@
 #include "node/store/write/registry.h"
 #include "node/store/write/write_state.h"
 
-enum { RECHECK_MS = 60000 };
+enum { RECHECK_MS = 60000, REDIS_DELAY_MS = 2000 };
 
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
@@ -38,6 +39,15 @@ static bool item_is_due(const struct store_item *item, uint64_t wall_ms)
             return true;
     }
     return false;
+}
+
+// The records of a Redis key must expire together. If the first owner's time lags behind ours, it
+// would take a record that we have dropped for deleted, and still find the others.
+static uint64_t sweep_time(const struct store_item *item, uint64_t wall_ms)
+{
+    if (!bucket_is_redis(item->bucket))
+        return wall_ms;
+    return wall_ms > REDIS_DELAY_MS ? wall_ms - REDIS_DELAY_MS : 0;
 }
 
 static uint32_t sweep_item(struct store *store, const struct store_item *item, uint64_t wall_ms)
@@ -108,7 +118,7 @@ static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
         arena_reset(&store->arena);
         if (!walk.damaged && walk.found.body.size &&
             object_read(store, walk.tree_key, &walk.found, &store->arena, &item) == 0) {
-            uint32_t gone = sweep_item(store, &item, wall_ms);
+            uint32_t gone = sweep_item(store, &item, sweep_time(&item, wall_ms));
 
             *dropped += gone;
             if (!gone)

@@ -179,6 +179,54 @@ static void test_expired_value_is_not_revived(void **state)
     assert_string_equal(typed_shown(world, 0, "k", ""), "");
 }
 
+// The set expires between two writes of one command, whose lease outlasts the delay of the sweep.
+static void test_sweep_waits_for_a_command(void **state)
+{
+    struct world *world = *state;
+    struct request a = typed_put("s", "sa", ""), b = typed_put("s", "sb", "");
+    struct request lease = locked(typed_request(METHOD_GET, "s", ""), 7, false);
+
+    a.ttl_ms = 100;
+    ask_ok(world, 0, a);
+    ask_ok(world, 0, b);
+    lease.lock.is_bare = true;
+    lease.timeout_ms = 60000;
+    ask_ok(world, 1, lease);
+    assert_true(ask_ok(world, 1, locked(typed_put("s", "sa", ""), 7, false))->replaced);
+    world_run(world, 5000000);
+    assert_true(ask_ok(world, 1, locked(b, 7, true))->replaced);
+    assert_int_equal(ask_ok(world, 0, typed_request(METHOD_GET, "s", "sb"))->version_count, 0);
+}
+
+static uint64_t versions_stored(struct world *world, uint32_t node, const char *rest)
+{
+    const struct turn *turn = &world_node(world, node)->turn;
+    struct request request = typed_request(METHOD_GET, "s", rest);
+    struct arena arena = {0};
+    struct store_view view;
+    struct key key;
+
+    assert_int_equal(
+        key_make(node_topology(turn->node)->seed, 1, request.bucket, request.key, &key), 0);
+    assert_int_equal(store_read(turn->store, &key, &arena, &view), 0);
+    arena_done(&arena);
+    return view.object.count;
+}
+
+// The first owner's time may lag. To it, a member that another replica has dropped looks deleted.
+static void test_replicas_keep_expired_members_for_a_while(void **state)
+{
+    struct world *world = *state;
+    struct request put = typed_put("s", "sa", "");
+
+    put.ttl_ms = 100;
+    ask_ok(world, 0, put);
+    world_run(world, 1000000);
+    assert_int_equal(versions_stored(world, owner(world, 1), "sa"), 1);
+    world_run(world, 2000000);
+    assert_int_equal(versions_stored(world, owner(world, 1), "sa"), 0);
+}
+
 static void test_expire_loses_no_increment(void **state)
 {
     enum { ROUNDS = 300 };
@@ -277,28 +325,36 @@ static void forwards_count(void *data, uint32_t from, uint32_t to, const struct 
     ((uint32_t *)data)[to] += message->kind == MESSAGE_FORWARD;
 }
 
-// The forwarding node owns no replica, so only heartbeats tell it that the first owner is running.
-static void test_owner_that_waits_for_replicas_is_not_passed_over(void **state)
+// Adds a node that owns no replica, and counts the requests that are forwarded to each node.
+static struct world *world_with_outsider(uint32_t forwards[NODES + 1], uint32_t *outsider)
 {
-    enum { WRITES = 8 };
-    uint32_t forwards[NODES + 1] = {0};
     const struct world_settings settings = {.nodes = NODES + 1,
                                             .seed = 1,
                                             .delay_us_max = 500,
                                             .watch = forwards_count,
                                             .watch_data = forwards};
     struct world *world = world_new(&settings);
-    struct request put = typed_put("k", "", "v");
-    uint32_t outsider = 0;
 
-    (void)state;
     assert_int_equal(world_init(world, 1, NODES), 0);
     world_run(world, 3000000);
-    while (outsider == owner(world, 0) || outsider == owner(world, 1) ||
-           outsider == owner(world, 2))
-        outsider += 1;
-    ask_ok(world, outsider, put);
-    memset(forwards, 0, sizeof forwards);
+    *outsider = 0;
+    while (*outsider == owner(world, 0) || *outsider == owner(world, 1) ||
+           *outsider == owner(world, 2))
+        *outsider += 1;
+    ask_ok(world, *outsider, typed_put("k", "", "v"));
+    memset(forwards, 0, (NODES + 1) * sizeof *forwards);
+    return world;
+}
+
+// The forwarding node owns no replica, so only heartbeats tell it that the first owner is running.
+static void test_owner_that_waits_for_replicas_is_not_passed_over(void **state)
+{
+    enum { WRITES = 8 };
+    uint32_t forwards[NODES + 1] = {0}, outsider;
+    struct world *world = world_with_outsider(forwards, &outsider);
+    struct request put = typed_put("k", "", "v");
+
+    (void)state;
     world_set_mute(world, MESSAGE_APPLIED, true);
     put.timeout_ms = 20000;
     for (int i = 0; i < WRITES; i++) {
@@ -308,6 +364,54 @@ static void test_owner_that_waits_for_replicas_is_not_passed_over(void **state)
         assert_false(world_reply(world, ticket).came);
     }
     assert_int_equal(forwards[owner(world, 0)], WRITES);
+    world_free(world);
+}
+
+static void test_slow_request_of_another_bucket_does_not_divert_commands(void **state)
+{
+    enum { ROUNDS = 4 };
+    uint32_t forwards[NODES + 1] = {0}, outsider;
+    struct world *world = world_with_outsider(forwards, &outsider);
+    struct request put = typed_put("k", "", "v"), other = put;
+
+    (void)state;
+    other.bucket = slice_of_text("other");
+    other.timeout_ms = 20000;
+    other.strict = true; // as a fallback node, the outsider would hear from the owner
+    for (int i = 0; i < ROUNDS; i++) {
+        world_set_mute(world, MESSAGE_APPLIED, true);
+        world_run(world, 1000);
+        world_request(world, outsider, &other);
+        world_run(world, 550000);
+        world_set_mute(world, MESSAGE_APPLIED, false);
+        ask_ok(world, outsider, put);
+    }
+    assert_int_equal(forwards[owner(world, 0)], 2 * ROUNDS);
+    world_free(world);
+}
+
+// The owners know that the first replica is incomplete and use the second. The outsider learns it
+// from a refusal, and has heard from the third owner more recently.
+static void test_outsider_turns_to_the_second_owner(void **state)
+{
+    uint32_t forwards[NODES + 1] = {0}, outsider;
+    struct world *world = world_with_outsider(forwards, &outsider);
+    uint32_t first = owner(world, 0), second = owner(world, 1), third = owner(world, 2);
+    struct request status;
+
+    (void)state;
+    world_set_mute(world, MESSAGE_FILLED, true);
+    world_crash(world, first);
+    world_empty_disk(world, first);
+    world_restart(world, first);
+    world_run(world, 5000000);
+    request_init(&status, METHOD_PING);
+    status.about = world_node(world, third)->member.id;
+    ask_ok(world, outsider, status);
+    memset(forwards, 0, sizeof forwards);
+    ask_ok(world, outsider, typed_put("k", "", "w"));
+    assert_int_equal(forwards[first], 1);
+    assert_int_equal(forwards[second], 1);
     world_free(world);
 }
 
@@ -321,12 +425,16 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_lock_passes_on_before_acknowledgement, begin, end),
         cmocka_unit_test_setup_teardown(test_one_deadline_for_a_command, begin, end),
         cmocka_unit_test_setup_teardown(test_expired_value_is_not_revived, begin, end),
+        cmocka_unit_test_setup_teardown(test_sweep_waits_for_a_command, begin, end),
+        cmocka_unit_test_setup_teardown(test_replicas_keep_expired_members_for_a_while, begin, end),
         cmocka_unit_test_setup_teardown(test_expire_loses_no_increment, begin, end),
         cmocka_unit_test_setup_teardown(test_delete_that_cannot_read_fails, begin, end),
         cmocka_unit_test_setup_teardown(test_member_inherits_expiry_past_expired_ones, begin, end),
         cmocka_unit_test_setup_teardown(test_sums_that_overflow_together, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_holder_sees_a_delete_of_a_minority, begin, end),
         cmocka_unit_test(test_owner_that_waits_for_replicas_is_not_passed_over),
+        cmocka_unit_test(test_slow_request_of_another_bucket_does_not_divert_commands),
+        cmocka_unit_test(test_outsider_turns_to_the_second_owner),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,7 +136,7 @@ static void test_expiry(void **state)
     assert_int_equal(before.members, 100);
     assert_int_equal(count_all(&kit, 1, LATER_MS - 1).members, 100);
     assert_int_equal(count_all(&kit, 1, LATER_MS).members, 80);
-    store_sweep(kit.store, LATER_MS, 1000);
+    assert_int_equal(store_sweep(kit.store, LATER_MS + 2000, 1000), 20); // Redis keys wait 2 s
     assert_int_equal(count_all(&kit, 1, LATER_MS).members, 80);
     assert_int_equal(count_all(&kit, 1, 2 * LATER_MS).members, 60);
     assert_true(count_all(&kit, 1, 2 * LATER_MS).digest != before.digest);
