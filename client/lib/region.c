@@ -79,7 +79,7 @@ bool region_holds(struct operation *operation, struct wish wish)
         pause_until(operation, operation->deadline_ms);
     else if (waits)
         refuse(operation, ERR_CONNECT,
-               "no endpoint has said in time which nodes are in the client's region");
+               "timed out waiting for the list of nodes in the client's region");
     else if (region_is_missing(client, &wish))
         refuse(operation, ERR_INVALID,
                "no member of the cluster is in the client's region (QUORATE_REGION or --region)");

@@ -143,8 +143,8 @@ void region_add_loss(const struct region_report *report, uint32_t at, struct buf
         buffer_add_format(out, "requests at quorum and each, conditional writes, bucket changes "
                                "and plans (it has half of the replicas or more)");
     else
-        buffer_add_format(out,
-                          row->copies ? "its local requests and writes at each" : "no requests");
+        buffer_add_format(out, row->copies ? "its local requests and all writes at level each"
+                                           : "no requests");
     if (row->has_half_of_members)
         buffer_add_format(out, "; the topology could never change again, not even by remove --dead "
                                "(it has half of the members or more)");

@@ -140,7 +140,7 @@ static const char *login_refusal(const struct backup_users *users)
         return "this user was removed from the cluster";
     if (!person || (!access_allows(&users->saved, name, ACCESS_ADMIN, all, all) &&
                     !access_allows(&users->target, name, ACCESS_ADMIN, all, all)))
-        return "this user is not one";
+        return "this user is not an admin";
     users->cli->user = users->login;
     password_of_user(users->cli, &password);
     users->cli->user = NULL;

@@ -57,7 +57,7 @@ static const char *regional_refusal(struct node *node, const struct bucket_prope
         &node->arena, "the levels local and each need release 0.3 on every member, and %s %s",
         member->name,
         node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down and not known to run it: start it");
+                                         : "is down, so its release is unknown: start it");
 }
 
 static void properties_write(struct node *node, const struct origin *origin,

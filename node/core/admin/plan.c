@@ -151,7 +151,7 @@ static const char *regions_too_early(struct node *node, const struct topology *n
     return arena_text(
         &node->arena, "regions need release 0.3 on every member, and %s %s", member->name,
         node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down and not known to run it: start it");
+                                         : "is down, so its release is unknown: start it");
 }
 
 static void supervised_list(struct node *node, struct steps *steps)

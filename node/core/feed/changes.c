@@ -157,7 +157,7 @@ static void changes_reply(struct node *node, struct op *op)
 
     if (!all_have(cursor, CURSOR_NEW)) {
         changes_fail(node, changes, ERR_UNAVAILABLE,
-                     "changes: a feed from now needs an owner of every shard, and some did not "
+                     "changes: starting a feed needs an owner of every shard, and some did not "
                      "answer: retry");
         return;
     }

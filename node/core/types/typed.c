@@ -93,7 +93,7 @@ int ordered_refusal(struct node *node, const char **out_text)
     *out_text = arena_text(
         &node->arena, "ordered reads need release 0.3 on every member, and %s %s", member->name,
         node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down and not known to run it: start it");
+                                         : "is down, so its release is unknown: start it");
     return ERR_PRECONDITION;
 }
 
