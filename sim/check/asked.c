@@ -259,6 +259,14 @@ static bool is_first(struct users *users, uint32_t node, uint32_t key, struct do
     return true;
 }
 
+// A repair that leaves no version also has a dot of its own (node/core/quorum/minted.c). If it were
+// matched to an unanswered delete, the real delta of that delete would be matched to none. A
+// client's write is encoded before any store takes it, and a repair is not.
+static bool is_client_delete(const struct delta *delta)
+{
+    return delta->count == 0 && delta->encoded.size;
+}
+
 void users_applied(struct users *users, uint32_t node, const struct key *key,
                    const struct delta *delta)
 {
@@ -270,7 +278,7 @@ void users_applied(struct users *users, uint32_t node, const struct key *key,
         return;
     if (delta->count == 1 && clock_contains(&delta->dots, delta->versions[0].dot))
         take_put(users, delta);
-    else if (delta->count == 0)
+    else if (is_client_delete(delta))
         take_delete(users, number, delta);
 }
 
