@@ -450,7 +450,8 @@ static const struct clock *replica_clock(const struct consumer *consumer, uint32
     return state.born && !state.filling && !state.fills ? store_clock(store, shard) : NULL;
 }
 
-// Each call looks at another shard and node.
+// Each call looks at another shard and node. Once a replica has relayed an unfinished fill, others
+// can be ahead of their clocks, and only the final comparison is valid.
 static void exact_check(const struct consumer *consumer)
 {
     const struct watched_setup *setup = &consumer->watched->setup;
@@ -458,7 +459,8 @@ static void exact_check(const struct consumer *consumer)
     uint32_t shard = (uint32_t)(draw % consumer->progress.shards), nodes = sim_nodes(setup->sim);
     const struct cursor_place *place = &consumer->progress.places[shard];
 
-    if (!is_followed(place) || !clock_covers(&place->done, &place->shown))
+    if (!is_followed(place) || !clock_covers(&place->done, &place->shown) ||
+        sim_counts(setup->sim)->fills_relayed)
         return;
     for (uint32_t i = 0; i < nodes; i++) {
         uint32_t node = (uint32_t)(((draw >> 32) + i) % nodes);

@@ -296,6 +296,25 @@ static void note_kind(struct sim *sim, const struct message *message)
         probe_hit(sim, PROBE_NAMED);
 }
 
+// Such a page can carry the effects of dots that are in neither side's shard clock.
+static void note_page(struct sim *sim, uint32_t from, const struct message *message)
+{
+    const struct store *store = host_store(sim, from);
+
+    if (!store || message->err ||
+        (message->kind != MESSAGE_SYNCED && message->kind != MESSAGE_FILLED))
+        return;
+    for (uint32_t shard = 0; shard < store_shards(store); shard++) {
+        struct store_shard state;
+
+        store_shard(store, shard, &state);
+        if (state.born && state.fills) {
+            sim->counts.fills_relayed += 1;
+            return;
+        }
+    }
+}
+
 static void note_traffic(struct sim *sim, const struct message *message, size_t bytes)
 {
     bool repair = sim_is_read_repair(message);
@@ -312,6 +331,7 @@ static void wire_send(struct sim *sim, struct host *from, uint32_t to, const str
     struct happening *happening;
 
     note_kind(sim, &action->message);
+    note_page(sim, from->index, &action->message);
     if (chance(wire, sim->settings.loss) || wire->half_open) {
         sim->counts.lost += 1;
         return;

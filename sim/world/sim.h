@@ -193,7 +193,8 @@ struct sim_counts {
     uint64_t requests;
     uint64_t replies;
     uint64_t starts;
-    uint64_t stops; // processes that stopped by themselves: their disk failed
+    uint64_t stops;         // processes that stopped by themselves: their disk failed
+    uint64_t fills_relayed; // pages sent by a complete replica that had a fill clock
     uint64_t probes[PROBE_COUNT];
     struct sim_traffic traffic[SIM_TRAFFIC_KINDS];
 };
