@@ -12,7 +12,8 @@ enum {
     OFFERS_EMPTIED = 8,
     OFFERS_POSITIONS = 16,
     OFFERS_WORD = 32,
-    OFFERS_FLAGS = 63
+    OFFERS_LOST_FILL = 64,
+    OFFERS_FLAGS = 127
 };
 
 // ---- offers -------------------------------------------------------------------------------------
@@ -35,7 +36,8 @@ void offers_encode(const struct offers *offers, struct buffer *out)
     buffer_add_u8(out,
                   (uint8_t)(offers->ask * OFFERS_ASK | (offers->met.actor != 0) * OFFERS_MET |
                             (offers->epoch != 0) * OFFERS_EPOCH | offers->emptied * OFFERS_EMPTIED |
-                            positions * OFFERS_POSITIONS | (offers->word.sum != 0) * OFFERS_WORD));
+                            positions * OFFERS_POSITIONS | (offers->word.sum != 0) * OFFERS_WORD |
+                            offers->lost_fill * OFFERS_LOST_FILL));
     if (offers->met.actor)
         buffer_add_u64(out, offers->met.actor);
     if (offers->epoch)
@@ -91,6 +93,7 @@ int offers_decode(struct reader *reader, struct arena *arena, struct offers *out
     flags = reader_u8(reader);
     out->ask = flags & OFFERS_ASK;
     out->emptied = flags & OFFERS_EMPTIED;
+    out->lost_fill = flags & OFFERS_LOST_FILL;
     out->met.actor = flags & OFFERS_MET ? reader_u64(reader) : 0;
     out->epoch = flags & OFFERS_EPOCH ? reader_varint(reader) : 0;
     if (flags & OFFERS_POSITIONS) {

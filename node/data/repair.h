@@ -70,6 +70,7 @@ struct offers {
     uint64_t epoch;     // of the topology that the node follows; 0: not said, it is the first
     bool emptied;       // its disk is not the one that the topology names
     bool ask;           // send me the same about you, be there nothing to offer
+    bool lost_fill;     // a fill clock here has dots that no owner has; only from release 0.3 on
     struct era_word word;
     struct offer *items;
     uint32_t count;
@@ -77,9 +78,10 @@ struct offers {
 
 enum { OFFERS_MAX = SHARDS_MAX }; // in one message
 
-//   u64 actor, varint guests, u8 (1 ask, 2 met, 4 epoch, 8 emptied, 16 positions, 32 word), with
-//   2: u64 actor met, with 4: varint epoch, with 16: varint position, varint position met, u64
-//   actor before, varint its position, with 32: u64 sum, u64 balance; then varint count, per offer:
+//   u64 actor, varint guests, u8 (1 ask, 2 met, 4 epoch, 8 emptied, 16 positions, 32 word, 64
+//   lost fill), with 2: u64 actor met, with 4: varint epoch, with 16: varint position, varint
+//   position met, u64 actor before, varint its position, with 32: u64 sum, u64 balance; then varint
+//   count, per offer:
 //          varint shard, u8 flags, u64 digest, varint unknown, clock
 void offers_encode(const struct offers *offers, struct buffer *out);
 

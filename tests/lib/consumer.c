@@ -14,9 +14,15 @@ struct consumer *consumer_new(uint32_t nodes, uint32_t replicas, uint64_t feed_b
 {
     struct world_settings settings = {
         .nodes = nodes, .seed = 1, .delay_us_max = 500, .feed_bytes = feed_bytes};
+
+    return consumer_new_in(&settings, replicas);
+}
+
+struct consumer *consumer_new_in(const struct world_settings *settings, uint32_t replicas)
+{
     struct consumer *consumer = calloc(1, sizeof *consumer);
 
-    consumer->world = world_new(&settings);
+    consumer->world = world_new(settings);
     assert_int_equal(world_init(consumer->world, 4, replicas), 0);
     world_run(consumer->world, 3 * SECOND_US);
     request_init(&consumer->request, METHOD_CHANGES);

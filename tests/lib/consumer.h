@@ -22,6 +22,7 @@ struct consumer {
 
 // Creates its world too, with four shards.
 struct consumer *consumer_new(uint32_t nodes, uint32_t replicas, uint64_t feed_bytes);
+struct consumer *consumer_new_in(const struct world_settings *settings, uint32_t replicas);
 void consumer_free(struct consumer *consumer);
 
 // Writes the keys from `from` to before `to`. An empty value deletes.

@@ -77,6 +77,7 @@ static const struct offers *some_offers(struct saying *saying)
     offers->actor = number(saying) | 1;
     offers->guests = below(saying, SHARDS_MAX);
     offers->ask = coin(saying);
+    offers->lost_fill = offers->guests & 1;
     offers->met = (struct life){coin(saying) * number(saying), coin(saying) * number(saying)};
     offers->before = (struct life){number(saying), number(saying)};
     offers->position = number(saying);

@@ -49,6 +49,14 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     return DELIVERED;
 }
 
+// Dots of unknown keys are logged under the shard's last hash (repair/adopt.c). After a doubling,
+// those keys can be in either half.
+static bool is_anywhere(const struct store_change *change)
+{
+    return change->kind == STORE_CHANGE_NAMELESS &&
+           (change->low | (change->shards - 1)) == UINT16_MAX;
+}
+
 // Returns false if the answer is full.
 static bool shard_take(struct following *following, struct feed_shard *shard,
                        const struct store_change *change)
@@ -67,7 +75,8 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
     clock_copy(&following->missing, &change->dots);
     if (!clock_covers(&place->shown, &following->missing)) // the replica was erased since
         clock_intersect(&following->missing, &place->shown);
-    if ((change->low & (following->giving->ask.shards - 1)) == shard->shard) {
+    if ((change->low & (following->giving->ask.shards - 1)) == shard->shard ||
+        is_anywhere(change)) {
         if (change->kind == STORE_CHANGE_KEY)
             delivery = key_deliver(following, place, change);
         else if (change->kind == STORE_CHANGE_NAMELESS)

@@ -9,6 +9,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
+#include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
 
 enum {
@@ -145,15 +146,15 @@ static int item_adopt(struct node *node, const struct store_item *item, const st
     return delta.count ? store_apply(node->store, &key, &delta, &node->arena, &position) : 0;
 }
 
-// Which keys the other dots were of nobody knows, so they are entered for the first hash of the
-// shard.
+// The keys of the other dots are unknown, so they are entered for a hash that no key has. The
+// change feed skips dots of the shard's first hash, but reports a gap for its last hash.
 static void fills_adopt(struct node *node, struct own_copy *own)
 {
     struct store_scan scan = {.shard = own->shard,
                               .after = own->has_adopt_after ? own->adopt_after : NULL,
                               .items_max = VERSIONS_PAGE,
                               .bytes_max = PAGE_BYTES};
-    uint8_t first[TREE_KEY_SIZE];
+    uint8_t hash[TREE_KEY_SIZE];
     struct store_page page;
     struct clock dead;
     int err;
@@ -165,9 +166,12 @@ static void fills_adopt(struct node *node, struct own_copy *own)
     if (dead.count && !err && adopt_moves(node, own, &page))
         return;
     fills_dead(node, own, &dead);
-    key_shard_first(own->shard, node->topology->shards, first);
+    if (node->settings.feeds)
+        key_shard_last(own->shard, node->topology->shards, hash);
+    else
+        key_shard_first(own->shard, node->topology->shards, hash);
     if (!err && dead.count)
-        (void)dots_adopt(node, first, &dead);
+        (void)dots_adopt(node, hash, &dead);
     adopt_later(node, own);
 }
 
@@ -193,6 +197,28 @@ static void rests_adopt(struct node *node, struct own_copy *own)
         own->adopt_versions = true;
 }
 
+// A fill whose source was lost has applied deletes without their dots, and those dots are also in
+// the extra contexts of unrelated keys. If they were adopted under such a key's name, the change
+// feed would count them as delivered. Fill clocks are therefore adopted first, on all owners.
+static bool has_lost_fill(struct node *node, const struct own_copy *own)
+{
+    struct store_fill fill;
+    struct clock dead;
+
+    if (!node->settings.feeds || !own->equal_us ||
+        !store_fill_at(node->store, own->shard, 0, &fill))
+        return false;
+    fills_dead(node, own, &dead);
+    return dead.count > 0;
+}
+
+// The report outlasts the adoption, so that the other owners learn of the new clock first.
+void adopt_look(struct node *node, const struct own_copy *own)
+{
+    if (has_lost_fill(node, own))
+        node->replicas->lost_fill_us = node->now_us + node->settings.repair_cool_down_us;
+}
+
 bool adopt_wanted(const struct node *node, const struct own_copy *own)
 {
     return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
@@ -202,7 +228,13 @@ bool adopt_wanted(const struct node *node, const struct own_copy *own)
 
 void adopt_some(struct node *node, struct own_copy *own)
 {
-    if (!own->adopt_versions)
+    if (!own->adopt_versions && has_lost_fill(node, own)) {
+        own->adopt_versions = true;
+        own->has_adopt_after = false;
+    }
+    if (!own->adopt_versions && repair_owner_has_lost_fill(node, own->shard))
+        adopt_later(node, own);
+    else if (!own->adopt_versions)
         rests_adopt(node, own);
     if (own->adopt_versions)
         fills_adopt(node, own);

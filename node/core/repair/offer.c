@@ -8,6 +8,7 @@
 #include "node/core/repair/offer.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/repair/adopt.h"
 #include "node/core/repair/pull.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
@@ -19,6 +20,7 @@
 #include "node/core/shard/era.h"
 #include "node/core/shard/greeted.h"
 #include "node/core/shard/met.h"
+#include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/shard/words.h"
@@ -127,6 +129,7 @@ static void offers_take_now(struct node *node)
             continue;
         table->guests += stored && !own->owned;
         offer_take_now(node, own);
+        adopt_look(node, own);
         any |= own->has_next;
         incomplete +=
             owner_is_self(node, shard) && !node_serves(node, shard) && !is_taking(node, shard);
@@ -235,6 +238,7 @@ static struct offers *offers_new(struct node *node, uint64_t to)
     }
     offers->actor = store_life(node->store);
     offers->guests = node->replicas->guests;
+    offers->lost_fill = repair_reports_lost_fill(node);
     return offers;
 }
 
@@ -471,6 +475,7 @@ static void report_take(struct node *node, uint64_t from, const struct offers *o
         report->epoch = 0;
     }
     report->guests = offers->guests;
+    report->lost_fill = offers->lost_fill;
     if (offers->epoch) { // not every message says it
         report->epoch = offers->epoch;
         report->word = offers->word;

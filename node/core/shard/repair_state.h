@@ -108,6 +108,7 @@ struct member_report {
     bool has_heard;    // that life has, from us
     struct life before;
     uint64_t guests;
+    bool lost_fill;
     uint64_t epoch;       // of the record that it follows; 0: not said, it is the first
     uint64_t received_us; // when it last said how many
     struct era_word word; // given under `epoch`

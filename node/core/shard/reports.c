@@ -4,6 +4,7 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/table.h"
 
@@ -62,6 +63,21 @@ bool repair_all_well(const struct node *node)
     return others_there(node, false) && node->replicas->guests == 0;
 }
 
+bool repair_reports_lost_fill(const struct node *node)
+{
+    return node->now_us < node->replicas->lost_fill_us && cluster_runs(node, RELEASE_0_3);
+}
+
+bool repair_owner_has_lost_fill(const struct node *node, uint32_t shard)
+{
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (node->replicas->reports[i].lost_fill &&
+            topology_rank(node->topology, shard, (int)i) >= 0)
+            return true;
+    }
+    return false;
+}
+
 void repair_ask_all(struct node *node)
 {
     struct offers *offers = arena_new(&node->arena, sizeof *offers);
@@ -71,6 +87,7 @@ void repair_ask_all(struct node *node)
         return;
     offers->actor = store_life(node->store);
     offers->guests = node->replicas->guests;
+    offers->lost_fill = repair_reports_lost_fill(node);
     offers->ask = true;
     members_send(node, &message);
 }

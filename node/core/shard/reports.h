@@ -18,6 +18,10 @@ bool repair_no_other_guest(const struct node *node);
 // ... and nobody is a guest: what the owners do not know is known nowhere.
 bool repair_all_well(const struct node *node);
 
+// A lost fill is a fill clock with dots that no owner has (repair/adopt.c).
+bool repair_reports_lost_fill(const struct node *node);
+bool repair_owner_has_lost_fill(const struct node *node, uint32_t shard); // another owner
+
 void repair_ask_all(struct node *node); // for actor and guests; not too often
 
 const struct member_report *report_at(const struct node *node, uint32_t member); // by index

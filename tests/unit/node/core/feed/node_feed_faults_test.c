@@ -10,6 +10,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -228,6 +229,90 @@ static void a_delete_by_read_repair_has_an_event(void **state)
     consumer_free(consumer);
 }
 
+static bool has_begun_fill(struct world *world, uint32_t node)
+{
+    struct store_fill fill;
+
+    for (uint32_t shard = 0; shard < 4; shard++) {
+        if (store_fill(world_node(world, node)->turn.store, shard, &fill) && fill.cursor)
+            return true;
+    }
+    return false;
+}
+
+static void truth_read(struct consumer *consumer, uint32_t node)
+{
+    for (int i = 0; i < KEYS; i++) {
+        struct arena arena = {0};
+        struct store_view view;
+        char key[16];
+
+        snprintf(key, sizeof key, "%d", i);
+        assert_int_equal(world_read(consumer->world, node, key, &arena, &view), 0);
+        if (!view.object.count)
+            consumer->truth[i][0] = 0;
+        arena_done(&arena);
+    }
+}
+
+// Node 1 applies some deletes of node 0 without their dots, and passes them on to the new disk. The
+// dots are then in the extra contexts of unrelated keys, which must not lend them their names.
+static struct consumer *fill_source_lose(void)
+{
+    struct world_settings settings = {.nodes = 2,
+                                      .seed = 1,
+                                      .delay_us_max = 500,
+                                      .dot_log_bytes = 1024,
+                                      .page_items = 16,
+                                      .feed_bytes = LOG_BYTES};
+    struct consumer *consumer = consumer_new_in(&settings, 2);
+    struct world *world = consumer->world;
+
+    consumer_write(consumer, 1, 0, KEYS, "v");
+    consumer->request.feed.start = FEED_FROM_SNAPSHOT;
+    world_cut(world, 0, 1, true);
+    consumer_expect_mirror(consumer, 1);
+    for (int i = 0; i < KEYS / 2; i++) {
+        char key[16];
+        struct request delete;
+
+        snprintf(key, sizeof key, "%d", i);
+        delete = query_delete(key);
+        delete.blind = BLIND_OVERWRITE;
+        delete.w = 1;
+        assert_int_equal(query(world, 0, &delete).err, 0);
+    }
+    world_heal(world);
+    for (int steps = 0; !has_begun_fill(world, 1); steps++) {
+        assert_true(steps < 100000);
+        world_run(world, 100);
+    }
+    world_crash(world, 0);
+    world_empty_disk(world, 0);
+    world_restart(world, 0);
+    level_wait(world, UINT64_C(600) * SECOND_US);
+    truth_read(consumer, 1);
+    assert_memory_not_equal(consumer->truth, consumer->mirror, sizeof consumer->truth);
+    return consumer;
+}
+
+static void deletes_of_a_fill_whose_source_was_lost_are_a_gap(void **state)
+{
+    (void)state;
+    for (int doubles = 0; doubles < 2; doubles++) {
+        struct consumer *consumer = fill_source_lose();
+
+        if (doubles)
+            consumer_plan(consumer, "double");
+        consumer->request.feed.resync = true;
+        assert_int_equal(consumer_drain(consumer, 1), 0); // the new disk enters the topology
+        world_run(consumer->world, 5 * SECOND_US);
+        consumer_expect_mirror(consumer, 1);
+        assert_int_equal(consumer->reason, FEED_TRIMMED);
+        consumer_free(consumer);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +325,7 @@ int main(void)
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
         cmocka_unit_test(a_delete_by_read_repair_has_an_event),
+        cmocka_unit_test(deletes_of_a_fill_whose_source_was_lost_are_a_gap),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
