@@ -73,6 +73,11 @@ static bool is_script_expiry(const struct redis_op *op)
            (op->action.verb == VERB_EXPIRE || (op->action.verb == VERB_ADD && op->action.ttl));
 }
 
+static bool sets_near_expiry(const struct sight *sight, const struct redis_op *op)
+{
+    return op->ttl_ms || (op->action.ttl && sight->rules->skews_clocks);
+}
+
 // ---- may ----------------------------------------------------------------------------------------
 
 // Under faults, a write that read the element before a removal can bring the old value back. A
@@ -89,12 +94,46 @@ static bool may_be_undone(const struct sight *sight, const struct redis_op *remo
     return false;
 }
 
-static bool supersedes(const struct sight *sight, const struct redis_op *op)
+// Whether the reply proves that the removal found this element.
+static bool has_found(const struct sight *sight, const struct redis_op *removal)
+{
+    switch (removal->action.shape) {
+    case SHAPE_EXISTS:
+        return removal->result.number && sight->key->role & (ROLE_TEXT | ROLE_COUNTER);
+    case SHAPE_OLD:
+        return removal->result.number == redis_weight(removal->action.elements);
+    case SHAPE_NAMES:
+    case SHAPE_VALUES:
+        return removal->result.present >> sight->element & 1;
+    default:
+        return false;
+    }
+}
+
+// A removal leaves an expired value to the sweep. Until then, a node whose time lags, or that does
+// not know the time yet, still shows the value. On a healthy cluster, order.c limits the lag.
+static bool may_have_expired(const struct sight *sight, const struct redis_op *write,
+                             const struct redis_op *removal)
+{
+    bool resets_ttl = write->action.verb == VERB_PUT && write->action.kind == REDIS_STRING &&
+                      !write->action.keeps_ttl;
+
+    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
+        if (sets_near_expiry(sight, op) && may_apply(op) && op->began <= removal->ended &&
+            (op->ended >= write->began || !resets_ttl))
+            return true;
+    }
+    return false;
+}
+
+static bool supersedes(const struct sight *sight, const struct redis_op *op,
+                       const struct redis_op *write)
 {
     if (!touches(sight, op) || !(op->is_faultless || sight->rules->quorums_meet))
         return false;
-    return op->action.verb == VERB_REMOVE ||
-           (op->action.verb == VERB_PUT && !sight->rules->skews_clocks);
+    if (op->action.verb == VERB_REMOVE)
+        return has_found(sight, op) || !may_have_expired(sight, write, op);
+    return op->action.verb == VERB_PUT && !sight->rules->skews_clocks;
 }
 
 static bool may_show(const struct sight *sight, const struct redis_op *write)
@@ -102,8 +141,8 @@ static bool may_show(const struct sight *sight, const struct redis_op *write)
     if (!creates(sight, write) || write->began > sight->by->ended)
         return false;
     for (const struct redis_op *op = sight->ops; sight->is_firm && op < sight->end; op++) {
-        if (op->began > write->ended && op->ended < sight->by->began && supersedes(sight, op) &&
-            !may_be_undone(sight, op))
+        if (op->began > write->ended && op->ended < sight->by->began &&
+            supersedes(sight, op, write) && !may_be_undone(sight, op))
             return false;
     }
     return true;
@@ -155,7 +194,7 @@ static bool may_erase(const struct sight *sight, const struct redis_op *op,
 
     if (op->began > sight->by->ended || !may_apply(op))
         return false;
-    if (op->ttl_ms || (op->action.ttl && skews)) // later writes inherit a time to live
+    if (sets_near_expiry(sight, op)) // later writes inherit a time to live
         return true;
     if (op == write || !touches(sight, op))
         return false;

@@ -114,6 +114,7 @@ static bool is_accepted(enum redis_role role, enum cluster cluster, const struct
     bool is_clean;
 
     pair->key.is_lock = cluster == STRICT && strcmp(events->command, SCRIPT_TAKE) == 0;
+    pair->is_volatile = strcmp(events->command, "set $k $v px $u") == 0;
     for (; events->command; events++)
         record(pair, cluster, events);
     redis_check_truth(&pair->key, &rules, &verdict);
@@ -233,6 +234,30 @@ static void a_removal_sees_what_was_acknowledged(void **state)
     assert_false(is_accepted(ROLE_HASH, STRICT, events));
 }
 
+// A node that does not know the time yet shows expired values.
+static void a_removal_does_not_find_an_expired_value(void **state)
+{
+    struct event_row events[] = {{"set $k $v px $u", 1, 2, "+OK"},
+                                 {"getdel $k", 1000000, 1000001, "_"},
+                                 {"get $k", 2000000, 2000001, "+A"},
+                                 {0},
+                                 {0}};
+
+    (void)state;
+    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
+    assert_false(is_accepted(ROLE_TEXT, HEALTHY, events));
+    events[1].reply = "+A";
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
+    events[1] = (struct event_row){"del $k", 1000000, 1000001, ":1"};
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
+    events[1] = (struct event_row){"flushdb", 1000000, 1000001, "+OK"};
+    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
+    events[3] = (struct event_row){"get $k", 2000000, 2000001, "+B"};
+    events[2] = events[1];
+    events[1] = (struct event_row){"set $k $v", 3, 4, "+OK"}; // removes the expiry
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
+}
+
 static void a_lock_has_one_holder_under_faults(void **state)
 {
     struct event_row events[] = {{SCRIPT_TAKE, 1, 4, ":1"}, {SCRIPT_TAKE, 2, 3, ":1"}, {0}, {0}};
@@ -287,6 +312,7 @@ int main(void)
         cmocka_unit_test(each_increment_counts_once),
         cmocka_unit_test(only_a_sloppy_write_can_be_missed_by_a_later_rewrite),
         cmocka_unit_test(a_removal_sees_what_was_acknowledged),
+        cmocka_unit_test(a_removal_does_not_find_an_expired_value),
         cmocka_unit_test(a_lock_has_one_holder_under_faults),
         cmocka_unit_test(a_script_keeps_acknowledged_increments),
         cmocka_unit_test(nothing_comes_between_the_commands_of_a_block),
