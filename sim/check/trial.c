@@ -10,6 +10,7 @@
 #include "sim/checker/judge.h"
 #include "sim/checker/placed.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -160,6 +161,18 @@ static bool core_must_serve(const struct running *run)
     return owners_stay(run) && machines_keep_up(&run->knobs);
 }
 
+// A slowed link can delay a message by 100 s. It is not healthy until that message has arrived.
+static void settle_after_faults(struct running *run)
+{
+    uint64_t due_us = net_due_us(run->sim);
+
+    running_settle(run);
+    if (due_us <= sim_now_us(run->sim))
+        return;
+    sim_run(run->sim, due_us);
+    running_settle(run);
+}
+
 static void phase_core(struct running *run)
 {
     uint64_t core = core_choose(run);
@@ -174,7 +187,7 @@ static void phase_core(struct running *run)
     }
     faults_end(run->faults);
     watchers_relax(run->watchers);
-    running_settle(run);
+    settle_after_faults(run);
     if (run->frontend) {
         run->frontend->nodes &= core;
         enter(run, FRONTEND_CORE);

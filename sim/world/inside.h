@@ -141,6 +141,7 @@ struct sim {
     uint64_t ids[SIM_NODES_MAX]; // of the hosts
     struct wire *wires;          // nodes x nodes, [from][to]
     struct rumor *rumors;        // the same, [who][about]
+    uint64_t net_due_us;         // the latest time for which a network event was scheduled
     struct rng client_rng;
     struct rng rumor_rng;
     uint64_t lives;

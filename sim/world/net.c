@@ -576,3 +576,8 @@ void net_heal(struct sim *sim)
     }
     rumor_heal(sim);
 }
+
+uint64_t net_due_us(const struct sim *sim)
+{
+    return sim->net_due_us;
+}

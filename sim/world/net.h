@@ -23,6 +23,10 @@ void net_reset(struct sim *sim, uint32_t from, uint32_t to);
 // who is not.
 void net_heal(struct sim *sim);
 
+// The time by which all messages, dials and resets now in flight have arrived. Healing a slow link
+// does not speed these up, and later messages queue behind them.
+uint64_t net_due_us(const struct sim *sim);
+
 // `who` is told that `about` is dead, and nothing else before then.
 void net_call_dead(struct sim *sim, uint32_t who, uint32_t about, uint64_t until_us);
 

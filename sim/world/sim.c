@@ -104,6 +104,11 @@ struct happening *happening_new(struct sim *sim, enum happening_kind kind, uint3
 
 void happening_add(struct sim *sim, struct happening *happening, uint64_t at_us)
 {
+    enum happening_kind kind = happening->kind;
+
+    if ((kind == HAPPEN_MESSAGE || kind == HAPPEN_DIAL || kind == HAPPEN_BREAK) &&
+        at_us > sim->net_due_us)
+        sim->net_due_us = at_us;
     heap_add(&sim->queue, &happening->due, at_us > sim->now_us ? at_us : sim->now_us);
 }
 
