@@ -269,10 +269,10 @@ static void shard_assign(struct node *node, struct changes *changes, struct stee
 {
     while (!steer->is_settled && !(steer->asked = steer_choose(node, steer))) {
         enum feed_reason reason;
-        bool was_stalled = steer->place->stalled_ms;
+        uint64_t stalled_ms = steer->place->stalled_ms;
         enum steer_verdict verdict = steer_judge(node, steer, &reason);
 
-        changes->has_new_stall |= !was_stalled && steer->place->stalled_ms;
+        changes->has_new_stall |= steer->place->stalled_ms != stalled_ms;
         if (verdict == STEER_GAP && changes->request.feed.resync &&
             steer->place->state >= CURSOR_SCAN) {
             shard_resync(node, changes, steer, reason);

@@ -66,6 +66,7 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
         break;
     case FED_UNNAMED:
         steer->place->tried |= bit;
+        steer->has_tried = true;
         steer->place->generation = owners_generation(node, steer->shard);
         break;
     case FED_BEHIND:
@@ -73,7 +74,7 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
         break;
     case FED_REFUSED:
         steer->refused |= bit;
-        steer->silent |= answer ? 0 : bit;
+        steer->slow |= answer ? 0 : bit;
         break;
     case FED_DAMAGED:
         steer->damaged |= bit;
@@ -88,20 +89,27 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
 }
 
 // An owner that answers but may not serve is being filled, and may have names in its log.
+// A stall's age includes time in which the consumer did not ask, so one late answer is no gap.
 static enum steer_verdict stall_judge(const struct node *node, const struct steer *steer,
                                       enum feed_reason *out_reason)
 {
     struct cursor_place *place = steer->place;
     bool misses = steer->silent || (steer->behind && !steer_reaches(node, place->member));
+    bool is_damaged = steer->damaged || place->is_damaged;
     uint64_t age_ms;
 
-    if (!place->stalled_ms || place->stalled_ms > node->wall_ms)
+    // An owner that was just tried has moved `shown`, so the wait for the others begins again.
+    // Corruption has all owners tried in every poll, and must not extend the wait.
+    if (!place->stalled_ms || place->stalled_ms > node->wall_ms ||
+        (steer->has_tried && !is_damaged))
         place->stalled_ms = node->wall_ms;
     age_ms = node->wall_ms - place->stalled_ms;
     if (age_ms < STALL_MS)
         return STEER_WAIT;
-    if (steer->damaged || place->is_damaged)
+    if (is_damaged)
         return STEER_DAMAGED;
+    if (steer->slow && !misses)
+        return STEER_UNAVAILABLE;
     *out_reason = misses || steer->behind ? FEED_UNREACHABLE : FEED_TRIMMED;
     if (steer->behind || place->tried)
         return misses || age_ms >= STALL_BEHIND_MS ? STEER_GAP : STEER_UNAVAILABLE;

@@ -15,8 +15,10 @@ struct steer {
     bool has_more;     // the owner stopped at a limit
     bool is_lost;      // an owner knows that the place's disk is lost
     bool wants_change; // the last owner lacks writes that others have had for long
+    bool has_tried;    // this poll has added an owner to the place's `tried`
     uint8_t refused;   // did not answer, or may not serve
-    uint8_t silent;    // of those, the ones that did not answer
+    uint8_t silent;    // of those, the ones that are unreachable
+    uint8_t slow;      // of those, the ones that were asked and did not answer
     uint8_t behind, damaged, strangers;
     uint8_t clocks; // have reported their clocks for a mark
 };
