@@ -68,6 +68,7 @@ table() {
     measure 'Uniform reads, R=1' client "${all[@]}" --r 1 read
     measure '10 hot keys beside those' hot_beside "$keys"
     measure '10 hot keys beside cached reads' hot_beside 100
+    measure 'Uniform reads, R=1, 64x4' client "${all[@]}" --r 1 --depth 4 read
     for work in c b a; do
         measure "YCSB ${work^^}" client "${all[@]}" "$work"
     done
