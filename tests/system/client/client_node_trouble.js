@@ -129,13 +129,15 @@ withNodes('nobody has said a word: nothing was written', [
 });
 
 withNodes('a program that was busy does not take that for silence', [
-    answering((method, params, { say }) => { setTimeout(say, 10, null, written); }),
-], async (client) => {
+    answering(() => written),
+], async (client, [node]) => {
     await client.put('a', '1');
-    const put = client.put('a', '2', { timeout: 200 });
-    await new Promise((resolve) => { setImmediate(resolve); });
-    for (const until = Date.now() + 600; Date.now() < until;);
-    await put;
+    // The node shares this process, so the answer waits in the socket until after the deadline.
+    node.answer = (method, params, { say }) => {
+        say(null, written);
+        for (const until = Date.now() + 600; Date.now() < until;);
+    };
+    await client.put('a', '2', { timeout: 200 });
 });
 
 // ---- connections --------------------------------------------------------------------------------
