@@ -89,6 +89,13 @@ static bool awaits_answer(const struct running *run, const struct message *messa
            (message->kind == MESSAGE_READ && faults_victim(run->faults) < 0);
 }
 
+// A region without replicas gets no `local` requests, but a watcher can make it read bucket
+// properties from another region.
+static bool has_clients(const struct running *run, uint32_t node)
+{
+    return copies_in(run->moves.newest, layout_region(&run->layout, node)) > 0;
+}
+
 void wan_see_message(struct running *run, uint32_t from, uint32_t to, const struct message *message)
 {
     uint32_t region = layout_region(&run->layout, to);
@@ -103,7 +110,7 @@ void wan_see_message(struct running *run, uint32_t from, uint32_t to, const stru
     else if (watch == WAN_HEALTHY && message->kind == MESSAGE_APPLY && message->delta.dots.count)
         see_crossing(run, region, message);
     else if ((watch == WAN_HEALTHY && moves_writes(message)) ||
-             (watch == WAN_CUT && awaits_answer(run, message)))
+             (watch == WAN_CUT && has_clients(run, from) && awaits_answer(run, message)))
         verdict_add(&run->verdict, VERDICT_WAN,
                     "%s, n%" PRIu32 " sends %s to n%" PRIu32 " in %s at %" PRIu64,
                     watch == WAN_CUT ? "for a local request" : "without any fault", from + 1,
