@@ -24,13 +24,13 @@ enum { ASK_MS = 3000, PLACE_SIZE = SETTINGS_HOST_MAX + 16 };
 struct search {
     const struct settings *settings;
     const char *name;
-    uint64_t id;        // of the member; 0: nobody has named it
+    uint64_t id;        // of the member; 0 until a node reports it
     uint32_t processes; // the highest number among the member's other processes; 0: it has none
     bool is_noted;      // the id was known before, so gossip has all the answers
     bool denied;        // a member requires a login
     bool several;       // another one has the same name
-    bool asked;         // somebody has answered
-    char seen_by[128];  // who still sees it; empty: nobody
+    bool asked;         // at least one node has answered
+    char seen_by[128];  // a node that still sees the member; empty if none does
     struct buffer names;
 };
 

@@ -228,7 +228,7 @@ static bool bucket_wants_fetch(const struct node *node, const struct bucket *buc
            (bucket->retry_us && node->now_us >= bucket->retry_us);
 }
 
-// Too old to go by while somebody can still be asked. Requests do not wait for a series of retries.
+// Whether requests must wait for a pending read of the properties. They do not wait for retries.
 static bool bucket_is_stale(const struct node *node, const struct bucket *bucket)
 {
     if (bucket->retry_us && bucket->tried_us <= bucket->retry_us + BUCKET_FRESH_US)
