@@ -6,7 +6,7 @@
 
 #include "node/data/access_key.h"
 #include "node/data/compaction.h"
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 #include "node/data/key.h"
 #include "node/data/object.h"
 #include "node/data/observed.h"
@@ -546,7 +546,7 @@ enum message_kind {
     MESSAGE_CONFIRM,      // are your copies of these keys as mine are?
     MESSAGE_CONFIRMED,    // which are, and what the others are like (data/confirm.h)
     MESSAGE_FEED,         // what has changed in these shards since this cursor?
-    MESSAGE_FED,          // err, or the changes (data/feed_ask.h)
+    MESSAGE_FED,          // err, or the changes (data/feed/feed_ask.h)
     MESSAGE_KIND_COUNT
 };
 

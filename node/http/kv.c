@@ -4,7 +4,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "node/data/feed_text.h"
+#include "node/data/feed/feed_text.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
 #include "node/data/typed_text.h"

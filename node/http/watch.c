@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "node/data/feed_text.h"
+#include "node/data/feed/feed_text.h"
 #include "node/data/hash.h"
 #include "node/http/kv.h"
 

@@ -5,7 +5,7 @@
 #define SIM_CHECK_MIRROR_H
 
 #include "base/table.h"
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 
 struct mirror_key {
     struct key key; // as it is stored; `shard` is not set

@@ -13,7 +13,7 @@
 #ifndef SIM_CHECK_WATCHED_H
 #define SIM_CHECK_WATCHED_H
 
-#include "node/data/cursor.h"
+#include "node/data/feed/cursor.h"
 #include "sim/check/faults.h"
 #include "sim/check/mirror.h"
 #include "sim/check/moves.h"

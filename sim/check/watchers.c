@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/feed_text.h"
+#include "node/data/feed/feed_text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "client/cli/transfer/cli_committed.h"
 #include "client/lib/result.h"
 #include "client/lib/types.h"
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 #include "node/data/item_mark.h"
 #include "node/data/typed.h"
 

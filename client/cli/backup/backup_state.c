@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "client/cli/transfer/cli_order.h"
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

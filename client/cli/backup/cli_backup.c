@@ -13,7 +13,7 @@
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 #include "node/data/item_mark.h"
 #include "node/data/topology.h"
 

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/quorate_changes.h"
-#include "node/data/feed_text.h"
+#include "node/data/feed/feed_text.h"
 
 #include <errno.h>
 #include <fcntl.h>

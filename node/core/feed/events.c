@@ -3,7 +3,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/read_repair.h"
-#include "node/data/feed_ask.h"
+#include "node/data/feed/feed_ask.h"
 #include "node/data/item_mark.h"
 #include "node/data/typed_text.h"
 

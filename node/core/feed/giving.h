@@ -4,7 +4,7 @@
 #define NODE_CORE_FEED_GIVING_H
 
 #include "node/core/runtime/machine.h"
-#include "node/data/feed_ask.h"
+#include "node/data/feed/feed_ask.h"
 
 struct giving {
     struct node *node;

@@ -4,7 +4,7 @@
 #define NODE_CORE_FEED_START_H
 
 #include "node/core/runtime/machine.h"
-#include "node/data/cursor.h"
+#include "node/data/feed/cursor.h"
 
 // Each returns 0, or an error and its text.
 int start_refusal(struct node *node, const struct request *request, const char **out_text);

@@ -4,7 +4,7 @@
 #define NODE_CORE_FEED_STEER_H
 
 #include "node/core/runtime/machine.h"
-#include "node/data/feed_ask.h"
+#include "node/data/feed/feed_ask.h"
 
 // What one poll has learned about a shard. The masks have a bit for the rank of each owner.
 struct steer {

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/feed_text.h"
+#include "node/data/feed/feed_text.h"
 #include "node/http/kv.h"
 
 #include <stdlib.h>

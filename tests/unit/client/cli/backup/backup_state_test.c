@@ -4,7 +4,7 @@
 #include "base/rng.h"
 #include "client/cli/backup/backup_state.h"
 #include "client/cli/backup/cli_backup.h"
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 #include "tests/lib/files.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed with cursors that are foreign, oversized or altered.
 #include "base/err.h"
-#include "node/data/cursor.h"
+#include "node/data/feed/cursor.h"
 #include "node/data/hash.h"
 #include "tests/lib/consumer.h"
 

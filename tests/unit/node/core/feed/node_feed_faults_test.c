@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed through restarts, changes of the topology, lost disks and corruption.
 #include "base/err.h"
-#include "node/data/cursor.h"
+#include "node/data/feed/cursor.h"
 #include "node/store/engine.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/tree/tree_memory.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed as a client sees it: the options of a `changes` request and the events of its
 // reply. docs/internals/feed.md describes the mechanism.
-#ifndef NODE_DATA_FEED_H
-#define NODE_DATA_FEED_H
+#ifndef NODE_DATA_FEED_FEED_H
+#define NODE_DATA_FEED_FEED_H
 
 #include "node/data/key.h"
 #include "node/data/object.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/data/feed_text.h"
+#include "node/data/feed/feed_text.h"
 
 #include "base/err.h"
 #include "base/json.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 
 const char *const feed_start_names[] = {"now", "snapshot", NULL};
 const char *const feed_event_names[] = {"put", "delete", "reset", "sweep", "mark", NULL};

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cursor of the change feed: for each shard, the dots that a consumer has received. Clients
 // store it as opaque bytes, so decoding trusts nothing.
-#ifndef NODE_DATA_CURSOR_H
-#define NODE_DATA_CURSOR_H
+#ifndef NODE_DATA_FEED_CURSOR_H
+#define NODE_DATA_FEED_CURSOR_H
 
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 
 enum cursor_state {
     CURSOR_NONE, // the shard belongs to another part

@@ -2,7 +2,7 @@
 // A place is a u8 state. CURSOR_NEW adds a u8 reason and a varint stalled_ms. CURSOR_SCAN and
 // CURSOR_LOG add u8 flags, u64 member, varint disk, varint hint, the clock `done`, and then the
 // parts that the flags announce, in the order of the flags.
-#include "node/data/cursor.h"
+#include "node/data/feed/cursor.h"
 
 #include "base/err.h"
 #include "node/data/hash.h"

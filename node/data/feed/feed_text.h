@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What `quorate watch` and the HTTP feed share: events as JSON, and the rules of a consumer.
-#ifndef NODE_DATA_FEED_TEXT_H
-#define NODE_DATA_FEED_TEXT_H
+#ifndef NODE_DATA_FEED_FEED_TEXT_H
+#define NODE_DATA_FEED_FEED_TEXT_H
 
-#include "node/data/feed.h"
+#include "node/data/feed/feed.h"
 
 // Each of these appends one object.
 void feed_event_json(const struct feed_event *event, struct buffer *out);

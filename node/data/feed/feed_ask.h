@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the coordinator of a feed asks an owner (MESSAGE_FEED), and the answer (MESSAGE_FED). The
 // answer has the form of the question, with outcomes, new places and events.
-#ifndef NODE_DATA_FEED_ASK_H
-#define NODE_DATA_FEED_ASK_H
+#ifndef NODE_DATA_FEED_FEED_ASK_H
+#define NODE_DATA_FEED_FEED_ASK_H
 
-#include "node/data/cursor.h"
+#include "node/data/feed/cursor.h"
 
 // The first three come with a new place.
 enum feed_outcome {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/data/feed_ask.h"
+#include "node/data/feed/feed_ask.h"
 
 #include "base/err.h"
 
