@@ -127,5 +127,7 @@ const char *standing_trouble(const struct standing *standing)
         return err_code(standing->refusal);
     if (standing->rebuilding)
         return "rebuilding";
+    if (standing->vote_lost && standing->owned)
+        return "no vote";
     return standing->behind ? "other epoch" : "";
 }

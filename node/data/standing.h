@@ -53,6 +53,7 @@ struct standing {
     uint32_t waits;  // complete, and not read before other owners are heard
     int refusal;     // of puts; 0: none
     bool rebuilding; // it has damaged keys
+    bool vote_lost;  // its disk is new, and it cannot vote on topology changes yet
     bool behind;     // it follows an older topology
 };
 

@@ -58,6 +58,7 @@ static const char *member_look(const struct look *look, uint32_t member)
         standing.waits = row->status.shards_waiting;
         standing.refusal = row->status.refusal;
         standing.rebuilding = row->status.unknown;
+        standing.vote_lost = row->status.vote_lost;
         standing.behind = look->topology && row->status.epoch < look->topology->epoch;
     }
     return standing_trouble(&standing);

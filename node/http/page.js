@@ -107,6 +107,7 @@ const TROUBLES = {
     'filling': 'is receiving its replicas',
     'waits': 'has new replicas that are waiting for their other owners',
     'rebuilding': 'is rebuilding corrupt keys',
+    'no vote': 'has a new disk, and cannot vote on topology changes yet',
     'other epoch': 'has not adopted the latest topology yet'};
 
 function troubleNotes(members) {

@@ -113,6 +113,7 @@ static const char *row_trouble(const struct row *row)
                            .waits = status->shards_waiting,
                            .refusal = status->refusal,
                            .rebuilding = status->unknown,
+                           .vote_lost = status->vote_lost,
                            .behind = status->epoch < row->survey->topology.epoch});
 }
 

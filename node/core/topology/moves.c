@@ -274,7 +274,8 @@ static void vote_regain(struct node *node)
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
 
-        if (id != node->settings.self.id && !peer_has(node, id, FEATURE_CHANGES))
+        if (id != node->settings.self.id && !member_is_dead(node, id) &&
+            !peer_has(node, id, FEATURE_CHANGES))
             return;
     }
     node->cluster->moves_due_us = node->now_us + PAUSE_US + rng_below(&node->rng, PAUSE_RANDOM_US);

@@ -179,6 +179,21 @@ static void a_broken_link_is_attributed_to_the_end_with_more_of_them(void **stat
     }
 }
 
+// An operator who waits for a healthy cluster may stop the next node, whose vote is then missing.
+static void a_refilled_owner_is_unhealthy_until_it_can_vote(void **state)
+{
+    struct scene scene;
+    char text[8192];
+
+    (void)state;
+    scene_set(&scene);
+    scene.rows[1].status.vote_lost = 1;
+    assert_has(scene_read(&scene, 0, text, sizeof text), "\"degraded\":false"); // still joining
+    scene.rows[1].status.shards_owned = scene.rows[1].status.shards_born = 3;
+    assert_has(scene_read(&scene, 0, text, sizeof text), "\"degraded\":true");
+    assert_has(text, "\"trouble\":\"no vote\"");
+}
+
 static void the_zone_in_effect_is_shown(void **state)
 {
     struct scene scene;
@@ -290,6 +305,7 @@ int main(void)
         cmocka_unit_test(who_is_away_leaves_shards_without_a_quorum),
         cmocka_unit_test(the_dead_count_for_nothing),
         cmocka_unit_test(a_broken_link_is_attributed_to_the_end_with_more_of_them),
+        cmocka_unit_test(a_refilled_owner_is_unhealthy_until_it_can_vote),
         cmocka_unit_test(the_zone_in_effect_is_shown),
         cmocka_unit_test(no_cluster_yet),
         cmocka_unit_test(names_are_text),
