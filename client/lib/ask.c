@@ -199,10 +199,8 @@ struct ask ask_get_latest(const char *address, struct quorate_key key,
 bool ask_has_type(const struct ask *ask)
 {
     enum method method = ask->request.method;
-    bool has_key = method == METHOD_GET || method == METHOD_PUT || method == METHOD_DELETE ||
-                   method == METHOD_EXPIRE || method == METHOD_ADD || method == METHOD_GROUP;
 
-    return has_key && !ask->is_record &&
+    return method_has_key(method) && !ask->is_record &&
            (ask->kind != GROUP_TEXT || method == METHOD_ADD ||
             bucket_is_redis(ask->request.bucket));
 }

@@ -87,17 +87,14 @@ static void operation_fail(struct operation *operation)
 static struct wish wish_of(const struct operation *operation)
 {
     const struct request *request = &operation->request;
-    enum method method = request->method;
 
     return (struct wish){.address = operation->at_address ? operation->address : NULL,
                          .member = request->about,
-                         .has_key = method == METHOD_GET || method == METHOD_PUT ||
-                                    method == METHOD_DELETE || method == METHOD_EXPIRE ||
-                                    method == METHOD_ADD || method == METHOD_GROUP,
+                         .has_key = method_has_key(request->method),
                          .bucket = request->bucket,
                          .key = request->key,
                          .first = retry_is_for_first(request),
-                         .has_shard = method == METHOD_SCAN,
+                         .has_shard = request->method == METHOD_SCAN,
                          .shard = request->shard,
                          .tried = operation->tried,
                          .tried_count = operation->attempts};

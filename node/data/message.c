@@ -123,6 +123,12 @@ const char *method_title(enum method method)
     }
 }
 
+bool method_has_key(enum method method)
+{
+    return method == METHOD_GET || method == METHOD_PUT || method == METHOD_DELETE ||
+           method == METHOD_EXPIRE || method == METHOD_ADD || method == METHOD_GROUP;
+}
+
 bool method_writes(enum method method)
 {
     return method == METHOD_PUT || method == METHOD_DELETE || method == METHOD_BUCKET_SET ||

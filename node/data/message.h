@@ -56,6 +56,9 @@ const char *method_title(enum method method);
 // Whether it changes something: done twice is not the same as done once.
 bool method_writes(enum method method);
 
+// Whether it reads or writes the data of one key.
+bool method_has_key(enum method method);
+
 // How many replicas: a number 0..REPLICAS_MAX or one of these. They are resolved by level_resolve.
 enum level {
     LEVEL_DEFAULT = -1, // the bucket's default, else quorum (r, w) or 0 (pr, pw)

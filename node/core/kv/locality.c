@@ -14,18 +14,8 @@
 
 static bool has_level(const struct request *request)
 {
-    switch (request->method) {
-    case METHOD_GET:
-    case METHOD_PUT:
-    case METHOD_DELETE:
-    case METHOD_EXPIRE:
-    case METHOD_ADD:
-    case METHOD_GROUP:
-    case METHOD_SCAN:
-        return request->bucket.size && !request_is_led(request);
-    default:
-        return false;
-    }
+    return (method_has_key(request->method) || request->method == METHOD_SCAN) &&
+           request->bucket.size && !request_is_led(request);
 }
 
 struct locality locality_by_region(const struct node *node, const struct request *request,

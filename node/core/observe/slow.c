@@ -7,12 +7,6 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 
-static bool is_for_a_key(enum method method)
-{
-    return method == METHOD_GET || method == METHOD_PUT || method == METHOD_DELETE ||
-           method == METHOD_EXPIRE || method == METHOD_ADD || method == METHOD_GROUP;
-}
-
 // NULL if the origin is a copy that has left its operation.
 static const struct op *op_with(const struct node *node, const struct origin *origin)
 {
@@ -141,7 +135,7 @@ entry_add(struct node *node, const struct origin *origin, const struct reply *re
 const struct reply *slow_record(struct node *node, const struct origin *origin,
                                 const struct reply *reply)
 {
-    if (is_for_a_key(reply->method) &&
+    if (method_has_key(reply->method) &&
         slow_log_wants(&node->observe->slow, node->now_us, node->now_us - origin->since_us))
         return entry_add(node, origin, reply);
     return reply;
