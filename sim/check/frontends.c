@@ -53,6 +53,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .keeps_up = keeps_up(knobs),
                                    .is_fast = machines_are_fast(knobs)};
 
+    setup.is_remote = at[KNOB_LOCAL_DEFAULT] && !(setup.nodes & layout_of_knobs(knobs).nodes[0]);
     for (size_t i = 0; i < sizeof workloads / sizeof *workloads; i++) {
         setup.clients = (uint32_t)at[workloads[i].clients];
         if (setup.clients && workloads[i].workload)

@@ -41,6 +41,7 @@ struct frontend_setup {
     bool has_old_nodes; // some nodes run release 0.1, so typed buckets are refused
     bool keeps_up;      // disks and links are fast enough that a healthy node must not time out
     bool is_fast;       // the same holds while replicas move
+    bool is_remote;     // the clients use `local` in a region other than home
 };
 
 struct frontend;

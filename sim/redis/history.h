@@ -68,6 +68,10 @@ static inline bool redis_op_writes(const struct redis_op *op)
 // before it began. Keys that were written under faults are skipped, except for locks.
 void redis_check_order(const struct redis_key *key, struct verdict *verdict);
 
+// For `local` clients outside the home region, before both checks. The leader at home does not take
+// their region's lock, so no operation of a key that had a compare-and-set command stays calm.
+void redis_allow_remote_leader(struct redis_key *key);
+
 // ---- truth.c: under faults
 
 struct redis_rules {

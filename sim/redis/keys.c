@@ -158,6 +158,8 @@ void redis_keys_judge(struct redis_run *run)
     const struct redis_op *sizes = (const void *)run->sizes.data;
 
     for (uint32_t i = 0; i < run->target_count; i++) {
+        if (run->frontend->setup.is_remote)
+            redis_allow_remote_leader(&run->targets[i].key);
         redis_check_truth(&run->targets[i].key, &run->rules, run->frontend->setup.verdict);
         redis_check_order(&run->targets[i].key, run->frontend->setup.verdict);
     }

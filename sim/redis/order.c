@@ -190,6 +190,31 @@ static void search(const struct redis_key *key, struct redis_op *ops, uint32_t c
     free(intervals);
 }
 
+static bool may_compare_and_set(const struct redis_key *key, const struct redis_op *op)
+{
+    const struct redis_action *action = &op->action;
+
+    if (!redis_op_writes(op))
+        return false;
+    if (op->is_conditional || (op->is_script && !(key->role & (ROLE_HASH | ROLE_SET))))
+        return true;
+    if (action->verb == VERB_PUT && (action->condition != IF_ALWAYS || action->keeps_ttl))
+        return true;
+    return action->verb != VERB_EXPIRE && action->shape == SHAPE_VALUES; // GETSET, GETDEL
+}
+
+void redis_allow_remote_leader(struct redis_key *key)
+{
+    struct redis_op *ops = (void *)key->ops.data;
+    size_t count = key->ops.size / sizeof *ops;
+    bool uses_leader = false;
+
+    for (size_t i = 0; i < count; i++)
+        uses_leader |= may_compare_and_set(key, &ops[i]);
+    for (size_t i = 0; uses_leader && i < count; i++)
+        ops[i].is_calm = false;
+}
+
 void redis_check_order(const struct redis_key *key, struct verdict *verdict)
 {
     struct buffer ops = {0};

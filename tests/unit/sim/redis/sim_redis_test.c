@@ -62,7 +62,7 @@ struct event_row {
     const char *reply;
 };
 
-enum cluster { HEALTHY, STRICT, SLOPPY };
+enum cluster { HEALTHY, REMOTE, STRICT, SLOPPY };
 enum { BLOCK = 50 };   // the commands that begin at this time are one MULTI block
 enum { HEALED = 100 }; // from this time on, the replicas have converged
 
@@ -100,7 +100,7 @@ static void record(struct redis_target *pair, enum cluster cluster, const struct
     }
     op->ended = op->outcome == OUTCOME_UNKNOWN ? UINT64_MAX : event->ended;
     op->is_final = event->began >= HEALED;
-    op->is_calm = op->is_faultless = cluster == HEALTHY;
+    op->is_calm = op->is_faultless = cluster == HEALTHY || cluster == REMOTE;
     buffer_add(&pair->key.ops, op, sizeof *op);
     buffer_done(&bytes);
     arena_done(&arena);
@@ -117,6 +117,8 @@ static bool is_accepted(enum redis_role role, enum cluster cluster, const struct
     pair->is_volatile = strcmp(events->command, "set $k $v px $u") == 0;
     for (; events->command; events++)
         record(pair, cluster, events);
+    if (cluster == REMOTE)
+        redis_allow_remote_leader(&pair->key);
     redis_check_truth(&pair->key, &rules, &verdict);
     redis_check_order(&pair->key, &verdict);
     is_clean = verdict_is_clean(&verdict);
@@ -151,6 +153,24 @@ static void one_of_two_deletions_wins(void **state)
     assert_true(is_accepted(ROLE_TEXT, STRICT, events));
     events[1].reply = ":0";
     assert_true(is_accepted(ROLE_TEXT, HEALTHY, events));
+}
+
+static void only_compare_and_set_interleaves_outside_the_home_region(void **state)
+{
+    struct event_row events[] = {{"set $k $v", 1, 2, "+OK"},
+                                 {"getdel $k", 3, 6, "+A"},
+                                 {"del $k", 4, 5, ":1"},
+                                 {"get $k", 7, 8, "_"},
+                                 {0}};
+
+    (void)state;
+    assert_false(is_accepted(ROLE_TEXT, HEALTHY, events));
+    assert_true(is_accepted(ROLE_TEXT, REMOTE, events));
+    events[3].reply = "+A";
+    assert_false(is_accepted(ROLE_TEXT, REMOTE, events));
+    events[3].reply = "_";
+    events[1] = (struct event_row){"del $k", 3, 6, ":1"};
+    assert_false(is_accepted(ROLE_TEXT, REMOTE, events));
 }
 
 static void reads_are_regular(void **state)
@@ -306,6 +326,7 @@ int main(void)
         cmocka_unit_test(every_command_has_a_simulated_workload),
         cmocka_unit_test(a_deleted_key_stays_deleted),
         cmocka_unit_test(one_of_two_deletions_wins),
+        cmocka_unit_test(only_compare_and_set_interleaves_outside_the_home_region),
         cmocka_unit_test(reads_are_regular),
         cmocka_unit_test(a_retryable_error_has_no_effect),
         cmocka_unit_test(a_condition_fails_only_if_the_key_can_exist),
