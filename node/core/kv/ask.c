@@ -8,6 +8,7 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
@@ -229,15 +230,33 @@ static uint32_t answers_expected(const struct poll *poll)
     return count;
 }
 
-// An owner that is taking its replica over answers in a moment. A fallback node has none of the
-// data, so it replaces such an owner only after a quarter of the request's time.
+// Whether the owner's last refusal was caused by a topology change.
+static bool answer_awaits_move(const struct node *node, const struct poll *poll, uint32_t rank)
+{
+    const struct answer *answer = &poll->answers[rank];
+
+    return !answer_is_guest(poll, rank) &&
+           (answer->err == ERR_STALE || owner_takes_over(node, poll->key.shard, answer->node));
+}
+
+// A fallback node has none of the data, so it replaces a busy owner only after a quarter of the
+// request's time. Rebalancing alone never justifies one: unless another owner has failed, the read
+// waits for a replica that is moving until it times out.
 static uint32_t answers_soon(const struct node *node, const struct poll *poll)
 {
-    uint32_t count = 0;
+    uint32_t busy = 0, moving = 0;
+    bool has_failed = false;
 
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
-        count += poll->answers[rank].busy;
-    return op_age_us(node, &poll->op) < op_time_us(&poll->op) / 4 ? count : 0;
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        busy += answer->busy;
+        moving += answer->busy && answer_awaits_move(node, poll, rank);
+        has_failed |= answer->state == ANSWER_FAILED && answer_is_replaceable(node, poll, rank);
+    }
+    if (op_age_us(node, &poll->op) < op_time_us(&poll->op) / HEDGE_PATIENCE_PART)
+        return busy;
+    return has_failed ? 0 : moving;
 }
 
 void ask_enough(struct node *node, struct poll *poll)

@@ -108,6 +108,21 @@ static bool may_wait(const struct node *node, const struct forward *forward)
            owners_reachable_among(node, shard, ranks) > (uint32_t)__builtin_popcount(ranks) / 2;
 }
 
+// If all owners are reachable and refuse a write, they or this node probably lack the newest
+// topology. A read would miss what this node acknowledged as a fallback node, so the write waits
+// for half of its time, as it does for a busy owner.
+static bool awaits_topology(const struct node *node, const struct forward *forward)
+{
+    const struct op *op = &forward->poll.op;
+    uint32_t shard = forward->poll.key.shard;
+    uint32_t ranks =
+        locality_of(node, &forward->request, shard).allowed & ((1u << replicas_count(node)) - 1);
+
+    return forward->was_sent && method_writes(op->method) && node->topology->epoch > 1 &&
+           !owner_is_self(node, shard) && op_age_us(node, op) < op_time_us(op) / 2 &&
+           owners_reachable_among(node, shard, ranks) == (uint32_t)__builtin_popcount(ranks);
+}
+
 // No owner serves, as far as we can see: we coordinate, wait, or refuse. Ends the operation.
 static void forward_nobody(struct node *node, struct forward *forward)
 {
@@ -115,15 +130,17 @@ static void forward_nobody(struct node *node, struct forward *forward)
     struct origin origin = op->origin;
     struct request request = request_again(node, op, &forward->request);
     struct key key = forward->poll.key;
-    uint64_t pause_us = may_wait(node, forward) ? answer_soon_us(node, &forward->poll) : 0;
+    bool coordinates = may_coordinate(node, &request, key.shard);
+    bool waits = coordinates ? awaits_topology(node, forward) : may_wait(node, forward);
+    uint64_t pause_us = answer_soon_us(node, &forward->poll);
 
     key.bucket = request.bucket;
     key.key = request.key;
     poll_end(node, (struct poll *)op);
-    if (may_coordinate(node, &request, key.shard))
-        request_coordinate(node, &origin, &request, &key);
-    else if (pause_us)
+    if (waits)
         park_for(node, &origin, &request, pause_us);
+    else if (coordinates)
+        request_coordinate(node, &origin, &request, &key);
     else
         forward_refuse(node, &origin, &request, key.shard);
 }
