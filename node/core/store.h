@@ -252,6 +252,11 @@ bool store_broken_key(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
 // way: later. ERR_STALE: more may have vanished meanwhile: ask for all of it anew. ERR_IO.
 int store_broken_whole(struct store *store, const struct store_broken *broken);
 
+// Verifies the key's block, which store_read does only for a missing key. ERR_DAMAGED: the block is
+// broken, so the key may have a version that was deleted while its record was hidden. This includes
+// a key that has been written since, because the write kept that version as a sibling. ERR_IO.
+int store_verify(struct store *store, const struct key *key);
+
 // Others say that the shard's digest is wrong: all of its blocks are looked at, and if they are
 // whole its objects are counted anew. Takes as long as reading the shard.
 void store_recount(struct store *store, uint32_t shard);
@@ -369,6 +374,7 @@ uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out
 uint64_t store_fetch_scan(struct store *store, const struct store_scan *scan,
                           const struct key *group);
 
+uint64_t store_fetch_verify(struct store *store, const struct key *key);
 uint64_t store_fetch_glance(struct store *store, const struct key *key);
 uint64_t store_fetch_tally(struct store *store, const struct key *key);
 uint64_t store_fetch_list(struct store *store, const struct store_list *list, struct arena *arena);

@@ -2,6 +2,7 @@
 #include "node/core/feed/giving.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/shard/copies.h"
 
 // Versions count for more than their bytes, so that a reply has a bounded number of them.
 enum { VERSION_BYTES = 64 };
@@ -48,11 +49,15 @@ int giving_read(struct giving *giving, const struct key *key)
 
     if (giving->only_fetches) {
         giving->ticket = ticket_join(giving->ticket, store_fetch_key(node->store, key, &bytes));
+        giving->ticket = ticket_join(giving->ticket, store_fetch_verify(node->store, key));
         giving->keys += 1;
         giving->bytes += bytes;
         return 0;
     }
     err = store_read(node->store, key, &node->arena, &view);
+    // Only another replica can repair a broken block, so a sole replica would wait for ever.
+    if (!err && view.object.count && !copy_is_alone(node, key->shard))
+        err = store_verify(node->store, key);
     if (!err)
         giving_add(giving, key, &view.object);
     return err;

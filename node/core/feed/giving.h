@@ -25,7 +25,7 @@ bool giving_has_room(const struct giving *giving, uint32_t keys_max);
 // Adds a key with its stored object.
 void giving_add(struct giving *giving, const struct key *key, const struct object *stored);
 
-// Reads a key and adds it. Errors are those of store_read.
+// Reads a key and adds it. Errors are those of store_read and store_verify.
 int giving_read(struct giving *giving, const struct key *key);
 
 #endif

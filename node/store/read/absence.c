@@ -120,6 +120,14 @@ int presence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
     return block_check(store, tree_key, &block);
 }
 
+int store_verify(struct store *store, const struct key *key)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
+    return presence_check(store, tree_key);
+}
+
 int absence_look(struct store *store, struct key_range *range)
 {
     struct sum_range block;

@@ -100,6 +100,14 @@ uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out
     return fetch_object(store, tree_key, out_bytes);
 }
 
+uint64_t store_fetch_verify(struct store *store, const struct key *key)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
+    return is_on_disk(store, tree_key) ? fetch_block(store, tree_key) : 0;
+}
+
 uint64_t store_fetch_scan(struct store *store, const struct store_scan *scan,
                           const struct key *group)
 {

@@ -205,6 +205,39 @@ static void a_hidden_record_is_neither_deleted_nor_swept(void **state)
     }
 }
 
+// The checkpoint cannot remove the hidden record, so the next write of the key finds it again.
+static void a_record_that_was_deleted_while_hidden_does_not_return(void **state)
+{
+    static const uint8_t first[TREE_KEY_SIZE];
+    uint8_t last[TREE_KEY_SIZE];
+
+    (void)state;
+    memset(last, 0xff, sizeof last);
+    for (int is_saved = 0; is_saved < 2; is_saved++) {
+        struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+        struct tree *tree = world_node(consumer->world, 0)->tree;
+        struct request put = query_put("7", "new");
+
+        assert_int_equal(consumer_take(consumer, 0), 0);
+        consumer_write(consumer, 0, 7, 8, "old");
+        checkpoint(consumer, 0);
+        consumer_write(consumer, 0, 7, 8, "");
+        consumer_expect_mirror(consumer, 0);
+        assert_int_equal(
+            tree_memory_hide(tree, slice_of(first, sizeof first), slice_of(last, sizeof last)), 1);
+        checkpoint(consumer, 0);
+        tree_memory_show(tree);
+        world_set_mute(consumer->world, MESSAGE_FILL, true); // delays the repair of the block
+        assert_int_equal(query(consumer->world, 1, &put).err, 0);
+        world_run(consumer->world, 10000);
+        if (is_saved)
+            checkpoint(consumer, 0);
+        strcpy(consumer->truth[7], "new");
+        consumer_expect_mirror(consumer, 0);
+        consumer_free(consumer);
+    }
+}
+
 static void a_delete_by_read_repair_has_an_event(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
@@ -324,6 +357,7 @@ int main(void)
         cmocka_unit_test(long_polls_reach_the_gap_of_owners_that_stay_behind),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
+        cmocka_unit_test(a_record_that_was_deleted_while_hidden_does_not_return),
         cmocka_unit_test(a_delete_by_read_repair_has_an_event),
         cmocka_unit_test(deletes_of_a_fill_whose_source_was_lost_are_a_gap),
     };
