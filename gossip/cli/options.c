@@ -3,15 +3,14 @@
 
 #include "base/option.h"
 #include "base/text.h"
+#include "gossip/cli/key_file.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define PROGRAM "quorate-members"
 
-enum { TIMEOUT_MS = 3000, WAIT_MS = 30000, TIME_MAX_MS = 3600 * 1000, KEY_FILE_MAX = 4096 };
+enum { TIMEOUT_MS = 3000, WAIT_MS = 30000, TIME_MAX_MS = 3600 * 1000 };
 
 static unsigned state_bit(struct slice word)
 {
@@ -40,47 +39,36 @@ static int add_states(const struct option_row *row, void *into, const char *text
     return 0;
 }
 
-static int add_keys(struct options *options, struct slice text, struct buffer *why)
+// Clears `keys`.
+static int add_keys(struct options *options, struct keyring *keys, struct buffer *why)
 {
-    struct keyring keys = {0};
-    int err = keyring_read(&keys, text, why);
+    int err = 0;
 
-    for (size_t i = 0; i < keys.count && !err; i++) {
-        if (keyring_add(&options->guard.keys, slice_of(keys.keys[i].bytes, keys.keys[i].size)))
+    for (size_t i = 0; i < keys->count && !err; i++) {
+        if (keyring_add(&options->guard.keys, slice_of(keys->keys[i].bytes, keys->keys[i].size)))
             err = option_refuse(why, "more than %d keys", KEYRING_KEYS_MAX);
     }
-    keyring_done(&keys);
+    keyring_done(keys);
     return err;
 }
 
 static int add_key(const struct option_row *row, void *into, const char *text, struct buffer *why)
 {
-    int err = add_keys(into, slice_of_text(text), why);
+    struct keyring keys = {0};
+    int err = keyring_read(&keys, slice_of_text(text), why);
 
     (void)row;
     explicit_bzero((char *)text, strlen(text)); // out of the list of processes, and of messages
-    return err;
+    return err ? err : add_keys(into, &keys, why);
 }
 
 static int add_key_file(const struct option_row *row, void *into, const char *path,
                         struct buffer *why)
 {
-    FILE *file = fopen(path, "re");
-    char text[KEY_FILE_MAX];
-    size_t size;
-    int err;
+    struct keyring keys = {0};
+    int err = option_key_file(row, &keys, path, why);
 
-    (void)row;
-    if (!file)
-        return option_refuse(why, "%s", strerror(errno));
-    size = fread(text, 1, sizeof text, file);
-    if (ferror(file) || size == sizeof text)
-        err = option_refuse(why, "not a valid key file");
-    else
-        err = add_keys(into, slice_of(text, size), why);
-    fclose(file);
-    explicit_bzero(text, sizeof text);
-    return err;
+    return err ? err : add_keys(into, &keys, why);
 }
 
 static int set_label(const struct option_row *row, void *into, const char *text, struct buffer *why)

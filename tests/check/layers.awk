@@ -20,7 +20,7 @@ BEGIN {
     rule("node/turn", "base node/data node/wire node/core node/store")
     rule("node/io", "base net gossip gossip/cli node/data node/wire node/http node/resp node/dynamo " \
          "node/core node/store node/turn node/observe node/report client")
-    rule("client", "base net node/data node/wire node/report node/dynamo gossip") # the last two for load and restore
+    rule("client", "base net node/data node/wire node/report node/dynamo gossip gossip/cli") # the last three for load and restore
     rule("client/bench", "base net node/data node/wire client sim/number sim/workload")
     rule("client/demo", "base net client")
     rule("sim/number", "base")

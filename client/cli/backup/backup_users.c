@@ -9,11 +9,6 @@
 #include "node/data/access_key.h"
 #include "node/data/hash.h"
 
-#include <errno.h>
-#include <stdio.h>
-
-enum { KEY_FILE_MAX = 4096 };
-
 static int access_ask(struct quorate_client *client, enum access_action action,
                       struct quorate_result **out)
 {
@@ -47,25 +42,6 @@ int backup_users_fetch(struct quorate_client *client, struct buffer *list, bool 
 }
 
 // ---- API keys -----------------------------------------------------------------------------------
-
-int backup_keyring_read(const struct option_row *row, void *at, const char *path,
-                        struct buffer *why)
-{
-    FILE *file = fopen(path, "re");
-    char text[KEY_FILE_MAX];
-    size_t size;
-    int err;
-
-    (void)row;
-    if (!file)
-        return option_refuse(why, "%s", strerror(errno));
-    size = fread(text, 1, sizeof text, file);
-    err = ferror(file) || size == sizeof text ? option_refuse(why, "not a valid key file")
-                                              : keyring_read(at, slice_of(text, size), why);
-    (void)fclose(file);
-    explicit_bzero(text, sizeof text);
-    return err;
-}
 
 // node/io/auth/access_keys.h describes the stored secret. The target encrypts it with its own key.
 static bool key_open(const struct backup_users *users, const struct access_key *key,

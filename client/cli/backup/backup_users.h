@@ -23,9 +23,6 @@ struct backup_users {
     struct access saved, target;
 };
 
-// Reads a cluster-key file into a struct keyring.
-option_reader backup_keyring_read;
-
 // Writes nothing. Checks that the restore can authenticate after it has turned access on, and lists
 // the API keys that it cannot decrypt.
 int backup_users_check(struct backup_users *users, struct slice saved);

@@ -11,6 +11,7 @@
 #include "client/cli/transfer/cli_restore.h"
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
+#include "gossip/cli/key_file.h"
 #include "node/data/topology.h"
 #include "node/dynamo/dynamo.h"
 
@@ -41,7 +42,7 @@ static const struct option_row rows[] = {
      AT(dry_run)},
     {"continue-on-error", NULL, "Count failed records and continue", option_on, AT(go_on)},
     {"cluster-key", "FILE", "The cluster-key of the old cluster, which decrypts its API keys",
-     backup_keyring_read, AT(keyring)},
+     option_key_file, AT(keyring)},
     {0},
 };
 
