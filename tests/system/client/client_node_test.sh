@@ -50,6 +50,10 @@ for n in 1 2 3; do
 done
 nodes_found 16
 timeout 120 node tests/system/client/client_node_cases.js || fail 'the cases'
+# The loser of these siblings outlives the winner.
+says 0 put -b outlived k loser --w all
+says 0 put -b outlived k winner --ttl 1h --w all
+says 0 bucket set outlived --conflict lww
 timeout 120 node tests/system/client/client_node_watch.js || fail 'the change feed'
 
 # All examples of the README, as one program, twice.

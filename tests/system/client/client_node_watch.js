@@ -14,6 +14,18 @@ async function until(feed, kind) {
     }
 }
 
+async function checkLaterValues(bucket) {
+    let put;
+    do { // until the node that answers has the bucket's properties
+        const feed = bucket.watch({ from: 'snapshot' });
+        put = await until(feed, 'put');
+        await feed.return();
+    } while (put.entry.values.length > 1);
+    assert.strictEqual(put.entry.text, 'winner');
+    assert.deepStrictEqual(put.later.map(({ value, expires_ms }) => [value, expires_ms]),
+        [[Buffer.from('loser'), null]]);
+}
+
 async function main() {
     const client = new Client(undefined, { timeout: 10000 });
     const bucket = client.bucket('watched');
@@ -21,8 +33,8 @@ async function main() {
     const { cursor } = await until(first, 'cursor');
     await bucket.put('b', 'outside');
     await bucket.put('a1', 'one', { w: 'all' });
-    const { key, entry } = await until(first, 'put');
-    assert.deepStrictEqual([key, entry.text], ['a1', 'one']);
+    const { key, entry, later } = await until(first, 'put');
+    assert.deepStrictEqual([key, entry.text, later], ['a1', 'one', undefined]);
     await first.return();
 
     await bucket.delete('a1', { context: entry.context, w: 'all' });
@@ -30,6 +42,8 @@ async function main() {
     assert.strictEqual((await until(resumed, 'delete')).key, 'a1');
     await assert.rejects(bucket.watch({ cursor }).next(), { code: 'INVALID' });
     await assert.rejects(bucket.watch({ part: [2, 2] }).next(), { code: 'INVALID' });
+
+    await checkLaterValues(client.bucket('outlived'));
 
     const stop = new AbortController();
     const snapshot = bucket.watch({ from: 'snapshot', marks: 1, signal: stop.signal });

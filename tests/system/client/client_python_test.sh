@@ -41,6 +41,10 @@ for n in 1 2 3; do
 done
 nodes_found 16
 runs cases
+# The loser of these siblings outlives the winner.
+says 0 put -b outlived k loser --w all
+says 0 put -b outlived k winner --ttl 1h --w all
+says 0 bucket set outlived --conflict lww
 runs use
 
 runs writers "$TMPDIR/stop" >"$TMPDIR/written" &

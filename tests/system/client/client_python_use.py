@@ -125,7 +125,7 @@ class Use(unittest.TestCase):
         bucket.put("b", "outside")
         bucket.put("a1", "one", w="all")
         put = next(event for event in feed if event.kind == "put")
-        self.assertEqual((put.key, put.entry.text), (b"a1", "one"))
+        self.assertEqual((put.key, put.entry.text, put.later), (b"a1", "one", ()))
         feed.close()
         bucket.delete("a1", context=put.entry.context, w="all")
         resumed = bucket.watch(prefix="a", cursor=cursor)
@@ -133,6 +133,17 @@ class Use(unittest.TestCase):
         for wrong in ({"cursor": cursor}, {"cursor": b""}, {"part": (2, 2)}):
             with self.assertRaisesRegex(quorate.Error, "^INVALID"):
                 next(bucket.watch(**wrong))
+
+    def test_watch_shows_later_values(self) -> None:
+        while True:  # until the node that answers has the bucket's properties
+            feed = self.client.bucket("outlived").watch(snapshot=True)
+            put = next(event for event in feed if event.kind == "put")
+            feed.close()
+            if len(put.entry.values) == 1:
+                break
+        self.assertEqual(put.entry.text, "winner")
+        self.assertEqual([(version["value"], version["expires_ms"]) for version in put.later],
+                         [(b"loser", None)])
 
     def test_watch_ends_with_its_client(self) -> None:
         async def watch() -> None:
