@@ -311,6 +311,7 @@ void faults_write_lost(struct faults *faults, uint32_t node)
 {
     const struct layout *layout = &faults->layout;
 
+    faults->has_lost_write |= faults_victim(faults) == (int)node;
     if (faults_victim(faults) == (int)node && layout->count &&
         layout->least[layout_region(layout, node)] < 2)
         lose(faults, 0, false);

@@ -58,6 +58,7 @@ struct faults {
     bool destroyed; // the disk of the victim was destroyed or changed
     bool hidden;    // its tree hid something
     bool shown; // a tree showed what it had hidden, perhaps deleted since: its node rightly alarms
+    bool has_lost_write;    // the victim has raised the alarm for a write that no other replica has
     uint64_t saved_us;      // when the victim's image was taken; 0: never
     uint64_t restored_us;   // the same of the one that was put back, until its node notices
     bool is_old;            // that one was put back, and its node has not been started since

@@ -92,8 +92,7 @@ static void replace(struct mirror *mirror, struct mirror_key *entry, const struc
     }
     for (uint32_t i = 0; i < object->count; i++) {
         if (clock_contains(&entry->removed, object->versions[i].dot))
-            mirror->calls.wrong(mirror->calls.data, &entry->key,
-                                "returns to an older state without a reset");
+            mirror->calls.returned(mirror->calls.data, &entry->key);
     }
     object_copy(&mirror->arena, object, &entry->object);
     entry->awaits_put = false;

@@ -19,6 +19,8 @@ struct mirror_calls {
     // A version without expiry leaves the mirror, by a put or delete or in a resync. Returns
     // false if the store may still have it, hidden by another.
     bool (*removed)(void *data, const struct mirror_key *key, struct dot dot, bool in_resync);
+    // A version that has left the mirror comes back without a reset.
+    void (*returned)(void *data, const struct key *key);
     // The events contradict each other.
     void (*wrong)(void *data, const struct key *key, const char *why);
     void *data;

@@ -89,24 +89,8 @@ static bool may_be_corrupt(const struct watched_setup *setup, uint32_t node)
 
 void watched_applied(struct watched *watched, const struct key *key, const struct delta *delta)
 {
-    struct clock *replaced, own, context;
-    struct arena arena = {0};
-
-    if (!watched || clock_size(&delta->dots) != 1)
-        return;
-    replaced = table_find(&watched->replaced, key->high);
-    if (!replaced) {
-        replaced = arena_alloc(&watched->arena, sizeof *replaced);
-        *replaced = clock_in(&watched->arena);
-        table_set(&watched->replaced, key->high, replaced);
-    }
-    own = context = clock_in(&arena);
-    for (uint32_t i = 0; i < delta->count; i++)
-        (void)clock_add(&own, delta->versions[i].dot);
-    clock_copy(&context, &delta->context);
-    clock_subtract(&context, &own);
-    clock_join(replaced, &context);
-    arena_done(&arena);
+    if (watched)
+        replaced_note(&watched->replaced, key, delta);
 }
 
 static bool node_stores(const struct watched_setup *setup, uint32_t node, struct key key,
@@ -139,12 +123,17 @@ static void loss_check(const struct consumer *consumer, const struct key *key, s
     }
 }
 
+// A version can leave the mirror before the cursor has the write that replaces it: a sibling hides
+// it in a typed view, or the owner is ahead of its clock after a relayed fill. It may then return.
 static bool on_removed(void *data, const struct mirror_key *entry, struct dot dot, bool in_resync)
 {
     struct consumer *consumer = data;
-    const struct clock *replaced = table_find(&consumer->watched->replaced, entry->key.high);
-    bool is_replaced = replaced && clock_contains(replaced, dot);
+    const struct watched *watched = consumer->watched;
+    bool is_replaced = replaced_anywhere(&watched->replaced, &entry->key, dot);
 
+    if (is_replaced && (shows_types(consumer) || sim_counts(watched->setup.sim)->fills_relayed))
+        return replaced_within(&watched->replaced, &entry->key, dot,
+                               &place_of(&consumer->progress, &entry->key)->shown);
     if (shows_types(consumer) || is_replaced)
         return is_replaced;
     if (in_resync)
@@ -168,6 +157,15 @@ static void drops_check(struct consumer *consumer)
             loss_check(consumer, &entry->key, drops[i].dot);
     }
     consumer->drops.size = 0;
+}
+
+// If corruption destroys the only replica of a write, the version that it replaced returns.
+static void on_returned(void *data, const struct key *key)
+{
+    const struct consumer *consumer = data;
+
+    if (!consumer->watched->setup.faults->has_lost_write)
+        report(consumer, key, "returns to an older state without a reset");
 }
 
 static void on_wrong(void *data, const struct key *key, const char *why)
@@ -576,7 +574,7 @@ void consumer_init(struct consumer *consumer, struct watched *watched, uint32_t 
     consumer->index = index;
     consumer->watched = watched;
     consumer->mirror.seed = watched->setup.moves->newest->seed;
-    consumer->mirror.calls = (struct mirror_calls){on_removed, on_wrong, consumer};
+    consumer->mirror.calls = (struct mirror_calls){on_removed, on_returned, on_wrong, consumer};
 }
 
 void consumer_done(struct consumer *consumer)
@@ -589,7 +587,7 @@ void consumer_done(struct consumer *consumer)
 
 void watched_done(struct watched *watched)
 {
-    table_done(&watched->replaced);
+    replaced_done(&watched->replaced);
     buffer_done(&watched->acks);
     arena_done(&watched->arena);
 }

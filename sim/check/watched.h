@@ -4,7 +4,7 @@
 //   converges   After healing, a consumer catches up, and its mirror equals every owner.
 //   exact       Whenever its cursor equals a replica's clock, its mirror equals that replica.
 //               This holds until a replica with a fill clock is the source of another.
-//   monotonic   Between resets, no version returns to the mirror (mirror.c).
+//   monotonic   Between resets, no version returns to the mirror, within the documented limits.
 //   no gap      A GAP or resync has a cause of the kind that it names.
 //   durable     An event shows no version that a crash can undo.
 //   marks       A mark follows every strict quorum write that was acknowledged before its time.
@@ -18,6 +18,7 @@
 #include "sim/check/mirror.h"
 #include "sim/check/moves.h"
 #include "sim/check/promises.h"
+#include "sim/check/replaced.h"
 
 struct watched_setup {
     struct sim *sim;
@@ -31,8 +32,8 @@ struct watched_setup {
 // Zero it, then set `setup`.
 struct watched {
     struct watched_setup setup;
-    struct table replaced; // by key: a clock of the versions that writes have replaced
-    struct buffer acks;    // acknowledged strict quorum writes, in order
+    struct replaced replaced;
+    struct buffer acks; // acknowledged strict quorum writes, in order
     bool is_healed;
     struct arena arena;
 };
