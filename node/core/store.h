@@ -227,7 +227,7 @@ bool store_unknown_next(const struct store *store, uint32_t shard, const uint8_t
 // "There is nothing" is believed only with proof: the keys of each small block of neighbours must
 // add up to what was stored (docs/internals/storage.md). Where they do not, records are hidden, and
 // each key of the block that is not there is damaged (ERR_DAMAGED) until others have been asked for
-// it.
+// it. A key that has been deleted or rebuilt as empty since then is known to be absent.
 
 struct store_broken {
     uint32_t shard;

@@ -93,8 +93,8 @@ static void blocks_over(struct node *node, bool some_whole)
     blocks->count = 0;
 }
 
-// As long as keys are rebuilt, however many there are. To ask again meanwhile would undo what is
-// done: in a broken block a key that holds nothing any more is damaged each time it is looked at.
+// As long as keys are rebuilt, however many there are: to ask again meanwhile would only spend the
+// repair budget.
 static void settle_longer(struct node *node)
 {
     struct blocks *blocks = &node->repair->blocks;

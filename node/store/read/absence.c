@@ -51,6 +51,24 @@ void absence_adopt_all(struct store *store, const struct buffer *blocks)
     }
 }
 
+void absence_follow(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], bool has_record)
+{
+    struct sum_range block;
+
+    if (has_record && key_set_count(&store->reads->removed))
+        key_set_remove(&store->reads->removed, tree_key);
+    if (has_record || !key_set_count(&store->broken))
+        return;
+    sums_find(store->sums, tree_key, &block);
+    if (is_broken(store, &block))
+        key_set_add(&store->reads->removed, tree_key);
+}
+
+void absence_forget(struct store *store, const struct key_range *range)
+{
+    key_set_remove_range(&store->reads->removed, range);
+}
+
 static bool is_proven(const struct store *store, const uint8_t *tree_key)
 {
     return store->reads->has_proven && range_has(&store->reads->proven, tree_key);
@@ -106,6 +124,8 @@ int absence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
     if (is_proven(store, tree_key))
         return absence_confirm(store, tree_key);
     sums_find(store->sums, tree_key, &block);
+    if (key_set_has(&store->reads->removed, tree_key))
+        return 0;
     // Where nothing is to be there nothing can be missing.
     return block.sum || is_broken(store, &block) ? block_check(store, tree_key, &block) : 0;
 }

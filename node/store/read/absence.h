@@ -14,6 +14,14 @@ int absence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
 // block must be right as well. ERR_DAMAGED, ERR_IO.
 int presence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
 
+// Notes that a key has just been given a record, or has been left without one. In a broken block,
+// absence_check then accepts that the key is missing, even after its memtable is gone. Otherwise
+// each lookup would make a deleted key corrupt again, and its block might never be repaired.
+void absence_follow(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], bool has_record);
+
+// Drops those notes for a range that is no longer broken.
+void absence_forget(struct store *store, const struct key_range *range);
+
 // Adds up all blocks with keys of a range, which is of one shard: how many are broken. ERR_IO.
 int absence_check_range(struct store *store, const struct key_range *range, uint32_t *out_broken);
 

@@ -22,6 +22,7 @@ void read_state_done(struct store *store)
 {
     sums_free(store->sums);
     buffer_done(&store->reads->recount.blocks);
+    key_set_done(&store->reads->removed);
     free(store->reads);
 }
 

@@ -59,6 +59,9 @@ struct read_state {
     struct key_range proven;
     bool has_proven;
 
+    // Keys of broken blocks whose last change removed the record (see absence_follow).
+    struct key_set removed;
+
     struct count count;
     struct recount recount;
 };

@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
+#include "node/store/read/absence.h"
 #include "node/store/read/count.h"
 #include "node/store/read/lookup.h"
 #include "node/store/write/write_state.h"
@@ -85,6 +86,7 @@ struct memtable_entry *object_replace(struct store *store, const struct key *key
     }
     if (!entry->record && entry->beneath)
         index_note(store, key, entry);
+    absence_follow(store, tree_key, entry->record != NULL);
     lookup_forget(store);
     entry->has_rest = object->rest.count > 0;
     replica_account_rest(replica, old->rest, entry->has_rest);

@@ -141,6 +141,7 @@ int store_broken_whole(struct store *store, const struct store_broken *broken)
     if (err)
         return err;
     key_set_remove(&store->broken, block.keys.first);
+    absence_forget(store, &block.keys);
     index_note_range(store, &block.keys);
     shard_settle(store, broken->shard);
     return 0;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/feed/feed_log.h"
+#include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/sums.h"
 #include "node/store/write/acceptors.h"
@@ -219,6 +220,7 @@ void erase_apply(struct store *store, uint32_t shard)
     check(replica->dots == 0);
     key_set_remove_range(&store->damaged_keys, &range);
     key_set_remove_range(&store->broken, &range);
+    absence_forget(store, &range);
     tallies_forget(&store->writes->tallies, &range);
     replica_done(replica);
     *replica = blank;

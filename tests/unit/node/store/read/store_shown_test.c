@@ -92,11 +92,35 @@ static void sums_that_agree_again_prove_nothing(void **state)
     kit_done(&kit);
 }
 
+// A key is rebuilt as empty only once, but a value that it gets later can be hidden again.
+static void a_key_rebuilt_as_empty_stays_known(void **state)
+{
+    struct key key = kit_key("two");
+    struct object nothing = {0};
+    uint64_t position;
+    struct kit kit;
+
+    (void)state;
+    kit_begin(&kit);
+    hide(&kit, "two");
+    assert_int_equal(read_err(&kit, "two"), ERR_DAMAGED);
+    assert_int_equal(store_rebuild(kit.store, &key, &nothing, &position), 0);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    kit_turn(&kit);
+    assert_int_equal(read_err(&kit, "two"), 0);
+    assert_int_equal(kit_put(&kit, "two", slice_of_text("new")), 0);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    hide(&kit, "two");
+    assert_int_equal(read_err(&kit, "two"), ERR_DAMAGED);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_written_over_it_is_missed),
         cmocka_unit_test(sums_that_agree_again_prove_nothing),
+        cmocka_unit_test(a_key_rebuilt_as_empty_stays_known),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
