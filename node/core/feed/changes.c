@@ -371,8 +371,7 @@ static void steers_reset(struct node *node, struct changes *changes)
         op_account(node, &changes->op, (size_t)cursor->shards * PLACE_COST);
     }
     for (uint32_t shard = 0; shard < cursor->shards; shard++)
-        changes->steers[shard] = (struct steer){shard, &cursor->places[shard],
-                                                .is_settled = !cursor->places[shard].state};
+        changes->steers[shard] = steer_begin(shard, &cursor->places[shard]);
 }
 
 static void poll_start(struct node *node, struct changes *changes)

@@ -123,7 +123,8 @@ static void due_clear(struct cursor_place *place)
     place->due.count = 0;
     place->due_end = 0;
     place->tried = 0;
-    place->is_damaged = false;
+    if (clock_covers(&place->done, &place->shown)) // else a corrupt record may withhold a later dot
+        place->is_damaged = false;
 }
 
 // A consumer that never reaches the end of the log must still find out what it has missed, so the

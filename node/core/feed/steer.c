@@ -18,6 +18,23 @@ bool steer_reaches(const struct node *node, uint64_t member)
            (node_reachable(node, member) && peer_has(node, member, FEATURE_0_3));
 }
 
+// A rebuilt record can be delivered, so all owners are tried again.
+static void damage_forget(struct cursor_place *place)
+{
+    if (place->is_damaged)
+        place->tried = 0;
+    place->is_damaged = false;
+}
+
+// An error has no cursor. If a stalled cursor excluded the owner that had a corrupt record, every
+// retry with that cursor would fail, even after the rebuild.
+struct steer steer_begin(uint32_t shard, struct cursor_place *place)
+{
+    if (place->stalled_ms)
+        damage_forget(place);
+    return (struct steer){shard, place, .is_settled = !place->state};
+}
+
 static int preference(const struct node *node, const struct steer *steer, uint64_t owner)
 {
     if (owner == steer->place->member)
@@ -67,6 +84,7 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
     case FED_UNNAMED:
         steer->place->tried |= bit;
         steer->has_tried = true;
+        steer->strangers = 0; // the place now names a member that they know
         steer->place->generation = owners_generation(node, steer->shard);
         break;
     case FED_BEHIND:
@@ -106,6 +124,10 @@ static enum steer_verdict stall_judge(const struct node *node, const struct stee
     age_ms = node->wall_ms - place->stalled_ms;
     if (age_ms < STALL_MS)
         return STEER_WAIT;
+    if (steer->strangers && !steer->behind) {
+        *out_reason = FEED_LOST;
+        return STEER_GAP;
+    }
     if (is_damaged)
         return STEER_DAMAGED;
     if (steer->slow && !misses)
@@ -121,9 +143,10 @@ enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
 {
     struct cursor_place *place = steer->place;
     bool all_tried = place->tried && !steer->refused && !steer->behind;
+    bool may_have_witness = steer->behind || steer->refused || steer->damaged; // of a departure
     enum steer_verdict verdict;
 
-    if (steer->is_lost || (steer->strangers && !steer->behind)) {
+    if (steer->is_lost || (steer->strangers && !may_have_witness)) {
         *out_reason = FEED_LOST;
         return STEER_GAP;
     }
@@ -133,9 +156,6 @@ enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
     }
     *out_reason = FEED_UNREACHABLE;
     verdict = stall_judge(node, steer, out_reason);
-    if (place->is_damaged) { // a rebuilt record can be delivered, so all owners are tried again
-        place->tried = 0;
-        place->is_damaged = false;
-    }
+    damage_forget(place);
     return verdict;
 }

@@ -33,6 +33,9 @@ enum steer_verdict {
 // Whether a feed may send a question to this member.
 bool steer_reaches(const struct node *node, uint64_t member);
 
+// The state of a shard at the start of a poll.
+struct steer steer_begin(uint32_t shard, struct cursor_place *place);
+
 // The next owner to ask, or 0 if none is left.
 uint64_t steer_choose(const struct node *node, struct steer *steer);
 

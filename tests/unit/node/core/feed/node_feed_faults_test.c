@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed through restarts, changes of the topology, lost disks and corruption.
 #include "base/err.h"
+#include "node/core/runtime/owners.h"
 #include "node/data/feed/cursor.h"
 #include "node/store/engine.h"
 #include "node/store/feed/feed_files.h"
@@ -157,6 +158,92 @@ static void long_polls_reach_the_gap_of_owners_that_stay_behind(void **state)
     consumer_expect_error(consumer, 0, ERR_UNAVAILABLE, "shard 0 ");
     world_run(consumer->world, 50 * SECOND_US);
     consumer_expect_error(consumer, 0, ERR_GAP, "unreachable: ");
+    buffer_done(&bytes);
+    consumer_free(consumer);
+}
+
+// The cursor names n1, which has left. Only node 3 remembers that it left in an orderly way.
+static struct consumer *departure_with_one_witness(void)
+{
+    struct consumer *consumer = consumer_new(4, 3, LOG_BYTES);
+    uint64_t position;
+
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_plan(consumer, "leave n1");
+    for (uint32_t node = 1; node < 3; node++)
+        assert_int_equal(store_meta_put(world_node(consumer->world, node)->turn.store, "left",
+                                        slice_of_text(""), &position),
+                         0);
+    consumer_write(consumer, 1, 0, 50, "v");
+    return consumer;
+}
+
+static void a_feed_waits_ten_seconds_for_the_witness_of_a_departure(void **state)
+{
+    struct consumer *consumer = departure_with_one_witness();
+
+    (void)state;
+    world_crash(consumer->world, 3);
+    assert_int_equal(consumer_take(consumer, 1), 0);
+    world_run(consumer->world, 11 * SECOND_US);
+    consumer_expect_error(consumer, 1, ERR_GAP, "lost: ");
+    restart(consumer, 3);
+    consumer_expect_mirror(consumer, 1);
+    consumer_free(consumer);
+}
+
+static void other_owners_continue_after_the_witness_of_a_departure(void **state)
+{
+    struct consumer *consumer = departure_with_one_witness();
+
+    (void)state;
+    checkpoint(consumer, 3);
+    assert_true(feed_files_memory_flip(world_node(consumer->world, 3)->feed, UINT64_C(100) << 32));
+    consumer_expect_mirror(consumer, 1);
+    consumer_free(consumer);
+}
+
+static void a_corrupt_record_is_not_a_trimmed_log(void **state)
+{
+    struct consumer *consumer = consumer_new(1, 1, LOG_BYTES);
+    struct tree *tree = world_node(consumer->world, 0)->tree;
+    struct slice key;
+    size_t offset;
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 7, 8, "v");
+    checkpoint(consumer, 0);
+    assert_true(tree_memory_pick(tree, TREE_OBJECTS, 0, &key, &offset));
+    assert_true(tree_memory_flip(tree, TREE_OBJECTS, key, offset));
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_run(consumer->world, 11 * SECOND_US);
+    consumer_expect_error(consumer, 0, ERR_DAMAGED, "corrupt records");
+    consumer_free(consumer);
+}
+
+// As if a request had timed out during a long stall, just after an owner had met a corrupt record.
+static void a_cursor_asks_again_for_a_record_that_was_corrupt(void **state)
+{
+    struct consumer *consumer = consumer_new(1, 1, LOG_BYTES);
+    struct buffer bytes = {0};
+    struct arena arena = {0};
+    struct cursor cursor;
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 0, 20, "v");
+    world_run(consumer->world, 11 * SECOND_US);
+    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    clock_copy(&cursor.places[0].due, store_clock(world_node(consumer->world, 0)->turn.store, 0));
+    cursor.places[0].tried = 1;
+    cursor.places[0].generation = owners_generation(world_node(consumer->world, 0)->turn.node, 0);
+    cursor.places[0].is_damaged = true;
+    cursor.places[0].stalled_ms = 1;
+    cursor_encode(&cursor, &bytes);
+    consumer->request.after = buffer_slice(&bytes);
+    consumer_expect_mirror(consumer, 0);
+    arena_done(&arena);
     buffer_done(&bytes);
     consumer_free(consumer);
 }
@@ -355,6 +442,10 @@ int main(void)
         cmocka_unit_test(a_corrupt_log_costs_no_change),
         cmocka_unit_test(a_write_that_only_a_lost_disk_had_is_a_gap),
         cmocka_unit_test(long_polls_reach_the_gap_of_owners_that_stay_behind),
+        cmocka_unit_test(a_feed_waits_ten_seconds_for_the_witness_of_a_departure),
+        cmocka_unit_test(other_owners_continue_after_the_witness_of_a_departure),
+        cmocka_unit_test(a_corrupt_record_is_not_a_trimmed_log),
+        cmocka_unit_test(a_cursor_asks_again_for_a_record_that_was_corrupt),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
         cmocka_unit_test(a_record_that_was_deleted_while_hidden_does_not_return),
