@@ -17,10 +17,11 @@ static bool is_walk(const struct key *key)
     return key->key.size == 0;
 }
 
+// A walk is located among the largest possible number of shards. If the shards double while it is
+// in flight, its hash then selects the half in which the walk continues.
 int range_locate(const struct node *node, struct slice bucket, struct slice name,
                  struct slice after, struct key *out)
 {
-    uint32_t shards = node->topology->shards;
     uint8_t place[TREE_KEY_SIZE] = {0};
     uint32_t shard = 0;
 
@@ -30,15 +31,15 @@ int range_locate(const struct node *node, struct slice bucket, struct slice name
         (after.size && after.size != TREE_KEY_SIZE))
         return ERR_INVALID;
     if (after.size) {
-        shard = key_tree_shard(after.data, shards);
-        key_shard_last(shard, shards, place);
+        shard = key_tree_shard(after.data, SHARDS_MAX);
+        key_shard_last(shard, SHARDS_MAX, place);
         if (memcmp(after.data, place, TREE_KEY_SIZE) == 0)
-            shard = key_shard_behind(shard, shards);
+            shard = key_shard_behind(shard, SHARDS_MAX);
     }
     if (shard == UINT32_MAX)
         return ERR_INVALID;
-    key_shard_first(shard, shards, place);
-    *out = key_of_tree(place, shards);
+    key_shard_first(shard, SHARDS_MAX, place);
+    *out = key_of_tree(place, node->topology->shards);
     out->bucket = bucket;
     return 0;
 }

@@ -386,6 +386,61 @@ static void whole_buckets(void **state)
     world_free(world);
 }
 
+// Doubles the only shard while the page after the first `skipped` records waits for its answers.
+static uint32_t walk_across_doubling(uint32_t records, uint32_t skipped)
+{
+    struct world_settings settings = {.nodes = 3, .seed = 8, .delay_us_max = 500};
+    struct world *world = world_new(&settings);
+    struct request walk = typed_request(METHOD_GROUP, "", ""), request;
+    const struct reply *page;
+    uint32_t count;
+    uint64_t ticket;
+    char name[16];
+
+    assert_int_equal(world_init(world, 1, 3), 0);
+    for (uint32_t i = 0; i < records; i++) {
+        snprintf(name, sizeof name, "k%u", i);
+        request = typed_put(name, "", "");
+        ask_ok(world, 0, &request);
+    }
+    walk.key = (struct slice){0};
+    walk.items_max = skipped;
+    walk.timeout_ms = 30000;
+    page = ask_ok(world, 0, &walk).reply;
+    count = page->item_count;
+    walk.after = page->after;
+    walk.items_max = 0;
+    world_set_mute(world, MESSAGE_RANGED, true);
+    ticket = world_request(world, 0, &walk);
+    request_init(&request, METHOD_PLAN);
+    request.plan = PLAN_COMMIT;
+    request.steps = slice_of_text("double");
+    world_request(world, 1, &request);
+    while (node_topology(world_node(world, 1)->turn.node)->shards == 1) {
+        assert_false(world_reply(world, ticket).came);
+        world_run(world, 10);
+    }
+    world_set_mute(world, MESSAGE_RANGED, false);
+    for (page = world_wait(world, ticket).reply;; page = ask_ok(world, 0, &walk).reply) {
+        assert_int_equal(page->err, 0);
+        count += page->item_count;
+        walk.after = page->after;
+        if (!page->more)
+            break;
+    }
+    world_free(world);
+    return count;
+}
+
+static void a_page_in_flight_follows_a_doubling(void **state)
+{
+    enum { RECORDS = 12 };
+
+    (void)state;
+    for (uint32_t skipped = 1; skipped < RECORDS; skipped++)
+        assert_int_equal(walk_across_doubling(RECORDS, skipped), RECORDS);
+}
+
 // Any node asks the first owner, which has coordinated the write: also when nobody else has it yet.
 static void a_scan_shows_what_was_just_written(void **state)
 {
@@ -425,6 +480,7 @@ int main(void)
         cmocka_unit_test(owners_count_by_themselves),
         cmocka_unit_test(counts_amid_losses),
         cmocka_unit_test(whole_buckets),
+        cmocka_unit_test(a_page_in_flight_follows_a_doubling),
         cmocka_unit_test(a_scan_shows_what_was_just_written),
     };
 
