@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/kv/ask.h"
 
+#include "node/core/kv/lock.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
@@ -94,6 +95,8 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
                            : range_read(node, &poll->key, &poll->range, &page, out_position);
         if (!err)
             buffer_add_slice(out, page);
+        if (!err && poll->range.lists_gone && !poll->key.key.size)
+            locks_list_deleted(node, poll, out);
         return err;
     }
     err = store_read(node->store, &poll->key, &node->arena, &view);

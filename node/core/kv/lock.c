@@ -20,12 +20,14 @@
 #include "node/core/kv/api.h"
 #include "node/core/kv/state.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/time/api.h"
 #include "node/data/hash.h"
+#include "node/data/repair.h"
 
 #include <stdlib.h>
 
@@ -49,6 +51,7 @@ struct claim {
     uint32_t open;     // requests that have not been answered
     uint64_t lease_us; // it does not expire before this time
     struct lock_time time;
+    struct key deleted; // the first record that it deleted before its last request; unnamed: none
     struct waiter turn; // until it is granted
 };
 
@@ -272,11 +275,15 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
         reply_send(node, origin, reply_new(node, request->method));
         return false;
     }
-    if (!claim->is_granted)
+    if (!claim->is_granted) {
         park_in(node, origin, request, &claim->op.waiters);
-    else if (claim->is_exclusive)
+        return false;
+    }
+    if (claim->is_exclusive)
         time_share(node, claim, request, time);
-    return claim->is_granted;
+    if (request->method == METHOD_DELETE && !claim->is_released && !key_is_named(&claim->deleted))
+        claim->deleted = op_copy_key(node, &claim->op, key);
+    return true;
 }
 
 void lock_applied(struct node *node, struct origin *origin)
@@ -338,6 +345,74 @@ void locks_done(struct node *node)
         free(lock);
     table_done(&node->kv->locks);
     table_done(&node->kv->claims);
+}
+
+// ---- walks --------------------------------------------------------------------------------------
+
+static void item_place(const struct node *node, const struct page_item *item,
+                       uint8_t out[TREE_KEY_SIZE])
+{
+    struct key key;
+
+    check(key_locate(node, item->bucket, item->key, &key) == 0);
+    key_tree(&key, out);
+}
+
+// `page->items` has room for one more item. A full page loses its last item and ends earlier.
+static void page_insert(const struct node *node, struct page *page, const struct key *key,
+                        const uint8_t place[TREE_KEY_SIZE])
+{
+    uint32_t low = 0, high = page->count;
+    uint8_t other[TREE_KEY_SIZE];
+
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+
+        item_place(node, &page->items[middle], other);
+        if (memcmp(other, place, TREE_KEY_SIZE) == 0)
+            return;
+        if (memcmp(other, place, TREE_KEY_SIZE) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    memmove(&page->items[low + 1], &page->items[low], (page->count - low) * sizeof *page->items);
+    page->items[low] = (struct page_item){.bucket = key->bucket, .key = key->key};
+    if (page->count < PAGE_ITEMS_MAX) {
+        page->count += 1;
+        return;
+    }
+    page->more = page->has_upto = true;
+    item_place(node, &page->items[page->count - 1], page->upto);
+}
+
+void locks_list_deleted(struct node *node, const struct poll *poll, struct buffer *encoded)
+{
+    struct reader reader = reader_of(arena_copy(&node->arena, buffer_slice(encoded)));
+    struct page_item *items;
+    const struct claim *claim;
+    struct page page;
+    size_t at = 0;
+
+    check(page_decode(&reader, &node->arena, &page) == 0);
+    items = arena_alloc(&node->arena, (page.count + node->kv->claims.count + 1) * sizeof *items);
+    for (uint32_t i = 0; i < page.count; i++)
+        items[i] = page.items[i];
+    page.items = items;
+    while ((claim = table_next(&node->kv->claims, &at))) {
+        const struct key *key = &claim->deleted;
+        uint8_t place[TREE_KEY_SIZE];
+
+        if (!slice_equal(key->bucket, poll->key.bucket) ||
+            key_shard(key, node->topology->shards) != poll->key.shard)
+            continue;
+        key_tree(key, place);
+        if ((!poll->range.has_after || memcmp(place, poll->range.after, TREE_KEY_SIZE) > 0) &&
+            (!page.has_upto || memcmp(place, page.upto, TREE_KEY_SIZE) <= 0))
+            page_insert(node, &page, key, place);
+    }
+    encoded->size = 0;
+    page_encode(&page, encoded);
 }
 
 static const struct op_form claim_form = {

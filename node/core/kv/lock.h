@@ -3,6 +3,7 @@
 #ifndef NODE_CORE_KV_LOCK_H
 #define NODE_CORE_KV_LOCK_H
 
+#include "node/core/quorum/poll.h"
 #include "node/core/runtime/machine.h"
 
 // The time by which a request decides what has expired and when a new time to live begins.
@@ -28,6 +29,11 @@ bool locks_step(struct node *node);
 // The oldest time by which a running command decides what has expired, or else the present. Such a
 // command must still find every record that expires later.
 uint64_t locks_expiry_ms(const struct node *node);
+
+// A command that replaces a value deletes the old records first, so its key can be empty for a
+// moment. Adds a tombstone for each such key to this node's page of a walk, so that FLUSHDB finds
+// the key and waits for its lock.
+void locks_list_deleted(struct node *node, const struct poll *poll, struct buffer *encoded);
 
 // Once this node serves Redis keys, sends heartbeats to the nodes whose requests wait here.
 void locks_upkeep(struct node *node);

@@ -319,6 +319,59 @@ static void test_lock_holder_sees_a_delete_of_a_minority(void **state)
     assert_int_equal(reply->items[0].version_count, 0);
 }
 
+// The walk of FLUSHDB. Returns how often it lists the key "h".
+static uint32_t walk_count(struct world *world, uint32_t items_max, uint32_t *out_total)
+{
+    struct request walk = typed_request(METHOD_GROUP, "h", "");
+    uint8_t after[TREE_KEY_SIZE];
+    const struct reply *reply;
+    uint32_t count = 0;
+
+    walk.key = (struct slice){0};
+    walk.lock.mode = LOCK_SHARED;
+    walk.items_max = items_max;
+    *out_total = 0;
+    do {
+        reply = ask_ok(world, owner(world, 2), walk);
+        for (uint32_t i = 0; i < reply->item_count; i++)
+            count += slice_equal(reply->items[i].key, typed_key("h", "ha"));
+        *out_total += reply->item_count;
+        if (reply->more)
+            memcpy(after, reply->after.data, sizeof after);
+        walk.after = slice_of(after, sizeof after);
+    } while (reply->more);
+    return count;
+}
+
+static void test_flush_finds_a_key_that_is_being_replaced(void **state)
+{
+    enum { OTHERS = SCAN_ITEMS_MAX + 50 };
+    struct world *world = *state;
+    struct request lease = locked(typed_request(METHOD_GET, "h", ""), 7, false);
+    struct request remove = locked(typed_request(METHOD_DELETE, "h", "ha"), 7, false);
+    uint32_t total;
+    char name[16];
+
+    for (int i = 0; i < OTHERS; i++) {
+        snprintf(name, sizeof name, "k%d", i);
+        ask_ok(world, owner(world, 0), typed_put(name, "", "x"));
+    }
+    remove.has_token = true;
+    remove.token = ask_ok(world, 1, typed_put("h", "ha", "1"))->token;
+    lease.lock.is_bare = true;
+    lease.timeout_ms = 60000;
+    ask_ok(world, 1, lease);
+    ask_ok(world, 1, remove);
+    world_run(world, 5000000);
+    assert_int_equal(walk_count(world, SCAN_ITEMS_MAX, &total), 1);
+    assert_int_equal(total, OTHERS + 1);
+    assert_int_equal(walk_count(world, 7, &total), 1);
+    assert_int_equal(total, OTHERS + 1);
+    lease.lock.releases = true;
+    ask_ok(world, 1, lease);
+    assert_int_equal(walk_count(world, SCAN_ITEMS_MAX, &total), 0);
+}
+
 static void forwards_count(void *data, uint32_t from, uint32_t to, const struct message *message)
 {
     (void)from;
@@ -432,6 +485,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_member_inherits_expiry_past_expired_ones, begin, end),
         cmocka_unit_test_setup_teardown(test_sums_that_overflow_together, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_holder_sees_a_delete_of_a_minority, begin, end),
+        cmocka_unit_test_setup_teardown(test_flush_finds_a_key_that_is_being_replaced, begin, end),
         cmocka_unit_test(test_owner_that_waits_for_replicas_is_not_passed_over),
         cmocka_unit_test(test_slow_request_of_another_bucket_does_not_divert_commands),
         cmocka_unit_test(test_outsider_turns_to_the_second_owner),
