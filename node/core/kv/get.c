@@ -277,9 +277,15 @@ static void get_durable(struct node *node, struct op *op)
     get_settle(node, op);
 }
 
+static bool is_only_owner_left(const struct poll *poll, uint32_t rank)
+{
+    return (poll->quorum.owners & ~poll->quorum.failed) == 1u << rank;
+}
+
 // Others stand in for owners that are merely slow only after a good part of the request's time, and
 // only for those that say nothing at all: a read that counted an empty guest for an owner that is
-// about to answer would miss writes without need.
+// about to answer would miss writes without need. The only owner left is not replaced until it has
+// failed, or one slow link would make existing keys look missing.
 static void hedge_by_guests(struct node *node, struct poll *poll)
 {
     uint64_t patience_us = op_time_us(&poll->op) / HEDGE_PATIENCE_PART;
@@ -297,7 +303,7 @@ static void hedge_by_guests(struct node *node, struct poll *poll)
     for (uint32_t rank = 0; rank < count; rank++) {
         struct answer *answer = &poll->answers[rank];
 
-        if (answer->state != ANSWER_WAITING || answer->replaced ||
+        if (answer->state != ANSWER_WAITING || answer->replaced || is_only_owner_left(poll, rank) ||
             !answer_is_replaceable(node, poll, rank) ||
             !peer_is_silent(node, answer->node, patience_us / 2))
             continue;
