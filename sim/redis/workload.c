@@ -133,6 +133,17 @@ static void set_up(struct redis_run *run, const struct request *requests, size_t
 
 // ---- the workload -------------------------------------------------------------------------------
 
+// If several owners are slow at once, fallback nodes can answer a read alone. The final reads must
+// show what the owners have, so the database becomes strict for them.
+static bool becomes_strict(const struct redis_run *run)
+{
+    const struct frontend_setup *setup = &run->frontend->setup;
+
+    if (run->is_strict)
+        return run->phase == FRONTEND_PREPARE;
+    return run->phase == FRONTEND_FINAL && !setup->keeps_up && !setup->has_old_nodes;
+}
+
 static void enter(void *data, enum frontend_phase phase)
 {
     struct redis_run *run = data;
@@ -144,7 +155,7 @@ static void enter(void *data, enum frontend_phase phase)
         sim_call(run->frontend->setup.sim, redis_now_us(run) + WARM_UP_US, start_clients, run,
                  true);
     }
-    if (phase == FRONTEND_PREPARE && run->is_strict) {
+    if (becomes_strict(run)) {
         run->unverified = members_of(run->frontend->setup.sim);
         set_up(run, strict_setup, sizeof strict_setup);
     } else if (phase == FRONTEND_HEALTHY && run->checks_users) {
