@@ -251,15 +251,13 @@ static void mark_check(struct consumer *consumer, uint64_t time_ms)
 
 // ---- gaps ---------------------------------------------------------------------------------------
 
-// A key that was written and deleted on fallback nodes only is in no owner's log. A fallback node
-// that coordinates a write sends no message that the probe would see.
+// Hinted handoff of a deleted key has no key name, so that name may be in no owner's log.
 static bool may_lose_names(const struct watched_setup *setup)
 {
     const uint64_t *at = setup->knobs->at;
 
     return at[KNOB_FEED_KIB] < FEED_KIB_AMPLE || at[KNOB_FAULT_FULL] || at[KNOB_FAULT_DISK_ERROR] ||
-           at[KNOB_MOVES_MS] || sim_counts(setup->sim)->probes[PROBE_GUESTED] ||
-           (at[KNOB_SLOPPY] && at[KNOB_NODES] > at[KNOB_REPLICAS]);
+           at[KNOB_MOVES_MS] || sim_counts(setup->sim)->probes[PROBE_GUESTED];
 }
 
 // Owners that did not see a member leave must assume that its disk was lost.

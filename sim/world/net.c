@@ -296,10 +296,12 @@ static void note_kind(struct sim *sim, const struct message *message)
         probe_hit(sim, PROBE_NAMED);
 }
 
-// Such a page can carry the effects of dots that are in neither side's shard clock.
+// A page from an unfinished transfer can carry the effects of dots that are in neither side's shard
+// clock. A write that a fallback node coordinates first appears in a page of hinted handoff.
 static void note_page(struct sim *sim, uint32_t from, const struct message *message)
 {
     const struct store *store = host_store(sim, from);
+    bool is_relayed = false;
 
     if (!store || message->err ||
         (message->kind != MESSAGE_SYNCED && message->kind != MESSAGE_FILLED))
@@ -308,11 +310,11 @@ static void note_page(struct sim *sim, uint32_t from, const struct message *mess
         struct store_shard state;
 
         store_shard(store, shard, &state);
-        if (state.born && state.fills) {
-            sim->counts.fills_relayed += 1;
-            return;
-        }
+        if (!state.born && store_clock(store, shard)->count)
+            probe_hit(sim, PROBE_GUESTED);
+        is_relayed |= state.born && state.fills;
     }
+    sim->counts.fills_relayed += is_relayed;
 }
 
 static void note_traffic(struct sim *sim, const struct message *message, size_t bytes)
