@@ -245,13 +245,15 @@ static void trouble_reply(struct node *node, struct changes *changes, const stru
                                 feed_reason_names[trouble->reason], causes[trouble->reason],
                                 shards));
     else
-        changes_fail(
-            node, changes, trouble->verdict == STEER_DAMAGED ? ERR_DAMAGED : ERR_UNAVAILABLE,
-            arena_text(&node->arena,
-                       "changes: no owner has been able to continue %s for 10 s%s: retry "
-                       "with the same cursor",
-                       shards,
-                       trouble->verdict == STEER_DAMAGED ? ", because of corrupt records" : ""));
+        changes_fail(node, changes,
+                     trouble->verdict == STEER_DAMAGED ? ERR_DAMAGED : ERR_UNAVAILABLE,
+                     arena_text(&node->arena,
+                                "changes: no owner has been able to continue %s for 10 s%s: retry "
+                                "with the same cursor",
+                                shards,
+                                trouble->verdict == STEER_DAMAGED
+                                    ? ", because of corrupt records or read errors"
+                                    : ""));
 }
 
 static void shard_resync(struct node *node, struct changes *changes, struct steer *steer,

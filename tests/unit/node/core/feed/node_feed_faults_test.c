@@ -222,6 +222,36 @@ static void a_corrupt_record_is_not_a_trimmed_log(void **state)
     consumer_free(consumer);
 }
 
+static int get_fails(struct tree *tree, enum tree_table table, struct slice key, struct slice *out)
+{
+    (void)tree;
+    (void)table;
+    (void)key;
+    (void)out;
+    return ERR_IO;
+}
+
+static void a_read_error_is_not_a_trimmed_log(void **state)
+{
+    struct consumer *consumer = consumer_new(1, 1, LOG_BYTES);
+    struct tree *tree = world_node(consumer->world, 0)->tree;
+    const struct tree_calls *working = tree->calls;
+    struct tree_calls failing = *working;
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 0, 20, "v");
+    checkpoint(consumer, 0);
+    failing.get = get_fails;
+    tree->calls = &failing;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_run(consumer->world, 11 * SECOND_US);
+    consumer_expect_error(consumer, 0, ERR_DAMAGED, "read errors");
+    tree->calls = working;
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
 // As if a request had timed out during a long stall, just after an owner had met a corrupt record.
 static void a_cursor_asks_again_for_a_record_that_was_corrupt(void **state)
 {
@@ -445,6 +475,7 @@ int main(void)
         cmocka_unit_test(a_feed_waits_ten_seconds_for_the_witness_of_a_departure),
         cmocka_unit_test(other_owners_continue_after_the_witness_of_a_departure),
         cmocka_unit_test(a_corrupt_record_is_not_a_trimmed_log),
+        cmocka_unit_test(a_read_error_is_not_a_trimmed_log),
         cmocka_unit_test(a_cursor_asks_again_for_a_record_that_was_corrupt),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
