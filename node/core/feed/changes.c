@@ -299,7 +299,8 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
         const struct steer *steer = &changes->steers[shard];
 
         if (!ask->wants_clocks && steer->asked == member)
-            ask->list[ask->count++] = (struct feed_shard){shard, .place = *steer->place};
+            ask->list[ask->count++] = (struct feed_shard){
+                shard, steer->only_checks ? FED_REFUSED : FED_CURRENT, *steer->place};
         else if (ask->wants_clocks && steer->place->state && owner_rank(node, shard, member) >= 0)
             ask->list[ask->count++] = (struct feed_shard){.shard = shard};
     }

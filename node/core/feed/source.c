@@ -58,7 +58,7 @@ static enum feed_outcome shard_admit(struct node *node, const struct feed_ask *a
     if (!may_serve(node, shard->shard))
         return FED_REFUSED;
     if (clock_covers(store_clock(node->store, shard->shard), &place->shown)) // rule 2
-        return FED_CURRENT;
+        return shard->outcome == FED_REFUSED ? FED_REFUSED : FED_CURRENT;
     // A replica that lacks what it has shown itself was restored from an older backup.
     return place->member == node->settings.self.id && owner_since(node, shard->shard) <= ask->epoch
                ? FED_LOST

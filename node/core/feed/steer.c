@@ -42,6 +42,16 @@ static int preference(const struct node *node, const struct steer *steer, uint64
     return owner == node->settings.self.id ? 4 : member_is_remote(node, owner) ? 2 : 3;
 }
 
+// Rule 3 of docs/internals/feed.md. A disk that was replaced or restored may be known only to its
+// own node, so a poll asks that node first, even if another owner is to continue.
+static bool needs_check(const struct node *node, const struct steer *steer, uint64_t chosen)
+{
+    uint64_t member = steer->place->member;
+
+    return !steer->has_begun && steer->place->state >= CURSOR_SCAN && chosen != member &&
+           owner_rank(node, steer->shard, member) >= 0 && steer_reaches(node, member);
+}
+
 uint64_t steer_choose(const struct node *node, struct steer *steer)
 {
     struct cursor_place *place = steer->place;
@@ -63,7 +73,9 @@ uint64_t steer_choose(const struct node *node, struct steer *steer)
             best = owner;
         }
     }
-    return best;
+    steer->only_checks = needs_check(node, steer, best);
+    steer->has_begun = true;
+    return steer->only_checks ? place->member : best;
 }
 
 void steer_take(const struct node *node, struct steer *steer, const struct feed_shard *answer)
@@ -72,6 +84,10 @@ void steer_take(const struct node *node, struct steer *steer, const struct feed_
     uint8_t bit = (uint8_t)(1U << owner_rank(node, steer->shard, steer->asked));
 
     steer->asked = 0;
+    if (steer->only_checks && outcome > FED_UNNAMED && outcome != FED_LOST) {
+        steer->slow |= answer ? 0 : bit;
+        return;
+    }
     if (answer && outcome <= FED_UNNAMED)
         cursor_place_copy(steer->place, &answer->place);
     switch (outcome) {

@@ -16,6 +16,8 @@ struct steer {
     bool is_lost;      // an owner knows that the place's disk is lost
     bool wants_change; // the last owner lacks writes that others have had for long
     bool has_tried;    // this poll has added an owner to the place's `tried`
+    bool has_begun;    // this poll has chosen an owner
+    bool only_checks;  // `asked` only has to say whether the place's disk is lost
     uint8_t refused;   // did not answer, or may not serve
     uint8_t silent;    // of those, the ones that are unreachable
     uint8_t slow;      // of those, the ones that were asked and did not answer

@@ -20,7 +20,7 @@ enum feed_outcome {
 
 struct feed_shard {
     uint32_t shard;
-    enum feed_outcome outcome;
+    enum feed_outcome outcome; // FED_REFUSED in a question: only check the place's disk
     struct cursor_place place;
 };
 

@@ -125,6 +125,41 @@ static void a_write_that_only_a_lost_disk_had_is_a_gap(void **state)
     consumer_free(consumer);
 }
 
+// Both cursors make the coordinator prefer the other owners, which cannot know of the new disk.
+static void a_new_disk_is_noticed_although_its_owner_is_passed_over(void **state)
+{
+    (void)state;
+    for (int is_tried = 0; is_tried < 2; is_tried++) {
+        struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+        const struct node *node = world_node(consumer->world, 1)->turn.node;
+        struct arena arena = {0};
+        struct buffer bytes = {0};
+        struct cursor cursor;
+
+        assert_int_equal(consumer_take(consumer, 0), 0);
+        assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+        cursor.goal_ms = !is_tried;
+        for (uint32_t shard = 0; shard < cursor.shards; shard++) {
+            struct cursor_place *place = &cursor.places[shard];
+
+            place->generation = owners_generation(node, shard);
+            place->tried = (uint8_t)(is_tried << owner_rank(node, shard, place->member));
+            if (!is_tried)
+                clock_add(&place->goal, (struct dot){7, 1});
+        }
+        cursor_encode(&cursor, &bytes);
+        consumer->request.after = buffer_slice(&bytes);
+        world_crash(consumer->world, 0);
+        world_empty_disk(consumer->world, 0);
+        world_restart(consumer->world, 0);
+        world_run(consumer->world, 30 * SECOND_US);
+        consumer_expect_error(consumer, 1, ERR_GAP, "lost: ");
+        buffer_done(&bytes);
+        arena_done(&arena);
+        consumer_free(consumer);
+    }
+}
+
 // As if a former owner had shown a write to shard 0 that the present owners never receive.
 static void cursor_set_ahead(struct consumer *consumer, struct buffer *bytes)
 {
@@ -477,6 +512,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_record_is_not_a_trimmed_log),
         cmocka_unit_test(a_read_error_is_not_a_trimmed_log),
         cmocka_unit_test(a_cursor_asks_again_for_a_record_that_was_corrupt),
+        cmocka_unit_test(a_new_disk_is_noticed_although_its_owner_is_passed_over),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
         cmocka_unit_test(a_record_that_was_deleted_while_hidden_does_not_return),
