@@ -108,16 +108,20 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
     return state_write(node, key, &state, &own.object.rest);
 }
 
-void minted_state(struct node *node, const struct key *key)
+int minted_state(struct node *node, const struct key *key)
 {
     struct store_view own;
     struct object seen, copy;
+    int err;
 
-    if (!mints(node, key->shard) || store_read(node->store, key, &node->arena, &own))
-        return;
+    if (!mints(node, key->shard))
+        return 0;
+    err = store_read(node->store, key, &node->arena, &own);
+    if (err)
+        return err;
     seen = object_seen(node, key->shard, &own.object);
     object_copy(&node->arena, &seen, &copy);
-    (void)state_write(node, key, &copy, &own.object.rest);
+    return state_write(node, key, &copy, &own.object.rest);
 }
 
 // Answers that have seen exactly what this replica has seen restore the record as it was. If they

@@ -11,7 +11,8 @@
 int minted_repair(struct node *node, const struct key *key, const struct delta *repair);
 
 // Gives a dot to the present state of a key that has just been replaced without one.
-void minted_state(struct node *node, const struct key *key);
+// Errors are those of store_read and store_apply.
+int minted_state(struct node *node, const struct key *key);
 
 // store_rebuild, followed by minted_state if the object may differ from the corrupt record.
 int minted_rebuild(struct node *node, const struct key *key, const struct object *object);

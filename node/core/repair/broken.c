@@ -75,8 +75,23 @@ static bool hidden_is_lost(struct node *node, struct own_copy *own)
                  "shard %" PRIu32 ": data loss: a write is unreadable in the corrupt data file and "
                  "no other replica has it",
                  own->shard);
-    own->lost_said = true;
+    own->lost_said = own->owes_gap = true;
     return true;
+}
+
+// The lost keys are unknown, so the feed cannot deliver their deletion. A dot under the shard's
+// last hash makes consumers resync, as in adopt.c. That hash is writable only in a whole block.
+static void gap_announce(struct node *node, struct own_copy *own)
+{
+    struct store_broken broken;
+    uint8_t hash[TREE_KEY_SIZE];
+    struct key key;
+
+    if (store_broken_next(node->store, own->shard, NULL, &broken))
+        return;
+    key_shard_last(own->shard, node->topology->shards, hash);
+    key = key_locate_tree(node, hash);
+    own->owes_gap = minted_state(node, &key) != 0;
 }
 
 // ---- when a block is whole ----------------------------------------------------------------------
@@ -418,9 +433,11 @@ static bool blocks_gather(struct node *node)
     bool waits = false;
 
     for (uint32_t i = 0; i <= table->shards; i++) {
-        const struct own_copy *own = own_copy_find(node, blocks->shard);
+        struct own_copy *own = own_copy_find(node, blocks->shard);
         bool due = own && node->now_us >= own->blocks_us;
 
+        if (own && own->owes_gap)
+            gap_announce(node, own);
         if (due && copy_is_rebuilt(node, own->shard) && shard_gather(node, blocks->shard))
             return true;
         if (own && !due) {
@@ -476,6 +493,7 @@ static void blocks_alone(struct node *node)
              blocks->shard);
     for (uint32_t i = 0; i < blocks->count; i++)
         block_alone(node, &blocks->items[i]);
+    own_copy_find(node, blocks->shard)->owes_gap = true;
     blocks_over(node, false);
 }
 

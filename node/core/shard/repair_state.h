@@ -82,6 +82,7 @@ struct own_copy {
     // owners lack nothing but damaged records. An owner: nobody knows all that its tree may hide.
     uint64_t stuck_us;
     uint64_t stuck_at;  // a guest: our version then
+    bool owes_gap;      // an owner: hidden records are lost, and the change feed does not know yet
     bool lost_said;     // an owner: the alarm that followed from it
     uint64_t blocks_us; // others are not asked for its broken blocks before; see broken.c
     uint64_t blocks_wait_us;

@@ -357,6 +357,34 @@ static void a_hidden_record_is_neither_deleted_nor_swept(void **state)
     }
 }
 
+// The dot log no longer has the write, so its key is unknown.
+static void a_hidden_record_that_is_lost_is_a_gap(void **state)
+{
+    static const uint8_t first[TREE_KEY_SIZE];
+    struct consumer *consumer = consumer_new(1, 1, LOG_BYTES);
+    uint8_t last[TREE_KEY_SIZE];
+
+    (void)state;
+    memset(last, 0xff, sizeof last);
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 7, 8, "v");
+    consumer_expect_mirror(consumer, 0);
+    world_run(consumer->world, 60 * SECOND_US);
+    checkpoint(consumer, 0);
+    assert_int_equal(tree_memory_hide(world_node(consumer->world, 0)->tree,
+                                      slice_of(first, sizeof first), slice_of(last, sizeof last)),
+                     1);
+    for (uint32_t shard = 0;
+         shard < node_topology(world_node(consumer->world, 0)->turn.node)->shards; shard++)
+        store_recount(world_node(consumer->world, 0)->turn.store, shard);
+    world_run(consumer->world, 30 * SECOND_US);
+    consumer_expect_error(consumer, 0, ERR_GAP, "trimmed: ");
+    consumer->request.feed.resync = true;
+    consumer->truth[7][0] = 0;
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
 // The checkpoint cannot remove the hidden record, so the next write of the key finds it again.
 static void a_record_that_was_deleted_while_hidden_does_not_return(void **state)
 {
@@ -515,6 +543,7 @@ int main(void)
         cmocka_unit_test(a_new_disk_is_noticed_although_its_owner_is_passed_over),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
+        cmocka_unit_test(a_hidden_record_that_is_lost_is_a_gap),
         cmocka_unit_test(a_record_that_was_deleted_while_hidden_does_not_return),
         cmocka_unit_test(a_delete_by_read_repair_has_an_event),
         cmocka_unit_test(deletes_of_a_fill_whose_source_was_lost_are_a_gap),
