@@ -25,6 +25,7 @@ void early_done(struct early *early)
         buffer_done(&early->pending[node]);
         table_done(&early->taken[node]);
     }
+    table_done(&early->synced);
 }
 
 void early_closed(struct early *early, uint32_t node)
@@ -32,6 +33,11 @@ void early_closed(struct early *early, uint32_t node)
     early->pending[node].size = 0;
     table_done(&early->taken[node]);
     early->taken[node] = (struct table){0};
+}
+
+static uint64_t write_id(uint64_t key_low, struct dot dot)
+{
+    return rng_mix(rng_mix(dot.actor + key_low) + dot.counter);
 }
 
 // Forgets what has become durable; it is in the order of positions.
@@ -44,8 +50,8 @@ static const struct pending *pending_now(struct early *early, const struct sim *
     size_t count = pending->size / sizeof *list;
     size_t gone = 0;
 
-    while (gone < count && list[gone].position <= durable)
-        gone += 1;
+    for (; gone < count && list[gone].position <= durable; gone++)
+        table_set(&early->synced, write_id(list[gone].low, list[gone].dot), early);
     if (gone)
         buffer_drop(pending, gone * sizeof *list);
     *out_count = count - gone;
@@ -66,6 +72,11 @@ bool early_is_pending(struct early *early, const struct sim *sim, uint32_t node,
             return true;
     }
     return false;
+}
+
+bool early_was_durable(const struct early *early, const struct key *key, struct dot dot)
+{
+    return table_find(&early->synced, write_id(key->low, dot)) != NULL;
 }
 
 // A page of keys that a fill has passed speaks of all the dots of the fill's clock, which is on the
@@ -216,6 +227,8 @@ void early_message(struct early *early, const struct sim *sim, uint32_t node,
     const struct pending *list;
     size_t count;
 
+    if (message->kind == MESSAGE_FED) // the disk may be lost before the page reaches its consumer
+        (void)pending_now(early, sim, node, &count);
     if ((message->kind != MESSAGE_OBJECT && message->kind != MESSAGE_OFFER && !page) ||
         message->err)
         return;

@@ -12,6 +12,7 @@
 struct early {
     struct buffer pending[SIM_NODES_MAX]; // of what is applied and not yet durable
     struct table taken[SIM_NODES_MAX];    // dots of this life
+    struct table synced;                  // writes that have left `pending` by becoming durable
 };
 
 // A zeroed one is ready.
@@ -29,6 +30,9 @@ void early_message(struct early *early, const struct sim *sim, uint32_t node,
 // once more: what it acknowledges then may be the time before.
 bool early_is_pending(struct early *early, const struct sim *sim, uint32_t node,
                       const struct key *key, struct dot dot);
+
+// True if the write is known to have been durable on some node, even if that disk is now lost.
+bool early_was_durable(const struct early *early, const struct key *key, struct dot dot);
 
 // Its process has ended.
 void early_closed(struct early *early, uint32_t node);

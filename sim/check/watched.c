@@ -173,7 +173,7 @@ static void on_wrong(void *data, const struct key *key, const char *why)
     report(data, key, "%s", why);
 }
 
-// A node that is down may have the version on its disk.
+// A node that is down may have the version on its disk, and a lost disk may have had it.
 static bool is_undoable(const struct watched_setup *setup, struct key key, struct dot dot)
 {
     bool is_pending = false;
@@ -188,7 +188,7 @@ static bool is_undoable(const struct watched_setup *setup, struct key key, struc
                   clock_contains(store_clock(store, key_shard(&key, store_shards(store))), dot)))
             return false;
     }
-    return is_pending;
+    return is_pending && !early_was_durable(setup->early, &key, dot);
 }
 
 static void key_check(const struct consumer *consumer, const struct mirror_key *entry)
