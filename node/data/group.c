@@ -63,25 +63,31 @@ struct slice group_name(struct slice bucket, struct slice key)
     return group;
 }
 
-// What is left of 16 bits with 16 zeros behind, divided by x^16 + x^12 + x^5 + 1. The quotient is
-// their product with x^32 over that polynomial, which is x^16 + x^12 + x^8 + x^5 + x^4 (Barrett).
-static uint32_t crc16_of(uint32_t bits)
+// The remainder of 64 bits followed by 16 zeros, divided by x^16 + x^12 + x^5 + 1. With
+// D = x^-4 + x^-11 + x^-16, the quotient is bits / (1 + D), and 1 / (1 + D) equals
+// (1 + D)(1 + D^2)(1 + D^4)(1 + D^8) within 64 bits. Squaring doubles each exponent.
+static uint64_t crc16_of(uint64_t bits)
 {
-    uint32_t quotient = bits ^ bits >> 4 ^ bits >> 8 ^ bits >> 11 ^ bits >> 12;
-
-    return (quotient << 12 ^ quotient << 5 ^ quotient) & 0xffff;
+    bits ^= bits >> 4 ^ bits >> 11 ^ bits >> 16;
+    bits ^= bits >> 8 ^ bits >> 22 ^ bits >> 32;
+    bits ^= bits >> 16 ^ bits >> 44;
+    bits ^= bits >> 32;
+    return (bits << 12 ^ bits << 5 ^ bits) & 0xffff;
 }
 
-// CRC-16/XMODEM: nothing reversed, begins with 0, so a zero in front changes nothing. Two bytes at
-// a time: every request for such a key needs it.
+// CRC-16/XMODEM, eight bytes at a time. Its initial value is 0, so leading zeros change nothing and
+// the first word may be short.
 static uint32_t crc16(struct slice bytes)
 {
-    size_t at = bytes.size % 2;
-    uint32_t crc = at ? crc16_of(bytes.data[0]) : 0;
+    uint64_t head = 0, crc;
+    size_t at = 0;
 
-    for (; at < bytes.size; at += 2)
-        crc = crc16_of(crc ^ ((uint32_t)bytes.data[at] << 8 | bytes.data[at + 1]));
-    return crc;
+    for (; at < bytes.size % 8; at++)
+        head = head << 8 | bytes.data[at];
+    crc = at ? crc16_of(head) : 0;
+    for (; at < bytes.size; at += 8)
+        crc = crc16_of(crc << 48 ^ bytes_u64_big(bytes.data + at));
+    return (uint32_t)crc;
 }
 
 // Between the first '{' and the next '}', unless there is nothing between them.

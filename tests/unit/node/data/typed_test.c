@@ -61,6 +61,20 @@ static void test_slots_of_all_pairs(void **state)
     }
 }
 
+// The checksum reads eight bytes at a time, so every byte is tried at every place of every length.
+static void test_slots_of_long_names(void **state)
+{
+    (void)state;
+    for (size_t size = 1; size <= 25; size++) {
+        for (size_t i = 0; i < size * 256; i++) {
+            uint8_t name[] = "any name without a closing brace";
+
+            name[i / 256] = (uint8_t)i;
+            assert_int_equal(group_slot(slice_of(name, size)), crc_by_bits(name, size) % SLOTS);
+        }
+    }
+}
+
 static void test_group_shares_its_place(void **state)
 {
     struct key text = key_of("$redis.0", "user:1", "");
@@ -268,6 +282,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_slots),
         cmocka_unit_test(test_slots_of_all_pairs),
+        cmocka_unit_test(test_slots_of_long_names),
         cmocka_unit_test(test_group_shares_its_place),
         cmocka_unit_test(test_shards_are_runs_of_slots),
         cmocka_unit_test(test_keys_that_are_none),
