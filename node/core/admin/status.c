@@ -34,7 +34,7 @@ static void status_topology(struct node *node, struct status *status)
     status->epoch = topology->epoch;
     status->digest = node->topology_digest;
     status->folds = topology->fold;
-    // Nobody votes while a member runs release 0.1, so there is no vote to regain.
+    // The topology cannot change while a member runs release 0.1, so the node needs no vote.
     status->vote_lost =
         node->self >= 0 && !register_remembers(node) && cluster_runs(node, RELEASE_0_2);
     for (uint32_t shard = 0; shard < topology->shards; shard++) {
