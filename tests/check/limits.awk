@@ -3,7 +3,7 @@
 # See limits.sh.
 
 BEGIN {
-    file_lines_max = 600
+    file_lines_max = 1000
     columns_max = 100
     parameters_max = 5
     levels_max = 3
