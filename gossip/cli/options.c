@@ -3,7 +3,7 @@
 
 #include "base/option.h"
 #include "base/text.h"
-#include "gossip/cli/key_file.h"
+#include "gossip/query/key_file.h"
 
 #include <stdlib.h>
 #include <unistd.h>

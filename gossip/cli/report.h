@@ -3,8 +3,8 @@
 #ifndef GOSSIP_CLI_REPORT_H
 #define GOSSIP_CLI_REPORT_H
 
-#include "gossip/cli/survey.h"
 #include "gossip/cli/tags.h"
+#include "gossip/query/survey.h"
 
 struct row {
     const struct observed *seen;

@@ -8,7 +8,7 @@
 #include "client/quorate.h"
 #include "client/quorate_plan.h"
 #include "client/quorate_tls.h"
-#include "gossip/cli/survey.h"
+#include "gossip/query/survey.h"
 #include "node/data/hash.h"
 #include "node/data/planner/labels.h"
 #include "node/data/process.h"

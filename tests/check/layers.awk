@@ -8,7 +8,8 @@ BEGIN {
     rule("net", "base")
     rule("gossip", "base")
     rule("node/data", "base")
-    rule("gossip/cli", "base gossip node/data node/wire")
+    rule("gossip/query", "base gossip node/wire")
+    rule("gossip/cli", "base gossip gossip/query node/data node/wire")
     rule("node/wire", "base node/data")
     rule("node/observe", "base node/data")
     rule("node/report", "base node/data node/dynamo")
@@ -18,9 +19,9 @@ BEGIN {
     rule("node/core", "base node/data node/observe")
     rule("node/store", "base node/data node/core")
     rule("node/turn", "base node/data node/wire node/core node/store")
-    rule("node/io", "base net gossip gossip/cli node/data node/wire node/http node/resp node/dynamo " \
+    rule("node/io", "base net gossip gossip/query node/data node/wire node/http node/resp node/dynamo " \
          "node/core node/store node/turn node/observe node/report client")
-    rule("client", "base net node/data node/wire node/report node/dynamo gossip gossip/cli") # the last three for load and restore
+    rule("client", "base net node/data node/wire node/report node/dynamo gossip gossip/query") # the last three for load and restore
     rule("client/bench", "base net node/data node/wire client sim/number sim/workload")
     rule("client/demo", "base net client")
     rule("sim/number", "base")

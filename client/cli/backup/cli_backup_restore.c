@@ -11,7 +11,7 @@
 #include "client/cli/transfer/cli_restore.h"
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
-#include "gossip/cli/key_file.h"
+#include "gossip/query/key_file.h"
 #include "node/data/topology.h"
 #include "node/dynamo/dynamo.h"
 

@@ -5,7 +5,7 @@
 //         ^____________|  the host's next address, when one refuses
 //
 // At most ASK_AT_ONCE are between the first and the last.
-#include "gossip/cli/ask.h"
+#include "gossip/query/ask.h"
 
 #include "base/check.h"
 #include "base/err.h"

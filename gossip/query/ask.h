@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Asking many members at once: a connection each, one deadline for all. Names are looked up side by
 // side as well, and cost no more than the deadline either.
-#ifndef GOSSIP_CLI_ASK_H
-#define GOSSIP_CLI_ASK_H
+#ifndef GOSSIP_QUERY_ASK_H
+#define GOSSIP_QUERY_ASK_H
 
 #include "gossip/observer.h"
 

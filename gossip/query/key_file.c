@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/cli/key_file.h"
+#include "gossip/query/key_file.h"
 
 #include "base/text.h"
 #include "gossip/keyring.h"

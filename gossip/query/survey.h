@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whom we asked and what all of them said, taken together. Others can be asked later on: those that
 // the first ones named.
-#ifndef GOSSIP_CLI_SURVEY_H
-#define GOSSIP_CLI_SURVEY_H
+#ifndef GOSSIP_QUERY_SURVEY_H
+#define GOSSIP_QUERY_SURVEY_H
 
-#include "gossip/cli/ask.h"
+#include "gossip/query/ask.h"
 #include "node/wire/meta.h"
 
 // One that was asked.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A command-line option that names a key file.
-#ifndef GOSSIP_CLI_KEY_FILE_H
-#define GOSSIP_CLI_KEY_FILE_H
+#ifndef GOSSIP_QUERY_KEY_FILE_H
+#define GOSSIP_QUERY_KEY_FILE_H
 
 #include "base/option.h"
 

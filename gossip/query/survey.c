@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gossip/cli/survey.h"
+#include "gossip/query/survey.h"
 
 #include "base/check.h"
 #include "base/err.h"
