@@ -166,6 +166,10 @@ static void take_result(struct running_campaign *run, const struct trial_result 
 
     out->seeds += 1;
     sum_add(&out->sum, result);
+    for (int i = 0; i < EXEMPTIONS; i++) {
+        out->sum.exempted[i] += result->exempted[i];
+        out->exempted_seeds[i] += result->exempted[i] > 0;
+    }
     if (result->findings)
         keep_bad(out, result);
     if (out->bad_count >= setup->bad_max)

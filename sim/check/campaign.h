@@ -26,8 +26,9 @@ struct campaign_setup {
 };
 
 struct campaign {
-    uint64_t seeds;          // done
-    struct trial_result sum; // `findings` counts bad seeds
+    uint64_t seeds;                      // done
+    struct trial_result sum;             // `findings` counts bad seeds
+    uint64_t exempted_seeds[EXEMPTIONS]; // that used each exemption
     uint32_t bad_count;
     struct trial_result bad[CAMPAIGN_BAD_MAX]; // by seed
 };

@@ -22,6 +22,7 @@ struct check_options {
     bool replay; // of setup.first, with a trace
     bool no_trace;
     bool list_knobs;
+    bool list_exemptions;
     bool show_knobs; // of the seeds
     bool no_shrink;
     bool no_progress;
@@ -103,6 +104,18 @@ static int read_kept(const struct option_row *row, void *at, const char *text, s
     return 0;
 }
 
+static int read_disabled(const struct option_row *row, void *at, const char *text,
+                         struct buffer *why)
+{
+    uint64_t named = exemptions_named(slice_of_text(text));
+
+    (void)row;
+    if (!named)
+        return option_refuse(why, "no exemption has this name or kind; --exemptions lists them");
+    *(uint64_t *)at |= named;
+    return 0;
+}
+
 #define AT(field) OPTION_AT(struct check_options, field)
 
 static const char *const formats[] = {"text", "json", NULL};
@@ -125,6 +138,10 @@ static const struct option_row rows[] = {
     {"no-trace", NULL, "Print the verdict only", option_on, AT(no_trace)},
     {"show", NULL, "Print each seed's knobs without running it", option_on, AT(show_knobs)},
     {"knobs", NULL, "List all knobs and kinds of fault", option_on, AT(list_knobs)},
+    {"exemptions", NULL, "List the violations that the checkers tolerate", option_on,
+     AT(list_exemptions)},
+    {"no-exempt", "NAME", "Disable the exemptions of this name or kind; repeatable", read_disabled,
+     AT(setup.trial.disabled)},
     {"jobs", "COUNT", "Number of processes (all cores)", option_number, AT(setup.jobs), NULL, 1,
      JOBS_MAX, .letter = 'j'},
     {"limit", "SECONDS", "Fail a run that takes more CPU time than this", option_number,
@@ -229,6 +246,12 @@ static void print_knobs(void)
                knob_is_fault((enum knob)knob) ? "(fault) " : "", knob_text((enum knob)knob));
 }
 
+static void print_exemptions(void)
+{
+    for (const struct exemption_row *row = exemption_rows; row < exemption_rows + EXEMPTIONS; row++)
+        printf("%-26s %-6s  %s\n", row->name, row->kind, row->text);
+}
+
 static void print_knobs_of(const struct trial *trial, uint64_t seed)
 {
     struct knobs knobs;
@@ -277,6 +300,15 @@ static void print_regions(const uint64_t *probes)
            probes[PROBE_REGIONS_PLACED], probes[PROBE_REGION_GAINED], probes[PROBE_REGION_READ],
            probes[PROBE_CUT_SERVED], probes[PROBE_CUT_DELETED], probes[PROBE_REGION_OUTLIVED],
            probes[PROBE_CROSSED_ONCE]);
+}
+
+static void print_exempted(const struct campaign *campaign)
+{
+    printf("%-26s %-6s %9s %7s\n", "exemption", "kind", "uses", "runs");
+    for (int i = 0; i < EXEMPTIONS; i++)
+        printf("%-26s %-6s %9" PRIu64 " %7" PRIu64 "\n", exemption_rows[i].name,
+               exemption_rows[i].kind, campaign->sum.exempted[i], campaign->exempted_seeds[i]);
+    printf("\n");
 }
 
 static void print_sum(const struct campaign *campaign, double seconds)
@@ -355,6 +387,11 @@ static void print_json(const struct campaign *campaign, const struct trial *tria
         json_text(probe_text((enum probe)i));
         printf(": %" PRIu64 "%s\n", sum->probes[i], i + 1 < PROBE_COUNT ? "," : "");
     }
+    printf("  },\n  \"exemptions\": {\n");
+    for (int i = 0; i < EXEMPTIONS; i++)
+        printf("    \"%s\": {\"kind\": \"%s\", \"uses\": %" PRIu64 ", \"runs\": %" PRIu64 "}%s\n",
+               exemption_rows[i].name, exemption_rows[i].kind, sum->exempted[i],
+               campaign->exempted_seeds[i], i + 1 < EXEMPTIONS ? "," : "");
     printf("  },\n  \"bad\": [\n");
     for (uint32_t i = 0; i < campaign->bad_count; i++)
         print_bad_json(&trials[i], &campaign->bad[i], i + 1 == campaign->bad_count);
@@ -436,6 +473,7 @@ static int run(const struct check_options *options)
     } else {
         for (uint32_t i = 0; i < campaign.bad_count; i++)
             print_bad(&trials[i], &campaign.bad[i], tries[i]);
+        print_exempted(&campaign);
         print_sum(&campaign, seconds);
     }
     return campaign.sum.findings ? err_exit(ERR_INTERNAL) : 0;
@@ -446,6 +484,10 @@ int check_main(int argc, char **argv)
     static struct check_options options;
 
     check_options_read(&options, argc, argv);
+    if (options.list_exemptions) {
+        print_exemptions();
+        return 0;
+    }
     if (options.list_knobs) {
         print_knobs();
         return 0;

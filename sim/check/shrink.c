@@ -196,6 +196,10 @@ void shrink_command(const struct trial *trial, uint32_t faults_drawn, struct buf
                           trial->set.to[knob]);
         sign = ",";
     }
+    for (int i = 0; i < EXEMPTIONS; i++) {
+        if (trial->disabled >> i & 1)
+            buffer_add_format(out, " --no-exempt %s", exemption_rows[i].name);
+    }
     if (!trial->kept.given)
         return;
     buffer_add_format(out, " --keep ");

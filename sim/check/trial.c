@@ -418,7 +418,8 @@ static void judge_all(struct running *run)
         judge_final(&run->history, &settings, &run->inspect.states, sim_now_us(run->sim),
                     &run->verdict);
     judge_history(&run->history, &settings, &run->verdict);
-    if (sim_counts(run->sim)->digest_alarms && !alarms_are_right(run))
+    if (sim_counts(run->sim)->digest_alarms &&
+        !(alarms_are_right(run) && verdict_exempts(&run->verdict, EXEMPT_DIGEST_ALARM)))
         verdict_add(&run->verdict, VERDICT_STATE,
                     "%" PRIu64 " alarms: replicas with equal clocks held different versions",
                     sim_counts(run->sim)->digest_alarms);
@@ -461,6 +462,7 @@ static void result_fill(struct running *run, struct trial_result *out)
         out->faults = run->faults->happened;
         out->faults_drawn = run->faults->count;
     }
+    memcpy(out->exempted, run->verdict.exempted, sizeof out->exempted);
     memcpy(out->probes, counts->probes, sizeof out->probes);
     out->probes[PROBE_REGION_READ] = run->verdict.region_reads_judged;
     out->probes[PROBE_REGION_OUTLIVED] = run->verdict.region_losses_judged;
@@ -495,7 +497,7 @@ static void run_done(struct running *run)
 
 void trial_run(const struct trial *trial, struct trial_result *out)
 {
-    struct running run = {.trial = trial};
+    struct running run = {.trial = trial, .verdict.disabled = trial->disabled};
 
     knobs_draw(&run.knobs, trial->seed, &trial->set);
     if (run.knobs.at[KNOB_BOOTSTRAP]) {

@@ -13,6 +13,7 @@ struct trial {
     uint64_t seed;
     struct knobs_set set;
     struct faults_kept kept;
+    uint64_t disabled; // the set of exemptions that must not be used
     void (*line)(void *data, uint64_t now_us, int node, const char *text); // NULL: no trace
     void *data;
 };
@@ -36,6 +37,7 @@ struct trial_result {
                                          // that changed hands, doublings of the shards
     uint64_t burials, folds;             // members declared dead; folds of the clocks
     uint64_t probes[PROBE_COUNT];
+    uint64_t exempted[EXEMPTIONS];
     char text[TRIAL_TEXT_SIZE]; // the findings, lines
 };
 

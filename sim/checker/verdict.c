@@ -38,6 +38,14 @@ void verdict_add(struct verdict *verdict, enum verdict_kind kind, const char *fo
     buffer_add_format(&verdict->text, "%s: %s\n", kind_texts[kind], sentence);
 }
 
+bool verdict_exempts(struct verdict *verdict, enum exemption exemption)
+{
+    if (verdict->disabled >> exemption & 1)
+        return false;
+    verdict->exempted[exemption] += 1;
+    return true;
+}
+
 uint64_t verdict_count(const struct verdict *verdict)
 {
     uint64_t count = 0;

@@ -53,6 +53,7 @@
 #define SIM_CHECKER_VERDICT_H
 
 #include "base/buffer.h"
+#include "sim/checker/exemption.h"
 
 #define VERDICT_MAP(X)                                                                             \
     X(VERDICT_LOST, "S1 lost")                                                                     \
@@ -123,7 +124,9 @@ struct verdict {
     uint64_t region_reads_judged; // as reads_judged, by the quorums of one region
     uint64_t region_losses_judged; // writes_judged that had to survive the loss of a region
     struct verdict_rate rates[GUARANTEES];
-    struct buffer text; // a line for each finding kept, not terminated by 0
+    uint64_t exempted[EXEMPTIONS]; // violations that were tolerated
+    uint64_t disabled;             // the set of exemptions that must not be used
+    struct buffer text;            // a line for each finding kept, not terminated by 0
 };
 
 // A zeroed verdict is empty and ready. Checkers add to it.
@@ -132,6 +135,10 @@ void verdict_done(struct verdict *verdict);
 // Counts a finding; the sentence goes without the kind and without a line end.
 void verdict_add(struct verdict *verdict, enum verdict_kind kind, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+// Call this last, for a violation that a recorded event explains. Counts the use of the exemption,
+// or returns false if it is disabled.
+bool verdict_exempts(struct verdict *verdict, enum exemption exemption);
 
 // "S1 lost"
 const char *verdict_kind_text(enum verdict_kind kind);

@@ -259,7 +259,8 @@ static void fight_judge(struct fight *fight)
     struct order_stuck stuck = {0};
     enum order_result result = order_search(&calls, &stuck);
 
-    if (result == ORDER_NONE && is_revived(fight, &stuck))
+    if (result == ORDER_NONE && is_revived(fight, &stuck) &&
+        verdict_exempts(fight->book->verdict, EXEMPT_REVIVED_RECORD))
         result = ORDER_UNDECIDED;
     if (result == ORDER_UNDECIDED)
         fight->book->verdict->orders_given_up += fight->count;
