@@ -434,6 +434,7 @@ void result_fill(struct result_box *box, const struct reply *reply)
     case METHOD_TOPOLOGY:
     case METHOD_CLUSTER_INIT:
         fill_topology(box, reply);
+        box->keys = *reply;
         break;
     case METHOD_PLAN:
         fill_plan(box, reply);
@@ -459,6 +460,7 @@ void result_fill(struct result_box *box, const struct reply *reply)
     case METHOD_STATUS:
     case METHOD_PING:
         fill_status(box, &reply->status);
+        box->keys = *reply;
         break;
     default:
         break;

@@ -15,7 +15,7 @@ struct result_box {
     struct quorate_result result;
     struct wire_decoder decoder;
     struct arena arena;
-    struct reply keys; // as the node sent it: of keys, sizes, top, slow, and with is_record
+    struct reply keys; // as the node sent it: of listings and reports, and with is_record
 };
 
 void result_box_reset(struct result_box *box);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/data/standing.h"
 
-#include "base/err.h"
 #include "base/table.h"
 #include "base/text.h"
 
@@ -104,30 +103,4 @@ void reach_judge(struct reach *members, size_t count)
             broken_attribute(&answering, &members[i]);
     }
     table_done(&answering);
-}
-
-const char *standing_trouble(const struct standing *standing)
-{
-    if (standing->removed)
-        return "";
-    if (!standing->owner)
-        return standing->err ? "unreachable" : "";
-    if (standing->err)
-        return standing->err == ERR_TIMEOUT ? "no answer" : "unreachable";
-    if (standing->reach.cut_off)
-        return "cut off";
-    // A node that is cut off calls the healthy ones dead; their broken links explain that view.
-    if (!standing->alive && !standing->reach.broken)
-        return "answers"; // whatever gossip says
-    if (standing->born + standing->waits < standing->owned)
-        return "filling";
-    if (standing->waits)
-        return "waits";
-    if (standing->refusal)
-        return err_code(standing->refusal);
-    if (standing->rebuilding)
-        return "rebuilding";
-    if (standing->vote_lost && standing->owned)
-        return "no vote";
-    return standing->behind ? "other epoch" : "";
 }

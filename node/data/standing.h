@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a member stands, in a word: judged here alone, for whoever shows it.
+// The peer links in a member's status, and which member is to blame for those that are down.
 #ifndef NODE_DATA_STANDING_H
 #define NODE_DATA_STANDING_H
 
@@ -41,24 +41,6 @@ struct reach {
 // Attributes each link that is down to the end that has more of them, or to both on a tie. A member
 // that only misses a failed member is therefore healthy.
 void reach_judge(struct reach *members, size_t count);
-
-struct standing {
-    bool owner;   // in the topology
-    bool removed; // declared dead: nobody expects it
-    bool alive;   // by gossip
-    int err;      // 0, or why it does not say how it is; then nothing of the following holds
-    struct reach reach;
-    uint32_t owned;  // shards
-    uint32_t born;   // of those: complete and served
-    uint32_t waits;  // complete, and not read before other owners are heard
-    int refusal;     // of puts; 0: none
-    bool rebuilding; // it has damaged keys
-    bool vote_lost;  // its disk is new, and it cannot vote on topology changes yet
-    bool behind;     // it follows an older topology
-};
-
-// "" when it is well. docs/how-to/monitor.md has all words.
-const char *standing_trouble(const struct standing *standing);
 
 // Whether so many living owners of a shard are too few for a quorum.
 static inline bool owners_are_short(uint32_t living, uint32_t replicas)

@@ -19,11 +19,12 @@ static struct stock stock_guess(const struct survey *survey)
     struct stock least = {0};
     bool told = false;
 
-    for (size_t i = 0; i < survey->topology.member_count; i++) {
-        const struct quorate_status *status = &survey->rows[i].status;
-        uint64_t owned = survey->rows[i].member.shards, shards = survey->record.shards;
+    for (size_t i = 0; i < survey->report.count; i++) {
+        const struct status *status = &survey->report.sorted[i]->status;
+        uint64_t owned = survey->report.sorted[i]->view.shards,
+                 shards = survey->report.topology->shards;
 
-        if (survey->rows[i].err || !owned || status->shards_born < owned)
+        if (survey->report.sorted[i]->err || !owned || status->shards_born < owned)
             continue;
         if (!told || status->keys * shards / owned < least.keys)
             least = (struct stock){status->keys * shards / owned, status->bytes * shards / owned};
@@ -32,10 +33,11 @@ static struct stock stock_guess(const struct survey *survey)
     return least;
 }
 
-uint64_t forecast_keys(const struct quorate_record *record, const struct survey *survey,
-                       const struct quorate_share *share)
+uint64_t forecast_keys(const struct survey *survey, uint32_t member)
 {
-    return stock_guess(survey).keys * share->copies_after / record->shards;
+    const struct quorate_record *record = survey_record(survey);
+
+    return stock_guess(survey).keys * record->members[member].copies_after / record->shards;
 }
 
 // Members receive side by side, each within a budget of its own.

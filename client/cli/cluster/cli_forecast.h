@@ -20,7 +20,6 @@ struct forecast {
 struct forecast forecast_make(const struct quorate_record *record, const struct survey *survey);
 
 // Keys that the member will hold; 0: nobody can tell.
-uint64_t forecast_keys(const struct quorate_record *record, const struct survey *survey,
-                       const struct quorate_share *share);
+uint64_t forecast_keys(const struct survey *survey, uint32_t member);
 
 #endif

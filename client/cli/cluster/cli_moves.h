@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What changes hands in the cluster and what it waits for, in sentences.
+// What each move of a rebalance is waiting for, in sentences.
 #ifndef CLIENT_CLI_CLUSTER_CLI_MOVES_H
 #define CLIENT_CLI_CLUSTER_CLI_MOVES_H
 
@@ -19,13 +19,16 @@ struct moves {
     size_t count;
 };
 
-void cli_moves(const struct quorate_record *record, const struct survey *survey,
-               struct arena *arena, struct moves *out);
+// In the survey's arena.
+struct moves cli_moves(const struct survey *survey);
 
-// The command that works, as the cluster stands, if this member is permanently lost. In the arena.
-const char *lost_advice(const struct survey *survey, const char *name, struct arena *arena);
+// The replicas that have yet to be moved, added or removed.
+size_t copies_moving(const struct quorate_record *record);
 
-// "64 copies from n1 to n4: ..."
+// The command that works, as the cluster stands, if this member is permanently lost.
+const char *lost_advice(const struct cluster_report *report, const char *name);
+
+// "64 replicas from n1 to n4: ..."
 void moving_text(const struct moving *moving, struct buffer *out);
 
 #endif

@@ -18,30 +18,28 @@ uint32_t nodes_count(const struct quorate_member *members, size_t count, bool on
     return nodes;
 }
 
-static bool rows_agree(const struct row *a, const struct row *b,
-                       const char *(*trouble)(const struct row *row))
+static bool rows_agree(const struct cluster_member *a, const struct cluster_member *b)
 {
-    return a->member.owner == b->member.owner && a->removed == b->removed &&
-           a->leaving == b->leaving && !a->err == !b->err &&
-           strcmp(a->member.state, b->member.state) == 0 && strcmp(trouble(a), trouble(b)) == 0;
+    return a->view.owner == b->view.owner && a->view.member.role == b->view.member.role &&
+           !a->err == !b->err && a->view.state == b->view.state &&
+           strcmp(a->trouble, b->trouble) == 0;
 }
 
-uint32_t nodes_merge_row(const struct row *row, const char *(*trouble)(const struct row *row),
-                         struct row *out)
+uint32_t nodes_merge_row(const struct cluster_report *report, const struct cluster_member *row,
+                         struct cluster_member *out)
 {
-    const struct survey *survey = row->survey;
-    struct row sum = *row->first;
+    struct cluster_member sum = *row->first;
     uint32_t count = 1;
 
     *out = *row;
-    for (size_t i = 0; i < survey->topology.member_count; i++) {
-        const struct row *other = &survey->rows[i];
+    for (size_t i = 0; i < report->count; i++) {
+        const struct cluster_member *other = report->sorted[i];
 
         if (other->first != row->first || other == row->first)
             continue;
-        if (!rows_agree(other, row->first, trouble))
+        if (!rows_agree(other, row->first))
             return 1;
-        sum.member.shards += other->member.shards;
+        sum.view.shards += other->view.shards;
         sum.status.keys += other->status.keys;
         sum.status.bytes += other->status.bytes;
         count += 1;

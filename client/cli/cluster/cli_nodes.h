@@ -10,9 +10,9 @@
 uint32_t nodes_count(const struct quorate_member *members, size_t count, bool only_owners);
 
 // The row to show in place of `row`, with the figures of all processes added up. Returns how many
-// processes it stands for; 0: another row stands for this one. `trouble` describes a row in a word.
-uint32_t nodes_merge_row(const struct row *row, const char *(*trouble)(const struct row *row),
-                         struct row *out);
+// processes it stands for; 0: another row stands for this one.
+uint32_t nodes_merge_row(const struct cluster_report *report, const struct cluster_member *row,
+                         struct cluster_member *out);
 
 // The same for a member of a plan.
 uint32_t nodes_merge_share(const struct quorate_record *record, const struct quorate_share *share,

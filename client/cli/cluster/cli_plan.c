@@ -110,9 +110,9 @@ static void preview_show(struct cli *cli, const struct quorate_plan *plan,
         output_format(output, "%.*s\n", size, line);
         line += size + (line[size] == '\n');
     }
-    if (plan->record->shards != survey->record.shards)
+    if (plan->record->shards != survey->report.topology->shards)
         output_format(output, "%u shards instead of %u\n", plan->record->shards,
-                      survey->record.shards);
+                      survey->report.topology->shards);
     if (plan->record->copies != plan->record->replicas && !plan->record->region_count)
         output_format(output, "replication factor: %u instead of %u\n", plan->record->copies,
                       plan->record->replicas);
@@ -206,7 +206,7 @@ static int plan_told(struct cli *cli, const struct quorate_plan *plan, const str
 {
     size_t moving = cli->wait ? 0 : copies_moving(plan->record);
 
-    if (*plan->steps && plan->record->epoch <= survey->topology.epoch) {
+    if (*plan->steps && plan->record->epoch <= survey->report.topology->epoch) {
         complain("cluster plan: the cluster has changed and the staged plan is no longer valid: "
                  "quorate cluster plan commit shows why, and abort discards the plan");
         return err_exit(ERR_PRECONDITION);
@@ -253,7 +253,7 @@ static void progress_clear(const struct cli *cli)
 }
 
 // What does not go on by itself; told once, until it is something else.
-static void watch_complain(struct watch *watch, const struct quorate_record *record)
+static void watch_complain(struct watch *watch)
 {
     struct buffer text = {0};
     struct survey survey;
@@ -261,7 +261,7 @@ static void watch_complain(struct watch *watch, const struct quorate_record *rec
 
     if (cli_survey(watch->cli, &survey))
         return;
-    cli_moves(record, &survey, &survey.arena, &moves);
+    moves = cli_moves(&survey);
     for (size_t i = 0; i < moves.count; i++) {
         if (!moves.items[i].stuck)
             continue;
@@ -292,7 +292,7 @@ static bool watch_look(struct watch *watch, const struct quorate_record *record)
         (void)fprintf(stderr, "\r\33[K%zu of %zu replicas have moved", watch->most - left,
                       watch->most);
     if (left && watch->quiet % QUIET_POLLS == QUIET_POLLS - 1)
-        watch_complain(watch, record);
+        watch_complain(watch);
     return left == 0 && record->copies == record->replicas;
 }
 

@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-// The counts that the shards have now, or that they are to have.
-static struct regions counts_of(const struct quorate_record *record, bool is_after)
+// The counts that the shards are to have.
+static struct regions counts_of(const struct quorate_record *record)
 {
     struct regions counts = {0};
 
@@ -15,7 +15,7 @@ static struct regions counts_of(const struct quorate_record *record, bool is_aft
         struct region *to = &counts.at[counts.count];
 
         (void)snprintf(to->name, sizeof to->name, "%s", from->name);
-        to->copies = is_after ? from->copies_after : from->copies;
+        to->copies = from->copies_after;
         counts.count += to->copies > 0;
     }
     return counts;
@@ -32,36 +32,16 @@ static void losses_show(struct output *output, const struct region_report *repor
     }
 }
 
-void regions_show_status(const struct survey *survey, struct buffer *json)
+void regions_show_status(const struct cluster_report *report, struct output *output)
 {
-    struct output *output = &survey->cli->output;
-    struct regions counts = counts_of(&survey->record, false);
-    struct arena arena = {0};
-    struct region_member *members =
-        arena_new(&arena, survey->topology.member_count * sizeof *members);
-    struct region_report report;
-    uint32_t count = 0;
+    struct region_report regions = cluster_report_regions(report);
 
-    for (size_t i = 0; i < survey->topology.member_count; i++) {
-        const struct row *row = &survey->rows[i];
-
-        if (row->member.owner && !row->removed)
-            members[count++] =
-                (struct region_member){row->member.id, row->region, !row->err,
-                                       slice_of_text(row->err ? "" : row->status.round_trips),
-                                       slice_of_text(row->err ? "" : row->status.region_lags)};
-    }
-    report = region_report_make(&counts, members, count, &arena);
-    for (uint32_t i = 0; !json && i < report.count; i++) {
+    for (uint32_t i = 0; i < regions.count; i++) {
         output_painted(output, COLOUR_DIM, "region  ");
-        region_add_state(&report, i, &output->buffer);
+        region_add_state(&regions, i, &output->buffer);
         output_format(output, "\n");
     }
-    if (json)
-        region_report_json(&report, true, json);
-    else
-        losses_show(output, &report);
-    arena_done(&arena);
+    losses_show(output, &regions);
 }
 
 static void counts_show(struct output *output, const struct quorate_record *record)
@@ -98,7 +78,7 @@ static void idle_show(struct output *output, const struct quorate_record *record
 void regions_show_plan(struct output *output, const struct quorate_record *record,
                        struct buffer *json)
 {
-    struct regions counts = counts_of(record, true);
+    struct regions counts = counts_of(record);
     struct arena arena = {0};
     struct region_member *members = arena_new(&arena, record->member_count * sizeof *members);
     struct region_report report;

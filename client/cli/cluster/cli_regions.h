@@ -7,13 +7,14 @@
 #include "client/cli/cli_survey.h"
 
 // Whether any row has a region. Rows are sorted by it, so the last one tells.
-static inline bool regions_are_shown(const struct survey *survey)
+static inline bool regions_are_shown(const struct cluster_report *report)
 {
-    return survey->topology.member_count && *survey->rows[survey->topology.member_count - 1].region;
+    return report->count && *report->sorted[report->count - 1]->view.member.region;
 }
 
-// With `json`, these add to that open object instead of the output.
-void regions_show_status(const struct survey *survey, struct buffer *json);
+void regions_show_status(const struct cluster_report *report, struct output *output);
+
+// With `json`, it adds to that open object instead of the output.
 void regions_show_plan(struct output *output, const struct quorate_record *record,
                        struct buffer *json);
 

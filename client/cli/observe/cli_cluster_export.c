@@ -14,7 +14,7 @@
 enum { HOT_KEYS_MAX = 1000 };
 
 struct sources {
-    struct reports loads, statuses;
+    struct survey loads, statuses;
     struct quorate_result *members, *plan;
 };
 
@@ -25,13 +25,13 @@ static void rates_add(struct buffer *out, struct rate rate)
 
 static void round_trips_add(const struct sources *sources, uint64_t id, struct buffer *out)
 {
-    const struct topology *topology = sources->loads.topology;
-    int asked = topology_member(sources->statuses.topology, id);
+    const struct topology *topology = sources->loads.report.topology;
+    int asked = topology_member(sources->statuses.report.topology, id);
     uint64_t us[MEMBERS_MAX] = {0};
     struct round_trip trip;
     struct slice lines = {0};
 
-    if (asked >= 0 && !reports_err(&sources->statuses, (uint32_t)asked))
+    if (asked >= 0 && survey_reply(&sources->statuses, (uint32_t)asked))
         lines = slice_of_text(sources->statuses.results[asked]->status->round_trips);
     while (round_trip_next(&lines, &trip)) {
         int peer = topology_member(topology, trip.peer);
@@ -149,7 +149,7 @@ static int export_show(struct cli *cli, struct quorate_client *client, struct so
         return code;
     export_write(sources, &cli->output.buffer);
     code = reports_complain(&sources->loads, "the requests that it received are not included");
-    reports_done(&sources->statuses);
+    cli_survey_done(&sources->statuses);
     return code;
 }
 
@@ -161,7 +161,7 @@ int command_cluster_export(struct cli *cli)
 
     if (!code) {
         code = export_show(cli, client, &sources);
-        reports_done(&sources.loads);
+        cli_survey_done(&sources.loads);
     }
     quorate_result_free(sources.members);
     quorate_result_free(sources.plan);

@@ -104,19 +104,20 @@ static void table_show(struct output *output, const struct slow_row *slow, size_
     output_table(output, &table);
 }
 
-static void reports_show(struct cli *cli, const struct reports *reports)
+static void reports_show(struct cli *cli, const struct survey *reports)
 {
-    uint32_t members = reports->topology->member_count;
+    uint32_t members = reports->report.topology->member_count;
     struct slow_row *slow = memory_new((size_t)members * SLOW_REQUESTS_MAX * sizeof *slow);
     uint64_t threshold_us = 0;
     size_t count = 0;
 
     for (uint32_t member = 0; member < members; member++) {
-        const struct reply *reply = reports_reply(reports, member);
+        const struct reply *reply = survey_reply(reports, member);
 
         for (uint32_t i = 0; reply && i < reply->slow.count; i++)
-            slow[count++] = (struct slow_row){.node = reports->topology->members[member].name,
-                                              .request = reply->slow.requests[i]};
+            slow[count++] =
+                (struct slow_row){.node = reports->report.topology->members[member].name,
+                                  .request = reply->slow.requests[i]};
         if (reply && reply->slow.threshold_us > threshold_us)
             threshold_us = reply->slow.threshold_us;
     }
@@ -135,7 +136,7 @@ static void reports_show(struct cli *cli, const struct reports *reports)
 int command_slow(struct cli *cli)
 {
     struct quorate_client *client = cli_open(cli);
-    struct reports reports;
+    struct survey reports;
     int code = reports_ask(client, METHOD_SLOW, options.reset, &reports);
 
     quorate_close(client);
@@ -146,6 +147,6 @@ int command_slow(struct cli *cli)
     output_write(&cli->output);
     code = reports_complain(&reports, options.reset ? "its log may not have been emptied"
                                                     : "its slow requests are not included");
-    reports_done(&reports);
+    cli_survey_done(&reports);
     return code;
 }

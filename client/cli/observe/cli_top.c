@@ -181,7 +181,7 @@ static void text_show(struct output *output, const struct top *top)
 
 // ---- the command --------------------------------------------------------------------------------
 
-static void reports_show(struct cli *cli, const struct reports *reports)
+static void reports_show(struct cli *cli, const struct survey *reports)
 {
     struct arena arena = {0};
     struct top top;
@@ -196,7 +196,7 @@ static void reports_show(struct cli *cli, const struct reports *reports)
 
 static int top_show(struct cli *cli, struct quorate_client *client, bool is_live, bool *out_failed)
 {
-    struct reports reports;
+    struct survey reports;
     int code = reports_ask(client, METHOD_TOP, false, &reports);
 
     *out_failed = code;
@@ -207,7 +207,7 @@ static int top_show(struct cli *cli, struct quorate_client *client, bool is_live
     reports_show(cli, &reports);
     output_write(&cli->output);
     code = reports_complain(&reports, "the requests that it received are not included");
-    reports_done(&reports);
+    cli_survey_done(&reports);
     return code;
 }
 

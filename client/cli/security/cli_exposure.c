@@ -48,38 +48,41 @@ static void report_add(struct report *report, const struct exposure_text *text,
 
 // EXPOSURE_COUNT asks whether the member failed to answer. A dead member need not answer, but it
 // is still trusted, so it is checked if it does.
-static bool row_has(const struct row *row, unsigned exposure)
+static bool row_has(const struct cluster_report *cluster, const struct cluster_member *row,
+                    unsigned exposure)
 {
-    if ((row->removed && row->err) || (!row->member.owner && row->survey->topology.epoch))
+    if ((row->view.member.role == ROLE_DEAD && row->err) ||
+        (!row->view.owner && cluster->topology->epoch))
         return false;
     if (row->err || exposure == EXPOSURE_COUNT)
         return row->err && exposure == EXPOSURE_COUNT;
     return (row->status.exposures ^ EXPOSED(REPORTED)) >> exposure & 1;
 }
 
-static void report_nodes(struct report *report, struct survey *survey)
+static void report_nodes(struct report *report, const struct cluster_report *cluster)
 {
-    const char **names = arena_new(&survey->arena, survey->topology.member_count * sizeof *names);
+    const char **names = arena_new(cluster->arena, cluster->count * sizeof *names);
 
     for (unsigned exposure = 0; exposure <= EXPOSURE_COUNT; exposure++) {
         size_t count = 0;
 
-        for (size_t i = 0; i < survey->topology.member_count; i++) {
-            if (row_has(&survey->rows[i], exposure))
-                names[count++] = survey->rows[i].member.name;
+        for (size_t i = 0; i < cluster->count; i++) {
+            if (row_has(cluster, cluster->sorted[i], exposure))
+                names[count++] = cluster->sorted[i]->view.member.name;
         }
         report_add(report, exposure < EXPOSURE_COUNT ? &exposure_texts[exposure] : &no_answer,
                    "nodes", names, count);
     }
 }
 
-static int report_write(struct cli *cli, struct survey *survey, const struct quorate_access *access)
+static int report_write(struct cli *cli, const struct cluster_report *cluster,
+                        const struct quorate_access *access)
 {
     struct report report = {.cli = cli};
 
     json_open(&report.json, NULL, '{');
     json_open(&report.json, "findings", '[');
-    report_nodes(&report, survey);
+    report_nodes(&report, cluster);
     if (access)
         report_add(&report, &weak_hash, "users", access->weak_hashes, access->weak_hash_count);
     json_close(&report.json, ']');
@@ -102,26 +105,28 @@ int command_access_check(struct cli *cli)
     if (code)
         return code;
     client = cli_open(cli);
-    if (survey.topology.epoch && quorate_access_show(client, &result))
+    if (survey.report.topology->epoch && quorate_access_show(client, &result))
         code = complain_result(result);
     else
-        code = report_write(cli, &survey, result ? result->access : NULL);
+        code = report_write(cli, &survey.report, result ? result->access : NULL);
     quorate_result_free(result);
     quorate_close(client);
     cli_survey_done(&survey);
     return code;
 }
 
-void exposure_peer_warning(const struct survey *survey, bool only_if_on, struct buffer *out)
+void exposure_peer_warning(const struct cluster_report *cluster, bool only_if_on,
+                           struct buffer *out)
 {
     const struct exposure_text *text = &exposure_texts[EXPOSURE_PEER_OPEN];
     size_t count = 0;
 
-    for (size_t i = 0; i < survey->topology.member_count; i++) {
-        const struct row *row = &survey->rows[i];
+    for (size_t i = 0; i < cluster->count; i++) {
+        const struct cluster_member *row = cluster->sorted[i];
 
-        if (row_has(row, EXPOSURE_PEER_OPEN) && (!only_if_on || row->status.access_bypassable))
-            buffer_add_format(out, "%s%s", count++ ? ", " : "", row->member.name);
+        if (row_has(cluster, row, EXPOSURE_PEER_OPEN) &&
+            (!only_if_on || row->status.access_bypassable))
+            buffer_add_format(out, "%s%s", count++ ? ", " : "", row->view.member.name);
     }
     if (count)
         buffer_add_format(out, ": access is on, but %s; %s", text->problem, text->fix);

@@ -9,6 +9,7 @@ int command_access_check(struct cli *cli);
 
 // Appends a sentence that names the members with an unauthenticated peer port and the fix, or
 // nothing. With `only_if_on`, members count only while access is on.
-void exposure_peer_warning(const struct survey *survey, bool only_if_on, struct buffer *out);
+void exposure_peer_warning(const struct cluster_report *cluster, bool only_if_on,
+                           struct buffer *out);
 
 #endif

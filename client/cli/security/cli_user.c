@@ -66,7 +66,7 @@ static int access_on(struct cli *cli)
 
     if (code)
         return code;
-    exposure_peer_warning(&survey, false, &warning);
+    exposure_peer_warning(&survey.report, false, &warning);
     cli_survey_done(&survey);
     client = cli_open(cli);
     err = quorate_access_switch(client, true, &result);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The machine answers for each member, if only that it says nothing: so a survey always ends. What
-// the topology tells is good for one step; it is asked for again when it is to be written, which
-// costs less than a copy.
+// The machine answers for each member, if only that it says nothing: so a survey always ends.
 #include "node/io/frontend/survey.h"
 
 #include "base/check.h"
@@ -32,35 +30,31 @@ static bool ask(struct survey *survey, enum method method, uint64_t about, uint3
     return event.ticket;
 }
 
-static void rows_begin(struct survey *survey, const struct reply *topology)
+static void report_begin(struct survey *survey, const struct reply *reply)
 {
-    uint32_t count = 0;
-
     arena_reset(&survey->arena);
-    survey->rows.items =
-        arena_new(&survey->arena, topology->member_count * sizeof *survey->rows.items);
-    for (uint32_t i = 0; i < topology->member_count && count < MEMBERS_MAX; i++) {
-        survey->rows.items[count].id = topology->members[i].member.id;
-        survey->rows.items[count].err = ERR_CONNECT;
-        count += topology->members[i].linked;
-    }
-    survey->rows.count = count;
-    survey->loads = arena_new(&survey->arena, count * sizeof *survey->loads);
+    topology_free(survey->topology);
+    survey->topology = reply->topology ? topology_clone(reply->topology) : NULL;
+    survey->report =
+        cluster_report_begin(survey->topology, reply->members, reply->member_count, &survey->arena);
+    survey->loads = arena_new(&survey->arena, survey->report.count * sizeof *survey->loads);
 }
 
 // The reply's texts are gone after the step.
-static void row_fill(struct survey *survey, struct overview_row *row, const struct reply *reply)
+static void member_fill(struct survey *survey, uint32_t index, const struct reply *reply)
 {
-    row->err = reply->err;
+    struct cluster_member *member = &survey->report.members[index];
+
+    member->err = reply->err;
     if (reply->err)
         return;
     if (reply->method == METHOD_TOP) {
-        survey->loads[row - survey->rows.items] = load_report_copy(&survey->arena, &reply->load);
+        survey->loads[index].load = load_report_copy(&survey->arena, &reply->load);
         return;
     }
-    row->status = reply->status;
+    member->status = reply->status;
     for (int i = 0; i < STATUS_ROWS; i++) {
-        struct slice *text = (void *)((char *)&row->status + status_rows[i].place);
+        struct slice *text = (void *)((char *)&member->status + status_rows[i].place);
 
         if (status_rows[i].type == STATUS_TEXT || status_rows[i].type == STATUS_WORD)
             *text = arena_copy(&survey->arena, *text);
@@ -69,53 +63,39 @@ static void row_fill(struct survey *survey, struct overview_row *row, const stru
 
 // ---- the end ------------------------------------------------------------------------------------
 
-static void loads_write(struct survey *survey, const struct topology *topology)
+static void results_write(struct survey *survey)
 {
-    struct member_report *reports;
     struct top top;
 
-    survey->top.size = survey->history.size = 0;
-    if (!topology)
+    if (survey->method == METHOD_STATUS) {
+        cluster_report_evaluate(&survey->report);
+        overview_write(&survey->report, survey->loop->turn.self, &survey->overview);
         return;
-    reports = arena_new(&survey->arena, topology->member_count * sizeof *reports);
-    for (uint32_t member = 0; member < topology->member_count; member++)
-        reports[member].err = ERR_CONNECT;
-    for (uint32_t i = 0; i < survey->rows.count; i++) {
-        int member = topology_member(topology, survey->rows.items[i].id);
-
-        if (member >= 0)
-            reports[member] = (struct member_report){survey->rows.items[i].err, survey->loads[i]};
     }
-    top_merge(topology, reports, &survey->arena, &top);
+    survey->top.size = survey->history.size = 0;
+    if (!survey->topology)
+        return;
+    for (uint32_t i = 0; i < survey->report.count; i++)
+        survey->loads[i].err = survey->report.members[i].err;
+    top_merge(survey->topology, survey->loads, &survey->arena, &top);
     top_json(&top, TOP_LIMIT, false, &survey->top);
     history_json(&top, &survey->history);
-}
-
-static void readers_tell(struct survey *survey)
-{
-    struct survey_reader *reader;
-
-    while ((reader = TAILQ_FIRST(&survey->readers))) {
-        survey_forget(reader);
-        reader->read(reader->data, survey->is_written ? survey : NULL);
-    }
-}
-
-static void end(struct survey *survey)
-{
-    survey->is_ending = true;
-    survey->is_written = false;
-    (void)ask(survey, METHOD_TOPOLOGY, survey->rows.self, 0);
-    survey->is_under_way = survey->is_ending = false;
-    readers_tell(survey);
 }
 
 static void on_time(uv_timer_t *timer)
 {
     struct survey *survey = timer->data;
+    struct survey_reader *reader;
 
-    if (survey->asked.count == 0)
-        end(survey);
+    if (survey->asked.count || !survey->is_under_way)
+        return;
+    if (survey->report.count)
+        results_write(survey);
+    survey->is_under_way = false;
+    while ((reader = TAILQ_FIRST(&survey->readers))) {
+        survey_forget(reader);
+        reader->read(reader->data, survey->report.count ? survey : NULL);
+    }
 }
 
 // Within a step of the machine: no further one may begin here.
@@ -125,30 +105,24 @@ static void answered(void *holder, struct ticket *ticket, const struct reply *re
     uint32_t row = ticket->request_id;
 
     tickets_remove(survey->tickets, &survey->asked, ticket);
-    if (reply->method == survey->method) {
-        row_fill(survey, &survey->rows.items[row], reply);
-        uv_timer_start(&survey->timer, on_time, 0, 0);
-    } else if (survey->is_ending) {
-        if (survey->method == METHOD_TOP)
-            loads_write(survey, reply->topology);
-        else
-            overview_write(reply, &survey->rows, &survey->overview);
-        survey->is_written = true;
-    } else {
-        rows_begin(survey, reply);
-    }
+    if (reply->method == survey->method)
+        member_fill(survey, row, reply);
+    else if (!reply->err)
+        report_begin(survey, reply);
+    uv_timer_start(&survey->timer, on_time, 0, 0);
 }
 
 static void begin(struct survey *survey)
 {
     survey->is_under_way = true;
     survey->begun_ms = loop_now_us() / 1000;
-    survey->rows.count = 0;
-    survey->rows.self = survey->loop->turn.self;
-    (void)ask(survey, METHOD_TOPOLOGY, survey->rows.self, 0);
-    for (uint32_t i = 0; i < survey->rows.count; i++) {
-        if (!ask(survey, survey->method, survey->rows.items[i].id, i))
-            survey->rows.items[i].err = ERR_OVERLOADED;
+    survey->report.count = 0;
+    (void)ask(survey, METHOD_TOPOLOGY, survey->loop->turn.self, 0);
+    for (uint32_t i = 0; i < survey->report.count && i < MEMBERS_MAX; i++) {
+        struct cluster_member *member = &survey->report.members[i];
+
+        if (member->view.linked && !ask(survey, survey->method, member->view.member.id, i))
+            member->err = ERR_OVERLOADED;
     }
     uv_timer_start(&survey->timer, on_time, 0, 0);
 }
@@ -159,7 +133,7 @@ void survey_read(struct survey *survey, struct survey_reader *reader)
 {
     uint64_t now_ms = loop_now_us() / 1000;
 
-    if (!survey->is_under_way && survey->is_written && now_ms - survey->begun_ms < FRESH_MS) {
+    if (!survey->is_under_way && survey->report.count && now_ms - survey->begun_ms < FRESH_MS) {
         reader->read(reader->data, survey);
         return;
     }
@@ -190,6 +164,7 @@ void survey_init(struct survey *survey, enum method method, struct loop *loop,
 
 void survey_free(struct survey *survey)
 {
+    topology_free(survey->topology);
     arena_done(&survey->arena);
     overview_done(&survey->overview);
     buffer_done(&survey->top);

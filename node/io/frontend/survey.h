@@ -2,13 +2,13 @@
 // Asks all members how they are, through the machine, while somebody looks on. However many do: the
 // members are asked once a second at most, and all who look get the same.
 //
-//   survey_read ─▶ topology ─▶ a status of each member ─▶ topology ─▶ overview ─▶ reader->read
+//   survey_read ─▶ topology ─▶ a status of each member ─▶ overview ─▶ reader->read
 #ifndef NODE_IO_FRONTEND_SURVEY_H
 #define NODE_IO_FRONTEND_SURVEY_H
 
-#include "node/http/overview.h"
 #include "node/io/loop/loop.h"
 #include "node/io/loop/ticket.h"
+#include "node/report/cluster_json.h"
 #include "node/report/top.h"
 
 #include <sys/queue.h>
@@ -34,12 +34,11 @@ struct survey {
     struct survey_readers readers; // that wait
     uv_timer_t timer;              // ends it, outside of the machine's steps
     bool is_under_way;
-    bool is_ending;  // all have answered: the topology is asked for once more, to be written
-    bool is_written; // there is an overview
     uint64_t begun_ms;
-    struct arena arena; // the texts of rows
-    struct overview_rows rows;
-    struct load_report *loads; // METHOD_TOP: by row
+    struct topology *topology; // when the survey began; NULL: there is no cluster yet
+    struct arena arena;
+    struct cluster_report report; // without members if the node had no capacity to ask
+    struct member_report *loads;  // METHOD_TOP: by member
     // The results.
     struct overview overview;   // METHOD_STATUS
     struct buffer top, history; // METHOD_TOP, as JSON; empty without a cluster

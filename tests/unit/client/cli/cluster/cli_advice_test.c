@@ -13,23 +13,24 @@
 // A letter for each member: u is up, d down, n has a new disk, l is leaving, r was removed.
 static bool advises_removal(const char *members, uint64_t epoch)
 {
-    struct row rows[8] = {0};
-    struct survey survey = {
-        .topology = {.epoch = epoch, .replicas = 3, .member_count = strlen(members)}, .rows = rows};
+    struct cluster_member rows[8] = {0};
+    struct arena arena = {0};
+    struct topology topology = {.epoch = epoch, .replicas = 3};
+    struct cluster_report report = {&arena, &topology, rows, .count = (uint32_t)strlen(members)};
     const char *advice;
     bool removal;
 
     for (size_t i = 0; members[i]; i++) {
-        rows[i].member = (struct quorate_member){.name = "", .owner = true, .weight = 100};
+        rows[i].view.member.weight = 100;
         rows[i].err = members[i] == 'd' ? ERR_CONNECT : 0;
         rows[i].status.vote_lost = members[i] == 'n';
-        rows[i].leaving = members[i] == 'l';
-        rows[i].removed = members[i] == 'r';
+        rows[i].view.member.role = members[i] == 'l' ? ROLE_LEAVING : ROLE_MEMBER;
+        rows[i].is_expected = members[i] != 'r';
     }
-    advice = lost_advice(&survey, "n3", &survey.arena);
+    advice = lost_advice(&report, "n3");
     removal = strstr(advice, "remove n3 --dead");
     assert_true(removal || strstr(advice, "--replace n3"));
-    arena_done(&survey.arena);
+    arena_done(&arena);
     return removal;
 }
 
@@ -58,14 +59,16 @@ static void an_unchanged_cluster_replaces(void **state)
 
 static void a_process_is_replaced_with_its_node(void **state)
 {
-    struct row rows[2] = {{.member = {.name = "n3", .owner = true}, .first = rows},
-                          {.member = {.name = "n3.2", .owner = true}, .first = rows}};
-    struct survey survey = {.topology = {.epoch = 1, .member_count = 2}, .rows = rows};
+    struct cluster_member rows[2] = {
+        {.view.member.name = "n3", .is_expected = true, .first = rows},
+        {.view.member.name = "n3.2", .is_expected = true, .first = rows}};
+    struct arena arena = {0};
+    struct cluster_report report = {&arena, &(struct topology){.epoch = 1}, rows, .count = 2};
 
     (void)state;
-    assert_string_equal(lost_advice(&survey, "n3.2", &survey.arena),
+    assert_string_equal(lost_advice(&report, "n3.2"),
                         "start a new node with quorate-node --replace n3");
-    arena_done(&survey.arena);
+    arena_done(&arena);
 }
 
 int main(void)

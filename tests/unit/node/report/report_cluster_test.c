@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The JSON of the page at /, whole for a small cluster, and what changes hands in it.
-#include "node/http/overview.h"
+#include "node/report/cluster_json.h"
 
 #include "base/err.h"
-#include "node/data/standing.h"
-#include "node/http/moves.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,9 +18,7 @@ struct scene {
     uint16_t owners[SHARDS * 2];
     struct topology topology;
     struct member_view views[MEMBERS];
-    struct overview_row rows[MEMBERS];
-    struct reply reply;
-    struct overview_rows answers;
+    struct cluster_member rows[MEMBERS];
 };
 
 static void scene_set(struct scene *scene)
@@ -39,7 +35,6 @@ static void scene_set(struct scene *scene)
         snprintf(member->client_address, sizeof member->client_address, "10.0.0.%u:7400", i + 1);
         scene->views[i] = (struct member_view){
             .member = *member, .state = MEMBER_ALIVE, .linked = true, .owner = i < 3, .digest = 77};
-        scene->rows[i].id = i + 1;
         scene->rows[i].status.epoch = 5;
     }
     scene->topology = (struct topology){.epoch = 5,
@@ -49,17 +44,23 @@ static void scene_set(struct scene *scene)
                                         .members = scene->members,
                                         .member_count = 3,
                                         .owners = scene->owners};
-    scene->reply = (struct reply){
-        .topology = &scene->topology, .members = scene->views, .member_count = MEMBERS};
-    scene->answers = (struct overview_rows){.self = 1, .items = scene->rows, .count = MEMBERS};
 }
 
 static const char *scene_read(const struct scene *scene, uint64_t known, char *out, size_t size)
 {
     struct overview overview = {0};
     struct buffer text = {0};
+    struct arena arena = {0};
+    struct cluster_report report =
+        cluster_report_begin(&scene->topology, scene->views, MEMBERS, &arena);
 
-    overview_write(&scene->reply, &scene->answers, &overview);
+    for (int i = 0; i < MEMBERS; i++) {
+        report.members[i].err = scene->rows[i].err;
+        report.members[i].status = scene->rows[i].status;
+    }
+    cluster_report_evaluate(&report);
+    overview_write(&report, 1, &overview);
+    arena_done(&arena);
     overview_read(&overview, known, &text);
     snprintf(out, size, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);
@@ -84,7 +85,8 @@ static const char member_1[] =
     "\"state\":\"\",\"age_ms\":0,\"missing\":0,\"owed\":0,\"bytes\":0,\"shards_filling\":0,"
     "\"shards_waiting\":0,\"waits_for\":\"\",\"guest_shards\":0,\"guest_keys\":0,\"dots\":0,"
     "\"dots_max\":0,\"pulled_items\":0,\"pulled_bytes\":0,\"digest_alarms\":0,"
-    "\"ended_runs\":0,\"folds\":0},\"trouble\":\"\"}";
+    "\"ended_runs\":0,\"folds\":0},\"links\":[],\"weight\":0,\"not_in_effect\":\"\","
+    "\"trouble\":\"\",\"node\":\"n1\"}";
 
 static void all_is_well(void **state)
 {
@@ -94,10 +96,9 @@ static void all_is_well(void **state)
     (void)state;
     scene_set(&scene);
     scene_read(&scene, 0, text, sizeof text);
-    assert_has(text, "{\"node\":\"n1\",\"cluster\":\"00000000000000c1\",\"epoch\":5,"
-                     "\"digest\":\"000000000000004d\",\"shards\":4,\"replicas\":2,"
-                     "\"degraded\":false,\"short\":[],\"short_shards\":0,\"moves\":[],"
-                     "\"members\":[{");
+    assert_has(text, "{\"node\":\"n1\",\"digest\":\"000000000000004d\",\"short\":[],\"moves\":[],"
+                     "\"cluster\":\"00000000000000c1\",\"epoch\":5,\"shards\":4,\"replicas\":2,"
+                     "\"degraded\":false,\"short_shards\":0,\"members\":[{");
     assert_has(text, member_1);
     assert_has(text, "],\"owners\":[[0,1],[1,2],[2,0],[0,1]],\"heirs\":[]}\n");
 }
@@ -122,11 +123,12 @@ static void who_is_away_leaves_shards_without_a_quorum(void **state)
     (void)state;
     scene_set(&scene);
     scene.rows[1].err = ERR_TIMEOUT;
-    scene.answers.count = 2; // nobody could ask n3
+    scene.rows[2].err = ERR_CONNECT;
     scene_read(&scene, 0, text, sizeof text);
-    assert_has(text, "\"degraded\":true,\"short\":[0,1,2,3],\"short_shards\":4");
-    assert_has(text, "\"epoch\":0,\"trouble\":\"no answer\"},{");
-    assert_has(text, "\"trouble\":\"unreachable\"}");
+    assert_has(text, "\"short\":[0,1,2,3],");
+    assert_has(text, "\"degraded\":true,\"short_shards\":4");
+    assert_has(text, "\"trouble\":\"no answer\",\"node\":\"n2\"");
+    assert_has(text, "\"trouble\":\"unreachable\",\"node\":\"n3\"");
 }
 
 // Who was declared dead is not waited for, and serves nobody, even if he answers.
@@ -139,7 +141,8 @@ static void the_dead_count_for_nothing(void **state)
     scene_set(&scene);
     scene.members[2].role = ROLE_DEAD;
     scene_read(&scene, 0, text, sizeof text);
-    assert_has(text, "\"degraded\":false,\"short\":[1,2],");
+    assert_has(text, "\"degraded\":false");
+    assert_has(text, "\"short\":[1,2],");
     assert_has(text, "\"role\":\"dead\"");
 }
 
@@ -213,12 +216,12 @@ static void no_cluster_yet(void **state)
 
     (void)state;
     scene_set(&scene);
-    scene.reply.topology = NULL;
+    scene.topology.epoch = 0;
     for (int i = 0; i < MEMBERS; i++)
         scene.views[i] = (struct member_view){.member = scene.members[i], .linked = true};
     scene_read(&scene, 0, text, sizeof text);
-    assert_has(text, "\"epoch\":0,\"digest\":\"0000000000000000\",\"shards\":0,\"replicas\":0,"
-                     "\"degraded\":true,\"short\":[],\"short_shards\":0,\"moves\":[],");
+    assert_has(text,
+               "\"epoch\":0,\"shards\":0,\"replicas\":0,\"degraded\":true,\"short_shards\":0,");
     assert_has(text, "\"owners\":[],\"heirs\":[]}\n");
 }
 
@@ -253,7 +256,7 @@ static void copies_go_by_who_gives_and_who_takes(void **state)
     scene.rows[1].err = ERR_CLOSED;
     scene_read(&scene, 0, text, sizeof text);
     assert_has(text, "\"moves\":[{\"kind\":\"copy\",\"from\":\"n1\",\"to\":\"n3\",\"copies\":2,"
-                     "\"waits_for\":\"\"},{\"kind\":\"word\",\"from\":\"\",\"to\":\"n3\","
+                     "\"waits_for\":\"\"},{\"kind\":\"word\",\"from\":\"n2\",\"to\":\"n3\","
                      "\"copies\":1,\"waits_for\":\"n2\"}]");
     assert_has(text, "\"heirs\":[[0,2],[3,2]]");
 }

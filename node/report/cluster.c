@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/report/cluster.h"
+
+#include "base/err.h"
+#include "node/data/planner/labels.h"
+#include "node/data/process.h"
+
+#include <stdlib.h>
+
+// Gossip reports what a node was started with, but the topology decides where replicas go.
+static void labels_apply(struct cluster_member *member, const struct member *recorded,
+                         struct arena *arena)
+{
+    struct member *shown = &member->view.member;
+    struct labels configured = labels_of(shown), in_effect = labels_of(recorded);
+    struct buffer text = {0};
+
+    if (recorded->role == ROLE_MEMBER && labels_explain(&configured, &in_effect, &text))
+        member->not_in_effect = arena_text(arena, "%.*s", (int)text.size, (const char *)text.data);
+    buffer_done(&text);
+    memcpy(shown->region, recorded->region, sizeof shown->region);
+    memcpy(shown->zone, recorded->zone, sizeof shown->zone);
+    memcpy(shown->host, recorded->host, sizeof shown->host);
+    shown->weight = recorded->weight;
+    shown->role = recorded->role;
+    member->is_expected = recorded->role != ROLE_DEAD;
+}
+
+static int by_region_and_name(const void *a, const void *b)
+{
+    const struct member *left = &(*(struct cluster_member *const *)a)->view.member;
+    const struct member *right = &(*(struct cluster_member *const *)b)->view.member;
+    int order = strcmp(left->region, right->region);
+
+    return order ? order : strverscmp(left->name, right->name);
+}
+
+// In sorted order, a node's first process precedes its others.
+static void processes_group(struct cluster_member **sorted, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        sorted[i]->first = sorted[i];
+        for (uint32_t k = 0; k < i; k++) {
+            if (sorted[k]->first == sorted[k] &&
+                process_number_of(&sorted[k]->view.member, &sorted[i]->view.member) > 1)
+                sorted[i]->first = sorted[k];
+        }
+    }
+}
+
+struct cluster_report cluster_report_begin(const struct topology *topology,
+                                           const struct member_view *views, uint32_t view_count,
+                                           struct arena *arena)
+{
+    static const struct topology none;
+    struct cluster_report report = {.arena = arena};
+
+    report.topology = topology = topology && topology->epoch ? topology : &none;
+    report.count = topology->member_count;
+    report.members = arena_new(arena, (report.count + view_count) * sizeof *report.members);
+    report.sorted = arena_new(arena, (report.count + view_count + 1) * sizeof(void *));
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        report.members[i].view.member = topology->members[i];
+    for (uint32_t i = 0; i < view_count; i++) {
+        int index = topology_member(topology, views[i].member.id);
+
+        report.members[index < 0 ? report.count++ : (uint32_t)index].view = views[i];
+    }
+    for (uint32_t i = 0; i < report.count; i++) {
+        struct cluster_member *member = report.sorted[i] = &report.members[i];
+
+        member->err = ERR_CONNECT;
+        member->not_in_effect = "";
+        member->view.owner = i < topology->member_count;
+        if (member->view.owner)
+            labels_apply(member, &topology->members[i], arena);
+    }
+    qsort(report.sorted, report.count, sizeof(void *), by_region_and_name);
+    processes_group(report.sorted, report.count);
+    return report;
+}
+
+static const char *trouble_of(const struct cluster_member *member, uint64_t epoch)
+{
+    const struct status *status = &member->status;
+
+    if (!member->is_expected)
+        return member->err && !member->view.owner ? "unreachable" : "";
+    if (member->err)
+        return member->err == ERR_TIMEOUT ? "no answer" : "unreachable";
+    if (member->reach.cut_off)
+        return "cut off";
+    // A node that is cut off calls the healthy ones dead; their broken links explain that view.
+    if (member->view.state != MEMBER_ALIVE && !member->reach.broken)
+        return "answers";
+    if (status->shards_born + status->shards_waiting < status->shards_owned)
+        return "filling";
+    if (status->shards_waiting)
+        return "waits";
+    if (status->refusal)
+        return err_code(status->refusal);
+    if (status->unknown)
+        return "rebuilding";
+    if (status->vote_lost && status->shards_owned)
+        return "no vote";
+    return status->epoch < epoch ? "other epoch" : "";
+}
+
+void cluster_report_evaluate(struct cluster_report *report)
+{
+    const struct topology *topology = report->topology;
+    struct reach *reaches = arena_new(report->arena, report->count * sizeof *reaches);
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+
+        reaches[i] = (struct reach){.id = member->view.member.id,
+                                    .answers = member->is_expected && !member->err,
+                                    .links_why = member->status.links_why};
+    }
+    reach_judge(reaches, report->count);
+    report->is_degraded = !topology->epoch;
+    for (uint32_t i = 0; i < report->count; i++) {
+        struct cluster_member *member = &report->members[i];
+
+        member->reach = reaches[i];
+        member->trouble = trouble_of(member, topology->epoch);
+        report->is_degraded |= member->is_expected && *member->trouble;
+    }
+    report->short_shards = arena_new(report->arena, topology->shards * sizeof(uint32_t));
+    for (uint32_t shard = 0; shard < topology->shards; shard++) {
+        uint32_t serving = 0;
+
+        for (uint32_t rank = 0; rank < topology->replicas; rank++) {
+            const struct reach *owner = &reaches[topology_owners(topology, shard)[rank]];
+
+            serving += owner->answers && !(owner->isolated && topology->replicas > 1);
+        }
+        if (owners_are_short(serving, topology->replicas))
+            report->short_shards[report->short_count++] = shard;
+    }
+}
+
+struct cluster_member *cluster_report_find(const struct cluster_report *report, uint64_t id)
+{
+    int index = topology_member(report->topology, id);
+
+    for (uint32_t i = report->topology->member_count; index < 0 && i < report->count; i++)
+        index = report->members[i].view.member.id == id ? (int)i : -1;
+    return index < 0 ? NULL : &report->members[index];
+}
+
+struct region_report cluster_report_regions(const struct cluster_report *report)
+{
+    struct region_member *members = arena_new(report->arena, report->count * sizeof *members);
+    struct regions *counts = arena_new(report->arena, sizeof *counts);
+    uint32_t count = 0;
+
+    if (report->topology->regions.count)
+        *counts = regions_now(report->topology);
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+
+        if (member->is_expected)
+            members[count++] = (struct region_member){
+                member->view.member.id, member->view.member.region, !member->err,
+                member->status.round_trips, member->status.region_lags};
+    }
+    return region_report_make(counts, members, count, report->arena);
+}

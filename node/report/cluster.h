@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// The health of the cluster, derived from one node's topology and the status of each member. The
+// command line and the status page collect these differently, and share everything else.
+#ifndef NODE_REPORT_CLUSTER_H
+#define NODE_REPORT_CLUSTER_H
+
+#include "node/data/message.h"
+#include "node/data/region_report.h"
+#include "node/data/standing.h"
+
+struct cluster_member {
+    struct member_view view;            // with the labels and the role that are in effect
+    const char *not_in_effect;          // describes the settings that differ from them; "": none
+    const struct cluster_member *first; // the first process of its node, which may be this one
+    bool is_expected;                   // it is in the topology, and was not declared dead
+    // The caller fills in these two.
+    int err; // 0, or why there is no status
+    struct status status;
+    // cluster_report_evaluate fills in the rest.
+    struct reach reach;
+    const char *trouble; // "": healthy. docs/how-to/monitor.md lists the words.
+};
+
+struct cluster_report {
+    struct arena *arena;
+    const struct topology *topology; // never NULL; all zero before there is a cluster
+    struct cluster_member *members;  // by index in the topology, then those that only gossip knows
+    struct cluster_member **sorted;  // by region and name
+    uint32_t count;
+    uint32_t *short_shards; // the shards that lack a quorum of serving owners
+    uint32_t short_count;
+    bool is_degraded;
+};
+
+// Starts a report in which no member has answered. It borrows the topology, which may be NULL.
+struct cluster_report cluster_report_begin(const struct topology *topology,
+                                           const struct member_view *views, uint32_t view_count,
+                                           struct arena *arena);
+
+// Call it once, after filling in the statuses.
+void cluster_report_evaluate(struct cluster_report *report);
+
+// NULL if the member is unknown.
+struct cluster_member *cluster_report_find(const struct cluster_report *report, uint64_t id);
+
+struct region_report cluster_report_regions(const struct cluster_report *report);
+
+static inline const char *cluster_member_name(const struct cluster_member *member)
+{
+    return member->view.member.name;
+}
+
+static inline bool cluster_member_is_down(const struct cluster_member *member)
+{
+    return member->is_expected && member->err;
+}
+
+#endif
