@@ -6,6 +6,7 @@
 #include "node/core/auth/users.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/relay.h"
+#include "node/core/kv/shutdown.h"
 #include "node/core/repair/offer.h"
 #include "node/core/repair/repair.h"
 #include "node/core/runtime/peers.h"
@@ -72,6 +73,7 @@ void peer_link(struct node *node, const struct event *event)
     if (event->up) {
         release_linked(node, peer);
         typed_linked(node, peer);
+        shutdown_linked(peer);
         peer->linked_epoch = event->epoch;
         era_look(node);
         users_linked(node, peer);     // before a record by which it could begin to serve

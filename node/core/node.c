@@ -17,6 +17,7 @@
 #include "node/core/kv/forward.h"
 #include "node/core/kv/lock.h"
 #include "node/core/kv/replica.h"
+#include "node/core/kv/shutdown.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
 #include "node/core/quick_get.h"
@@ -230,6 +231,11 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_CANCEL:
         op_cancelled(node, from, message->op);
         break;
+    case MESSAGE_DRAIN:
+    case MESSAGE_DRAINED:
+    case MESSAGE_RESUME:
+        shutdown_message(node, from, message);
+        break;
     case MESSAGE_ACCESS:
         users_told(node, from, message);
         break;
@@ -321,6 +327,7 @@ static void upkeep(struct node *node)
     observe_upkeep(node);
     gate_upkeep(node);
     locks_upkeep(node);
+    shutdown_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
     if (node->expiry_ms && repair_allows(node))
@@ -447,9 +454,4 @@ int node_refusal_in(struct node *node, const struct identity *who, unsigned righ
 bool node_is_starting(const struct node *node)
 {
     return greeted_listens(node);
-}
-
-void node_drain(struct node *node)
-{
-    node->draining = true;
 }

@@ -147,7 +147,12 @@ void node_set_exposures(struct node *node, uint32_t exposures);
 // True after a restart, until the other members have answered. Reads wait until then.
 bool node_is_starting(const struct node *node);
 
-// From now on client requests are refused with ERR_SHUTDOWN; peers are still answered.
+// Begins a graceful shutdown, and makes a tick due. The node refuses new client requests with
+// ERR_SHUTDOWN and asks its peers to choose other coordinators, but still serves as a replica.
 void node_drain(struct node *node);
+
+// After node_drain: neither a client nor a peer awaits a reply from this node. Only then can it
+// leave the gossip pool and exit without failing a request.
+bool node_is_drained(const struct node *node);
 
 #endif

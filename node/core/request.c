@@ -23,6 +23,7 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
@@ -136,6 +137,8 @@ static bool coordinates(struct node *node, const struct origin *origin,
 {
     bool asked = origin->kind == ORIGIN_PEER;
 
+    if (asked && peer_knows_shutdown(node, origin->peer))
+        return false;
     if (!request_is_led(request))
         return node_holds(node, key->shard) && (asked || !first_is_elsewhere(node, request, key));
     return asked ? node_serves(node, key->shard) : leader_is_self(node, key->shard);

@@ -85,6 +85,9 @@ static const struct slice kind_words[] = {
     [MESSAGE_CONFIRMED] = WORD("confirmed"),
     [MESSAGE_FEED] = WORD("feed"),
     [MESSAGE_FED] = WORD("fed"),
+    [MESSAGE_DRAIN] = WORD("drain"),
+    [MESSAGE_DRAINED] = WORD("drained"),
+    [MESSAGE_RESUME] = WORD("resume"),
 };
 
 const char *const member_state_names[] = {"unknown", "alive", "suspect", "dead", "left", NULL};

@@ -502,7 +502,8 @@ enum {
     FEATURE_CONFIRM = 1024, // compares its copies with those of who coordinates gets
     FEATURE_ERAS = 2048,    // follows records with eras, and knows folded clocks
     FEATURE_0_3 = 4096,     // runs release 0.3 or later (core/release.h)
-    FEATURES_ALL = 8191
+    FEATURE_DRAIN = 8192,   // takes part in graceful shutdowns (core/kv/shutdown.c)
+    FEATURES_ALL = 16383
 };
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that
@@ -550,6 +551,9 @@ enum message_kind {
     MESSAGE_CONFIRMED,    // which are, and what the others are like (data/confirm.h)
     MESSAGE_FEED,         // what has changed in these shards since this cursor?
     MESSAGE_FED,          // err, or the changes (data/feed/feed_ask.h)
+    MESSAGE_DRAIN,        // the sender is shutting down: forward no more requests to it
+    MESSAGE_DRAINED,      // the sender forwards none; AGAIN: it still awaits replies
+    MESSAGE_RESUME,       // the sender has restarted and accepts forwarded requests
     MESSAGE_KIND_COUNT
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Beginning: data directory, ports, machine, gossip; then the port file, which means ready. End:
-// refuse new requests and say goodbye at once, let what is in flight finish for a bounded time,
+// refuse new requests, let those in flight finish for a bounded time, leave the gossip pool,
 // then close connections first and the store last.
 #include "node/io/service.h"
 
@@ -77,6 +77,7 @@ struct service {
     uv_timer_t drain;
     uint64_t drain_until_ms;
     bool draining;
+    bool is_leaving;
     bool has_left;
 };
 
@@ -249,6 +250,10 @@ static void on_drain(uv_timer_t *timer)
     bool late = now_ms >= service->drain_until_ms;
     uint32_t left = node_in_flight(loop->turn.node);
 
+    if (!service->is_leaving && (late || node_is_drained(loop->turn.node))) {
+        service->is_leaving = true;
+        ring_leave(&service->ring);
+    }
     if (!late && (!is_quiet(service, now_ms) || !service->has_left || left ||
                   !port_is_idle(&service->clients.port) || !port_is_idle(&service->web.port) ||
                   !port_is_idle(&service->redis.port) || !links_are_idle(&service->links)))
@@ -279,7 +284,6 @@ static void on_signal(uv_signal_t *handle, int number)
     port_stop(&service->clients.port);
     port_stop(&service->web.port);
     port_stop(&service->redis.port);
-    ring_leave(&service->ring);
     uv_timer_start(&service->drain, on_drain, 0, DRAIN_POLL_MS);
     service->loop.hub.dirty = true;
 }

@@ -445,6 +445,9 @@ static int read_body(struct reader *reader, struct wire_decoder *decoder, struct
     case MESSAGE_CLOCK_GET:
     case MESSAGE_ACCEPTED:
     case MESSAGE_CANCEL:
+    case MESSAGE_DRAIN:
+    case MESSAGE_DRAINED:
+    case MESSAGE_RESUME:
         return 0;
     default:
         return ERR_PROTOCOL;

@@ -15,7 +15,7 @@
 // A Tuesday in November 2023.
 #define WALL_MS UINT64_C(1700000000000)
 
-enum { LINGER_US = 1000, STALL_LOOK_US = 20000 };
+enum { LINGER_US = 1000, STALL_LOOK_US = 20000, DRAIN_POLL_US = 10000 };
 
 // ---- the turn -----------------------------------------------------------------------------------
 
@@ -425,6 +425,7 @@ void host_stop(struct sim *sim, uint32_t node, enum host_end how)
     host->turn.node = NULL;
     host->turn.store = NULL;
     host->state = HOST_DOWN;
+    host->drain_end_us = 0;
     host->turn.to_self.size = 0;
     // What waited for a stopped process meets nobody now.
     while ((parked = happenings_take(&host->parked)))
@@ -436,6 +437,34 @@ void host_stop(struct sim *sim, uint32_t node, enum host_end how)
         probe_hit(sim, PROBE_ALL_DOWN);
     if (sim->settings.calls.closed)
         sim->settings.calls.closed(sim->settings.data, node);
+}
+
+static void drain_poll(void *data, uint64_t life)
+{
+    struct host *host = data;
+    struct sim *sim = host->sim;
+
+    if (host->life != life || host->state == HOST_DOWN)
+        return;
+    if (host->state == HOST_UP &&
+        (node_is_drained(host->turn.node) || sim->now_us >= host->drain_end_us))
+        host_stop(sim, host->index, HOST_KILLED);
+    else
+        sim_call(sim, sim->now_us + DRAIN_POLL_US, drain_poll, host, life);
+}
+
+void host_terminate(struct sim *sim, uint32_t node)
+{
+    struct host *host = &sim->hosts[node];
+
+    if (host->state != HOST_UP || host->drain_end_us)
+        return;
+    sim_mark(sim, 'T', node, 0);
+    sim_tell(sim, (int)node, "begins a graceful shutdown");
+    host->drain_end_us = sim->now_us + HOST_DRAIN_US;
+    node_drain(host->turn.node);
+    arm_tick(sim, host);
+    sim_call(sim, sim->now_us + DRAIN_POLL_US, drain_poll, host, host->life);
 }
 
 void host_pause(struct sim *sim, uint32_t node)

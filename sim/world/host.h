@@ -32,6 +32,11 @@ const char *host_why(const struct sim *sim, uint32_t node);
 // Nothing happens when it is down.
 void host_stop(struct sim *sim, uint32_t node, enum host_end how);
 
+// As SIGTERM: the node drains, and the process ends by itself within HOST_DRAIN_US unless it is
+// paused. Nothing happens unless it is up.
+enum { HOST_DRAIN_US = 5000000 };
+void host_terminate(struct sim *sim, uint32_t node);
+
 // As SIGSTOP and SIGCONT: what comes meanwhile waits, and deadlines have passed afterwards.
 void host_pause(struct sim *sim, uint32_t node);
 void host_resume(struct sim *sim, uint32_t node);

@@ -110,6 +110,7 @@ struct host {
     bool disk_busy;
     bool tree_busy;
     bool cache_busy;
+    uint64_t drain_end_us; // after host_terminate; otherwise 0
     uint64_t stalled_until_us;
     uint32_t disk_slow;     // factor; 0 and 1: none
     uint32_t slow;          // the same, of messages and requests that it handles

@@ -451,10 +451,13 @@ static void found_apply(struct node *node, struct leading *leading)
 static bool is_due_elsewhere(const struct node *node, const struct task *task,
                              const struct leading *leading)
 {
+    const struct origin *origin = &task->poll.op.origin;
+
     if (!node_serves(node, task->poll.key.shard))
         return true;
     return leading && leading->phase == TERM_YIELDS && !task->dot.counter &&
-           task->poll.op.origin.kind != ORIGIN_PEER && !leader_is_self(node, task->poll.key.shard);
+           (origin->kind != ORIGIN_PEER || peer_knows_shutdown(node, origin->peer)) &&
+           !leader_is_self(node, task->poll.key.shard);
 }
 
 // A read has left the line of its key. The next term may begin with a write of that key, whose

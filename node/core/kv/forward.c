@@ -187,6 +187,18 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         forward_nobody(node, forward);
 }
 
+// The coordinator is shutting down. Its successor is chosen as for a new request, and may be this
+// node.
+static void forward_restart(struct node *node, struct forward *forward)
+{
+    struct op *op = &forward->poll.op;
+    struct request request = request_again(node, op, &forward->request);
+
+    if (op->origin.kind != ORIGIN_NONE)
+        park_restart(node, &op->origin, &request);
+    poll_end(node, &forward->poll);
+}
+
 // Slices of the reply belong to the event: they are good until the step ends, like all actions.
 static void forward_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
@@ -198,6 +210,10 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
     if (!message->reply || !answer)
         return;
     answer->state = ANSWER_FAILED;
+    if (message->reply->err == ERR_NOT_SERVING && peer_phase_of(node, from) == PEER_STOPPING) {
+        forward_restart(node, forward);
+        return;
+    }
     if (refusal_is_of_node(message->reply->err) && forward_further(node, forward))
         return;
     if (refusal_is_of_node(message->reply->err) && forward->refusal) {

@@ -25,6 +25,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/shard/first.h"
 #include "node/core/time/api.h"
 #include "node/data/hash.h"
 #include "node/data/repair.h"
@@ -35,7 +36,8 @@ enum {
     // A claim expires this long, plus the round-trip time, after its last request was answered.
     IDLE_US = 500000,
     // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
-    HEARTBEAT_US = 50000
+    HEARTBEAT_US = 50000,
+    HANDOVER_US = 2000000 // covers the requests that were in flight when a first owner changed
 };
 
 // One holder's place in the queue of a key.
@@ -44,6 +46,8 @@ struct claim {
     struct key_lock *lock;
     uint64_t name; // in node->kv->claims; 0: the claim of a single request
     uint64_t peer; // the holder's node; 0: this one
+    uint32_t shard;
+    uint32_t ranks; // of the owners among which its holder chooses the first
     bool is_exclusive;
     bool is_granted;
     bool is_released;  // it ends when `pending` reaches 0
@@ -130,6 +134,8 @@ static struct claim *claim_new(struct node *node, const struct request *request,
 
     claim->lock = lock_of(node, key);
     claim->name = name;
+    claim->shard = key->shard;
+    claim->ranks = locality_of(node, request, key->shard).first;
     claim->is_exclusive = request->lock.mode == LOCK_EXCLUSIVE;
     if (name)
         table_set(&node->kv->claims, name, claim);
@@ -294,15 +300,35 @@ void lock_applied(struct node *node, struct origin *origin)
     buffer_add(&node->claim_events, &event, sizeof event);
 }
 
+static bool claim_has_moved(const struct node *node, const struct claim *claim)
+{
+    return node->now_us < node->kv->handover_end_us &&
+           first_owner_is_another(node, claim->shard, claim->ranks);
+}
+
 static void claim_review(struct node *node, struct claim *claim)
 {
     uint64_t due_us =
         node->now_us + IDLE_US + (claim->peer ? peer_distance_us(node, claim->peer) : 0);
 
-    if (claim->is_released && claim->pending == 0)
+    if (claim->pending == 0 && (claim->is_released || claim_has_moved(node, claim)))
         op_end(node, &claim->op);
     else if (claim->open == 0)
         op_expire_at(node, &claim->op, due_us > claim->lease_us ? due_us : claim->lease_us);
+}
+
+void locks_hand_over(struct node *node)
+{
+    size_t count;
+    const uint64_t *ids = ops_of(node, OP_LOCK, &count);
+
+    node->kv->handover_end_us = node->now_us + HANDOVER_US;
+    for (size_t i = 0; i < count; i++) {
+        struct claim *claim = (struct claim *)op_find(node, ids[i]);
+
+        if (claim_has_moved(node, claim))
+            claim_review(node, claim);
+    }
 }
 
 bool locks_step(struct node *node)

@@ -38,6 +38,10 @@ void locks_list_deleted(struct node *node, const struct poll *poll, struct buffe
 // Once this node serves Redis keys, sends heartbeats to the nodes whose requests wait here.
 void locks_upkeep(struct node *node);
 
+// A graceful restart has changed first owners. The holder of a lock that has moved sends its
+// release to the new first owner, so for a while this node does not wait for that release.
+void locks_hand_over(struct node *node);
+
 void locks_done(struct node *node);
 
 #endif

@@ -169,7 +169,7 @@ static uint32_t ranks_in_region(const struct node *node, const struct poll *poll
 static struct answer *forward_choose(const struct node *node, struct forward *forward)
 {
     struct poll *poll = &forward->poll;
-    uint32_t ranks = 0;
+    uint32_t ranks, by_phase[PEER_RESTARTING + 1] = {0};
 
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         const struct answer *answer = &poll->answers[rank];
@@ -177,8 +177,9 @@ static struct answer *forward_choose(const struct node *node, struct forward *fo
         if (answer->state == ANSWER_UNASKED && answer->node != node->settings.self.id &&
             node_reachable(node, answer->node) &&
             forward_is_understood(node, &forward->request, answer->node))
-            ranks |= 1u << rank;
+            by_phase[peer_phase_of(node, answer->node)] |= 1u << rank;
     }
+    ranks = by_phase[PEER_RUNNING] ? by_phase[PEER_RUNNING] : by_phase[PEER_RESTARTING];
     if (!request_is_led(&forward->request))
         ranks = nearest_in(node, poll, ranks_in_region(node, poll, ranks));
     for (uint32_t rest = ranks; rest; rest &= rest - 1) {

@@ -10,14 +10,15 @@ struct kv_state {
     struct bucket *defaults; // the cluster's; NULL: not asked for yet
     struct bucket *recent;   // of the others the one that was last looked up; NULL: none
 
-    struct buffer gathered; // ids of operations that are asked at the end of the turn (confirm.c)
-    uint64_t order;         // decides which of equally fast owners is asked (ask.c)
-    uint64_t chosen;        // the owner that confirms the get that was gathered last
-    uint64_t chosen_among;  // the sum of the ids of the owners that it was chosen from
-    struct table behind;    // key -> struct line: the writes that wait for its read (behind.c)
-    struct table locks;     // group -> struct key_lock (lock.c)
-    struct table claims;    // command and group -> struct claim
-    bool serves_redis;      // it has coordinated a request for a Redis key
+    struct buffer gathered;   // ids of operations that are asked at the end of the turn (confirm.c)
+    uint64_t order;           // decides which of equally fast owners is asked (ask.c)
+    uint64_t chosen;          // the owner that confirms the get that was gathered last
+    uint64_t chosen_among;    // the sum of the ids of the owners that it was chosen from
+    struct table behind;      // key -> struct line: the writes that wait for its read (behind.c)
+    struct table locks;       // group -> struct key_lock (lock.c)
+    struct table claims;      // command and group -> struct claim
+    uint64_t handover_end_us; // see locks_hand_over
+    bool serves_redis;        // it has coordinated a request for a Redis key
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;

@@ -32,6 +32,13 @@
 // Releases, as far as nodes can tell them apart (release.c). These numbers are stored and sent.
 enum release { RELEASE_UNKNOWN, RELEASE_0_1, RELEASE_0_2, RELEASE_0_3, RELEASE_OWN = RELEASE_0_3 };
 
+// Whether a peer coordinates forwarded requests (kv/shutdown.c).
+enum peer_phase {
+    PEER_RUNNING,
+    PEER_STOPPING,  // it does not
+    PEER_RESTARTING // only if no other owner can
+};
+
 struct peer {
     uint64_t id;
     struct member_view view;
@@ -55,6 +62,9 @@ struct peer {
     bool cancelled;             // it was sent a CANCEL in this life of ours
     char link_why[160];         // why there is no link, as the driver last reported; may be empty
     bool mute;                  // a leader that let a request time out, and was not heard since
+    enum peer_phase phase;
+    uint64_t drain_sent_us; // when this node first announced its shutdown to the peer; 0: never
+    bool has_drained;       // the peer has confirmed that it awaits no reply from this node
 };
 
 // ---- operations (operation.c) -------------------------------------------------------------------

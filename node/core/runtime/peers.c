@@ -76,6 +76,22 @@ void peer_received(struct node *node, uint64_t id)
     speed_heard(&peer->speed);
 }
 
+enum peer_phase peer_phase_of(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    if (id == node->settings.self.id)
+        return node->draining ? PEER_STOPPING : PEER_RUNNING;
+    return peer ? peer->phase : PEER_RUNNING;
+}
+
+bool peer_knows_shutdown(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = node->draining ? peer_find(node, id) : NULL;
+
+    return peer && peer->drain_sent_us;
+}
+
 uint64_t peer_round_trip_us(const struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);

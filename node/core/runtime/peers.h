@@ -22,6 +22,12 @@ void peer_forwarded(struct node *node, uint64_t id);
 bool peer_is_mute(const struct node *node, uint64_t id);
 void peer_received(struct node *node, uint64_t id);
 
+// Also for this node itself.
+enum peer_phase peer_phase_of(const struct node *node, uint64_t id);
+
+// Whether this node has announced its shutdown to the peer, which then retries a refused request.
+bool peer_knows_shutdown(const struct node *node, uint64_t id);
+
 // The network round-trip time to a peer: its fastest answer of about the last minute. 0 for this
 // node itself, and for a peer that has not answered yet.
 uint64_t peer_round_trip_us(const struct node *node, uint64_t id);

@@ -12,6 +12,8 @@
 
 static bool owner_is_there(const struct node *node, uint32_t shard, uint64_t id)
 {
+    if (peer_phase_of(node, id) != PEER_RUNNING)
+        return false;
     if (id == node->settings.self.id)
         return node_holds(node, shard);
     return node_reachable(node, id) && !peer_is_mute(node, id) && !peer_is_stuck(node, id) &&
@@ -43,7 +45,8 @@ bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ra
 static bool may_lead(const struct node *node, uint32_t shard, uint64_t owner)
 {
     return node_reachable(node, owner) && !member_is_dead(node, owner) &&
-           !peer_is_mute(node, owner) && owner_serves(node, shard, owner);
+           !peer_is_mute(node, owner) && peer_phase_of(node, owner) == PEER_RUNNING &&
+           owner_serves(node, shard, owner);
 }
 
 bool leader_is_self(const struct node *node, uint32_t shard)
@@ -51,7 +54,7 @@ bool leader_is_self(const struct node *node, uint32_t shard)
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
 
-    if (!node_serves(node, shard))
+    if (!node_serves(node, shard) || node->draining)
         return false;
     for (uint32_t i = 0; i < count && owners[i] != node->settings.self.id; i++) {
         if (may_lead(node, shard, owners[i]))

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Graceful shutdown: peers forward no requests to a node from before it exits until it has
+// restarted and can coordinate again. The driver calls node_drain and node_is_drained.
+#ifndef NODE_CORE_KV_SHUTDOWN_H
+#define NODE_CORE_KV_SHUTDOWN_H
+
+#include "node/core/runtime/machine.h"
+
+// Handles MESSAGE_DRAIN, MESSAGE_DRAINED and MESSAGE_RESUME.
+void shutdown_message(struct node *node, uint64_t from, const struct message *message);
+
+// A link to the peer has come up.
+void shutdown_linked(struct peer *peer);
+
+// Sends the periodic messages of both sides.
+void shutdown_upkeep(struct node *node);
+
+#endif
