@@ -147,6 +147,10 @@ void node_set_exposures(struct node *node, uint32_t exposures);
 // True after a restart, until the other members have answered. Reads wait until then.
 bool node_is_starting(const struct node *node);
 
+// Whether this node reaches neither half of all members nor a majority of those in its region, so
+// that clients should use another node.
+bool node_is_cut_off(const struct node *node);
+
 // Begins a graceful shutdown, and makes a tick due. The node refuses new client requests with
 // ERR_SHUTDOWN and asks its peers to choose other coordinators, but still serves as a replica.
 void node_drain(struct node *node);

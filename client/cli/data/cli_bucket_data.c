@@ -7,6 +7,7 @@
 #include "client/lib/api.h"
 #include "client/lib/keys.h"
 #include "node/data/key.h"
+#include "node/data/region.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -251,6 +252,58 @@ static int pages_drop(struct drop *drop)
     return code;
 }
 
+static bool is_linked(const struct reply *view, uint64_t id)
+{
+    for (uint32_t i = 0; i < view->member_count; i++) {
+        if (view->members[i].member.id == id)
+            return view->members[i].linked && view->members[i].state != MEMBER_DEAD;
+    }
+    return false;
+}
+
+// A region in which the unreachable owners of some shard could have acknowledged a `local` write by
+// themselves, or NULL.
+static const char *region_cut_off(const struct reply *view)
+{
+    const struct topology *topology = view->topology;
+
+    for (uint32_t shard = 0; topology && topology->regions.count && shard < topology->shards;
+         shard++) {
+        const uint16_t *owners = topology_owners(topology, shard);
+        uint8_t groups[REGIONS_MAX];
+        uint32_t count = topology_region_groups(topology, shard, groups), down = 0;
+
+        for (uint32_t rank = 0; rank < topology->replicas; rank++)
+            down |= (uint32_t)!is_linked(view, topology->members[owners[rank]].id) << rank;
+        for (uint32_t i = 0; i < count; i++) {
+            if (2 * __builtin_popcount(groups[i] & down) > __builtin_popcount(groups[i]))
+                return topology->members[owners[__builtin_ctz(groups[i])]].region;
+        }
+    }
+    return NULL;
+}
+
+// A quorum neither lists nor deletes the keys of a region that it cannot reach.
+static int regions_confirm(struct drop *drop)
+{
+    struct ask ask = ask_of(METHOD_TOPOLOGY, drop->cli->timeout_ms);
+    struct quorate_result *result;
+    const char *region;
+    int code;
+
+    ask.is_record = true;
+    code = ask_wait(drop->client, ask, &result) ? complain_result(result) : 0;
+    region = code ? NULL : region_cut_off(reply_of(result));
+    if (region) {
+        complain("bucket drop: UNAVAILABLE region %s is unreachable, so keys that were written "
+                 "there may remain; when it is back, run quorate verify --wait 1m",
+                 region);
+        code = err_exit(ERR_UNAVAILABLE);
+    }
+    quorate_result_free(result);
+    return code;
+}
+
 // NULL, or why nothing is deleted.
 static const char *drop_refusal(const char *bucket)
 {
@@ -285,6 +338,8 @@ int command_bucket_drop(struct cli *cli)
     }
     drop.client = cli_open(cli);
     code = pages_drop(&drop);
+    if (!code)
+        code = regions_confirm(&drop);
     quorate_close(drop.client);
     if (code) {
         complain("bucket drop: stopped after deleting at least %" PRIu64

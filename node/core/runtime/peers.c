@@ -217,6 +217,30 @@ void peers_done(struct node *node)
     table_done(&node->peers);
 }
 
+bool members_are_cut_off(const struct node *node, bool is_local)
+{
+    uint32_t members = 0, reached = 0, local_members = 0, local_reached = 0;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        const struct member *member = &node->topology->members[i];
+        bool is_near = is_local && !member_is_remote(node, member->id);
+        bool is_reached = node_reachable(node, member->id);
+
+        if (member->role == ROLE_DEAD)
+            continue;
+        members += 1;
+        reached += is_reached;
+        local_members += is_near;
+        local_reached += is_near && is_reached;
+    }
+    return 2 * reached < members && !(2 * local_reached > local_members && owners_local(node, 0));
+}
+
+bool node_is_cut_off(const struct node *node)
+{
+    return node->topology && members_are_cut_off(node, true);
+}
+
 uint32_t owners_reachable(const struct node *node, uint32_t shard)
 {
     return owners_reachable_among(node, shard, RANKS_ALL);

@@ -54,6 +54,10 @@ enum member_state node_state_of(const struct node *node, uint64_t id);
 struct peer *peer_take(struct node *node, uint64_t id);
 bool state_is_gone(enum member_state state);
 
+// Whether this node reaches fewer than half of the members. With `is_local`, it is also enough to
+// reach a majority of the members in its own region, if that region has replicas.
+bool members_are_cut_off(const struct node *node, bool is_local);
+
 // How many owners of a shard can be reached, this node included.
 uint32_t owners_reachable(const struct node *node, uint32_t shard);
 uint32_t owners_reachable_among(const struct node *node, uint32_t shard, uint32_t ranks);

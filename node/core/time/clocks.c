@@ -17,6 +17,7 @@
 #include "node/core/runtime/send.h"
 #include "node/core/time/api.h"
 #include "node/core/time/state.h"
+#include "node/data/process.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -206,6 +207,32 @@ static void take_time(struct node *node)
         node->begin_ms = node->stamp >> STAMP_LOGICAL_BITS;
 }
 
+// A node that starts in a cut-off region takes the time from that region's majority. It must
+// include another node, whose processes do not share this clock: expiry follows the earlier of two
+// clocks, but a single wrong one would destroy values.
+static bool region_has_reported(const struct node *node)
+{
+    const struct topology *topology = node->topology;
+    uint32_t members = 0, heard = 0, own = 0, first;
+
+    if (node->self < 0 || !cluster_has_regions(node) ||
+        node->now_us < node->time->clocks_patience_us)
+        return false;
+    first = process_first(topology->members, topology->member_count, (uint32_t)node->self);
+    for (uint32_t i = 0; i < topology->member_count; i++) {
+        uint64_t id = topology->members[i].id;
+
+        if (member_is_remote(node, id))
+            continue;
+        members += 1;
+        if ((int)i != node->self && !wall_has_heard(&node->time->wall, id, node->now_us))
+            continue;
+        heard += 1;
+        own += process_first(topology->members, topology->member_count, i) == first;
+    }
+    return 2 * heard > members && 2 * own <= heard;
+}
+
 void clocks_judge(struct node *node)
 {
     const struct topology *topology = node->topology;
@@ -217,6 +244,8 @@ void clocks_judge(struct node *node)
         mute += peer && peer->linked && !peer_has(node, peer->id, FEATURE_CLOCKS);
     }
     wall_judge(&node->time->wall, node->now_us, topology ? topology->member_count : 0, mute);
+    if (topology && node->time->wall.by == WALL_BY_NOBODY && region_has_reported(node))
+        wall_accept(&node->time->wall, node->now_us);
     take_time(node);
 }
 

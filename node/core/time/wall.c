@@ -132,6 +132,19 @@ void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members, uint32_t m
     }
 }
 
+bool wall_has_heard(const struct wall *wall, uint64_t member, uint64_t now_us)
+{
+    const struct wall_said *said = said_find(wall, member);
+
+    return said && is_fresh(said, now_us);
+}
+
+void wall_accept(struct wall *wall, uint64_t now_us)
+{
+    wall->by = WALL_BY_MEMBERS;
+    find_middle(wall, now_us);
+}
+
 // ---- the time -----------------------------------------------------------------------------------
 
 static uint64_t at(int64_t ahead_ms, uint64_t now_us)

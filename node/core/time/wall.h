@@ -15,8 +15,8 @@
 // timestamps follow this node's own clock whenever the lag can explain its distance to the median,
 // and the median otherwise.
 //
-// Nothing expires before a majority of the members has spoken. When a majority falls silent later,
-// the time goes on from what was agreed.
+// Nothing expires before a majority of the members has spoken, or one of this node's region
+// (clocks.c). When a majority falls silent later, the time goes on from what was agreed.
 //
 // Members of the first release cannot speak. While the others are no majority, a node goes by its
 // own clock, as that release does, and so does a node that is alone. It also does when a minute
@@ -75,6 +75,12 @@ void wall_receive(struct wall *wall, uint64_t member, uint64_t asked_us, uint64_
 // Finds the middle among `members` (this node included), of which `mute` are known to be unable to
 // speak.
 void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members, uint32_t mute);
+
+// Whether the member has reported its clock within the last minute.
+bool wall_has_heard(const struct wall *wall, uint64_t member, uint64_t now_us);
+
+// After wall_judge: uses the clocks that are known, although they are not a majority.
+void wall_accept(struct wall *wall, uint64_t now_us);
 
 // Milliseconds since 1970.
 struct wall_time {

@@ -97,12 +97,6 @@ static bool lacks_a_process(const struct board *board)
 // node fills, the others answer through it.
 static void ready_finish(struct web_conn *conn, const struct reply *reply)
 {
-    uint32_t owners = 0, linked = 0;
-
-    for (uint32_t i = 0; i < reply->member_count; i++) {
-        owners += reply->members[i].owner;
-        linked += reply->members[i].owner && reply->members[i].linked;
-    }
     if (!reply->topology)
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NO_CLUSTER),
                    "this node belongs to no cluster yet");
@@ -112,7 +106,7 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
     else if (lacks_a_process(conn->web->port.loop->settings->processes.board))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NOT_SERVING),
                    "a process of this node is not serving");
-    else if (2 * linked < owners)
+    else if (node_is_cut_off(conn->web->port.loop->turn.node))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "this node reaches fewer than half of the members");
     else
