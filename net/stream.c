@@ -6,6 +6,7 @@
 #include "base/check.h"
 
 #include <stdlib.h>
+#include <sys/ioctl.h>
 
 enum {
     FINISH_MS = 1000, // to wait for the other side's end
@@ -546,12 +547,23 @@ struct sockaddr_storage stream_peer(const struct stream *stream)
 
 // --- Stalls --------------------------------------------------------------------------------------
 
+// The kernel accepts more bytes only when a third of its buffer is free, which can be megabytes. A
+// slow reader's progress shows much sooner in the bytes that it has not acknowledged.
+static bool kernel_has_sent(struct stream *stream)
+{
+    int before = stream->unacknowledged;
+    uv_os_fd_t fd;
+
+    return uv_fileno((uv_handle_t *)&stream->handle, &fd) == 0 &&
+           ioctl(fd, TIOCOUTQ, &stream->unacknowledged) == 0 && stream->unacknowledged < before;
+}
+
 static bool has_stalled(struct stream *stream)
 {
     uint64_t now = stream->hub->now_ms;
     size_t left = queued(stream);
 
-    if (stream->writing && left < stream->flying_left)
+    if (stream->writing && (kernel_has_sent(stream) || left < stream->flying_left))
         stream->output_since_ms = now;
     stream->flying_left = left;
     if (stream->shut)

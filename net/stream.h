@@ -73,6 +73,7 @@ struct stream {
     uint64_t input_since_ms;      // since when an unfinished frame is there; 0: none
     uint64_t output_since_ms;     // since when nothing could be sent; 0: nothing to send
     size_t flying_left;           // of flying, at the last look
+    int unacknowledged;           // bytes in the kernel's send queue, at the last look
     int why;                      // 0: closed by us; else libuv's error; see stream_why
     bool takes_tls;               // set before stream_accept: the other side may begin with TLS
     bool undecided;               // whether it does is not known yet

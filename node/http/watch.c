@@ -10,50 +10,45 @@
 #include "node/http/kv.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
+#include <stdatomic.h>
 
 // ---- event IDs ----------------------------------------------------------------------------------
 
-struct watch_id {
-    struct watch_id *newer;
-    uint64_t id;
-    size_t size;
-    uint8_t cursor[];
-};
-
-static void ids_drop_oldest(struct watch_ids *ids)
-{
-    struct watch_id *oldest = ids->oldest;
-
-    ids->oldest = oldest->newer;
-    ids->bytes -= sizeof *oldest + oldest->size;
-    if (table_find(&ids->by_id, oldest->id) == oldest)
-        table_remove(&ids->by_id, oldest->id);
-    free(oldest);
-}
-
-// The ID is a hash, so another node or process never takes it for a different cursor.
 static uint64_t ids_add(struct watch_ids *ids, struct slice cursor)
 {
-    struct watch_id *entry = memory_new(sizeof *entry + cursor.size);
+    struct watch_id *entry = &ids->entries[ids->added++ % WATCH_IDS_MAX];
+    uint64_t id = hash_64(cursor), offset;
 
-    entry->id = hash_64(cursor);
-    entry->size = cursor.size;
-    memcpy(entry->cursor, cursor.data, cursor.size);
-    ids->bytes += sizeof *entry + cursor.size;
-    while (ids->oldest && ids->bytes > WATCH_IDS_BYTES)
-        ids_drop_oldest(ids);
-    *(ids->oldest ? &ids->newest->newer : &ids->oldest) = entry;
-    ids->newest = entry;
-    table_set(&ids->by_id, entry->id, entry);
-    return entry->id;
+    if (cursor.size > WATCH_IDS_BYTES / 2)
+        return id;
+    do
+        offset = atomic_fetch_add(&ids->added_bytes, cursor.size) % WATCH_IDS_BYTES;
+    while (offset + cursor.size > WATCH_IDS_BYTES);
+    memcpy(ids->bytes + offset, cursor.data, cursor.size);
+    entry->offset = (uint32_t)offset;
+    entry->size = (uint32_t)cursor.size;
+    entry->id = id;
+    return id;
 }
 
-void watch_ids_done(struct watch_ids *ids)
+// Leaves *out_cursor as it is if the ID is unknown. Only the newest entry with the ID is examined.
+static void ids_find(const struct watch_ids *ids, uint64_t id, struct arena *arena,
+                     struct slice *out_cursor)
 {
-    while (ids->oldest)
-        ids_drop_oldest(ids);
-    table_done(&ids->by_id);
+    uint64_t added = ids->added;
+
+    for (uint64_t age = 1; age <= added && age <= WATCH_IDS_MAX; age++) {
+        const struct watch_id *entry = &ids->entries[(added - age) % WATCH_IDS_MAX];
+        size_t offset = entry->offset, size = entry->size;
+        struct slice cursor;
+
+        if (entry->id != id || offset + size > WATCH_IDS_BYTES)
+            continue;
+        cursor = arena_copy(arena, slice_of(ids->bytes + offset, size));
+        if (hash_64(cursor) == id)
+            *out_cursor = cursor;
+        return;
+    }
 }
 
 // ---- requests -----------------------------------------------------------------------------------
@@ -142,7 +137,6 @@ int watch_request(const struct http_request *http, const struct watch_ids *ids, 
                   struct request *out, const char **out_why)
 {
     struct slice last_id = http->headers[HEADER_LAST_EVENT_ID];
-    const struct watch_id *known = NULL;
     uint64_t id;
 
     request_init(out, METHOD_CHANGES);
@@ -152,12 +146,11 @@ int watch_request(const struct http_request *http, const struct watch_ids *ids, 
     if (*out_why)
         return HTTP_STATUS_BAD_REQUEST;
     if (text_read_id(last_id, &id) == 0)
-        known = table_find(&ids->by_id, id);
-    if (known)
-        out->after = arena_copy(arena, slice_of(known->cursor, known->size));
+        ids_find(ids, id, arena, &out->after);
     if (!last_id.size || out->after.size)
         return 0;
     out->feed.start = FEED_FROM_SNAPSHOT;
+    out->r = LEVEL_QUORUM; // this snapshot is a resync, so a region's majority is not enough
     *out_why = "trimmed: this node does not know the Last-Event-ID; POST the last cursor, or add "
                "resync=true";
     return out->feed.resync ? 0 : HTTP_STATUS_GONE;
@@ -182,9 +175,10 @@ void watch_add_cursor(struct watch_ids *ids, struct slice cursor, struct buffer 
     buffer_add_format(out, "\n\n");
 }
 
+// An empty ID makes EventSource start a new feed, instead of meeting the same gap again.
 void watch_add_error(int err, struct slice text, struct buffer *out)
 {
-    buffer_add_format(out, "data: {");
+    buffer_add_format(out, "%sdata: {", err == ERR_GAP ? "id:\n" : "");
     json_text(out, "event", "error");
     json_text(out, "code", err_code(err));
     json_bytes(out, (struct json_bytes){"message", "message_encoding", false}, text);

@@ -8,23 +8,24 @@
 #define NODE_HTTP_WATCH_H
 
 #include "base/arena.h"
-#include "base/table.h"
 #include "node/data/message.h"
 #include "node/http/http.h"
 
 #define WATCH_PATH "/watch/"
 #define WATCH_TYPE "text/event-stream"
 
-enum { WATCH_IDS_BYTES = 16 << 20 };
+enum { WATCH_IDS_BYTES = 16 << 20, WATCH_IDS_MAX = 1 << 15 };
 
-// The recent cursors by event ID, at most WATCH_IDS_BYTES. A zeroed one is empty.
+// The recent cursors by event ID, in two rings. A zeroed one is empty. The processes of a node share
+// it without a lock: an ID is its cursor's hash, so a reader detects an entry that was overwritten.
 struct watch_ids {
-    struct table by_id;
-    struct watch_id *oldest, *newest;
-    size_t bytes;
+    _Atomic uint64_t added, added_bytes;
+    struct watch_id {
+        _Atomic uint64_t id;
+        _Atomic uint32_t offset, size;
+    } entries[WATCH_IDS_MAX];
+    uint8_t bytes[WATCH_IDS_BYTES];
 };
-
-void watch_ids_done(struct watch_ids *ids);
 
 // The first request of a stream; everything that it points to is in the arena. Otherwise returns
 // the status to refuse with, and *out_why is a sentence. HTTP_STATUS_GONE stands for ERR_GAP.

@@ -7,6 +7,7 @@
 #include "node/http/kv.h"
 #include "node/io/auth/admission.h"
 
+#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -377,7 +378,7 @@ int web_open(struct web *web, const struct sockaddr *address, struct buffer *why
 void web_done(struct web *web)
 {
     web_tables_done(web);
-    watch_ids_done(&web->watch_ids);
+    free(web->watch_ids);
     survey_free(&web->survey);
     survey_free(&web->loads);
     arena_done(&web->arena);

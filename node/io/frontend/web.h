@@ -40,7 +40,7 @@ struct web {
     struct survey loads;          // the same for their load and history
     struct arena arena;           // of what is done at once
     struct web_tables tables;
-    struct watch_ids watch_ids;
+    struct watch_ids *watch_ids;   // NULL before the first stream, and if the board has them
     struct ticket_list publishing; // the status request of web_metrics_publish
     uint64_t published_ms;
     bool is_local; // listens on loopback

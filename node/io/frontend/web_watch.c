@@ -8,12 +8,15 @@
 #include "base/err.h"
 #include "node/data/feed/feed_text.h"
 #include "node/http/kv.h"
+#include "node/io/loop/board.h"
 
 #include <stdlib.h>
 
 enum {
     CURSOR_MS = 1000, // between two cursors, at least
-    IDLE_MS = 10000   // a cursor is also the keep-alive, and a write detects a closed connection
+    IDLE_MS = 10000,  // a cursor is also the keep-alive, and a write detects a closed connection
+    // A slow reader shows no progress until it has emptied a large part of its socket's buffer.
+    STALL_MS = 600000
 };
 
 struct web_watch {
@@ -24,12 +27,23 @@ struct web_watch {
     struct slice token;   // the bearer token, if the client authenticated with one
     struct buffer cursor; // behind the events that were sent
     uint64_t cursor_ms;   // when a cursor was last sent; 0: the response has not begun
+    bool is_event_source; // the client reconnects by itself, but only after status 200
+    bool has_failed;      // the last request did
     bool owes_cursor;     // events have been sent since
 };
 
 static uint64_t now_ms(void)
 {
     return loop_now_us() / 1000;
+}
+
+static struct watch_ids *ids_of(struct web *web)
+{
+    struct board *board = web->port.loop->settings->processes.board;
+
+    if (!board && !web->watch_ids)
+        web->watch_ids = memory_new(sizeof *web->watch_ids);
+    return board ? &board->watch_ids : web->watch_ids;
 }
 
 void web_watch_forget(struct web_conn *conn)
@@ -47,30 +61,10 @@ void web_watch_forget(struct web_conn *conn)
 
 static void cursor_send(struct web_watch *watch)
 {
-    watch_add_cursor(&watch->conn->web->watch_ids, buffer_slice(&watch->cursor),
+    watch_add_cursor(ids_of(watch->conn->web), buffer_slice(&watch->cursor),
                      stream_output(&watch->conn->base.stream));
     watch->cursor_ms = now_ms();
     watch->owes_cursor = false;
-}
-
-// Before the response has begun, an error is its status. Later it is the last event.
-static void watch_fail(struct web_watch *watch, int err, struct slice text)
-{
-    struct web_conn *conn = watch->conn;
-
-    if (watch->cursor_ms) {
-        if (watch->owes_cursor)
-            cursor_send(watch);
-        watch_add_error(err, text, stream_output(&conn->base.stream));
-        stream_finish(&conn->base.stream);
-    } else if (err == ERR_DENIED) {
-        web_deny(conn, text);
-    } else {
-        web_refuse(conn, kv_status(err), err_code(err),
-                   arena_text(&watch->arena, "%.*s", (int)text.size,
-                              text.size ? (const char *)text.data : ""));
-    }
-    web_watch_forget(conn);
 }
 
 static void response_begin(struct web_watch *watch)
@@ -83,15 +77,49 @@ static void response_begin(struct web_watch *watch)
     web_respond(watch->conn, &response);
 }
 
+// Before the response has begun, an error is its status. Later it is the last event.
+static void watch_fail(struct web_watch *watch, int err, struct slice text)
+{
+    struct web_conn *conn = watch->conn;
+    bool is_event = watch->is_event_source && (err == ERR_GAP || feed_error_is_transient(err));
+
+    if (watch->cursor_ms || is_event) {
+        if (!watch->cursor_ms)
+            response_begin(watch);
+        if (watch->owes_cursor)
+            cursor_send(watch);
+        watch_add_error(err, text, stream_output(&conn->base.stream));
+        conn->base.stream.stall_ms = conn->base.port->loop->settings->stall_ms;
+        stream_finish(&conn->base.stream);
+    } else if (err == ERR_DENIED) {
+        web_deny(conn, text);
+    } else {
+        web_refuse(conn, kv_status(err), err_code(err),
+                   arena_text(&watch->arena, "%.*s", (int)text.size,
+                              text.size ? (const char *)text.data : ""));
+    }
+    web_watch_forget(conn);
+}
+
+// A failed request is repeated without a wait. If that fails too on a node that is cut off, only
+// another node can continue.
+static bool may_retry(const struct web_watch *watch, int err)
+{
+    return feed_error_is_transient(err) &&
+           !(err == ERR_UNAVAILABLE && watch->has_failed &&
+             node_is_cut_off(watch->conn->base.port->loop->turn.node));
+}
+
 static void page_take(struct web_conn *conn, const struct reply *reply)
 {
     struct web_watch *watch = conn->watch;
     bool is_first = !watch->cursor_ms;
 
-    if (reply->err && (is_first || !feed_error_is_transient(reply->err))) {
+    if (reply->err && (is_first || !may_retry(watch, reply->err))) {
         watch_fail(watch, reply->err, reply->text);
         return;
     }
+    watch->has_failed = reply->err;
     if (is_first && stream_is_over_budget(&conn->base.stream)) {
         watch_fail(watch, ERR_OVERLOADED, slice_of_text("no memory for the response now"));
         return;
@@ -123,6 +151,8 @@ static void page_ask(struct web_watch *watch)
         cursor_send(watch);
     watch->request.feed.wait_ms =
         (uint32_t)(passed_ms >= interval_ms ? IDLE_MS : interval_ms - passed_ms);
+    if (watch->has_failed)
+        watch->request.feed.wait_ms = 0;
     watch->request.after = buffer_slice(&watch->cursor);
     if (!port_conn_ask(base, &event, 0, false))
         port_conn_cool(base);
@@ -136,6 +166,15 @@ static bool token_is_valid(const struct web_watch *watch)
     return access_keys_read_token(&watch->conn->base.port->logins->keys, watch->token, &name);
 }
 
+// While memory is short, the usual stall timeout applies.
+static void stall_timeout_set(struct port_conn *base)
+{
+    uint64_t usual_ms = base->port->loop->settings->stall_ms;
+
+    base->stream.stall_ms =
+        stream_is_over_budget(&base->stream) || usual_ms > STALL_MS ? usual_ms : STALL_MS;
+}
+
 static void watch_continue(struct loop_due *due)
 {
     struct web_watch *watch = (struct web_watch *)due;
@@ -143,6 +182,7 @@ static void watch_continue(struct loop_due *due)
 
     if (base->stream.closing)
         return;
+    stall_timeout_set(base);
     if (base->port->is_stopping)
         watch_fail(watch, ERR_SHUTDOWN, slice_of_text("this node is shutting down"));
     else if (watch->token.size && !token_is_valid(watch))
@@ -166,18 +206,21 @@ void web_watch_serve(struct web_conn *conn, const struct http_request *http)
     struct web_watch *watch = memory_new(sizeof *watch);
     struct slice token;
     const char *why;
-    int status = watch_request(http, &conn->web->watch_ids, &watch->arena, &watch->request, &why);
+    int status = watch_request(http, ids_of(conn->web), &watch->arena, &watch->request, &why);
 
     watch->due.run = watch_continue;
     watch->conn = conn;
+    watch->is_event_source = http->headers[HEADER_LAST_EVENT_ID].size &&
+                             slice_is(http->headers[HEADER_ACCEPT], WATCH_TYPE);
     conn->watch = watch;
     conn->keep_alive = false;
     if (node_asks_who(conn->base.port->loop->turn.node) &&
         http_read_bearer(http->headers[HEADER_AUTHORIZATION], &token) == 0)
         watch->token = arena_copy(&watch->arena, token);
-    if (!status) {
+    if (!status)
         web_ask(conn, &watch->request, page_take);
-        return;
-    }
-    web_refuse(conn, status, err_code(status == HTTP_STATUS_GONE ? ERR_GAP : ERR_INVALID), why);
+    else if (status == HTTP_STATUS_GONE)
+        watch_fail(watch, ERR_GAP, slice_of_text(why));
+    else
+        web_refuse(conn, status, err_code(ERR_INVALID), why);
 }

@@ -4,6 +4,7 @@
 #ifndef NODE_IO_LOOP_BOARD_H
 #define NODE_IO_LOOP_BOARD_H
 
+#include "node/http/watch.h"
 #include "node/io/config/places.h"
 
 #include <stdatomic.h>
@@ -25,7 +26,8 @@ struct board {
     // The first process writes these before it first reports that it is serving.
     struct places places;
     char host[SETTINGS_LABEL_MAX + 1];
-    struct board_slot slots[]; // by process number - 1
+    struct watch_ids watch_ids; // an event stream can reconnect to any process
+    struct board_slot slots[];  // by process number - 1
 };
 
 // Child processes inherit it. NULL: errno tells why.

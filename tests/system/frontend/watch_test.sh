@@ -22,7 +22,7 @@ start() {
     local n
     for n in 1 2 3; do
         node_start $n "$QUORATE_BIN/quorate-node" --http "${https[n]}" --cluster-key cluster.key \
-            --stall-timeout 10m "$@"
+            --stall-timeout 1s "$@"
     done
 }
 
@@ -130,6 +130,8 @@ check_http() {
     appears 'while away'
     lacks '"event":"reset"'
     refused 410 'GAP trimmed:' live -H "Last-Event-ID: $id"
+    refused 200 $'id:\ndata: {"event":"error","code":"GAP"' live -H "Last-Event-ID: $id" \
+        -H 'Accept: text/event-stream'
     streams 1 'live?resync=true' -H "Last-Event-ID: $id"
     appears 'while away'
     has '"event":"reset"'
@@ -157,7 +159,7 @@ check_slow_reader() {
     streams 1 'large?prefix=unread&marks=500ms' # a reader that keeps up sees it
     says 0 put -b large unread 'never seen'
     appears 'never seen'
-    for i in 1 2; do
+    for i in 1 2 3 4 5; do # longer than the stall timeout
         : >stream
         appears '"event":"mark"'
     done

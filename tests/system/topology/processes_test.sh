@@ -52,6 +52,20 @@ await 'the metrics have both processes' page_has /metrics 'quorate_shards_owned{
 says 0 compact
 [ "$(grep -c ' after' <<<"$out")" = 2 ] || fail "compact: $out"
 
+# An event stream resumes at whichever process accepts the connection.
+stream_head() {
+    local fd
+    exec {fd}<>"/dev/tcp/127.0.0.1/$(address 1 http | cut -d: -f2)" || return 1
+    printf 'GET /watch/b HTTP/1.1\r\nHost: localhost\r\n%b\r\n' "${1:+Last-Event-ID: $1\r\n}" >&"$fd"
+    timeout 20 sed '/^id: /q' <&"$fd"
+    exec {fd}>&-
+}
+event_id=$(stream_head '' | sed -n 's/^id: //p')
+for _ in $(seq 10); do
+    out=$(stream_head "${event_id:?}")
+    has 'HTTP/1.1 200'
+done
+
 # Both processes take connections on the one Redis port.
 redis_serves() {
     local fd reply
