@@ -288,6 +288,9 @@ static struct site *choose_any(struct quorate_client *client, const struct wish 
         choices[count] = choice_of(client, site, wish);
         // Behind a tunnel, every address that has not been tried yet costs another wait.
         choices[count].linked = !wish->tried_count || site->endpoint || site_is_connected(site);
+        // A feed that moved between the sides of a partition could continue on neither.
+        choices[count].owner =
+            wish->is_feed && (client->feed_site ? site->id == client->feed_site : site->endpoint);
         if (++count == CHOICES_MAX)
             break;
     }

@@ -53,6 +53,7 @@ struct quorate_client {
     // Not NULL: the one cluster that may be served, set by the first endpoint that has one. The
     // clients of a command share it, so that a dump cannot continue in another cluster.
     uint64_t *pinned;
+    uint64_t feed_site;        // the id of the site that last served a page of a feed; 0: none
     struct operation *refresh; // asking for it now
     struct buffer complaint;   // of the last quorate_use_tls
 };
@@ -70,6 +71,7 @@ struct wish {
     bool first;     // the first of them that is well, which leads
     bool has_shard; // owners of this shard are preferred
     uint32_t shard;
+    bool is_feed; // the site that served the last page is preferred, and at first an endpoint
     const uint64_t *tried; // ids of sites asked already
     uint32_t tried_count;
 };

@@ -96,6 +96,7 @@ static struct wish wish_of(const struct operation *operation)
                          .first = retry_is_for_first(request),
                          .has_shard = request->method == METHOD_SCAN,
                          .shard = request->shard,
+                         .is_feed = request->method == METHOD_CHANGES,
                          .tried = operation->tried,
                          .tried_count = operation->attempts};
 }
@@ -258,6 +259,8 @@ static void site_learn(struct operation *operation, const struct reply *reply)
     site_answered(operation->site);
     if (operation->request.method == METHOD_GET)
         patience_learn(&operation->client->patience, now_us - operation->asked_us);
+    if (!reply->err && reply->method == METHOD_CHANGES)
+        operation->client->feed_site = operation->site->id;
     if (!reply->err && is_timed(operation))
         speed_measure(&operation->site->speed, now_us, now_us - operation->asked_us);
     if (!reply->err && reply->method == METHOD_PING && !operation->request.about)

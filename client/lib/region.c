@@ -23,7 +23,7 @@ int quorate_use_region(struct quorate_client *client, const char *region)
 static bool must_stay(const struct quorate_client *client, const struct wish *wish)
 {
     return region_is_set(client) && !wish->address && !wish->member &&
-           (wish->has_key || wish->has_shard);
+           (wish->has_key || wish->has_shard || wish->is_feed);
 }
 
 static bool is_confined(const struct quorate_client *client, const struct wish *wish)

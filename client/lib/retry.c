@@ -41,6 +41,8 @@ static const uint64_t lasting =
 
 bool failure_is_of_node(const struct failure *failure)
 {
+    if (failure->method == METHOD_CHANGES && failure->err == ERR_UNAVAILABLE)
+        return true; // the node may be cut off
     return failure->answered && failure->acks == 0 &&
            is_among(failure->err, lasting | BIT(ERR_SHUTDOWN) | BIT(ERR_NOT_SERVING));
 }

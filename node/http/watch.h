@@ -16,8 +16,8 @@
 
 enum { WATCH_IDS_BYTES = 16 << 20, WATCH_IDS_MAX = 1 << 15 };
 
-// The recent cursors by event ID, in two rings. A zeroed one is empty. The processes of a node share
-// it without a lock: an ID is its cursor's hash, so a reader detects an entry that was overwritten.
+// The recent cursors by event ID, in two rings. A zeroed one is empty. The processes of a node
+// share it without a lock: an ID is its cursor's hash, so a reader detects an overwritten entry.
 struct watch_ids {
     _Atomic uint64_t added, added_bytes;
     struct watch_id {

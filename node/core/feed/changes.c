@@ -6,20 +6,27 @@
 //       ▲                                                                │
 //       └──────────────── pause, if there is no event and time is left ◀─┘
 //
+// A gap or a resync inserts a round that asks a majority of the shard's owners for their clocks.
+// After a pause, a feed that has caught up waits for an owner to report changes (idle.c).
+//
 // Only an owner's answer changes the cursor, and it adds the answer's events at the same time, so
 // the request may end at any moment with what it has.
 #include "node/core/feed/api.h"
 
 #include "node/core/auth/api.h"
 #include "node/core/feed/events.h"
+#include "node/core/feed/idle.h"
 #include "node/core/feed/start.h"
 #include "node/core/feed/steer.h"
 #include "node/core/kv/api.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/greeted.h"
 
 #include <inttypes.h>
 
@@ -35,12 +42,13 @@ enum {
     WAITING_SHARE = 2 // waiting requests may take this part of those in flight
 };
 
-enum phase { PHASE_PAUSE, PHASE_CLOCKS, PHASE_CHANGES };
+enum phase { PHASE_PAUSE, PHASE_CLOCKS, PHASE_MAJORITY, PHASE_CHANGES, PHASE_IDLE };
 
 struct changes {
     struct op op;
     struct request request; // without the cursor
     enum conflict_rule rule;
+    bool is_local; // the bucket is read at the level `local`
     struct arena arena;
     struct cursor cursor;
     struct steer *steers; // by shard
@@ -49,6 +57,9 @@ struct changes {
     uint64_t epoch;       // of the topology that this poll uses
     struct table awaited; // the owners that have not answered in this round
     uint64_t asked_ms;    // PHASE_CLOCKS
+    uint64_t idle_end_us; // PHASE_IDLE: when the owners forget the question
+    bool has_caught_up;   // the last poll has ended with nothing left to read
+    bool is_blocked;      // in this poll, a shard cannot continue for lack of a majority
     uint64_t wait_end_us;
     uint64_t pause_us;
     bool has_new_stall;     // the client's cursor does not have its start time yet
@@ -131,6 +142,78 @@ static bool all_have_quorum(const struct node *node, const struct changes *chang
     return true;
 }
 
+// ---- majorities ---------------------------------------------------------------------------------
+
+static bool asks_for_clocks(enum phase phase)
+{
+    return phase == PHASE_CLOCKS || phase == PHASE_MAJORITY;
+}
+
+// A first snapshot sweeps nothing that the consumer has, so it follows the bucket's read level.
+static bool has_majority(const struct node *node, const struct changes *changes,
+                         const struct steer *steer)
+{
+    bool is_first = steer->place->state == CURSOR_NEW && steer->place->reason == FEED_SNAPSHOT;
+    uint32_t local = changes->is_local && is_first ? owners_local(node, steer->shard) : 0;
+
+    return has_quorum(node, steer) ||
+           2 * __builtin_popcount(steer->clocks & local) > __builtin_popcount(local);
+}
+
+static bool wants_majority(const struct changes *changes)
+{
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        if (changes->steers[shard].majority == MAJORITY_WANTED)
+            return true;
+    }
+    return false;
+}
+
+static void majority_want(struct steer *steer)
+{
+    steer->majority = MAJORITY_WANTED;
+    steer->clocks = 0;
+    if (steer->place->state == CURSOR_NEW)
+        steer->place->shown.count = 0;
+}
+
+// A resync must begin at a replica that covers these clocks, which have every write that a strict
+// quorum has acknowledged.
+static void majority_take(const struct node *node, struct changes *changes, uint64_t from,
+                          const struct feed_ask *answer)
+{
+    for (const struct feed_shard *at = answer->list; at < answer->list + answer->count; at++) {
+        struct steer *steer = &changes->steers[at->shard];
+        int rank = owner_rank(node, at->shard, from);
+
+        if (at->outcome != FED_CURRENT || rank < 0 || steer->majority != MAJORITY_WANTED)
+            continue;
+        steer->clocks |= (uint8_t)(1U << rank);
+        if (steer->place->state == CURSOR_NEW)
+            clock_join(&steer->place->shown, &at->place.shown);
+        if (has_majority(node, changes, steer))
+            steer->majority = MAJORITY_MET;
+    }
+}
+
+static bool is_cut_off(const struct node *node, const struct changes *changes)
+{
+    return !greeted_listens(node) && members_are_cut_off(node, changes->is_local);
+}
+
+// Whether a wait without events may only mean that changes or marks cannot reach this node.
+static bool waits_in_vain(const struct node *node, const struct changes *changes)
+{
+    const struct cursor *cursor = &changes->cursor;
+
+    for (uint32_t shard = 0; changes->request.feed.mark_ms && shard < cursor->shards; shard++) {
+        if (cursor->places[shard].state &&
+            2 * owners_reachable(node, shard) <= replicas_count(node))
+            return true;
+    }
+    return is_cut_off(node, changes);
+}
+
 // ---- the reply ----------------------------------------------------------------------------------
 
 static bool has_more(const struct changes *changes)
@@ -183,6 +266,7 @@ static void changes_reply(struct node *node, struct op *op)
 static void poll_pause(struct node *node, struct changes *changes, uint64_t pause_us)
 {
     changes->phase = PHASE_PAUSE;
+    changes->has_caught_up = false;
     op_look_at(node, &changes->op, node->now_us + pause_us);
 }
 
@@ -194,12 +278,19 @@ static void poll_finish(struct node *node, struct changes *changes)
                     (changes->request.feed.mark_ms && goal_is_met(&changes->cursor));
     uint64_t pause_us = has_more(changes) ? YIELD_US : changes->pause_us;
 
-    if (!all_have(&changes->cursor, CURSOR_NEW)) { // ends at the deadline
+    if (!has_news && !has_more(changes) &&
+        (changes->is_blocked ||
+         (changes->request.feed.wait_ms && !left_us && waits_in_vain(node, changes)))) {
+        changes_fail(node, changes, ERR_UNAVAILABLE,
+                     "changes: this node cannot reach a majority of the replicas: use another "
+                     "node, or retry with the same cursor");
+    } else if (!all_have(&changes->cursor, CURSOR_NEW)) { // ends at the deadline
         poll_pause(node, changes, PAUSE_US_MAX);
     } else if (has_news || !left_us || node->draining || changes->op.round >= ROUNDS_MAX) {
         changes_reply(node, &changes->op);
     } else {
         poll_pause(node, changes, pause_us < left_us ? pause_us : left_us);
+        changes->has_caught_up = !has_more(changes) && idle_is_possible(&changes->cursor);
         changes->pause_us = 2 * pause_us < PAUSE_US_MAX ? 2 * changes->pause_us : PAUSE_US_MAX;
     }
 }
@@ -262,28 +353,55 @@ static void shard_resync(struct node *node, struct changes *changes, struct stee
     *steer->place = cursor_place_in(&changes->arena, CURSOR_NEW);
     steer->place->reason = reason;
     *steer = (struct steer){steer->shard, steer->place, .refused = steer->refused};
+    majority_want(steer);
     changes->cursor.goal_ms = 0;
     node->counts.feed_resyncs += 1;
+}
+
+// No owner is left to ask. A node that is cut off does not make the consumer wait for one.
+static void shard_judge(struct node *node, struct changes *changes, struct steer *steer,
+                        struct trouble *trouble)
+{
+    uint64_t stalled_ms = steer->place->stalled_ms;
+    enum steer_verdict verdict = steer_judge(node, steer, &steer->reason);
+
+    changes->has_new_stall |= steer->place->stalled_ms != stalled_ms;
+    steer->has_gap = verdict == STEER_GAP;
+    steer->is_settled = !steer->has_gap;
+    if (steer->has_gap)
+        return;
+    if (verdict != STEER_DAMAGED && is_cut_off(node, changes))
+        changes->is_blocked = true;
+    else if (verdict != STEER_WAIT)
+        trouble_add(node, trouble, steer->shard, verdict, steer->reason);
+}
+
+// Without a majority, this node may be the only one that cannot continue from the cursor.
+static void gap_settle(struct node *node, struct changes *changes, struct steer *steer,
+                       struct trouble *trouble)
+{
+    steer->is_settled = steer->majority != MAJORITY_UNASKED;
+    if (steer->majority == MAJORITY_UNASKED)
+        majority_want(steer);
+    else if (steer->majority == MAJORITY_MISSED)
+        changes->is_blocked = true;
+    else if (changes->request.feed.resync && steer->place->state >= CURSOR_SCAN)
+        shard_resync(node, changes, steer, steer->reason);
+    else
+        trouble_add(node, trouble, steer->shard, STEER_GAP, steer->reason);
 }
 
 static void shard_assign(struct node *node, struct changes *changes, struct steer *steer,
                          struct trouble *trouble)
 {
-    while (!steer->is_settled && !(steer->asked = steer_choose(node, steer))) {
-        enum feed_reason reason;
-        uint64_t stalled_ms = steer->place->stalled_ms;
-        enum steer_verdict verdict = steer_judge(node, steer, &reason);
-
-        changes->has_new_stall |= steer->place->stalled_ms != stalled_ms;
-        if (verdict == STEER_GAP && changes->request.feed.resync &&
-            steer->place->state >= CURSOR_SCAN) {
-            shard_resync(node, changes, steer, reason);
-            continue;
-        }
-        if (verdict != STEER_WAIT)
-            trouble_add(node, trouble, steer->shard, verdict, reason);
-        steer->is_settled = true;
-    }
+    if (steer->is_settled || steer->majority == MAJORITY_WANTED)
+        return;
+    if (!steer->has_gap)
+        steer->asked = steer_choose(node, steer);
+    if (!steer->has_gap && !steer->asked)
+        shard_judge(node, changes, steer, trouble);
+    if (steer->has_gap)
+        gap_settle(node, changes, steer, trouble);
 }
 
 // ---- asking -------------------------------------------------------------------------------------
@@ -295,15 +413,21 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
     struct message message = {.kind = MESSAGE_FEED, .op = op_asking(&changes->op)};
 
     ask->count = 0;
+    node->scratch.size = 0;
     for (uint32_t shard = 0; shard < ask->shards; shard++) {
         const struct steer *steer = &changes->steers[shard];
 
+        if (changes->phase == PHASE_MAJORITY && steer->majority != MAJORITY_WANTED)
+            continue;
+        if (steer->asked == member && steer->place->state == CURSOR_NEW)
+            clock_encode(&steer->place->shown, &node->scratch);
         if (!ask->wants_clocks && steer->asked == member)
             ask->list[ask->count++] = (struct feed_shard){
                 shard, steer->only_checks ? FED_REFUSED : FED_CURRENT, *steer->place};
         else if (ask->wants_clocks && steer->place->state && owner_rank(node, shard, member) >= 0)
             ask->list[ask->count++] = (struct feed_shard){.shard = shard};
     }
+    ask->events = arena_copy(&node->arena, buffer_slice(&node->scratch));
     node->scratch.size = 0;
     feed_ask_encode(ask, &node->scratch);
     message.record = arena_copy(&node->arena, buffer_slice(&node->scratch));
@@ -318,8 +442,8 @@ static void members_ask(struct node *node, struct changes *changes, enum phase p
     uint32_t first = (uint32_t)rng_below(&node->rng, members_count(node));
     size_t bytes = changes->events.bytes.size;
     struct feed_ask ask = {
-        .wants_clocks = phase == PHASE_CLOCKS,
-        .epoch = phase == PHASE_CLOCKS ? changes->epoch : cursor->epoch,
+        .wants_clocks = asks_for_clocks(phase),
+        .epoch = asks_for_clocks(phase) ? changes->epoch : cursor->epoch,
         .shards = cursor->shards,
         .bucket = changes->request.bucket,
         .prefix = changes->request.prefix,
@@ -339,7 +463,19 @@ static void members_ask(struct node *node, struct changes *changes, enum phase p
     }
     op_look_at(node, &changes->op,
                node->now_us +
-                   (uint64_t)changes->request.timeout_ms * (phase == PHASE_CLOCKS ? 250 : 500));
+                   (uint64_t)changes->request.timeout_ms * (ask.wants_clocks ? 250 : 500));
+}
+
+// Returns false if no member is reachable, which requires that this node is no longer one.
+static bool owners_ask_clocks(struct node *node, struct changes *changes, enum phase phase)
+{
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (steer_reaches(node, member_at(node, i)))
+            table_set(&changes->awaited, member_at(node, i), changes);
+    }
+    if (changes->awaited.count)
+        members_ask(node, changes, phase);
+    return changes->awaited.count > 0;
 }
 
 static void round_begin(struct node *node, struct changes *changes)
@@ -360,7 +496,7 @@ static void round_begin(struct node *node, struct changes *changes)
         trouble_reply(node, changes, &trouble);
     else if (changes->awaited.count)
         members_ask(node, changes, PHASE_CHANGES);
-    else
+    else if (!wants_majority(changes) || !owners_ask_clocks(node, changes, PHASE_MAJORITY))
         poll_finish(node, changes);
 }
 
@@ -373,8 +509,12 @@ static void steers_reset(struct node *node, struct changes *changes)
         changes->steers = arena_alloc(&changes->arena, cursor->shards * sizeof *changes->steers);
         op_account(node, &changes->op, (size_t)cursor->shards * PLACE_COST);
     }
-    for (uint32_t shard = 0; shard < cursor->shards; shard++)
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
         changes->steers[shard] = steer_begin(shard, &cursor->places[shard]);
+        if (cursor->places[shard].state == CURSOR_NEW)
+            majority_want(&changes->steers[shard]);
+    }
+    changes->is_blocked = false;
 }
 
 static void poll_start(struct node *node, struct changes *changes)
@@ -384,19 +524,53 @@ static void poll_start(struct node *node, struct changes *changes)
     goal_review(node, changes);
     table_done(&changes->awaited);
     if (!mark_is_due(node, changes)) {
-        round_begin(node, changes);
+        if (!wants_majority(changes) || !owners_ask_clocks(node, changes, PHASE_MAJORITY))
+            round_begin(node, changes);
         return;
     }
     goal_drop(&changes->cursor);
     changes->asked_ms = node->wall_ms;
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        if (steer_reaches(node, member_at(node, i)))
-            table_set(&changes->awaited, member_at(node, i), changes);
-    }
-    if (changes->awaited.count)
-        members_ask(node, changes, PHASE_CLOCKS);
-    else
+    if (!owners_ask_clocks(node, changes, PHASE_CLOCKS))
         round_begin(node, changes);
+}
+
+// ---- waiting ------------------------------------------------------------------------------------
+
+static void poll_resume(struct node *node, struct changes *changes)
+{
+    changes->op.origin.since_us = node->now_us; // waiting for events does not make a request slow
+    poll_start(node, changes);
+}
+
+static void idle_continue(struct node *node, struct changes *changes)
+{
+    uint64_t due_us = node->now_us + PAUSE_US_MAX;
+
+    changes->op.origin.since_us = node->now_us;
+    if (node->now_us >= changes->wait_end_us || node->draining) {
+        poll_finish(node, changes);
+        return;
+    }
+    if (changes->phase != PHASE_IDLE || node->now_us >= changes->idle_end_us) {
+        if (changes->phase != PHASE_IDLE)
+            changes->op.round += 1;
+        changes->phase = PHASE_IDLE;
+        changes->idle_end_us = node->now_us + (uint64_t)IDLE_HOLD_MS * 1000;
+        idle_ask(node, op_asking(&changes->op), &changes->request, &changes->cursor);
+    }
+    op_look_at(node, &changes->op, due_us < changes->wait_end_us ? due_us : changes->wait_end_us);
+}
+
+// Ends a pause or an idle wait. If permissions have changed, the client must ask again.
+static void wait_review(struct node *node, struct changes *changes)
+{
+    if (changes->request.feed.wait_ms && users_changed_since(node, changes->op.origin.since_us))
+        changes_reply(node, &changes->op);
+    else if (changes->has_caught_up && changes->epoch == node->topology->epoch &&
+             !mark_is_due(node, changes))
+        idle_continue(node, changes);
+    else
+        poll_resume(node, changes);
 }
 
 // ---- answers ------------------------------------------------------------------------------------
@@ -408,8 +582,12 @@ static void round_end(struct node *node, struct changes *changes)
     else if (changes->phase == PHASE_CLOCKS)
         changes->has_failed_clocks = changes->awaited.count > 0;
     for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
-        if (changes->steers[shard].asked)
-            steer_take(node, &changes->steers[shard], NULL);
+        struct steer *steer = &changes->steers[shard];
+
+        if (steer->asked)
+            steer_take(node, steer, NULL);
+        if (changes->phase == PHASE_MAJORITY && steer->majority == MAJORITY_WANTED)
+            steer->majority = MAJORITY_MISSED;
     }
     round_begin(node, changes);
 }
@@ -464,10 +642,11 @@ static void changes_peer_gone(struct node *node, struct op *op, uint64_t peer)
 {
     struct changes *changes = (struct changes *)op;
 
+    changes->has_caught_up = false;
     if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
         !table_remove(&changes->awaited, peer))
         return;
-    if (!changes->awaited.count ||
+    if (!changes->awaited.count || (changes->phase == PHASE_MAJORITY && !wants_majority(changes)) ||
         (changes->phase == PHASE_CLOCKS && all_have_quorum(node, changes)))
         round_end(node, changes);
 }
@@ -478,13 +657,20 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
     struct changes *changes = (struct changes *)op;
     struct feed_ask answer;
 
+    if (changes->phase == PHASE_IDLE) {
+        changes->has_caught_up = false;
+        wait_review(node, changes);
+        return;
+    }
     if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
         !table_find(&changes->awaited, from))
         return;
     if (!message->err && !feed_ask_decode(message->record, &node->arena, &answer) &&
         answer.shards == changes->cursor.shards &&
-        answer.wants_clocks == (changes->phase == PHASE_CLOCKS)) {
-        if (answer.wants_clocks)
+        answer.wants_clocks == asks_for_clocks(changes->phase)) {
+        if (changes->phase == PHASE_MAJORITY)
+            majority_take(node, changes, from, &answer);
+        else if (answer.wants_clocks)
             clocks_take(node, changes, from, &answer);
         else
             changes_take(node, changes, from, &answer);
@@ -496,17 +682,12 @@ static void changes_look(struct node *node, struct op *op)
 {
     struct changes *changes = (struct changes *)op;
 
-    if (op->origin.kind == ORIGIN_NONE) {
+    if (op->origin.kind == ORIGIN_NONE)
         op_end(node, op);
-    } else if (changes->phase == PHASE_PAUSE && changes->request.feed.wait_ms &&
-               users_changed_since(node, op->origin.since_us)) {
-        changes_reply(node, op); // the client's next request is checked against the new permissions
-    } else if (changes->phase == PHASE_PAUSE) {
-        op->origin.since_us = node->now_us; // waiting for events does not make a request slow
-        poll_start(node, changes);
-    } else if (!poll_is_outdated(node, changes)) {
+    else if (changes->phase == PHASE_PAUSE || changes->phase == PHASE_IDLE)
+        wait_review(node, changes);
+    else if (!poll_is_outdated(node, changes))
         round_end(node, changes);
-    }
 }
 
 static void changes_done(struct node *node, struct op *op)
@@ -532,8 +713,14 @@ static const struct op_form changes_form = {
 
 // ---- the request --------------------------------------------------------------------------------
 
+// Whether the bucket's conflict rule decides what an event shows.
+static bool has_rule(const struct request *request)
+{
+    return !request->feed.raw && !bucket_is_typed(request->bucket);
+}
+
 static void changes_begin(struct node *node, const struct origin *origin,
-                          const struct request *request, enum conflict_rule rule)
+                          const struct request *request, const struct bucket_properties *properties)
 {
     struct request kept = *request;
     struct changes *changes;
@@ -548,7 +735,8 @@ static void changes_begin(struct node *node, const struct origin *origin,
     changes = (struct changes *)op_new(node, &changes_form, origin, METHOD_CHANGES,
                                        kept.feed.wait_ms + kept.timeout_ms);
     changes->request = op_copy_request(node, &changes->op, &kept);
-    changes->rule = rule;
+    changes->rule = (has_rule(request) ? properties : &bucket_properties_default)->conflict;
+    changes->is_local = level_pick(request->r, properties->r, LEVEL_QUORUM) == LEVEL_LOCAL;
     changes->wait_end_us = node->now_us + (uint64_t)kept.feed.wait_ms * 1000;
     changes->pause_us = PAUSE_US_MIN;
     node->counts.feed_waiting += kept.feed.wait_ms > 0;
@@ -572,7 +760,7 @@ void changes_request(struct node *node, const struct origin *origin, const struc
         err = ERR_OVERLOADED;
         text = "changes: too many consumers are waiting on this node: use another node";
     }
-    if (!err && request->bucket.size && !request->feed.raw && !bucket_is_typed(request->bucket)) {
+    if (!err && request->bucket.size && (has_rule(request) || cluster_has_regions(node))) {
         err = bucket_lookup(node, request->bucket, &properties, &waits_for);
         text = "changes: the bucket's properties cannot be read: retry";
         if (err == ERR_AGAIN) {
@@ -583,5 +771,5 @@ void changes_request(struct node *node, const struct origin *origin, const struc
     if (err)
         reply_error(node, origin, METHOD_CHANGES, err, text);
     else
-        changes_begin(node, origin, request, properties.conflict);
+        changes_begin(node, origin, request, &properties);
 }

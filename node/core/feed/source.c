@@ -3,6 +3,7 @@
 #include "node/core/feed/api.h"
 
 #include "node/core/feed/follow.h"
+#include "node/core/feed/idle.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/send.h"
@@ -200,6 +201,22 @@ static void shard_fetch(struct giving *giving, struct feed_shard *shard, struct 
 
 // ---- the answer ---------------------------------------------------------------------------------
 
+// A replica may begin a resync only if it covers the clocks of a majority. Rule 2 enforces that.
+static int ask_read(struct node *node, const struct message *message, struct feed_ask *out)
+{
+    struct reader reader;
+    int err = feed_ask_decode(message->record, &node->arena, out);
+
+    if (err || !out->events.size)
+        return err;
+    reader = reader_of(out->events);
+    for (uint32_t i = 0; !err && i < out->count; i++) {
+        if (out->list[i].place.state == CURSOR_NEW)
+            err = clock_decode(&reader, &out->list[i].place.shown);
+    }
+    return err;
+}
+
 // Changes get half of the answer while shards are being sent in full, so that neither starves.
 static void changes_give(struct giving *giving)
 {
@@ -237,8 +254,8 @@ static void clocks_give(struct node *node, struct feed_ask *ask)
         shard->outcome = takeover_refusal(node, shard->shard) ? FED_REFUSED : FED_CURRENT;
         *place = cursor_place_in(&node->arena, CURSOR_LOG);
         clock_copy(&place->done, store_clock(node->store, shard->shard));
+        clock_copy(&place->shown, &place->done);
         fill_clocks_join(node, shard->shard, &place->done);
-        place->shown = place->done;
     }
 }
 
@@ -304,13 +321,17 @@ static int ask_refusal(const struct node *node, const struct feed_ask *ask)
 void source_asked(struct node *node, uint64_t from, const struct message *message)
 {
     struct giving giving = {.node = node};
-    int err = feed_ask_decode(message->record, &node->arena, &giving.ask);
+    int err = ask_read(node, message, &giving.ask);
 
     if (!err)
         err = ask_refusal(node, &giving.ask);
     if (err) {
         node_send(node, from,
                   &(struct message){.kind = MESSAGE_FED, .op = message->op, .err = err});
+        return;
+    }
+    if (message->ballot) {
+        idle_asked(node, from, message, &giving.ask);
         return;
     }
     if (disk_is_new(node))
@@ -329,8 +350,8 @@ uint64_t source_fetch(struct node *node, const struct message *message)
 {
     struct giving giving = {.node = node, .only_fetches = true};
 
-    if (!feed_ask_decode(message->record, &node->arena, &giving.ask) &&
-        !ask_refusal(node, &giving.ask) && !giving.ask.wants_clocks)
+    if (!ask_read(node, message, &giving.ask) && !ask_refusal(node, &giving.ask) &&
+        !giving.ask.wants_clocks)
         changes_give(&giving);
     return giving.ticket;
 }

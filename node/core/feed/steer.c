@@ -61,7 +61,8 @@ uint64_t steer_choose(const struct node *node, struct steer *steer)
 
     if (place->generation != owners_generation(node, steer->shard))
         place->tried = 0;
-    for (uint32_t rank = 0; rank < count && !steer->is_lost; rank++) {
+    for (uint32_t rank = 0; rank < count && !steer->is_lost && steer->majority != MAJORITY_MISSED;
+         rank++) {
         uint64_t owner = owners[rank];
 
         if ((passed | place->tried) >> rank & 1 || member_is_dead(node, owner))
@@ -146,7 +147,7 @@ static enum steer_verdict stall_judge(const struct node *node, const struct stee
     }
     if (is_damaged)
         return STEER_DAMAGED;
-    if (steer->slow && !misses)
+    if (place->state < CURSOR_SCAN || (steer->slow && !misses))
         return STEER_UNAVAILABLE;
     *out_reason = misses || steer->behind ? FEED_UNREACHABLE : FEED_TRIMMED;
     if (steer->behind || place->tried)

@@ -22,7 +22,11 @@ struct steer {
     uint8_t silent;    // of those, the ones that are unreachable
     uint8_t slow;      // of those, the ones that were asked and did not answer
     uint8_t behind, damaged, strangers;
-    uint8_t clocks; // have reported their clocks for a mark
+    uint8_t clocks; // have reported their clocks
+    // A gap counts, and a resync begins, only after a majority of the owners has answered.
+    enum { MAJORITY_UNASKED, MAJORITY_WANTED, MAJORITY_MET, MAJORITY_MISSED } majority;
+    bool has_gap;
+    enum feed_reason reason; // of the gap
 };
 
 enum steer_verdict {

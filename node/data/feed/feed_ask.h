@@ -25,8 +25,10 @@ struct feed_shard {
 };
 
 struct feed_ask {
-    bool wants_clocks; // for a mark: each place of the answer has only the replica's clock, as done
-    uint64_t epoch;    // the owner's must be this one (wants_clocks) or at least this one
+    // Each place of the answer has only the replica's clock: as `shown`, and with its fill clocks
+    // as `done`.
+    bool wants_clocks;
+    uint64_t epoch; // the owner's must be this one (wants_clocks) or at least this one
     uint32_t shards;
     struct slice bucket; // empty: all
     struct slice prefix;
@@ -34,7 +36,9 @@ struct feed_ask {
     uint32_t bytes_max; // the last key may exceed it
     struct feed_shard *list;
     uint32_t count;
-    struct slice events; // a series of feed_records
+    // In an answer, a series of feed_records. In a question, `shown` of each place in CURSOR_NEW,
+    // which release 0.3 neither sends nor reads.
+    struct slice events;
 };
 
 // Layout: u8 wants_clocks, varints epoch and shards, bucket and prefix (each a varint size and

@@ -125,6 +125,87 @@ static void a_write_that_only_a_lost_disk_had_is_a_gap(void **state)
     consumer_free(consumer);
 }
 
+static void a_cut_off_node_reports_no_gap_and_sweeps_nothing(void **state)
+{
+    (void)state;
+    for (int mode = 0; mode < 4; mode++) {
+        struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+        bool is_noticed = mode & 1;
+
+        consumer->request.feed.resync = mode & 2;
+        assert_int_equal(consumer_take(consumer, 1), 0);
+        world_cut(consumer->world, 0, 1, is_noticed);
+        world_cut(consumer->world, 0, 2, is_noticed);
+        consumer_write(consumer, 1, 0, 50, "v");
+        consumer_expect_mirror(consumer, 1);
+        for (int i = 0; i < 8; i++) {
+            int err = consumer_take(consumer, 0);
+
+            assert_true(err == ERR_UNAVAILABLE || (!err && !is_noticed));
+            world_run(consumer->world, 11 * SECOND_US);
+        }
+        consumer_expect_mirror(consumer, 2);
+        assert_int_equal(consumer->counts[FEED_RESET], 0);
+        consumer_free(consumer);
+    }
+}
+
+static void a_cut_off_node_delivers_its_own_changes(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+    struct request put = query_put("7", "only here");
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_cut(consumer->world, 0, 1, true);
+    world_cut(consumer->world, 0, 2, true);
+    consumer->request.feed.wait_ms = 1000;
+    consumer_expect_error(consumer, 0, ERR_UNAVAILABLE, "use another node");
+    put.w = 1;
+    assert_int_equal(query(consumer->world, 0, &put).err, 0);
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    assert_string_equal(consumer->mirror[7], "only here");
+    consumer_free(consumer);
+}
+
+static void a_snapshot_passes_over_a_replica_that_is_behind(void **state)
+{
+    struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
+
+    (void)state;
+    world_set_mute(consumer->world, MESSAGE_SYNC, true);
+    world_set_mute(consumer->world, MESSAGE_FILL, true);
+    world_cut(consumer->world, 0, 1, true);
+    consumer_write(consumer, 1, 0, 50, "v");
+    consumer->request.feed.start = FEED_FROM_SNAPSHOT;
+    consumer_expect_mirror(consumer, 0);
+    consumer_free(consumer);
+}
+
+static void an_idle_feed_sends_little_and_wakes_for_its_keys(void **state)
+{
+    struct consumer *consumer = consumer_new(5, 3, LOG_BYTES);
+    struct world *world = consumer->world;
+    uint64_t ticket, answers;
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer->request.feed.wait_ms = 30000;
+    for (int key = 0; key < 8; key++) {
+        ticket = world_request(world, 1, &consumer->request);
+        world_run(world, SECOND_US);
+        answers = world_sent(world, MESSAGE_FED);
+        world_run(world, (5 + (uint64_t)key) * SECOND_US);
+        assert_true(world_sent(world, MESSAGE_FED) <= answers + 10);
+        assert_false(world_reply(world, ticket).came);
+        consumer_write(consumer, 2, key, key + 1, "v");
+        world_run(world, SECOND_US / 5);
+        assert_true(world_reply(world, ticket).came);
+        consumer_expect_mirror(consumer, 1);
+    }
+    consumer_free(consumer);
+}
+
 // Both cursors make the coordinator prefer the other owners, which cannot know of the new disk.
 static void a_new_disk_is_noticed_although_its_owner_is_passed_over(void **state)
 {
@@ -483,8 +564,8 @@ static struct consumer *fill_source_lose(void)
 
     consumer_write(consumer, 1, 0, KEYS, "v");
     consumer->request.feed.start = FEED_FROM_SNAPSHOT;
-    world_cut(world, 0, 1, true);
     consumer_expect_mirror(consumer, 1);
+    world_cut(world, 0, 1, true);
     for (int i = 0; i < KEYS / 2; i++) {
         char key[16];
         struct request delete;
@@ -533,6 +614,10 @@ int main(void)
         cmocka_unit_test(another_owner_names_a_delete_that_came_without_a_name),
         cmocka_unit_test(a_trimmed_log_is_a_gap_and_a_resync_sweeps),
         cmocka_unit_test(a_corrupt_log_costs_no_change),
+        cmocka_unit_test(a_cut_off_node_reports_no_gap_and_sweeps_nothing),
+        cmocka_unit_test(a_cut_off_node_delivers_its_own_changes),
+        cmocka_unit_test(a_snapshot_passes_over_a_replica_that_is_behind),
+        cmocka_unit_test(an_idle_feed_sends_little_and_wakes_for_its_keys),
         cmocka_unit_test(a_write_that_only_a_lost_disk_had_is_a_gap),
         cmocka_unit_test(long_polls_reach_the_gap_of_owners_that_stay_behind),
         cmocka_unit_test(a_feed_waits_ten_seconds_for_the_witness_of_a_departure),
