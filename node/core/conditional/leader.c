@@ -245,6 +245,11 @@ static void task_judge(struct node *node, struct task *task)
     if (decided) {
         trace(poll, "already decided in the previous term");
         task_reply_written(node, task);
+    } else if (poll->op.method == METHOD_GET && clocks_doubt(node, merged.versions, merged.count)) {
+        struct request kept = task_wish(task);
+        struct request request = request_again(node, &poll->op, &kept);
+
+        clocks_park(node, &poll->op.origin, &request);
     } else if (poll->op.method == METHOD_GET) {
         task_reply_read(node, task, &merged, unanimous);
     } else if ((why = task_refusal(node, task, &merged))) {

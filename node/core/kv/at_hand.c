@@ -4,6 +4,7 @@
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/takeover.h"
+#include "node/core/time/api.h"
 
 bool at_hand_view(struct node *node, const struct key *key, struct store_view *out)
 {
@@ -20,7 +21,8 @@ bool at_hand_read(struct node *node, const struct key *key, struct at_hand *out)
     struct store_view view;
     struct object *seen;
 
-    if (!at_hand_view(node, key, &view))
+    if (!at_hand_view(node, key, &view) ||
+        clocks_doubt(node, view.object.versions, view.object.count))
         return false;
     out->object = view.object;
     out->context = store_clock(node->store, key->shard);

@@ -21,11 +21,13 @@
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/takeover.h"
+#include "node/core/time/api.h"
 #include "node/core/types/api.h"
 
 #include <inttypes.h>
 
 enum {
+    TIME_LOOK_US = 10000,
     SILENT_US = 20000 // whoever has said nothing for so long is asked past freely
 };
 
@@ -33,6 +35,7 @@ struct get {
     struct poll poll;
     bool replied;          // it stays for late answers
     bool may_leave_region; // if no replica in it can answer
+    bool awaits_time;      // see time_await
     struct buffer merged;  // what was replied, for those
     get_fetched *fetched;  // of the node itself: who wants it
     get_followed *follow;  // a write rests on it
@@ -84,6 +87,29 @@ static void follow(struct node *node, struct get *get, const struct object *merg
 
 static void get_renewed(struct node *node, struct op *op);
 
+// A node that has just started expires nothing, so a read that might show an expired value waits
+// for the members' clocks, and then begins again. Returns false after half of the read's time.
+static bool time_await(struct node *node, struct get *get)
+{
+    struct op *op = &get->poll.op;
+
+    get->awaits_time = clocks_wait(node) && op_age_us(node, op) < op_time_us(op) / 2;
+    if (get->awaits_time) {
+        clocks_hurry(node);
+        op_look_at(node, op, node->now_us + TIME_LOOK_US);
+    }
+    return get->awaits_time;
+}
+
+static bool items_may_have_expired(const struct node *node, const struct reply *reply)
+{
+    for (uint32_t i = 0; i < reply->item_count; i++) {
+        if (clocks_doubt(node, reply->items[i].versions, reply->items[i].version_count))
+            return true;
+    }
+    return false;
+}
+
 static void group_reply(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
@@ -97,6 +123,8 @@ static void group_reply(struct node *node, struct get *get)
         get_renewed(node, &poll->op);
         return;
     }
+    if ((poll->counts || items_may_have_expired(node, reply)) && time_await(node, get))
+        return;
     reply_outcome(node, &poll->op, reply);
     poll_end(node, poll);
 }
@@ -113,6 +141,8 @@ static void get_reply(struct node *node, struct get *get)
         return;
     }
     reply->unanimous = answers_merge(node, poll, &merged);
+    if (!get->fetched && clocks_doubt(node, merged.versions, merged.count) && time_await(node, get))
+        return;
     object_to_arena(node, &merged);
     reply->replies = quorum_count(&poll->quorum);
     reply->r = poll->quorum.needed;
@@ -217,6 +247,8 @@ static void settle(struct node *node, struct get *get)
         get_late(node, get);
         return;
     }
+    if (get->awaits_time)
+        return;
     do {
         internal_make_do(node, get);
         if (poll_verdict(node, poll) == QUORUM_WAIT)
@@ -395,6 +427,11 @@ static void get_look(struct node *node, struct op *op)
 
     if (((struct get *)op)->replied)
         return;
+    if (((struct get *)op)->awaits_time) {
+        if (!time_await(node, (struct get *)op))
+            get_renewed(node, op);
+        return;
+    }
     if (node->now_us < late_us) {
         op_look_at(node, op, late_us);
         return;

@@ -20,6 +20,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/greeted.h"
+#include "node/core/time/api.h"
 
 enum {
     SILENT_US = 1000000, // a peer that is silent for this long does not delay the shutdown
@@ -62,7 +63,7 @@ bool node_is_drained(const struct node *node)
 // Links are one-way, so peers can reach a restarted node before it can reach a quorum or reply.
 static bool can_coordinate(const struct node *node)
 {
-    if (!node->topology || greeted_listens(node))
+    if (!node->topology || greeted_listens(node) || clocks_wait(node))
         return false;
     for (uint32_t i = 0; i < members_count(node); i++) {
         if (!node_reachable(node, member_at(node, i)))

@@ -11,6 +11,12 @@
 // moment for the others' before it is stamped. True while that makes sense.
 bool clocks_wait(const struct node *node);
 
+// The same for a read: whether one of these versions has expired if this node's clock is right.
+bool clocks_doubt(const struct node *node, const struct version *versions, uint32_t count);
+
+// Asks the members for their clocks now, and more often until the wait is over.
+void clocks_hurry(struct node *node);
+
 void clocks_park(struct node *node, const struct origin *origin, const struct request *request);
 
 void clocks_joined(struct node *node); // the topology is another one

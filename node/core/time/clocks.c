@@ -148,10 +148,19 @@ bool clocks_wait(const struct node *node)
     return node->time->wall.by == WALL_BY_NOBODY && node->now_us < node->time->clocks_patience_us;
 }
 
+bool clocks_doubt(const struct node *node, const struct version *versions, uint32_t count)
+{
+    for (uint32_t i = 0; clocks_wait(node) && i < count; i++) {
+        if (versions[i].expires_ms && versions[i].expires_ms <= node->wall_ms)
+            return true;
+    }
+    return false;
+}
+
 // Who was asked before may have had no link to answer by: links go one way, and the others' to a
 // node that has just started may come later than its own. All are asked at once: where many have
 // joined a few, every write waits for this.
-void clocks_park(struct node *node, const struct origin *origin, const struct request *request)
+void clocks_hurry(struct node *node)
 {
     if (!node->time->clocks_parked) {
         node->time->clocks_parked = true;
@@ -159,6 +168,11 @@ void clocks_park(struct node *node, const struct origin *origin, const struct re
         ask_all_soon(node);
         ask_due(node);
     }
+}
+
+void clocks_park(struct node *node, const struct origin *origin, const struct request *request)
+{
+    clocks_hurry(node);
     park_in(node, origin, request, &node->time->writes);
 }
 
