@@ -418,8 +418,8 @@ $(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(ARCHIVES) $(B)/sources
 ifeq ($(CFG),release)
 LIBRARY := $(B)/lib/libquorate.a $(B)/lib/libquorate.so
 endif
-# Command lines are no affair of a library.
-LIBRARY_OBJECTS := $(filter-out %/base/option.o,\
+# The library reads no command lines or files.
+LIBRARY_OBJECTS := $(filter-out %/base/option.o %/base/file.o %/base/text_file.o,\
     $(foreach f,$(LIBRARY_FOLDERS),$(call objects,$(call sources,$f))))
 SONAME          := libquorate.so.$(firstword $(subst ., ,$(VERSION)))
 cfg-library: $(LIBRARY)

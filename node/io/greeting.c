@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/io/greeting.h"
 
+#include "base/file.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "node/io/config/log_text.h"
@@ -152,7 +153,7 @@ int greeting_write_ports(const char *path, const struct places *places)
         buffer_add_format(&text, "http=%s\n", places->http.text);
     if (places->redis.text[0])
         buffer_add_format(&text, "redis=%s\n", places->redis.text);
-    err = known_replace_file(path, buffer_slice(&text));
+    err = file_replace(path, buffer_slice(&text), 0644);
     buffer_done(&text);
     return err;
 }

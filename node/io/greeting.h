@@ -17,7 +17,7 @@ void greeting_say(const struct settings *settings, const struct node_meta *meta,
 void greeting_say_member(const struct ring_member *member);
 
 // Writes lines client=, gossip=, peer= with the addresses to FILE, in one step; nothing when FILE
-// is NULL. ERR_IO: errno tells why.
+// is NULL. Returns 0 or an errno value.
 int greeting_write_ports(const char *path, const struct places *places);
 
 #endif

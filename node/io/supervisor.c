@@ -58,9 +58,12 @@ static uint64_t now_ms(void)
 
 int supervisor_announce(const struct settings *settings, const struct places *places)
 {
+    int error;
+
     processes_save(settings);
-    if (greeting_write_ports(settings->port_file, places)) {
-        log_alarm("port-file: %s: %s", settings->port_file, strerror(errno));
+    error = greeting_write_ports(settings->port_file, places);
+    if (error) {
+        log_alarm("port-file: %s: %s", settings->port_file, strerror(error));
         return ERR_IO;
     }
     notify_send("READY=1");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/placement/placement.h"
+#include "base/file.h"
 #include "sim/output/output.h"
 #include "sim/placement/run.h"
 
@@ -22,40 +23,6 @@ enum { COLUMNS = 100 };
 // renamed. While that happens, signals that end the program wait. What is no file (a pipe, a
 // device) stays what it is and is written to.
 
-static int write_all(int file, struct slice bytes)
-{
-    while (bytes.size > 0) {
-        ssize_t written = write(file, bytes.data, bytes.size);
-
-        if (written < 0 && errno == EINTR)
-            continue;
-        if (written <= 0)
-            return written < 0 ? errno : EIO;
-        bytes.data += written;
-        bytes.size -= (size_t)written;
-    }
-    return 0;
-}
-
-static int save_as(const char *path, const char *beside, struct slice bytes)
-{
-    int file = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-    int err;
-
-    if (file < 0)
-        return errno;
-    err = write_all(file, bytes);
-    if (!err && fsync(file))
-        err = errno;
-    if (close(file) && !err)
-        err = errno;
-    if (!err && rename(beside, path))
-        err = errno;
-    if (err)
-        (void)unlink(beside);
-    return err;
-}
-
 // Devices and pipes cannot be replaced: they are written to.
 static int write_into(const char *path, struct slice bytes)
 {
@@ -64,7 +31,7 @@ static int write_into(const char *path, struct slice bytes)
 
     if (file < 0)
         return errno;
-    err = write_all(file, bytes);
+    err = file_write_all(file, bytes);
     if (close(file) && !err)
         err = errno;
     return err;
@@ -79,23 +46,21 @@ static bool is_special(const char *path)
 
 int file_save(const char *path, struct slice bytes)
 {
-    struct buffer beside = {0};
+    char suffix[32];
     sigset_t ending;
     sigset_t before;
     int err;
 
     if (is_special(path))
         return write_into(path, bytes);
-    buffer_add_format(&beside, "%s.%ld.part", path, (long)getpid());
-    buffer_add_u8(&beside, 0);
+    (void)snprintf(suffix, sizeof suffix, ".%ld.part", (long)getpid());
     sigemptyset(&ending);
     sigaddset(&ending, SIGINT);
     sigaddset(&ending, SIGTERM);
     sigaddset(&ending, SIGHUP);
     sigprocmask(SIG_BLOCK, &ending, &before);
-    err = save_as(path, (const char *)beside.data, bytes);
+    err = file_replace_at(&(struct file_target){AT_FDCWD, path, suffix, 0666, false}, bytes);
     sigprocmask(SIG_SETMASK, &before, NULL);
-    buffer_done(&beside);
     return err;
 }
 

@@ -4,7 +4,7 @@
 # The deterministic folders, and some files of client/bench, reach nothing outside themselves but
 # what purity.allow lists: no clock, no random source, no socket, no file, no lock. Asks the release
 # objects, so that a call hidden in a macro or an inline function is seen as well. Programs are
-# exempt.
+# exempt, and so are the modules of base that access files, which the others therefore cannot call.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 
@@ -13,7 +13,7 @@ sources=$(find base gossip/*.c node/data node/wire node/http node/dynamo node/co
     sim/number sim/workload sim/scheme sim/question sim/output \
     sim/checker client/bench/latency.c client/bench/mix.c client/bench/schedule.c \
     client/bench/speak_*.c client/bench/tally.c client/bench/value.c -name '*.c' |
-    grep -v '_main\.c$')
+    grep -v -e '_main\.c$' -e '^base/.*file\.c$')
 [ -n "$sources" ] || exit 0
 files=
 for source in $sources; do

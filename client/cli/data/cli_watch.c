@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // watch: the change feed of a bucket as JSON lines. The cursor file is replaced only after the
 // events of its page have been written and synced, so a crash repeats events and never skips one.
+#include "base/file.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/quorate_changes.h"
@@ -94,53 +95,19 @@ static int cursor_load(const char *path, struct buffer *cursor)
     return code;
 }
 
-static bool file_write(const char *path, struct slice bytes)
-{
-    int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    ssize_t size = 0;
-    bool is_written;
-
-    if (file < 0)
-        return false;
-    while (bytes.size && (size = write(file, bytes.data, bytes.size)) > 0)
-        bytes = slice_of(bytes.data + size, bytes.size - (size_t)size);
-    is_written = !bytes.size && fsync(file) == 0;
-    return close(file) == 0 && is_written;
-}
-
-// A power failure may bring the previous cursor back, which is safe. Only the first one must not
-// vanish: the next run would start a new feed.
-static bool directory_sync(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    struct buffer name = {0};
-    int directory;
-    bool is_synced;
-
-    buffer_add_format(&name, "%.*s.", slash ? (int)(slash - path + 1) : 0, path);
-    buffer_add_u8(&name, 0);
-    directory = open((const char *)name.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    buffer_done(&name);
-    is_synced = directory >= 0 && fsync(directory) == 0;
-    return directory >= 0 && close(directory) == 0 && is_synced;
-}
-
 // Returns an exit code.
-static int cursor_save(const char *path, struct slice cursor, bool is_first)
+static int cursor_save(const char *path, struct slice cursor)
 {
-    struct buffer text = {0}, name = {0};
-    int code = 0;
+    struct buffer text = {0};
+    int error;
 
     text_add_base64url(&text, cursor);
     buffer_add_u8(&text, '\n');
-    buffer_add_format(&name, "%s.tmp", path);
-    buffer_add_u8(&name, 0);
-    if (!file_write((const char *)name.data, buffer_slice(&text)) ||
-        rename((const char *)name.data, path) || (is_first && !directory_sync(path)))
-        code = file_failed("write", path);
+    error = file_replace(path, buffer_slice(&text), 0600);
     buffer_done(&text);
-    buffer_done(&name);
-    return code;
+    if (error)
+        complain("watch: cannot write the cursor file %s: %s", path, strerror(error));
+    return error ? err_exit(ERR_IO) : 0;
 }
 
 // ---- events -------------------------------------------------------------------------------------
@@ -228,7 +195,6 @@ static int page_take(struct watch *watch, const struct quorate_changes *page)
     const struct quorate_event *last =
         page->event_count ? &page->events[page->event_count - 1] : NULL;
     struct slice cursor = slice_from(page->cursor);
-    bool is_first = !watch->cursor.size;
 
     if (!watch->began_ms)
         watch->began_ms = page->time_ms;
@@ -246,7 +212,7 @@ static int page_take(struct watch *watch, const struct quorate_changes *page)
         watch->output->err = errno;
         return 0;
     }
-    return cursor_save(options.cursor_file, cursor, is_first);
+    return cursor_save(options.cursor_file, cursor);
 }
 
 static int failure_report(const struct quorate_result *result)

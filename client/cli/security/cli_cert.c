@@ -4,6 +4,7 @@
 #include "client/cli/security/cli_cert.h"
 
 #include "base/err.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "client/cli/security/cli_certificate.h"
 #include "net/secret.h"
@@ -49,33 +50,14 @@ static void path_make(const char *name, const char *ending, char out[PATH_MAX])
         (void)snprintf(out, PATH_MAX, "%s/%s%s", options.folder, name, ending);
 }
 
-static bool file_fill(int file, struct slice bytes)
-{
-    ssize_t written = write(file, bytes.data, bytes.size);
-
-    if (written >= 0 && (size_t)written < bytes.size)
-        errno = ENOSPC;
-    return fsync(file) == 0 && written == (ssize_t)bytes.size;
-}
-
 // 0, or the exit code.
 static int file_write(const char *path, struct slice bytes, mode_t mode)
 {
-    char fresh[PATH_MAX];
-    bool is_well;
-    int file;
+    int error = file_replace(path, bytes, mode);
 
-    (void)snprintf(fresh, sizeof fresh, "%s.new", path);
-    (void)unlink(fresh); // of a command that was cut short
-    file = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    if (file < 0)
-        return complain_file(fresh);
-    is_well = file_fill(file, bytes);
-    if (close(file) == 0 && is_well && rename(fresh, path) == 0)
-        return 0;
-    (void)complain_file(path);
-    (void)unlink(fresh);
-    return err_exit(ERR_IO);
+    if (error)
+        complain("cert: %s: %s", path, strerror(error));
+    return error ? err_exit(ERR_IO) : 0;
 }
 
 static int file_read(const char *path, struct buffer *out)

@@ -3,14 +3,13 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/file.h"
 #include "base/text.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { LINE_SIZE = 128, PATH_SIZE = 4096 };
 
@@ -139,29 +138,6 @@ void known_load(struct known *known, const char *directory)
     buffer_done(&text);
 }
 
-int known_replace_file(const char *path, struct slice text)
-{
-    char fresh[PATH_SIZE];
-    ssize_t written;
-    int fd;
-
-    if (snprintf(fresh, sizeof fresh, "%s.new", path) >= (int)sizeof fresh) {
-        errno = ENAMETOOLONG;
-        return ERR_IO;
-    }
-    fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return ERR_IO;
-    written = write(fd, text.data, text.size);
-    if (written >= 0 && (size_t)written != text.size)
-        errno = ENOSPC;
-    if (close(fd) || written < 0 || (size_t)written != text.size || rename(fresh, path)) {
-        unlink(fresh);
-        return ERR_IO;
-    }
-    return 0;
-}
-
 int known_save(struct known *known, const char *directory)
 {
     char path[PATH_SIZE];
@@ -170,7 +146,8 @@ int known_save(struct known *known, const char *directory)
 
     path_of(directory, path);
     known_write(known, &text);
-    err = known_replace_file(path, buffer_slice(&text));
+    errno = file_replace(path, buffer_slice(&text), 0644);
+    err = errno ? ERR_IO : 0;
     if (err == 0)
         known->changed = false;
     buffer_done(&text);

@@ -48,8 +48,4 @@ void known_write(const struct known *known, struct buffer *out);
 void known_load(struct known *known, const char *directory);
 int known_save(struct known *known, const char *directory);
 
-// Replaces a file in one step: a reader sees the old or the new text, whole. ERR_IO: errno tells
-// why.
-int known_replace_file(const char *path, struct slice text);
-
 #endif

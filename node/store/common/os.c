@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -124,23 +125,10 @@ int os_write_zeros(int fd, uint64_t size)
 
 int os_replace_file(int directory, const char *name, struct slice bytes, bool no_sync)
 {
-    char fresh[64];
-    int fd;
-    int err;
+    const struct file_target target = {directory, name, ".new", 0600, no_sync};
+    int error = file_replace_at(&target, bytes);
 
-    snprintf(fresh, sizeof fresh, "%s.new", name);
-    fd = openat(directory, fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return os_err(errno);
-    err = os_write(fd, bytes, 0);
-    if (!err && !no_sync && fsync(fd) != 0)
-        err = os_err(errno);
-    close(fd);
-    if (!err && renameat(directory, fresh, directory, name) != 0)
-        err = os_err(errno);
-    if (!err && !no_sync && fsync(directory) != 0)
-        err = os_err(errno);
-    return err;
+    return error ? os_err(error) : 0;
 }
 
 void os_write_in_place(const char *path)
