@@ -63,27 +63,6 @@ static int hex_read(struct parser *parser, uint32_t *out)
     return 0;
 }
 
-static uint8_t *utf8_write(uint8_t *out, uint32_t code)
-{
-    if (code < 0x80) {
-        *out++ = (uint8_t)code;
-        return out;
-    }
-    if (code < 0x800) {
-        *out++ = (uint8_t)(0xc0 | code >> 6);
-    } else {
-        if (code < 0x10000) {
-            *out++ = (uint8_t)(0xe0 | code >> 12);
-        } else {
-            *out++ = (uint8_t)(0xf0 | code >> 18);
-            *out++ = (uint8_t)(0x80 | (code >> 12 & 63));
-        }
-        *out++ = (uint8_t)(0x80 | (code >> 6 & 63));
-    }
-    *out++ = (uint8_t)(0x80 | (code & 63));
-    return out;
-}
-
 // Half a surrogate pair is no character: it becomes U+FFFD.
 static int code_read(struct parser *parser, uint32_t *out)
 {
@@ -118,7 +97,7 @@ static int escape_read(struct parser *parser, uint8_t **out)
     if (takes(parser, 'u')) {
         if (code_read(parser, &code))
             return ERR_INVALID;
-        *out = utf8_write(*out, code);
+        *out = text_write_utf8(*out, code);
         return 0;
     }
     found = *parser->at ? strchr(letters, *parser->at) : NULL;

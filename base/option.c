@@ -134,12 +134,19 @@ int option_decimal(const struct option_row *row, void *at, const char *text, str
     return 0;
 }
 
+static bool means(const char *text, const char *word)
+{
+    return strcasecmp(text, word) == 0 ||
+           (strcmp(word, "yes") == 0 && strcasecmp(text, "true") == 0) ||
+           (strcmp(word, "no") == 0 && strcasecmp(text, "false") == 0);
+}
+
 int option_word(const struct option_row *row, void *at, const char *text, struct buffer *why)
 {
     size_t first = (size_t)row->min, i;
 
     for (i = first; row->words[i]; i++) {
-        if (strcmp(row->words[i], text) == 0)
+        if (means(text, row->words[i]))
             return option_put(row, at, i);
     }
     for (i = first; row->words[i]; i++)

@@ -33,6 +33,41 @@ static size_t utf8_length(const uint8_t *at, size_t left)
     return length;
 }
 
+uint8_t *text_write_utf8(uint8_t *out, uint32_t code)
+{
+    if (code < 0x80) {
+        *out++ = (uint8_t)code;
+        return out;
+    }
+    if (code < 0x800) {
+        *out++ = (uint8_t)(0xc0 | code >> 6);
+    } else {
+        if (code < 0x10000) {
+            *out++ = (uint8_t)(0xe0 | code >> 12);
+        } else {
+            *out++ = (uint8_t)(0xf0 | code >> 18);
+            *out++ = (uint8_t)(0x80 | (code >> 12 & 63));
+        }
+        *out++ = (uint8_t)(0x80 | (code >> 6 & 63));
+    }
+    *out++ = (uint8_t)(0x80 | (code & 63));
+    return out;
+}
+
+static bool is_space(uint8_t byte)
+{
+    return byte == ' ' || (byte >= '\t' && byte <= '\r');
+}
+
+struct slice text_trim(struct slice text)
+{
+    while (text.size && is_space(text.data[0]))
+        text = slice_of(text.data + 1, text.size - 1);
+    while (text.size && is_space(text.data[text.size - 1]))
+        text.size--;
+    return text;
+}
+
 bool text_is_utf8(struct slice bytes)
 {
     for (size_t i = 0; i < bytes.size;) {
@@ -291,7 +326,7 @@ int text_read_size(const char *text, uint64_t *out)
     while (unit && !is_letter(*at, units[unit]))
         unit--;
     at += unit > 0;
-    at += unit > 0 && is_letter(at[0], 'i') && is_letter(at[1], 'b');
+    at += unit > 0 && is_letter(at[0], 'i');
     at += is_letter(*at, 'b');
     if (digits == 0 || *at || value > UINT64_MAX >> (10 * unit))
         return ERR_INVALID;

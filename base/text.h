@@ -8,6 +8,12 @@
 // True when the bytes are well-formed UTF-8 (RFC 3629: no surrogates, nothing overlong).
 bool text_is_utf8(struct slice bytes);
 
+// Writes a code point as one to four bytes, and returns their end.
+uint8_t *text_write_utf8(uint8_t *out, uint32_t code);
+
+// The text without the blanks and line ends around it.
+struct slice text_trim(struct slice text);
+
 // True when the bytes can be shown on a terminal as they are: UTF-8 without control characters.
 bool text_is_printable(struct slice bytes);
 
@@ -40,7 +46,7 @@ int text_read_u64(const char *text, uint64_t min, uint64_t max, uint64_t *out);
 // "250ms", "10s", "5m", "12h", "7d" or a plain number of milliseconds. ERR_INVALID otherwise.
 int text_read_ms(const char *text, uint64_t *out_ms);
 
-// "64M", "1GiB", "1048576": bytes, powers of 1024. ERR_INVALID otherwise.
+// "64M", "1Gi", "1GiB", "1048576": bytes, powers of 1024. ERR_INVALID otherwise.
 int text_read_size(const char *text, uint64_t *out);
 
 // Splits "host:port" or "[v6]:port" in place of `out_host` (size bytes). The port may be missing

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/foreign.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -11,8 +12,10 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 enum { SESSION_SECONDS = 3600 };
 
@@ -29,10 +32,25 @@ void tls_add_complaint(struct buffer *why)
     ERR_clear_error();
 }
 
+// OpenSSL accepts a byte order mark and CR LF, but reports UTF-16 only as "no start line".
+static void add_conversion(struct buffer *why, const char *path)
+{
+    uint8_t start[64];
+    int file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    ssize_t size = file < 0 ? 0 : read(file, start, sizeof start);
+    const struct foreign *foreign = size > 0 ? foreign_find(slice_of(start, (size_t)size)) : NULL;
+
+    if (foreign && foreign->program)
+        buffer_add_format(why, "; %s: convert it with %s", foreign->what, foreign->program);
+    if (file >= 0)
+        (void)close(file);
+}
+
 static int refuse(struct buffer *why, const char *path, const char *what)
 {
     buffer_add_format(why, "%s: %s: ", path, what);
     tls_add_complaint(why);
+    add_conversion(why, path);
     return ERR_INVALID;
 }
 

@@ -2,9 +2,11 @@
 #include "client/cli/cli_password.h"
 
 #include "base/err.h"
+#include "base/text_file.h"
 #include "net/secret.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <termios.h>
@@ -12,19 +14,45 @@
 
 static const char terminal[] = "/dev/tty";
 
-// The first line without its end. False: there is none, or it is empty or too long.
-static bool line_read(FILE *from, struct buffer *out)
-{
-    char line[PASSWORD_MAX + 2] = "";
-    size_t size;
+enum { RAW_LINE_MAX = 2 * (PASSWORD_MAX + 3) }; // in UTF-16, with a byte order mark and CR LF
 
-    (void)setvbuf(from, NULL, _IONBF, 0); // no copy stays behind, and nothing else is taken
-    if (!fgets(line, sizeof line, from))
-        return false;
-    size = strcspn(line, "\r\n");
-    buffer_add(out, line, size);
-    explicit_bzero(line, sizeof line);
-    return size > 0 && size <= PASSWORD_MAX;
+struct password_line {
+    struct buffer text;   // empty: there is no valid password, and `why` has the cause
+    struct buffer legacy; // what release 0.3 read: the bytes before the first NUL, CR or LF
+    struct buffer why;
+};
+
+// A negative `file` is a failed open.
+static struct password_line line_read(int file)
+{
+    struct password_line line = {0};
+    int error = file < 0 ? errno : text_file_first_line(file, RAW_LINE_MAX, &line.legacy);
+    size_t size = 0;
+
+    if (error)
+        buffer_add_format(&line.why, "%s", strerror(error));
+    else if (text_file_decode(buffer_slice(&line.legacy), &line.text, &line.why) == 0)
+        size = strcspn((const char *)line.text.data, "\n");
+    line.text.size = size <= PASSWORD_MAX ? size : 0;
+    if (!line.text.size && !line.why.size)
+        buffer_add_format(&line.why, "the first line must contain the password, of 1 to %d bytes",
+                          PASSWORD_MAX);
+    buffer_add_u8(&line.legacy, 0);
+    size = strcspn((const char *)line.legacy.data, "\r\n");
+    line.legacy.size = size <= PASSWORD_MAX && !error ? size : 0;
+    return line;
+}
+
+// Frees the line. False: it had no password.
+static bool line_take(struct password_line line, struct buffer *out)
+{
+    bool has_password = line.text.size;
+
+    buffer_add_slice(out, buffer_slice(&line.text));
+    secret_forget(&line.text);
+    secret_forget(&line.legacy);
+    buffer_done(&line.why);
+    return has_password;
 }
 
 // What is typed does not show.
@@ -40,7 +68,7 @@ static bool typed(const char *user, const char *how, struct buffer *out)
         (void)tcsetattr(fileno(file), TCSAFLUSH, &hidden);
         (void)fprintf(file, "%s for %s: ", how, user);
         (void)fflush(file);
-        is_there = line_read(file, out);
+        is_there = line_take(line_read(fileno(file)), out);
         (void)fprintf(file, "\n");
         (void)tcsetattr(fileno(file), TCSAFLUSH, &shown);
     }
@@ -51,26 +79,54 @@ static bool typed(const char *user, const char *how, struct buffer *out)
 
 // ---- who asks -----------------------------------------------------------------------------------
 
-static void read_file(const char *path, struct buffer *out)
+// Checks a password against `hash` or, if that is NULL, by logging in. ERR_DENIED: it is wrong.
+static int password_try(const struct cli *cli, const struct slice *hash, struct buffer password)
 {
-    FILE *file = fopen(path, "r");
-    bool is_good = file && line_read(file, out);
+    struct cli trial = *cli;
+    struct quorate_client *client;
+    int err;
 
-    if (!is_good)
-        complain("%s: %s", path,
-                 file ? "the first line must contain the password" : strerror(errno));
-    if (file)
-        (void)fclose(file);
-    if (!is_good)
+    if (!password.size)
+        return ERR_DENIED;
+    if (hash)
+        return secret_check(*hash, buffer_slice(&password)) ? 0 : ERR_DENIED;
+    trial.password = password;
+    client = cli_open(&trial);
+    err = quorate_ping(client, NULL, 0, NULL);
+    quorate_close(client);
+    return err;
+}
+
+// A password that release 0.3 set from a file with a byte order mark or in UTF-16 consists of the
+// undecoded bytes. They get one attempt, so that an upgrade does not lock the user out.
+static void read_file(const struct cli *cli, const struct slice *hash, struct buffer *out)
+{
+    int file = open(cli->password_file, O_RDONLY | O_CLOEXEC);
+    struct password_line line = line_read(file);
+
+    if (file >= 0)
+        (void)close(file);
+    if (!slice_equal(buffer_slice(&line.text), buffer_slice(&line.legacy)) &&
+        password_try(cli, hash, line.text) == ERR_DENIED &&
+        password_try(cli, hash, line.legacy) == 0) {
+        complain("warning: %s: only the first %zu undecoded bytes match, which is how quorate 0.3 "
+                 "read this file; set the password again with: quorate user password %s",
+                 cli->password_file, line.legacy.size, cli->user);
+        line.text.size = 0;
+        buffer_add_slice(&line.text, buffer_slice(&line.legacy));
+    }
+    if (!line.text.size)
+        complain("%s: %.*s", cli->password_file, (int)line.why.size, (const char *)line.why.data);
+    if (!line_take(line, out))
         exit(err_exit(ERR_INVALID));
 }
 
-static void password_ask(const struct cli *cli, struct buffer *out)
+static void password_ask(const struct cli *cli, const struct slice *hash, struct buffer *out)
 {
     const char *given = getenv("QUORATE_PASSWORD");
 
     if (cli->password_file) {
-        read_file(cli->password_file, out);
+        read_file(cli, hash, out);
     } else if (given && *given) {
         buffer_add(out, given, strlen(given));
     } else if (!typed(cli->user, "Password", out)) {
@@ -84,8 +140,15 @@ static void password_ask(const struct cli *cli, struct buffer *out)
 void password_of_user(struct cli *cli, struct buffer *out)
 {
     if (!cli->password.size)
-        password_ask(cli, &cli->password);
+        password_ask(cli, NULL, &cli->password);
     buffer_add_slice(out, buffer_slice(&cli->password));
+}
+
+bool password_matches(struct cli *cli, struct slice hash)
+{
+    if (!cli->password.size)
+        password_ask(cli, &hash, &cli->password);
+    return secret_check(hash, buffer_slice(&cli->password));
 }
 
 // ---- a new one ----------------------------------------------------------------------------------
@@ -96,12 +159,13 @@ bool password_new(const char *user, struct buffer *out)
     bool is_same;
 
     if (!isatty(STDIN_FILENO)) {
-        if (line_read(stdin, out))
-            return true;
-        complain("give the new password for %s on the first line of standard input, or use "
-                 "--no-password",
-                 user);
-        return false;
+        struct password_line line = line_read(STDIN_FILENO);
+
+        if (!line.text.size)
+            complain("%.*s; give the new password for %s on the first line of standard input, or "
+                     "use --no-password",
+                     (int)line.why.size, (const char *)line.why.data, user);
+        return line_take(line, out);
     }
     is_same = typed(user, "New password", out) && typed(user, "Repeat the new password", &again) &&
               slice_equal(buffer_slice(out), buffer_slice(&again));

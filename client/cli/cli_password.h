@@ -9,6 +9,9 @@
 // else typed at the terminal. Ends the program when there is none of these.
 void password_of_user(struct cli *cli, struct buffer *out);
 
+// Whether that password has this hash.
+bool password_matches(struct cli *cli, struct slice hash);
+
 // A new one for `user`: typed twice at the terminal, else the first line of standard input. False:
 // it has complained.
 bool password_new(const char *user, struct buffer *out);

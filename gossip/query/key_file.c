@@ -1,28 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/query/key_file.h"
 
-#include "base/text.h"
+#include "base/text_file.h"
 #include "gossip/keyring.h"
 
-#include <errno.h>
-#include <stdio.h>
-
-enum { KEY_FILE_MAX = 4096 };
+enum { KEY_FILE_MAX = 8192 };
 
 int option_key_file(const struct option_row *row, void *at, const char *path, struct buffer *why)
 {
-    FILE *file = fopen(path, "re");
-    char text[KEY_FILE_MAX];
-    size_t size;
-    int err;
+    struct buffer text = {0};
+    int err = text_file_read(path, KEY_FILE_MAX, &text, why);
 
     (void)row;
-    if (!file)
-        return option_refuse(why, "%s", strerror(errno));
-    size = fread(text, 1, sizeof text, file);
-    err = ferror(file) || size == sizeof text ? option_refuse(why, "not a valid key file")
-                                              : keyring_read(at, slice_of(text, size), why);
-    (void)fclose(file);
-    explicit_bzero(text, sizeof text);
+    if (!err) {
+        err = keyring_read(at, buffer_slice(&text), why);
+        explicit_bzero(text.data, text.capacity);
+    }
+    buffer_done(&text);
     return err;
 }

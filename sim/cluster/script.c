@@ -4,14 +4,14 @@
 #include "sim/cluster/script.h"
 
 #include "base/err.h"
+#include "base/text_file.h"
 #include "node/data/region.h"
-#include "sim/number/lines.h"
 #include "sim/placement/list.h"
 #include "sim/world/phrase.h"
 
 #include <inttypes.h>
 
-enum { DELAY_US_MAX = 60 * 1000 * 1000, TIME_S_MAX = 1000000 };
+enum { DELAY_US_MAX = 60 * 1000 * 1000, TIME_S_MAX = 1000000, FILE_SIZE_MAX = 16 << 20 };
 
 void script_name_line(const struct script *script, uint32_t line, struct buffer *out)
 {
@@ -282,23 +282,29 @@ static int read_line(struct script *script, uint32_t number, struct slice raw, s
 
 int script_read(const char *path, struct script *out, struct buffer *why)
 {
-    struct lines lines;
-    struct slice line;
-    int err = lines_open(path, PHRASE_SIZE_MAX - 1, &lines, why);
-    int more = 0;
+    bool is_input = strcmp(path, "-") == 0;
+    struct buffer cause = {0};
+    int err;
 
-    *out = (struct script){.path = path};
+    *out = (struct script){.path = is_input ? "standard input" : path};
+    err = text_file_read(is_input ? NULL : path, FILE_SIZE_MAX, &out->source, &cause);
     if (err)
-        return err;
-    out->path = lines.name;
-    while (!err && (more = lines_next(&lines, &line, why)) == 1) {
-        err = read_line(out, (uint32_t)lines.number, line, why);
-        buffer_add_slice(&out->source, line);
-        buffer_add_u8(&out->source, '\n');
+        buffer_add_format(why, "%s: cannot be read: %.*s", out->path, (int)cause.size, cause.data);
+    buffer_done(&cause);
+    for (size_t at = 0, number = 1; !err && at < out->source.size; number++) {
+        const char *line = (const char *)out->source.data + at;
+        size_t size = strcspn(line, "\n");
+
+        if (size >= PHRASE_SIZE_MAX) {
+            buffer_add_format(why, "%s: line %zu is longer than %d bytes", out->path, number,
+                              PHRASE_SIZE_MAX - 1);
+            return ERR_TOO_LARGE;
+        }
+        err = read_line(out, (uint32_t)number, slice_of(line, size), why);
+        at += size + 1;
     }
     buffer_add_u8(&out->source, 0);
-    lines_close(&lines);
-    return err ? err : more; // 0, or why there are no more
+    return err;
 }
 
 // ---- does it fit --------------------------------------------------------------------------------

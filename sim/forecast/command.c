@@ -3,15 +3,15 @@
 
 #include "base/option.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "sim/forecast/prediction.h"
 #include "sim/placement/placement.h"
 
-#include <errno.h>
 #include <stdio.h>
 
 #define PROGRAM "quorate-sim forecast"
 
-enum { FILE_SIZE_MAX = 64 << 20, CHUNK = 64 << 10 };
+enum { FILE_SIZE_MAX = 64 << 20 };
 
 struct wanted {
     struct scenario_options question;
@@ -78,24 +78,6 @@ static void wanted_read(struct wanted *wanted, int argc, char **argv)
     buffer_add_u8(&wanted->command, 0);
 }
 
-// Returns 0 or an errno.
-static int file_read(const char *path, struct buffer *out)
-{
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "rb");
-    size_t size = CHUNK;
-    int error;
-
-    if (!file)
-        return errno;
-    while (size == CHUNK && out->size <= FILE_SIZE_MAX) {
-        size = fread(buffer_reserve(out, CHUNK), 1, CHUNK, file);
-        out->size += size;
-    }
-    error = ferror(file) ? errno : out->size > FILE_SIZE_MAX ? EFBIG : 0;
-    (void)fclose(file);
-    return error;
-}
-
 static int complain(const char *subject, const char *why, int err)
 {
     (void)fprintf(stderr, PROGRAM ": %s: %s\n", subject, why);
@@ -140,20 +122,22 @@ int forecast_main(int argc, char **argv)
     struct wanted wanted = {0};
     struct arena arena = {0};
     struct export *export = arena_new(&arena, sizeof *export);
-    struct buffer text = {0};
+    struct buffer text = {0}, cause = {0};
     const char *why;
     int code;
 
     wanted_read(&wanted, argc, argv);
-    code = file_read(wanted.path, &text);
+    code = text_file_read(strcmp(wanted.path, "-") == 0 ? NULL : wanted.path, FILE_SIZE_MAX, &text,
+                          &cause);
     if (code)
-        code = complain(wanted.path, strerror(code), ERR_IO);
+        code = complain(wanted.path, arena_text(&arena, "%.*s", (int)cause.size, cause.data), code);
     else if ((why = export_read(buffer_slice(&text), &arena, export)))
         code = complain(wanted.path, why, ERR_INVALID);
     else
         code = forecast(&wanted, export, &arena);
     topology_free(export->topology);
     buffer_done(&text);
+    buffer_done(&cause);
     buffer_done(&wanted.command);
     arena_done(&arena);
     return code;

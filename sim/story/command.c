@@ -3,14 +3,14 @@
 
 #include "base/err.h"
 #include "base/option.h"
-#include "sim/number/lines.h"
+#include "base/text_file.h"
 #include "sim/story/scenario.h"
 
 #include <stdio.h>
 
 #define PROGRAM "quorate-sim story"
 
-enum { LINE_MAX_BYTES = 1 << 16 };
+enum { FILE_SIZE_MAX = 16 << 20 };
 
 struct story_options {
     bool trace;
@@ -28,31 +28,15 @@ static int complain(struct slice why)
     return err_exit(ERR_INVALID);
 }
 
-static int text_read(const char *path, struct buffer *out, struct buffer *why)
-{
-    struct lines lines;
-    struct slice line;
-    int more = lines_open(path, LINE_MAX_BYTES, &lines, why);
-
-    if (more)
-        return more;
-    while ((more = lines_next(&lines, &line, why)) == 1) {
-        buffer_add_slice(out, line);
-        buffer_add_u8(out, '\n');
-    }
-    lines_close(&lines);
-    return more;
-}
-
 static int play(const char *path, bool trace)
 {
     struct buffer text = {0}, out = {0}, why = {0};
     int code = 0;
 
-    if (text_read(path, &text, &why)) {
+    buffer_add_format(&why, "%s: ", path);
+    if (text_file_read(strcmp(path, "-") == 0 ? NULL : path, FILE_SIZE_MAX, &text, &why)) {
         code = complain(buffer_slice(&why));
     } else if (!(trace ? scenario_trace : scenario_run)(buffer_slice(&text), &out)) {
-        buffer_add_format(&why, "%s: ", path);
         buffer_add_slice(&why, buffer_slice(&out));
         code = complain(buffer_slice(&why));
     } else if (fwrite(out.data, 1, out.size, stdout) != out.size || fflush(stdout)) {

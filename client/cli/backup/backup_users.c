@@ -107,7 +107,6 @@ static const char *login_refusal(const struct backup_users *users)
 {
     struct slice name = slice_of_text(users->login ? users->login : ""), all = {0};
     const struct access_entry *person = access_person(&users->target, name);
-    struct buffer password = {0};
     bool is_right;
 
     if (!users->login)
@@ -118,10 +117,8 @@ static const char *login_refusal(const struct backup_users *users)
                     !access_allows(&users->target, name, ACCESS_ADMIN, all, all)))
         return "this user is not an admin";
     users->cli->user = users->login;
-    password_of_user(users->cli, &password);
+    is_right = password_matches(users->cli, person->secret);
     users->cli->user = NULL;
-    is_right = secret_check(person->secret, buffer_slice(&password));
-    secret_forget(&password);
     return is_right ? NULL : "the password is wrong";
 }
 

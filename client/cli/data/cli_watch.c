@@ -3,12 +3,12 @@
 // events of its page have been written and synced, so a crash repeats events and never skips one.
 #include "base/file.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "client/cli/cli_command.h"
 #include "client/quorate_changes.h"
 #include "node/data/feed/feed_text.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -54,45 +54,27 @@ const struct option_table watch_table = {.rows = rows, .into = &options};
 
 // ---- the cursor file ----------------------------------------------------------------------------
 
-static int file_failed(const char *verb, const char *path)
-{
-    complain("watch: cannot %s the cursor file %s: %s", verb, path, strerror(errno));
-    return err_exit(ERR_IO);
-}
-
-static bool file_read(int file, struct buffer *out)
-{
-    uint8_t part[1 << 16];
-    ssize_t size = 0;
-
-    while (out->size <= CURSOR_TEXT_MAX && (size = read(file, part, sizeof part)) > 0)
-        buffer_add(out, part, (size_t)size);
-    return size >= 0;
-}
-
 // Returns an exit code. A missing file leaves the cursor empty; an empty file is an error, because
 // starting a new feed in its place could skip changes.
 static int cursor_load(const char *path, struct buffer *cursor)
 {
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    struct buffer text = {0};
-    int code;
+    struct buffer text = {0}, why = {0};
+    int err = text_file_read(path, CURSOR_TEXT_MAX, &text, &why);
 
-    if (file < 0)
-        return errno == ENOENT ? 0 : file_failed("read", path);
-    code = file_read(file, &text) ? 0 : file_failed("read", path);
-    (void)close(file);
-    if (text.size && text.data[text.size - 1] == '\n')
-        text.size--;
-    if (!code && (!text.size || text.size >= CURSOR_TEXT_MAX ||
-                  text_read_base64(buffer_slice(&text), cursor))) {
+    if (err == ERR_IO && errno == ENOENT) {
+        err = 0;
+    } else if (err) {
+        complain("watch: cannot read the cursor file %s: %.*s", path, (int)why.size,
+                 (const char *)why.data);
+    } else if (text_read_base64(text_trim(buffer_slice(&text)), cursor) || !cursor->size) {
         complain("watch: %s contains no cursor; to start a new feed, name a file that does not "
                  "exist",
                  path);
-        code = err_exit(ERR_INVALID);
+        err = ERR_INVALID;
     }
     buffer_done(&text);
-    return code;
+    buffer_done(&why);
+    return err_exit(err);
 }
 
 // Returns an exit code.

@@ -6,11 +6,11 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "client/cli/security/cli_certificate.h"
 #include "net/secret.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,19 +62,17 @@ static int file_write(const char *path, struct slice bytes, mode_t mode)
 
 static int file_read(const char *path, struct buffer *out)
 {
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = file < 0 ? -1 : read(file, buffer_reserve(out, FILE_MAX), FILE_MAX);
+    struct buffer why = {0};
+    int err = text_file_read(path, FILE_MAX, out, &why);
 
-    if (got < 0 && errno == ENOENT)
+    if (err == ERR_IO && errno == ENOENT)
         complain("cert: %s does not exist: create the CA with quorate cert init, or give its "
                  "directory with --dir",
                  path);
-    else if (got < 0)
-        (void)complain_file(path);
-    if (file >= 0)
-        close(file);
-    out->size = got > 0 ? (size_t)got : 0;
-    return got < 0 ? err_exit(ERR_IO) : 0;
+    else if (err)
+        complain("cert: %s: %.*s", path, (int)why.size, (const char *)why.data);
+    buffer_done(&why);
+    return err_exit(err);
 }
 
 // ---- commands -----------------------------------------------------------------------------------

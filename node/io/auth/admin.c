@@ -5,12 +5,11 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "net/secret.h"
 
-#include <errno.h>
-#include <stdio.h>
-
 enum { RETRY_MS = 2000, FOUNDERS_RELEASE = 3 }; // founders run release 0.3 or later
+enum { LOGIN_FILE_MAX = 1 << 20 };
 enum { STEP_HASH, STEP_ADD, STEP_PASSWORD, STEP_GRANT, STEP_END };
 
 static void admin_answered(void *holder, struct ticket *ticket, const struct reply *reply)
@@ -37,47 +36,51 @@ static void admin_answered(void *holder, struct ticket *ticket, const struct rep
     }
 }
 
-// NULL, or what is wrong with the file.
-static const char *login_read(const char *path, struct buffer *name, struct buffer *password)
+static int login_split(const char *text, struct buffer *name, struct buffer *password,
+                       struct buffer *why)
 {
-    char line[ACCESS_USER_MAX + PASSWORD_MAX + 4] = "";
-    FILE *file = fopen(path, "re");
-    const char *wrong = NULL;
-    size_t name_size, size;
+    size_t size = strcspn(text, "\n"), name_size = strcspn(text, ":");
 
-    if (!file)
-        return strerror(errno);
-    if (!fgets(line, sizeof line, file))
-        wrong = ferror(file) ? strerror(errno) : "the file is empty";
-    fclose(file);
-    size = strcspn(line, "\r\n");
-    name_size = strcspn(line, ":");
-    if (!wrong && (!name_size || name_size + 1 >= size))
-        wrong = "its first line must be NAME:PASSWORD";
-    if (!wrong && (name_size > ACCESS_USER_MAX || size - name_size - 1 > PASSWORD_MAX ||
-                   !text_is_printable(slice_of(line, name_size))))
-        wrong = "a name has at most 64 bytes and no control characters, a password at most 1024";
-    if (!wrong) {
-        buffer_add(name, line, name_size);
-        buffer_add(password, line + name_size + 1, size - name_size - 1);
-    }
-    explicit_bzero(line, sizeof line);
-    return wrong;
+    if (!*text)
+        return option_refuse(why, "the file is empty");
+    if (!name_size || name_size + 1 >= size)
+        return option_refuse(why, "its first line must be NAME:PASSWORD");
+    if (name_size > ACCESS_USER_MAX || size - name_size - 1 > PASSWORD_MAX ||
+        !text_is_printable(slice_of(text, name_size)))
+        return option_refuse(
+            why, "a name has at most 64 bytes and no control characters, a password at most 1024");
+    buffer_add(name, text, name_size);
+    buffer_add(password, text + name_size + 1, size - name_size - 1);
+    return 0;
+}
+
+static int login_read(const char *setting, const char *path, struct buffer *name,
+                      struct buffer *password, struct buffer *why)
+{
+    struct buffer text = {0}, cause = {0};
+    int err = 0;
+
+    if (text_file_read(path, LOGIN_FILE_MAX, &text, &cause) ||
+        login_split((const char *)text.data, name, password, &cause))
+        err = option_refuse(why, "%s %s: %.*s", setting, path, (int)cause.size, (char *)cause.data);
+    secret_forget(&text);
+    buffer_done(&cause);
+    return err;
 }
 
 int admin_read(struct admin *admin, const struct settings *settings, struct buffer *why)
 {
     struct buffer password = {0};
-    const char *wrong;
 
     admin->asked.answer = admin_answered;
-    if (settings->admin && (wrong = login_read(settings->admin, &admin->name, &admin->password)))
-        return option_refuse(why, "--admin %s: %s", settings->admin, wrong);
+    if (settings->admin &&
+        login_read("--admin", settings->admin, &admin->name, &admin->password, why))
+        return ERR_INVALID;
     if (!settings->bootstrap_admin)
         return 0;
-    wrong = login_read(settings->bootstrap_admin, &admin->first_name, &password);
-    if (wrong)
-        return option_refuse(why, "bootstrap-admin %s: %s", settings->bootstrap_admin, wrong);
+    if (login_read("bootstrap-admin", settings->bootstrap_admin, &admin->first_name, &password,
+                   why))
+        return ERR_INVALID;
     if (settings->founder_count)
         secret_make(buffer_slice(&password), FOUNDERS_RELEASE, &admin->first_secret);
     secret_forget(&password);

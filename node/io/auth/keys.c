@@ -3,22 +3,20 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "gossip/query/key_file.h"
 #include "node/io/config/log_text.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { FILE_MAX = 4096 };
-
 // A file of root may be readable by its group, which is how Kubernetes mounts a Secret.
-static void warn_if_open(const char *path, int fd)
+static void warn_if_open(const char *path)
 {
     struct stat found;
 
-    if (fstat(fd, &found) != 0)
+    if (stat(path, &found) != 0)
         return;
     if (found.st_uid == 0 && geteuid() != 0)
         found.st_mode &= ~(mode_t)S_IRGRP;
@@ -26,35 +24,12 @@ static void warn_if_open(const char *path, int fd)
         log_warning("%s is readable by other users: chmod 600 it", path);
 }
 
-// The size that was read; below 0: errno says why.
-static ssize_t read_file(const char *path, uint8_t bytes[FILE_MAX])
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t size, got = 1;
-
-    if (fd < 0)
-        return -1;
-    warn_if_open(path, fd);
-    for (size = 0; size < FILE_MAX && got > 0; size += got > 0 ? got : 0)
-        got = read(fd, bytes + size, FILE_MAX - (size_t)size);
-    close(fd);
-    return got < 0 ? -1 : size;
-}
-
 static int load_keys(const char *name, const char *path, struct keyring *keys, struct buffer *why)
 {
-    uint8_t bytes[FILE_MAX];
-    ssize_t size = read_file(path, bytes);
     struct buffer what = {0};
-    int err;
+    int err = option_key_file(NULL, keys, path, &what);
 
-    if (size < 0 || size == FILE_MAX) {
-        buffer_add_format(why, "%s: %s: %s", name, path,
-                          size < 0 ? strerror(errno) : "too long to be a key file");
-        return ERR_IO;
-    }
-    err = keyring_read(keys, slice_of(bytes, (size_t)size), &what);
-    explicit_bzero(bytes, sizeof bytes);
+    warn_if_open(path);
     if (err)
         buffer_add_format(why, "%s: %s: %.*s", name, path, (int)what.size, (char *)what.data);
     buffer_done(&what);

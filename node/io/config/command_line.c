@@ -5,13 +5,13 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "base/foreign.h"
 #include "base/text.h"
+#include "base/text_file.h"
+#include "node/io/config/log_text.h"
 #include "node/io/config/machine_memory.h"
 #include "node/io/config/processes.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -143,52 +143,13 @@ static int take_line(struct file *file, char *line)
     return read_value(file, &value) ? ERR_INVALID : set_from_file(file, trimmed(name), value);
 }
 
-// Whole, and terminated. ERR_IO: errno tells why.
-static int file_load(const char *path, struct buffer *out)
-{
-    FILE *stream = fopen(path, "re");
-    size_t size = 1;
-    int error;
-
-    if (!stream)
-        return ERR_IO;
-    while (size && out->size <= FILE_SIZE_MAX) {
-        size = fread(buffer_reserve(out, BUFSIZ), 1, BUFSIZ, stream);
-        out->size += size;
-    }
-    error = ferror(stream) ? errno : out->size > FILE_SIZE_MAX ? EFBIG : 0;
-    fclose(stream);
-    *buffer_reserve(out, 1) = 0;
-    errno = error;
-    return error ? ERR_IO : 0;
-}
-
-static int refuse_binary(struct slice bytes, struct buffer *why)
-{
-    const struct foreign *foreign = foreign_find(bytes);
-
-    if (foreign && foreign->program)
-        return option_refuse(why, "%s: convert it with %s", foreign->what, foreign->program);
-    if (foreign || memchr(bytes.data, 0, bytes.size))
-        return option_refuse(why, "this is not a text file");
-    return 0;
-}
-
-// Lines may end with LF, CR LF or CR. *number is that of the last line taken.
+// *number is that of the last line taken.
 static int take_lines(struct file *file, char *text, int *number)
 {
     int err = 0;
 
-    if (strncmp(text, "\xEF\xBB\xBF", 3) == 0)
-        text += 3;
-    while (!err && *text) {
-        char *line = text, *end = text + strcspn(text, "\r\n");
-
-        text = end + (*end != 0) + (end[0] == '\r' && end[1] == '\n');
-        *end = 0;
-        *number += 1;
-        err = take_line(file, line);
-    }
+    for (; !err && text; *number += 1)
+        err = take_line(file, strsep(&text, "\n"));
     return err;
 }
 
@@ -197,12 +158,8 @@ int command_line_read_file(const char *path, struct settings *settings, struct b
     struct buffer line_why = {0}, bytes = {0};
     struct file file = {.settings = settings, .why = &line_why};
     int number = 0;
-    int err = file_load(path, &bytes);
+    int err = text_file_read(path, FILE_SIZE_MAX, &bytes, &line_why);
 
-    if (err)
-        buffer_add_format(&line_why, "%s", strerror(errno));
-    if (!err)
-        err = refuse_binary(buffer_slice(&bytes), &line_why);
     if (!err)
         err = take_lines(&file, (char *)bytes.data, &number);
     if (err && number)
@@ -242,14 +199,61 @@ static int set_list(const struct option_row *setting, struct settings *settings,
     return err;
 }
 
+// Release 0.3 took every value literally. An existing file must keep its meaning, and so must a
+// label, which other nodes may have recorded.
+static bool stays_literal(const struct option_row *setting, const char *value)
+{
+    static const char *const labels[] = {"name", "zone", "host", "gossip-label"};
+
+    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++) {
+        if (strcmp(setting->name, labels[i]) == 0)
+            return text_is_printable(slice_of_text(value));
+    }
+    return (strcmp(setting->argument, "DIR") == 0 || strcmp(setting->argument, "FILE") == 0) &&
+           access(value, F_OK) == 0;
+}
+
+// Environment files, such as Docker's, pass quotes, trailing blanks and CR on as part of a value.
+// The caller frees the result.
+static char *value_clean(const struct option_row *setting, const char *value)
+{
+    struct slice text = text_trim(slice_of_text(value));
+    struct buffer shown = {0};
+    char *clean = memory_text(value);
+
+    if (text.size > 1 && strchr("\"'", text.data[0]) && text.data[text.size - 1] == text.data[0])
+        text = slice_of(text.data + 1, text.size - 2);
+    if (text.size == strlen(value) || !stays_literal(setting, value)) {
+        memcpy(clean, text.data, text.size);
+        clean[text.size] = 0;
+        return clean;
+    }
+    text_add_shown(&shown, slice_of_text(value));
+    log_warning("%s: using <%.*s> from the environment, including its quotes or blanks",
+                setting->name, (int)shown.size, (const char *)shown.data);
+    buffer_done(&shown);
+    return clean;
+}
+
+static int set_variable(const struct option_row *setting, struct settings *settings,
+                        const char *value, struct buffer *why)
+{
+    char *clean = value_clean(setting, value);
+    int err = *clean ? (setting->mark ? set_list(setting, settings, clean, why)
+                                      : option_set(setting, settings, clean, why))
+                     : 0;
+
+    free(clean);
+    return err;
+}
+
 static int set_from_environment(const char *name, const char *value, struct settings *settings,
                                 struct buffer *why)
 {
     const struct option_row *setting = settings_find(name);
 
     if (setting)
-        return setting->mark ? set_list(setting, settings, value, why)
-                             : option_set(setting, settings, value, why);
+        return set_variable(setting, settings, value, why);
     if (strcmp(name, "rebuild") == 0 || strcmp(name, "admin") == 0)
         return option_refuse(why, "it would apply to every start: give --%s once instead", name);
     if (strcmp(name, "replace") == 0) {
@@ -419,8 +423,11 @@ void command_line_read(int argc, char **argv, struct settings *settings)
     refuse_unknown(argc, argv);
     (void)option_read_line(&line, argc, argv);
     if (settings->config || environment_has_settings()) {
-        const char *config = settings->config ? settings->config : getenv(PREFIX "CONFIG");
+        const char *config = getenv(PREFIX "CONFIG");
 
+        if (!settings->config && config)
+            settings->config = value_clean(settings_find("config"), config);
+        config = settings->config;
         given = *settings;
         settings_init(settings);
         if ((config && *config && command_line_read_file(config, settings, &why)) ||

@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/text_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -123,19 +124,13 @@ static void path_of(const char *directory, char out[PATH_SIZE])
 void known_load(struct known *known, const char *directory)
 {
     char path[PATH_SIZE];
-    struct buffer text = {0};
-    size_t size;
-    FILE *file;
+    struct buffer text = {0}, why = {0};
 
     path_of(directory, path);
-    file = fopen(path, "re");
-    if (!file)
-        return;
-    buffer_reserve(&text, KNOWN_FILE_MAX);
-    size = fread(text.data, 1, KNOWN_FILE_MAX, file);
-    fclose(file);
-    known_read(known, slice_of(text.data, size));
+    if (text_file_read(path, KNOWN_FILE_MAX, &text, &why) == 0)
+        known_read(known, buffer_slice(&text));
     buffer_done(&text);
+    buffer_done(&why);
 }
 
 int known_save(struct known *known, const char *directory)

@@ -2,13 +2,13 @@
 #include "node/io/config/processes.h"
 
 #include "base/check.h"
+#include "base/file.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "node/data/process.h"
 #include "node/io/config/log_text.h"
-#include "node/store/common/os.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -20,18 +20,22 @@ static const char file_name[] = "processes";
 // 0: there is no such file. ERR_INVALID: it holds something else than a number of processes.
 static int stored_count(const char *data)
 {
-    char path[PATH_MAX], text[16] = "";
-    uint64_t count;
-    FILE *file;
+    char path[PATH_MAX];
+    struct buffer text = {0}, why = {0};
+    uint64_t count = 0;
+    int err;
 
     snprintf(path, sizeof path, "%s/%s", data, file_name);
-    file = fopen(path, "re");
-    if (!file)
-        return 0;
-    if (fgets(text, sizeof text, file))
-        text[strcspn(text, "\n")] = 0;
-    fclose(file);
-    return text_read_u64(text, 1, PROCESSES_MAX, &count) ? ERR_INVALID : (int)count;
+    err = text_file_read(path, BUFSIZ, &text, &why);
+    if (!err) {
+        text.data[strcspn((char *)text.data, "\n")] = 0;
+        err = text_read_u64((char *)text.data, 1, PROCESSES_MAX, &count);
+    } else if (err == ERR_IO && errno != EFBIG) {
+        err = 0;
+    }
+    buffer_done(&text);
+    buffer_done(&why);
+    return err ? ERR_INVALID : (int)count;
 }
 
 bool processes_share_redis(const struct settings *settings)
@@ -101,21 +105,18 @@ int processes_resolve(struct settings *settings, uint32_t processors, struct buf
 void processes_save(const struct settings *settings)
 {
     const struct processes *processes = &settings->processes;
-    int stored = stored_count(settings->data), directory, err;
-    char text[16];
+    int stored = stored_count(settings->data), error;
+    char path[PATH_MAX], text[16];
 
     if (stored == (int)processes->count ||
         (!stored && processes->count == 1 && !processes->is_auto))
         return;
     snprintf(text, sizeof text, "%" PRIu32 "\n", processes->count);
-    directory = open(settings->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    err = directory < 0 ? os_err(errno)
-                        : os_replace_file(directory, file_name, slice_of_text(text), false);
-    if (err)
-        log_warning("%s/%s: %s: the next start needs --processes %" PRIu32, settings->data,
-                    file_name, err_text(err), processes->count);
-    if (directory >= 0)
-        close(directory);
+    snprintf(path, sizeof path, "%s/%s", settings->data, file_name);
+    error = file_replace(path, slice_of_text(text), 0600);
+    if (error)
+        log_warning("%s: %s: the next start needs --processes %" PRIu32, path, strerror(error),
+                    processes->count);
 }
 
 bool processes_have_data(const struct settings *settings, uint32_t number)

@@ -324,7 +324,7 @@ static void test_files(void **state)
     assert_int_equal(read_text("zone\n", &settings, &why), ERR_INVALID);
     expect_says(&why, "name = value");
     assert_int_equal(read_text("\xff\xfez", &settings, &why), ERR_INVALID);
-    expect_says(&why, "UTF-16: convert it with iconv");
+    expect_says(&why, "malformed UTF-16");
     assert_int_equal(read_text("config = x\n", &settings, &why), ERR_INVALID);
     why.size = 0;
     assert_int_equal(command_line_read_file("/nonexistent/file", &settings, &why), ERR_IO);
