@@ -42,7 +42,10 @@ ifeq ($(CFG),)
 ifeq ($(MAKELEVEL),0)
 MAKEFLAGS += -j$(JOBS)
 endif
-MAKEFLAGS += --no-print-directory
+MAKEFLAGS += --no-print-directory --no-builtin-rules
+
+# Link-time optimization saves the node a tenth of its own CPU time, but the link takes a minute.
+export LTO ?= $(if $(filter true,$(CI))$(filter install deb bench% profile,$(MAKECMDGOALS)),yes)
 
 # T=word limits test targets to the programs whose name contains the word, and what is built to them.
 pick     = $(if $(T),$(foreach t,$1,$(if $(findstring $(T),$(notdir $t)),$t)),$1)
@@ -57,7 +60,7 @@ UNIT     := $(strip $(call programs,asan,unit) $(call programs,asan,scenario) \
             $(call pick,$(patsubst %.c,build/asan/%,$(wildcard tests/fuzz/*_fuzz.c))))
 SYSTEM   := $(strip $(LONGEST) $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
-CHECKS   := $(call pick,$(filter-out %/files.sh,$(wildcard tests/check/*.sh)))
+CHECKS   := $(call pick,$(filter-out %/files.sh $(if $(LONG),,%/clang.sh),$(wildcard tests/check/*.sh)))
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
 
@@ -95,7 +98,7 @@ test: deps ## run tests and static checks; T=word selects by name, CI=true adds 
 	$(build_unit)
 	$(build_system)
 	$(build_lint)
-	$(if $(LONG),,@echo 'campaigns skipped: make test CI=true runs them, make soak runs longer ones')
+	$(if $(LONG),,@echo 'campaigns and the clang pass are skipped: make test CI=true runs them')
 	$(Q)$(BRIEF) tests/run.sh $(CHECKS) $(UNIT) $(SYSTEM)
 
 test-unit: deps ## run unit and scenario tests and fuzz replay, with sanitizers
@@ -262,26 +265,36 @@ ifeq ($(COMPILER) $(shell uname -m),gcc x86_64)
 # gcc clears and copies structs of some hundred bytes with `rep`, which is slow to start.
 TUNING := -mstringop-strategy=libcall
 endif
-LLHTTP_HEADERS := /usr/share/include/llhttp
+
+# tests/deps.sh has checked that these exist. msgpack-c was renamed in version 6.
+MSGPACK  := $(shell pkg-config --exists msgpack-c && echo msgpack-c || echo msgpack)
+PACKAGES := lmdb libuv libxxhash $(MSGPACK) openssl zlib libzstd
+LIBS     := $(shell pkg-config --libs $(PACKAGES) lua5.1-cjson) -lm
+INCLUDES := $(patsubst -I%,-isystem %,$(shell pkg-config --cflags $(PACKAGES)))
+has_header = $(shell $(COMPILER) $(CPPFLAGS) -E -include $1 -x c /dev/null >/dev/null 2>&1 && echo yes)
+
+ifeq ($(call has_header,llhttp.h),yes)
+LIBS += -lllhttp
+else
+# Debian 12 has llhttp only as C sources.
+LLHTTP     := /usr/share/llhttp
+LLHTTP_LIB := $(B)/lib/llhttp.a
+INCLUDES   += -isystem /usr/share/include/llhttp
+endif
+
 FLAGS    := -std=c17 -ffp-contract=off -D_GNU_SOURCE -DQUORATE_VERSION='"$(VERSION)"' -I. -Ibuild/gen \
-            -isystem $(LLHTTP_HEADERS) $(WARNINGS) \
+            $(strip $(INCLUDES)) $(WARNINGS) \
             $(FLAGS_$(CFG)) $(TUNING) $(SANITIZE_$(CFG)) -pthread $(CPPFLAGS) $(CFLAGS)
 LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(LDFLAGS)
 
-# The node is optimized as a whole at link time (a tenth less time of its own; LTO= turns it off);
-# for the others, which are linked more often than run, it would not pay.
-LTO := quorate-node
+# LTO=yes applies to the node only. Its objects suit both kinds of link, so that `sudo make install`
+# after `make` compiles nothing.
 ifneq ($(filter release plant,$(CFG)),)
-link = $(LINK) $(if $(filter $(LTO),$(notdir $1)),-O2 -flto=auto,-fno-lto)
+link = $(LINK) $(if $(and $(LTO),$(filter %/quorate-node,$1)),-O2 -flto=auto,-fno-lto)
+$(foreach f,tests sim client/cli client/bench client/demo,$(B)/obj/$f/%.o): private FLAGS += -fno-lto
 else
 link = $(LINK)
 endif
-
-# Plain -l flags: pkg-config may not be there yet when this is parsed. The C library of
-# msgpack-c was renamed in later releases of Debian and Ubuntu.
-LIB_MSGPACK := $(if $(wildcard /usr/lib/*/libmsgpack-c.so),-lmsgpack-c,-lmsgpackc)
-LIBS        := -llmdb -luv -lxxhash $(LIB_MSGPACK) -lssl -lcrypto -lz -lzstd \
-               -llua5.1-cjson -llua5.1 -lm
 
 # A folder that generates headers writes them to build/gen/ by a rule in its rules.mk and adds
 # them to GENERATED; they are made before anything is compiled.
@@ -307,10 +320,6 @@ TEST_MAINS    := $(call below,tests,*_main.c)
 SYSTEM_TESTS  := $(call below,tests/system,*_test.c)
 INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/campaign,*_test.c)
 FUZZ_SOURCES  := $(wildcard tests/fuzz/*_fuzz.c)
-
-# Debian has the HTTP parser of Node.js as C sources.
-LLHTTP       := /usr/share/llhttp
-LLHTTP_LIB   := $(B)/lib/llhttp.a
 
 ARCHIVES     := $(foreach f,$(LIVE_FOLDERS),$(call archive,$f)) $(LLHTTP_LIB)
 TEST_ARCHIVE := $(if $(TEST_LIB),$(call archive,tests/lib))
@@ -339,13 +348,20 @@ FORCE:
 cfg-programs cfg-simulator cfg-library cfg-tests cfg-system-tests cfg-helpers cfg-fuzzers cfg-objects:
 	@:
 
-# Two stamps, rewritten only when their content changes: a new flag rebuilds the objects, an
+# Stamps, rewritten only when their content changes: a new flag rebuilds the objects, an
 # added or removed source the archives.
-stamp = @mkdir -p $(B); echo '$(subst ','\'',$1)' | cmp -s - $@ || echo '$(subst ','\'',$1)' >$@
+stamp = @mkdir -p $(B); echo '$(subst ','\'',$1)' | cmp -s - $@ || \
+        { rm -f $@; echo '$(subst ','\'',$1)' >$@; }
 $(B)/flags: FORCE
 	$(call stamp,$(COMPILER) $(FLAGS))
 $(B)/sources: FORCE
 	$(call stamp,$(ALL_SOURCES) $(LINK) $(LIBS))
+$(B)/lto: FORCE
+	$(call stamp,$(LTO))
+$(B)/bin/quorate-node: $(B)/lto
+
+# From version 1.1.7, cmocka's string assertions no longer cast the bytes of a buffer to char.
+$(B)/obj/tests/%.o: private FLAGS += -Wno-pointer-sign
 
 # Unit tests are compiled more often than their own code runs.
 $(B)/obj/tests/unit/%.o: private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
@@ -377,8 +393,8 @@ $(eval $(call archive_rule,$(call archive,tests/lib),$(call objects,$(TEST_LIB))
 
 $(B)/obj/llhttp/%.o: $(LLHTTP)/%.c $(B)/flags
 	@mkdir -p $(@D)
-	$(Q)$(COMPILER) -O2 -fPIC $(SANITIZE_$(CFG)) -isystem $(LLHTTP_HEADERS) -c -o $@ $<
-$(LLHTTP_LIB): $(patsubst %,$(B)/obj/llhttp/%.o,api http llhttp)
+	$(Q)$(COMPILER) -O2 -fPIC $(SANITIZE_$(CFG)) $(INCLUDES) -c -o $@ $<
+$(B)/lib/llhttp.a: $(patsubst %,$(B)/obj/llhttp/%.o,api http llhttp)
 	@mkdir -p $(@D); rm -f $@
 	$(Q)ar rcs $@ $^
 
@@ -460,7 +476,7 @@ ifneq ($(LIBRARY),)
 	printf '%s\n' 'prefix=$(PREFIX)' 'libdir=$(LIBDIR)' 'includedir=$${prefix}/include' '' \
 	    'Name: quorate' 'Description: client of the quorate key-value store' \
 	    'Version: $(VERSION)' 'Cflags: -I$${includedir}' 'Libs: -L$${libdir} -lquorate' \
-	    'Libs.private: -lssl -lcrypto -luv -lxxhash $(LIB_MSGPACK) -pthread' \
+	    'Libs.private: -lssl -lcrypto -luv -lxxhash $(strip $(shell pkg-config --libs $(MSGPACK))) -pthread' \
 	    >$(DESTDIR)$(LIBDIR)/pkgconfig/quorate.pc
 endif
 	@command -v scdoc >/dev/null || \

@@ -4,7 +4,7 @@
 # What the build needs, and installing it.
 #   deps.sh                  install what is missing (silent and fast when all is there)
 #   deps.sh --check          say what is missing and the line that installs it; install nothing, and
-#                            do without manual pages
+#                            do without the tools for manual pages and tests
 #   deps.sh --tools NAME...  like --check, for developers' programs
 #   deps.sh --extra          install what only developers and some tests want, as far as possible; no
 #                            service is started
@@ -12,37 +12,26 @@
 #   deps.sh --peers          install what make bench-peers measures; their services are not started
 set -u
 cd "$(dirname "$0")/.." || exit 1
-stamp=build/deps.stamp
 
 # command:package
 commands='gcc:gcc make:make pkg-config:pkg-config ar:binutils patch:patch'
-# header:package, below /usr/include
-headers='stdio.h:libc6-dev lmdb.h:liblmdb-dev uv.h:libuv1-dev xxhash.h:libxxhash-dev
-msgpack.h:libmsgpack-dev cmocka.h:libcmocka-dev
-openssl/evp.h:libssl-dev jansson.h:libjansson-dev
-lua5.1/lua.h:liblua5.1-0-dev lua5.1/lua-cjson.h:lua-cjson-dev
-zlib.h:zlib1g-dev zstd.h:libzstd-dev editline/readline.h:libedit-dev ../share/include/llhttp/llhttp.h:node-llhttp'
+# pkg-config module:package
+modules='lmdb:liblmdb-dev libuv:libuv1-dev libxxhash:libxxhash-dev cmocka:libcmocka-dev
+openssl:libssl-dev jansson:libjansson-dev lua5.1:liblua5.1-0-dev lua5.1-cjson:lua-cjson-dev
+zlib:zlib1g-dev libzstd:libzstd-dev libedit:libedit-dev'
+# header:package. The first three are specific to glibc and Linux.
+headers='argp.h:libc6-dev execinfo.h:libc6-dev sys/prctl.h:libc6-dev msgpack.h:libmsgpack-c-dev
+llhttp.h:libllhttp-dev'
 extra='clang clang-format clang-tidy shellcheck
 libclang-rt-dev curl openssl valgrind iproute2 libfaketime nodejs npm serf golang
 golang-github-hashicorp-memberlist-dev chromium debhelper lintian debootstrap prometheus redis-server
-eslint node-typescript flake8 mypy git python3-pip python3-yaml procps python3-venv python3-setuptools python3-wheel
+eslint node-typescript flake8 mypy git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel
 python3-redis python3-django-redis python3-flask-limiter
 python3-build libinih-dev uthash-dev' # the last two: release 0.1 is built with them
 
 # command:package
 packaging='dh:debhelper dpkg-buildpackage:dpkg-dev'
 peers='redis-server:redis-server redis-cli:redis-tools etcd:etcd-server etcdctl:etcd-client'
-
-# The quick answer: an earlier run saw everything, and nothing has been taken away since.
-all_there() {
-    [ -f $stamp ] && [ ! tests/deps.sh -nt $stamp ] || return 1
-    for pair in $commands; do
-        command -v "${pair%%:*}" >/dev/null || return 1
-    done
-    for pair in $headers; do
-        [ -f "/usr/include/${pair%%:*}" ] || return 1
-    done
-}
 
 # missing_commands COMMAND:PACKAGE...: prints the packages of those that are missing.
 missing_commands() {
@@ -51,24 +40,23 @@ missing_commands() {
     done
 }
 
-# Prints the packages that are missing; a header counts as there when the compiler finds it.
+# Prints the packages that are missing. Debian 12 keeps llhttp.h outside the compiler's search path.
 missing_packages() {
-    missing_commands $commands
-    for pair in $headers; do
-        if command -v gcc >/dev/null; then
-            echo "#include <stddef.h>
-#include <stdarg.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <${pair%%:*}>" | gcc -E -x c - >/dev/null 2>&1 || echo "${pair#*:}"
-        else
-            [ -f "/usr/include/${pair%%:*}" ] || echo "${pair#*:}"
-        fi
-    done | sort -u
+    {
+        missing_commands $commands
+        for pair in $modules; do
+            pkg-config --exists "${pair%%:*}" || echo "${pair#*:}"
+        done
+        for pair in $headers; do
+            gcc ${CPPFLAGS:-} -idirafter /usr/share/include/llhttp -E -include "${pair%%:*}" \
+                -x c /dev/null >/dev/null || echo "${pair#*:}"
+        done
+    } 2>/dev/null | sort -u
 }
 
 # Prints what goes before apt-get: nothing for root, sudo where it works; fails where neither.
 privilege() {
+    command -v apt-get >/dev/null || return 1
     [ "$(id -u)" = 0 ] && return 0
     command -v sudo >/dev/null || return 1
     if [ -t 0 ] || sudo -n true 2>/dev/null; then
@@ -90,12 +78,16 @@ lists_empty() {
     ! ls /var/lib/apt/lists/*Packages* >/dev/null 2>&1
 }
 
-# The C package of msgpack has another name in later releases.
+# Two packages have other names before Debian 13.
 known_names() {
     for package in "$@"; do
-        if [ "$package" = libmsgpack-dev ] && ! apt-cache show libmsgpack-dev >/dev/null 2>&1 &&
-            apt-cache show libmsgpack-c-dev >/dev/null 2>&1; then
-            package=libmsgpack-c-dev
+        case $package in
+        libmsgpack-c-dev) older=libmsgpack-dev ;;
+        libllhttp-dev) older=node-llhttp ;;
+        *) older= ;;
+        esac
+        if [ -n "$older" ] && ! apt-cache show "$package" 2>/dev/null | grep -q '^Package:'; then
+            package=$older
         fi
         echo "$package"
     done
@@ -116,10 +108,19 @@ install_missing() {
 }
 
 by_hand() {
-    echo "deps: missing: $*" >&2
-    echo "deps: install with:  apt-get update && apt-get install -y $*" >&2
+    if ! command -v apt-get >/dev/null; then
+        echo "deps: missing, by their Debian names: $*"
+    elif lists_empty; then
+        echo "deps: missing: $*"
+        echo 'deps: install as root with:  make deps'
+    else
+        echo "deps: missing:" $(known_names $*)
+        echo "deps: install with:  apt-get update && apt-get install -y" $(known_names $*)
+    fi
+    echo 'deps: quorate builds on Debian 12 and 13. On other systems, build the container image:'
+    echo '      docker build -f client/package/container/Containerfile -t quorate .'
     exit 1
-}
+} >&2
 
 check_tools() {
     missing=
@@ -210,8 +211,7 @@ case "${1:-}" in
     ;;
 esac
 
-[ "${1:-}" = --check ] || commands="$commands scdoc:scdoc"
-all_there && exit 0
+[ "${1:-}" = --check ] || commands="$commands scdoc:scdoc pgrep:procps"
 missing=$(echo $(missing_packages))
 if [ -n "$missing" ]; then
     [ "${1:-}" != --check ] && as_root=$(privilege) || by_hand "$missing"
@@ -220,4 +220,3 @@ if [ -n "$missing" ]; then
     missing=$(echo $(missing_packages))
     [ -z "$missing" ] || by_hand "$missing"
 fi
-touch $stamp

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What is typed can be edited where libedit is there; `make LIBEDIT=` does without.
-LIBEDIT := $(wildcard /usr/include/editline/readline.h)
+LIBEDIT := $(call has_header,editline/readline.h)
 ifneq ($(LIBEDIT),)
 LIBS += -Wl,--as-needed -ledit -Wl,--no-as-needed
 $(B)/obj/client/demo/console.o: FLAGS += -DQUORATE_LIBEDIT

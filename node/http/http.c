@@ -180,6 +180,9 @@ static void scan_begin(struct http_scan *scan)
     *scan = (struct http_scan){
         .body_max = body_max, .body_max_api = body_max_api, .body_limit = body_max};
     llhttp_init(&scan->parser, HTTP_REQUEST, &scanning);
+#if LLHTTP_VERSION_MAJOR >= 9
+    llhttp_set_lenient_optional_cr_before_lf(&scan->parser, 1); // framing.c checks the line ends
+#endif
     scan->parser.data = scan;
 }
 

@@ -45,7 +45,7 @@ static void own_series_draw(struct faults *faults, struct rng *rng, enum fault_k
                             uint64_t rarer)
 {
     const uint64_t *at = faults->setup.knobs->at;
-    uint64_t weight = at[KNOB_FAULT_KILL + kind];
+    uint64_t weight = at[KNOB_FAULT_KILL + (int)kind];
     uint64_t gap_ms = weight ? at[KNOB_FAULT_MS] * rarer / weight : 0;
 
     if (weight)

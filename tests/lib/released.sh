@@ -28,6 +28,9 @@ released_make() {
     # The Makefile compiles every folder that exists, so those that no program needs are removed.
     rm -rf "$source"/sim/{check,checker,cluster,output,placement,question,reproduce,scheme,story,world}
     [ "$*" != quorate-node ] || rm -rf "$source"/{client,sim}
+    # Releases 0.2 and 0.3 know llhttp only as the C sources of Debian 12.
+    [ -f /usr/share/llhttp/llhttp.c ] ||
+        sed -i 's/^LLHTTP_LIB *:=.*/LIBS += -lllhttp/' "$source/Makefile"
     if ! make -C "$source" -j"$(nproc)" CFG=release LTO= FLAGS_release='-O0 -fPIC' "${targets[@]}" \
         >"$TMPDIR/make" 2>&1; then
         tail -n 20 "$TMPDIR/make"

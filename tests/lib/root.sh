@@ -36,6 +36,7 @@ root_make() {
     }
     umount "$1.new/proc" "$1.new/sys" 2>/dev/null
     echo force-unsafe-io >"$1.new/etc/dpkg/dpkg.cfg.d/unsafe-io"
+    echo '127.0.0.1 localhost' >"$1.new/etc/hosts"
     echo "$2" >"$1.new/$root_mark"
     mv "$1.new" "$1"
 }
