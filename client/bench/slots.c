@@ -4,72 +4,24 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/group.h"
+#include "node/data/resp_reader.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { NESTED_MAX = 8 };
-
 // ---- the answer ---------------------------------------------------------------------------------
 
-struct cursor {
-    struct slice rest;
-    int err; // the first
-};
-
-struct item {
-    char type;
-    int64_t number; // or how many follow
-    struct slice text;
-};
-
-static struct item take(struct cursor *cursor)
+static int64_t take_of(struct resp_reader *cursor, char type)
 {
-    const uint8_t *end =
-        cursor->rest.size ? memchr(cursor->rest.data, '\n', cursor->rest.size) : NULL;
-    struct item item = {0};
-    size_t size;
-
-    if (cursor->err || !end) {
-        cursor->err = cursor->err ? cursor->err : ERR_AGAIN;
-        return item;
-    }
-    size = (size_t)(end - cursor->rest.data) + 1;
-    item.type = (char)cursor->rest.data[0];
-    item.number = strtoll((const char *)cursor->rest.data + 1, NULL, 10);
-    if (item.type == '$' && item.number >= 0) {
-        item.text = slice_of(end + 1, (size_t)item.number);
-        size += item.text.size + 2;
-    }
-    if (size > cursor->rest.size) {
-        cursor->err = ERR_AGAIN;
-        return (struct item){0};
-    }
-    cursor->rest = slice_of(cursor->rest.data + size, cursor->rest.size - size);
-    return item;
-}
-
-static int64_t take_of(struct cursor *cursor, char type)
-{
-    struct item item = take(cursor);
+    struct resp_token item = resp_take(cursor);
 
     if (!cursor->err && item.type != type)
         cursor->err = item.type == '-' ? ERR_METHOD : ERR_PROTOCOL;
     return cursor->err ? 0 : item.number;
 }
 
-static void skip(struct cursor *cursor, int depth)
-{
-    struct item item = take(cursor);
-
-    if (depth > NESTED_MAX)
-        cursor->err = ERR_PROTOCOL;
-    for (int64_t i = 0; item.type == '*' && i < item.number && !cursor->err; i++)
-        skip(cursor, depth + 1);
-}
-
 // The number of the server at that address, which may be a new one.
-static uint32_t server_at(struct cursor *cursor, struct servers *out, struct slice host,
+static uint32_t server_at(struct resp_reader *cursor, struct servers *out, struct slice host,
                           struct buffer *why)
 {
     char text[ADDRESS_SIZE_MAX + 1];
@@ -87,27 +39,24 @@ static uint32_t server_at(struct cursor *cursor, struct servers *out, struct sli
     return cursor->err ? 0 : out->count - 1;
 }
 
-static void range_read(struct cursor *cursor, struct servers *out, struct buffer *why)
+static void range_read(struct resp_reader *cursor, struct servers *out, struct buffer *why)
 {
     int64_t parts = take_of(cursor, '*');
     int64_t first = take_of(cursor, ':'), last = take_of(cursor, ':');
     int64_t fields = take_of(cursor, '*');
-    struct item host = take(cursor);
+    struct resp_token host = resp_take(cursor);
     uint32_t server = server_at(cursor, out, host.text, why);
 
     if (!cursor->err && (first < 0 || last >= SLOTS || parts < 3 || fields < 2))
         cursor->err = ERR_PROTOCOL;
     for (int64_t slot = first; slot <= last && !cursor->err; slot++)
         out->slots[slot] = server;
-    for (int64_t i = 2; i < fields && !cursor->err; i++)
-        skip(cursor, 0);
-    for (int64_t i = 3; i < parts && !cursor->err; i++)
-        skip(cursor, 0);
+    resp_skip(cursor, fields - 2 + parts - 3);
 }
 
 int slots_read(struct slice bytes, struct servers *out, struct buffer *why)
 {
-    struct cursor cursor = {bytes, 0};
+    struct resp_reader cursor = {bytes, 0};
     int64_t ranges = take_of(&cursor, '*');
 
     free(out->slots);

@@ -4,8 +4,7 @@
 #include "client/bench/speaker.h"
 
 #include "base/err.h"
-
-enum { LINE_MAX_SIZE = 1 << 16, DIGITS_MAX = 18 };
+#include "node/data/resp_reader.h"
 
 // Decimal digits into the end of `out`; returns where they begin.
 static char *digits(char out[24], size_t number)
@@ -63,58 +62,6 @@ static void redis_ask(struct speech *speech, const struct ask *ask, struct buffe
     add_number(out, speech->phrases->wait_ms);
 }
 
-// A reply: its first byte, the text behind it up to the line's end, and the bytes of a bulk string.
-struct part {
-    char type;
-    struct slice line;
-    struct slice bulk;
-    bool none; // a bulk string that is not there
-    size_t size;
-};
-
-// A whole number; what is none gives -1, as what is not there does.
-static int64_t number_of(struct slice text)
-{
-    int64_t number = 0;
-
-    if (text.size == 0 || text.size > DIGITS_MAX)
-        return -1;
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] < '0' || text.data[i] > '9')
-            return -1;
-        number = number * 10 + (text.data[i] - '0');
-    }
-    return number;
-}
-
-static int part_read(struct slice bytes, struct part *out)
-{
-    const uint8_t *end = bytes.size ? memchr(bytes.data, '\n', bytes.size) : NULL;
-    size_t line;
-    int64_t size;
-
-    if (!end)
-        return bytes.size > LINE_MAX_SIZE ? ERR_PROTOCOL : ERR_AGAIN;
-    line = (size_t)(end - bytes.data) + 1;
-    if (line < 3 || end[-1] != '\r')
-        return ERR_PROTOCOL;
-    *out = (struct part){
-        .type = (char)bytes.data[0], .line = slice_of(bytes.data + 1, line - 3), .size = line};
-    if (out->type != '$')
-        return 0;
-    size = number_of(out->line);
-    out->none = size < 0;
-    if (size < 0)
-        return 0;
-    if (size > REPLY_FRAME_MAX)
-        return ERR_PROTOCOL;
-    if (bytes.size < line + (size_t)size + 2)
-        return ERR_AGAIN;
-    out->bulk = slice_of(bytes.data + line, (size_t)size);
-    out->size += (size_t)size + 2;
-    return 0;
-}
-
 // Redis's own words that stand for something else than a wrong request.
 static const struct {
     const char *word;
@@ -139,11 +86,11 @@ static int meaning_of(struct slice line)
 }
 
 // What a reply says of the operation.
-static int part_err(const struct speech *speech, const struct part *part, bool is_wait)
+static int part_err(const struct speech *speech, const struct resp_token *part, bool is_wait)
 {
     if (part->type == '-')
-        return meaning_of(part->line);
-    if (is_wait && part->type == ':' && number_of(part->line) < speech->phrases->wait)
+        return meaning_of(part->text);
+    if (is_wait && part->type == ':' && part->number < speech->phrases->wait)
         return ERR_TIMEOUT; // written, and on fewer replicas than asked for
     return 0;
 }
@@ -151,28 +98,28 @@ static int part_err(const struct speech *speech, const struct part *part, bool i
 static int redis_next(struct speech *speech, struct slice bytes, bool write, struct answer *out)
 {
     uint32_t wanted = write && speech->phrases->wait > 0 ? 2 : 1;
-    struct slice rest = bytes;
-    struct part part = {0};
+    struct resp_reader reader = {.rest = bytes};
+    struct resp_token part = {0};
 
     // Replies before the last are read again when the last comes later: they are short.
     out->err = 0;
     out->text = slice_of(NULL, 0);
     for (uint32_t i = 0; i < wanted; i++) {
-        int err = part_read(rest, &part);
+        int err;
 
-        if (err)
-            return err;
+        part = resp_take(&reader);
+        if (reader.err)
+            return reader.err;
         err = part_err(speech, &part, i > 0);
         if (err && !out->err) {
             out->err = err;
-            out->text = part.type == '-' ? part.line : slice_of(NULL, 0);
+            out->text = part.type == '-' ? part.text : slice_of(NULL, 0);
         }
-        rest = slice_of(rest.data + part.size, rest.size - part.size);
     }
-    out->size = bytes.size - rest.size;
+    out->size = bytes.size - reader.rest.size;
     out->frame = slice_of(bytes.data, out->size);
-    out->found = part.type == '$' && !part.none;
-    out->values[0] = part.bulk;
+    out->found = part.type == '$' && !part.is_null;
+    out->values[0] = part.text;
     out->value_count = out->found ? 1 : 0;
     return 0;
 }

@@ -2,73 +2,37 @@
 #include "sim/redis/reply.h"
 
 #include "base/err.h"
-#include "node/data/typed.h"
+#include "node/data/resp_reader.h"
 #include "node/resp/resp.h"
 
-static int parse(struct reader *reader, struct arena *arena, struct redis_reply *out);
-
-static int parse_bulk(struct reader *reader, struct redis_reply *out)
+static void parse(struct resp_reader *reader, struct arena *arena, struct redis_reply *out)
 {
-    out->type = TYPE_TEXT;
-    out->text = reader_slice(reader, (uint64_t)out->number);
-    if (slice_is(reader_slice(reader, 2), "\r\n"))
-        return 0;
-    return reader->failed ? ERR_AGAIN : ERR_PROTOCOL;
-}
+    struct slice start = reader->rest;
+    struct resp_token token = resp_take(reader);
 
-static int parse_items(struct reader *reader, struct arena *arena, uint64_t count,
-                       struct redis_reply *out)
-{
-    int err = 0;
-
-    if (count > reader_left(reader))
-        return ERR_AGAIN;
-    out->type = TYPE_LIST;
-    out->count = (uint32_t)count;
-    out->items = arena_alloc(arena, (count + 1) * sizeof *out->items);
-    for (uint32_t i = 0; i < count && !err; i++)
-        err = parse(reader, arena, &out->items[i]);
-    return err;
-}
-
-static int parse_body(struct reader *reader, struct arena *arena, uint8_t sign,
-                      struct redis_reply *out)
-{
-    if (sign == '+' || sign == '-' || sign == '_') {
-        out->type = sign == '+' ? TYPE_TEXT : sign == '-' ? TYPE_ERROR : TYPE_NULL;
-        return 0;
+    *out = (struct redis_reply){.type = TYPE_TEXT, .text = token.text, .number = token.number};
+    if (token.is_null) {
+        out->type = TYPE_NULL;
+    } else if (token.type == '-' || token.type == ':') {
+        out->type = token.type == '-' ? TYPE_ERROR : TYPE_NUMBER;
+    } else if (resp_is_aggregate(token)) {
+        out->type = TYPE_LIST;
+        out->count = (uint32_t)token.number;
+        out->items = arena_alloc(arena, (out->count + 1) * sizeof *out->items);
+        for (uint32_t i = 0; i < out->count; i++)
+            parse(reader, arena, &out->items[i]);
     }
-    if (!typed_integer(out->text, &out->number) || !sign || !strchr(":$*~%", sign))
-        return ERR_PROTOCOL;
-    if (sign == ':' || out->number < 0) {
-        out->type = sign == ':' ? TYPE_NUMBER : TYPE_NULL;
-        return 0;
-    }
-    if (sign == '$')
-        return parse_bulk(reader, out);
-    return parse_items(reader, arena, (uint64_t)out->number * (sign == '%' ? 2 : 1), out);
-}
-
-static int parse(struct reader *reader, struct arena *arena, struct redis_reply *out)
-{
-    const uint8_t *start = reader->at;
-    const uint8_t *end = reader_left(reader) ? memmem(start, reader_left(reader), "\r\n", 2) : NULL;
-    int err;
-
-    if (!end || end == start)
-        return end ? ERR_PROTOCOL : ERR_AGAIN;
-    *out = (struct redis_reply){.text = slice_of(start + 1, (size_t)(end - start - 1))};
-    reader->at = end + 2;
-    err = parse_body(reader, arena, *start, out);
-    out->raw = slice_of(start, (size_t)(reader->at - start));
-    return err;
+    out->raw = slice_of(start.data, start.size - reader->rest.size);
 }
 
 int redis_reply_parse(struct slice bytes, struct arena *arena, struct redis_reply *out)
 {
-    struct reader reader = reader_of(bytes);
+    struct resp_reader whole = {.rest = bytes};
 
-    return parse(&reader, arena, out);
+    resp_skip(&whole, 1);
+    if (!whole.err)
+        parse(&(struct resp_reader){.rest = bytes}, arena, out);
+    return whole.err;
 }
 
 bool redis_text_begins(struct slice text, const char *prefix)

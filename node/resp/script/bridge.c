@@ -2,6 +2,7 @@
 #include "node/resp/script/bridge.h"
 
 #include "base/check.h"
+#include "node/data/resp_reader.h"
 #include "node/resp/script/cache.h"
 #include "node/resp/script/library.h"
 
@@ -60,29 +61,23 @@ static bool unwrap(lua_State *lua, const char *name)
 // ---- from replies to Lua ------------------------------------------------------------------------
 
 // The reply is RESP2, and was written by this node.
-static void push_reply(lua_State *lua, struct reader *reply)
+static void push_reply(lua_State *lua, struct resp_reader *reply)
 {
-    uint8_t type = reader_u8(reply);
-    const uint8_t *end = memchr(reply->at, '\r', reader_left(reply));
-    struct slice line = reader_slice(reply, (size_t)(end - reply->at));
-    int64_t number = 0;
+    struct resp_token token = resp_take(reply);
 
-    (void)reader_slice(reply, 2);
-    (void)typed_integer(line, &number);
-    if (type == '+' || type == '-') {
-        push_slice(lua, line);
-        (void)wrap(lua, type == '+' ? "ok" : "err");
-    } else if (type == ':') {
-        lua_pushnumber(lua, (lua_Number)number);
-    } else if (number < 0) {
+    if (token.type == '+' || token.type == '-') {
+        push_slice(lua, token.text);
+        (void)wrap(lua, token.type == '+' ? "ok" : "err");
+    } else if (token.type == ':') {
+        lua_pushnumber(lua, (lua_Number)token.number);
+    } else if (token.is_null) {
         lua_pushboolean(lua, false);
-    } else if (type == '$') {
-        push_slice(lua, reader_slice(reply, (uint64_t)number));
-        (void)reader_slice(reply, 2);
+    } else if (token.type == '$') {
+        push_slice(lua, token.text);
     } else {
-        check(type == '*');
-        lua_createtable(lua, (int)number, 0);
-        for (int i = 1; i <= number; i++) {
+        check(token.type == '*');
+        lua_createtable(lua, (int)token.number, 0);
+        for (int i = 1; i <= token.number; i++) {
             push_reply(lua, reply);
             lua_rawseti(lua, -2, i);
         }
@@ -195,7 +190,6 @@ static bool call(lua_State *lua)
     struct resp_args args = {.items = (void *)bridge->args.data,
                              .count = (uint32_t)lua_gettop(lua)};
     struct slice reply;
-    struct reader reader;
 
     why = why ? why : call_refusal(bridge, &args);
     if (why) {
@@ -206,8 +200,7 @@ static bool call(lua_State *lua)
     reply = draft_run(draft, args.items, args.count);
     if (draft->has_other_key || draft->wants_whole || draft->budget->is_spent)
         (void)sandbox_stop(lua);
-    reader = reader_of(reply);
-    push_reply(lua, &reader);
+    push_reply(lua, &(struct resp_reader){.rest = reply});
     return reply.data[0] != '-';
 }
 
