@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+#include "base/lines.h"
 #include "base/option.h"
 #include "base/text.h"
 #include "sim/number/delay.h"
-#include "sim/number/lines.h"
 #include "sim/number/number.h"
 #include "sim/number/summary.h"
 

@@ -3,9 +3,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/lines.h"
 #include "base/option.h"
 #include "node/data/key.h"
-#include "sim/number/lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -125,7 +125,7 @@ static enum source_step record_take(void *data, struct source *source)
     if (!sorter->error)
         return SOURCE_ENDED;
     sorter_explain(sorter, source->why, sizeof source->why);
-    source->input.err = ERR_IO;
+    source->err = ERR_IO;
     return SOURCE_WRONG;
 }
 

@@ -81,12 +81,6 @@ static int files_list(struct export *export, const char *directory)
     return count > 0 ? 0 : ERR_INVALID;
 }
 
-static int file_open(struct source *source, const char *path)
-{
-    input_close(&source->input);
-    return input_open(&source->input, path) ? ERR_INVALID : input_unzip(&source->input);
-}
-
 int export_open(struct source *source, const char *path)
 {
     struct export *export = memory_new(sizeof *export);
@@ -98,10 +92,10 @@ int export_open(struct source *source, const char *path)
         return ERR_INVALID;
     }
     if (stat(path, &about) || !S_ISDIR(about.st_mode))
-        return file_open(source, path);
+        return source_open_file(source, path);
     if (manifest_read(source, path) || files_list(export, path))
         return ERR_INVALID;
-    return file_open(source, export->files[export->next++]);
+    return source_open_file(source, export->files[export->next++]);
 }
 
 void export_close(struct source *source)
@@ -153,7 +147,7 @@ static enum source_step export_end(struct source *source)
     if (!source->export->has_manifest || source->done >= source->total || source->cli->partial)
         return SOURCE_ENDED;
     source->input.name = source->cli->arguments[0];
-    source->input.line = 0;
+    source->input.number = 0;
     (void)snprintf(source->why, sizeof source->why,
                    "the manifest counts %" PRIu64 " items, but the data files have only %" PRIu64
                    "; fetch the missing files and load again, or use --partial",
@@ -167,19 +161,19 @@ enum source_step export_take(struct source *source, bool may_wait)
 
     for (;;) {
         struct slice line;
-        enum input_step taken = input_take(&source->input, may_wait, &line, source->why);
+        enum source_step taken = source_take_line(source, may_wait, &line);
 
-        if (taken == INPUT_FAILED)
+        if (taken == SOURCE_WRONG)
             return SOURCE_WRONG;
-        if (taken == INPUT_TAKEN && line.size)
+        if (taken == SOURCE_RECORD && line.size)
             return item_read(source, line);
-        if (taken == INPUT_TAKEN)
+        if (taken == SOURCE_RECORD)
             continue;
         if (!may_wait)
             return SOURCE_LATER;
         if (export->next == export->count)
             return export_end(source);
-        if (file_open(source, export->files[export->next++]))
+        if (source_open_file(source, export->files[export->next++]))
             return refuse(source, SOURCE_WRONG, "the file cannot be read");
     }
 }

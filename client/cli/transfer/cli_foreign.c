@@ -57,7 +57,7 @@ void foreign_refuse(struct source *source, const char *what, const char *program
     struct buffer cure = {0};
 
     buffer_add_format(&cure, "%s: %s", what, program);
-    if (strcmp(name, INPUT_STANDARD) != 0) {
+    if (strcmp(name, LINES_STANDARD_INPUT) != 0) {
         buffer_add_format(&cure, cure.data[cure.size - 1] == '<' ? "" : " ");
         text_add_quoted(&cure, name);
     }
@@ -83,7 +83,7 @@ bool foreign_is(struct source *source)
         NULL, 0, "these are Redis commands: send them to a node's Redis port with redis-cli --pipe",
         NULL};
     enum format format = source->cli->format;
-    struct slice start = input_start(&source->input);
+    struct slice start = lines_head(&source->input);
     const struct foreign *foreign = foreign_find(start);
 
     if (!foreign && format != FORMAT_TSV && format != FORMAT_CSV && is_binary(start))

@@ -56,7 +56,7 @@ static void description_load(struct load *load)
     writer->forces = false;
     writer->put.strict = true;
     writer->put.w = QUORATE_LEVEL_QUORUM;
-    writer_add(writer, &load->source.record, load->source.input.line);
+    writer_add(writer, &load->source.record, load->source.input.number);
     writer_finish(load);
     writer->put = options;
     restore_note(&load->restore, &load->source.record, writer->counts.written > before.written,
@@ -76,8 +76,8 @@ static void record_send(struct load *load, uint64_t line)
 static void sorter_failed(struct load *load)
 {
     sorter_explain(&load->order.sorter, load->source.why, sizeof load->source.why);
-    load->source.input.err = ERR_IO;
-    load->source.input.line = 0;
+    load->source.err = ERR_IO;
+    load->source.input.number = 0;
     load_report_line(load);
     load->stop = true;
 }
@@ -90,10 +90,10 @@ static void record_write(struct load *load)
     if (restores && restore_is_description(record)) {
         description_load(load);
     } else if (load->order.client) {
-        if (!order_add(&load->order, record, load->source.input.line))
+        if (!order_add(&load->order, record, load->source.input.number))
             sorter_failed(load);
     } else if (!restores || load->supply || !restore_is_of_table(record)) {
-        record_send(load, load->source.input.line);
+        record_send(load, load->source.input.number);
     } else if (!restore_defer(&load->restore, &load->source)) {
         load_report_line(load);
         load->stop = true;
@@ -105,7 +105,7 @@ static void deferred_load(struct load *load)
     const struct record *record = &load->source.record;
 
     if (restore_is_of_table(record) && is_wanted(load))
-        record_send(load, load->source.input.line);
+        record_send(load, load->source.input.number);
 }
 
 static void record_load(struct load *load)
@@ -149,7 +149,7 @@ static bool pass_run(struct load *load)
         if (step == SOURCE_LATER || window_is_full(load))
             (void)uv_run(&load->loop, UV_RUN_ONCE);
         load_report_progress(load);
-        if (load->is_second_pass && load->source.input.line >= load->restore.last_line)
+        if (load->is_second_pass && load->source.input.number >= load->restore.last_line)
             break;
     }
     writer_finish(load);

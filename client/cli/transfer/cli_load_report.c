@@ -50,10 +50,11 @@ static void load_failed(struct load *load, uint64_t line, int err, const char *w
 
 void load_report_line(struct load *load)
 {
-    const struct input *input = &load->source.input;
+    const struct lines *input = &load->source.input;
 
     load->bad_lines++;
-    load_failed(load, input->line, input->err ? input->err : ERR_INVALID, load->source.why);
+    load_failed(load, input->number, load->source.err ? load->source.err : ERR_INVALID,
+                load->source.why);
 }
 
 // A record from Redis has no line, and is named by its key.
@@ -116,7 +117,7 @@ void load_report_progress(struct load *load)
     uint64_t now = now_us();
     const struct source *source = &load->source;
     uint64_t size = source->total ? source->total : source->input.file_size;
-    uint64_t done = source->total ? source->done : input_done(&source->input);
+    uint64_t done = source->total ? source->done : lines_offset(&source->input);
     unsigned percent;
     uint64_t left_s;
 

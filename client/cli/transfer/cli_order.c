@@ -77,7 +77,7 @@ bool order_finds_empty(struct quorate_client *client, struct slice bucket)
 
 // Each record gains headers, so the number of lines is estimated from the start of the file. Half
 // of the free space is left to others.
-static bool has_room(const struct input *input)
+static bool has_room(const struct lines *input)
 {
     enum { SAMPLE = 64 << 10, HEADERS = 80 };
     uint8_t sample[SAMPLE];
@@ -92,7 +92,7 @@ static bool has_room(const struct input *input)
                input->file_size / SAMPLE * (SAMPLE + lines * HEADERS);
 }
 
-void order_begin(struct order *order, struct cli *cli, const struct input *input)
+void order_begin(struct order *order, struct cli *cli, const struct lines *input)
 {
     if (input->file_size < SORTED_FILE_MIN)
         return;

@@ -7,10 +7,10 @@
 #ifndef CLIENT_CLI_TRANSFER_CLI_ORDER_H
 #define CLIENT_CLI_TRANSFER_CLI_ORDER_H
 
+#include "base/lines.h"
 #include "base/table.h"
 #include "client/cli/cli_options.h"
 #include "client/cli/cli_record.h"
-#include "client/cli/transfer/cli_input.h"
 #include "client/cli/transfer/cli_sorter.h"
 #include "node/data/key.h"
 
@@ -37,7 +37,7 @@ struct order {
 };
 
 // Sorts the load if the file is large enough to gain from it, and TMPDIR has room for a copy.
-void order_begin(struct order *order, struct cli *cli, const struct input *input);
+void order_begin(struct order *order, struct cli *cli, const struct lines *input);
 
 // Both return false after an error of the sorter; order_take also does at the end. *out_is_new:
 // the key had no value before the load, and no earlier record has the same key.

@@ -345,7 +345,7 @@ enum source_step redis_source_take(struct source *source)
     if (!redis->failure)
         return step;
     (void)snprintf(source->why, sizeof source->why, "%s", redis->failure);
-    source->input.err = ERR_CLOSED;
+    source->err = ERR_CLOSED;
     return SOURCE_WRONG;
 }
 

@@ -99,11 +99,11 @@ static bool spool_fail(struct source *source)
                    "cannot keep the items of DynamoDB tables in a temporary file in %.200s: %s; "
                    "set TMPDIR, or load from a file",
                    temporary_directory(), strerror(errno));
-    source->input.err = ERR_IO;
+    source->err = ERR_IO;
     return false;
 }
 
-static bool is_rereadable(const struct input *input)
+static bool is_rereadable(const struct lines *input)
 {
     return input->file_size && input->file != STDIN_FILENO;
 }
@@ -113,14 +113,14 @@ bool restore_defer(struct restore *restore, struct source *source)
 {
     uint64_t line = restore->last_line;
 
-    restore->last_line = source->input.line;
+    restore->last_line = source->input.number;
     if (is_rereadable(&source->input))
         return true;
     if (!restore->spool)
         restore->spool = temporary_open();
     if (!restore->spool)
         return spool_fail(source);
-    while (++line < source->input.line)
+    while (++line < source->input.number)
         (void)fputc('\n', restore->spool);
     (void)fwrite(source->line.data, 1, source->line.size, restore->spool);
     (void)fputc('\n', restore->spool);
@@ -129,15 +129,16 @@ bool restore_defer(struct restore *restore, struct source *source)
 
 bool restore_rewind(struct restore *restore, struct source *source)
 {
-    struct input *input = &source->input;
-    struct input again = {.name = input->name, .file_size = input->file_size};
+    struct lines *input = &source->input;
+    struct lines again = {
+        .name = input->name, .file_size = input->file_size, .line_max = input->line_max};
 
     if (restore->spool ? fflush(restore->spool) || ferror(restore->spool) : !is_rereadable(input))
         return spool_fail(source);
     again.file = fcntl(restore->spool ? fileno(restore->spool) : input->file, F_DUPFD_CLOEXEC, 3);
     if (again.file < 0 || lseek(again.file, 0, SEEK_SET) != 0)
         return spool_fail(source);
-    input_close(input);
+    lines_close(input);
     *input = again;
     return true;
 }

@@ -8,6 +8,36 @@
 #include <stdio.h>
 #include <strings.h>
 
+enum { LINE_SIZE_MAX = 192 << 20 };
+
+int source_open_file(struct source *source, const char *path)
+{
+    struct buffer why = {0};
+    int err;
+
+    lines_close(&source->input);
+    source->input = (struct lines){.name = path};
+    err = lines_open(path, LINE_SIZE_MAX, &source->input, &why);
+    source->input.is_plain = !source->export; // other files are read more than once
+    if (err)
+        complain("%.*s", (int)why.size, (const char *)why.data);
+    buffer_done(&why);
+    return err ? ERR_INVALID : 0;
+}
+
+enum source_step source_take_line(struct source *source, bool may_wait, struct slice *out)
+{
+    int got = lines_read(&source->input, may_wait, out);
+
+    if (got >= 0)
+        return got ? SOURCE_RECORD : SOURCE_ENDED;
+    if (got == ERR_AGAIN)
+        return SOURCE_LATER;
+    source->err = got;
+    (void)snprintf(source->why, sizeof source->why, "%s", source->input.problem);
+    return SOURCE_WRONG;
+}
+
 // Returns the options that do not apply to the source, if any of them is given.
 static const char *options_misplaced(const struct cli *cli)
 {
@@ -33,12 +63,12 @@ int source_open(struct source *source, const struct cli *cli)
     if (cli->from_redis)
         return redis_source_open(source, cli->from_redis);
     return cli->table ? export_open(source, cli->arguments[0])
-                      : input_open(&source->input, cli->arguments[0]);
+                      : source_open_file(source, cli->arguments[0]);
 }
 
 void source_close(struct source *source)
 {
-    input_close(&source->input);
+    lines_close(&source->input);
     redis_source_close(source);
     export_close(source);
     record_done(&source->record);
@@ -111,7 +141,7 @@ static enum source_step lines_learn(struct source *source, struct slice line)
         source->has_separator = source->cli->separator || is_separator_line(line);
         source->kind = SOURCE_TABLE;
         if (!is_separator_line(line))
-            input_is_csv(&source->input, separator ? separator : ',');
+            lines_reread_as_csv(&source->input, separator ? separator : ',');
         else
             source->input.separator = separator;
         return SOURCE_LATER;
@@ -199,7 +229,7 @@ static void quotes_tell(struct source *source)
         is_quoted(record_value(&source->record, 0))) {
         source->has_quotes = true;
         complain("%s:%llu: the quotes become part of the key and value; --format csv removes them",
-                 source->input.name, (unsigned long long)source->input.line);
+                 source->input.name, (unsigned long long)source->input.number);
     }
 }
 
@@ -209,7 +239,7 @@ static enum source_step tsv_read(struct source *source, struct slice line)
 
     if (source->input.lacks_feed)
         complain("%s:%llu: the last line has no line feed, so the file may be truncated",
-                 source->input.name, (unsigned long long)source->input.line);
+                 source->input.name, (unsigned long long)source->input.number);
     if (!record_read_tsv(line, &source->record, source->why)) {
         quotes_tell(source);
         return SOURCE_RECORD;
@@ -232,21 +262,20 @@ static enum source_step line_read(struct source *source, struct slice line)
 
 void source_read_marks(const struct source *source, struct marks *out)
 {
-    struct input input;
+    struct source ahead = {0};
     struct slice line;
-    char why[160];
 
     *out = (struct marks){0};
     if (!source->input.file_size || strcmp(source->cli->arguments[0], "-") == 0)
         return;
-    if (input_open(&input, source->input.name) == 0) {
-        while (input_take(&input, true, &line, why) == INPUT_TAKEN &&
+    if (source_open_file(&ahead, source->input.name) == 0) {
+        while (lines_read(&ahead.input, true, &line) > 0 &&
                (out->lines || !first_byte(line) || first_byte(line) == '{')) {
             if (!is_blank(source, line))
                 marks_read(out, line);
         }
     }
-    input_close(&input);
+    lines_close(&ahead.input);
 }
 
 enum source_step source_take(struct source *source, bool may_wait)
@@ -259,13 +288,13 @@ enum source_step source_take(struct source *source, bool may_wait)
         return export_take(source, may_wait);
     while (step == SOURCE_LATER) {
         struct slice line;
-        enum input_step taken = input_take(&source->input, may_wait, &line, source->why);
+        enum source_step taken = source_take_line(source, may_wait, &line);
 
-        if (taken == INPUT_ENDED)
+        if (taken == SOURCE_ENDED)
             return source->kind == SOURCE_TABLE ? table_end(source) : SOURCE_ENDED;
-        if (taken != INPUT_TAKEN)
-            return taken == INPUT_LATER ? SOURCE_LATER : SOURCE_WRONG;
-        if (source->input.line == 1 && source->kind == SOURCE_NEW && foreign_is(source))
+        if (taken != SOURCE_RECORD)
+            return taken;
+        if (source->input.number == 1 && source->kind == SOURCE_NEW && foreign_is(source))
             return SOURCE_WRONG;
         if (is_blank(source, line))
             continue;

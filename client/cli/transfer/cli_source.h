@@ -9,9 +9,9 @@
 #ifndef CLIENT_CLI_TRANSFER_CLI_SOURCE_H
 #define CLIENT_CLI_TRANSFER_CLI_SOURCE_H
 
+#include "base/lines.h"
 #include "client/cli/cli_options.h"
 #include "client/cli/cli_record.h"
-#include "client/cli/transfer/cli_input.h"
 #include "client/cli/transfer/cli_marks.h"
 
 enum { SOURCE_WHY_SIZE = 640 };
@@ -20,7 +20,7 @@ enum source_kind { SOURCE_NEW, SOURCE_JSON, SOURCE_TSV, SOURCE_TABLE };
 
 struct source {
     const struct cli *cli;
-    struct input input;
+    struct lines input;
     enum source_kind kind;      // of the lines
     struct redis_source *redis; // cli_redis.h; NULL: the records come from files
     struct export *export;      // cli_export.h; NULL: the file is no export
@@ -29,6 +29,7 @@ struct source {
     struct slice line;          // of the record, if the file has JSON lines
     struct record record;
     char why[SOURCE_WHY_SIZE];
+    int err;            // with `why`; 0: ERR_INVALID
     bool has_quotes;    // and has been told so
     struct marks marks; // of JSON lines
     // a table
@@ -67,8 +68,14 @@ enum source_step {
     SOURCE_WRONG // the file cannot be read (on); the same
 };
 
-// The next record. source->input.line is the number of its line.
+// The next record. source->input.number is the number of its line.
 enum source_step source_take(struct source *source, bool may_wait);
+
+// Replaces source->input. Returns 0, or ERR_INVALID after reporting the cause.
+int source_open_file(struct source *source, const char *path);
+
+// As source_take, but SOURCE_RECORD only means that *out is the next line.
+enum source_step source_take_line(struct source *source, bool may_wait, struct slice *out);
 
 // ---- cli_table.c ----
 

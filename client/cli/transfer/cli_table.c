@@ -183,7 +183,7 @@ static enum source_step titles_unclear(struct source *source)
                    "line %" PRIu64 " may be a heading or a record: give its names to --key and "
                    "--value if it is the heading, use --header yes --key 1 --value 2 if the "
                    "heading is above it, or --header no to load every line",
-                   source->input.line);
+                   source->input.number);
     return SOURCE_WRONG;
 }
 
@@ -247,9 +247,9 @@ static enum source_step heading_guess(struct source *source)
     if (has_rival)
         return titles_unclear(source);
     if (is_heading) {
-        heading_tell(source, source->input.line);
+        heading_tell(source, source->input.number);
     } else {
-        source->maybe_heading = source->input.line;
+        source->maybe_heading = source->input.number;
         source->numbers_needed = is_usual_key(key) ? 1 : SAMPLE_ROWS;
     }
     return SOURCE_LATER;
@@ -278,7 +278,7 @@ static enum source_step columns_learn(struct source *source)
                                                csv_field(&source->fields, source->value))))
         return heading_guess(source);
     if ((!is_heading && cli->header != HEADER_YES) || source->titles)
-        heading_tell(source, source->input.line);
+        heading_tell(source, source->input.number);
     return SOURCE_LATER;
 }
 

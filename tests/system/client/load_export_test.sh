@@ -55,7 +55,7 @@ dynamo_ask Scan '{"TableName":"links","IndexName":"byOwner","Select":"COUNT"}' 2
 
 head -c -9 "$export/data/a.json.gz" >"$TMPDIR/short.json.gz"
 says 2 load --table links "$TMPDIR/short.json.gz"
-has 'corrupt or truncated'
+has 'the compressed file is truncated'
 rm "$export/data/a.json.gz"
 says 2 load --table links "$export"
 has 'the manifest counts 302 items, but the data files have only 2'

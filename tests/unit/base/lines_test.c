@@ -2,7 +2,7 @@
 // Files of lines as they come: packed, in several parts, cut off, damaged, with a mark in front, in
 // another encoding.
 #include "base/err.h"
-#include "sim/number/lines.h"
+#include "base/lines.h"
 #include "tests/lib/files.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sim/number/unpack.h"
+#include "base/unpack.h"
 
 #include "base/check.h"
 #include "base/err.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Bytes packed with gzip or zstd, unpacked piece by piece: bytes in, bytes out, no file. Several
 // files packed one behind the other are one.
-#ifndef SIM_NUMBER_UNPACK_H
-#define SIM_NUMBER_UNPACK_H
+#ifndef BASE_UNPACK_H
+#define BASE_UNPACK_H
 
 #include "base/buffer.h"
 
