@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Streams the lines of a large file or a pipe, in bounded memory. It accepts gzip and zstd, CR LF, a
-// UTF-8 byte order mark, and a last line without an end.
+// Streams the lines of a large file or a pipe, in bounded memory. It accepts gzip and zstd, CR LF,
+// a UTF-8 byte order mark, and a last line without an end.
 #ifndef BASE_LINES_H
 #define BASE_LINES_H
 

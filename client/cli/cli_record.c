@@ -202,6 +202,8 @@ static int member_add(struct json_reading *reading, const struct json *object, c
 
     if (!member)
         return complaint(reading, name, "is missing");
+    if (name == reading->record->key_name && member->count == 1 && json_find(member, "$oid"))
+        member = member->first; // MongoDB's object id
     if (member->type == JSON_NULL)
         return complaint(reading, name, "is null: give a value, or remove the line");
     if (member->type != JSON_STRING &&
@@ -287,11 +289,30 @@ static int names_add(struct json_reading *reading, const struct json *object)
     return err;
 }
 
+// No member but the key has a meaning.
+static int document_read(struct json_reading *reading, const struct json *object)
+{
+    struct record *record = reading->record;
+    int err = member_add(reading, object, record->key_name, "key_encoding");
+
+    record->field_at = record->key_size = record->bytes.size;
+    record->values[0] = (struct record_value){record->key_size, object->text.size, 0};
+    record->count = 1;
+    buffer_add_slice(&record->bytes, object->text);
+    return err || record->key_size ? err : complaint(reading, record->key_name, "is empty");
+}
+
 static int object_read(struct json_reading *reading, const struct json *object)
 {
     struct record *record = reading->record;
     int err;
 
+    if (record->key_name && !record->value_name && record->value_form == VALUE_UNDECIDED)
+        record->value_form = json_find(object, "value") || json_find(object, "values")
+                                 ? VALUE_IS_MEMBER
+                                 : VALUE_IS_OBJECT;
+    if (record->value_form == VALUE_IS_OBJECT)
+        return document_read(reading, object);
     record->has_ttl =
         json_to_double(json_find(object, "ttl")) > 0 && !json_find(object, "expires_ms");
     err = names_add(reading, object);

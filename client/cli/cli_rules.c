@@ -6,7 +6,9 @@
 #include "base/json_tree.h"
 #include "base/text.h"
 #include "client/cli/cli_json.h"
+#include "client/lib/api.h"
 #include "node/data/message.h"
+#include "node/data/topology.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,30 +185,54 @@ void rules_keep(struct rules_list *list, struct quorate_bytes bucket,
     buffer_add(&item->bucket, bucket.data, bucket.size);
 }
 
-// Says why the rules of the file are not taken.
-static void item_stays(struct quorate_bytes bucket)
+static void item_report(struct quorate_bytes bucket, const char *before, const char *after)
 {
     struct buffer name = {0};
 
     text_add_shown(&name, slice_of(bucket.data, bucket.size));
-    if (rules_are_for_all(bucket))
-        complain(
-            "the cluster's bucket defaults differ from those in the file and were not changed");
-    else
-        complain("the properties of bucket %.*s differ from those in the file and were not changed",
-                 (int)name.size, (const char *)name.data);
+    complain("%s bucket %.*s %s", before, (int)name.size, (const char *)name.data, after);
     buffer_done(&name);
 }
 
-static void ttl_report(struct quorate_bytes bucket)
+// Replaces each level that exceeds the cluster's replication factor. Returns whether there was one.
+static bool levels_fit(struct quorate_client *client, struct quorate_bucket *rules)
 {
-    struct buffer name = {0};
+    const struct topology *topology =
+        quorate_topology(client, NULL) ? NULL : client_topology(client);
+    int *levels[] = {&rules->r, &rules->w, &rules->pr, &rules->pw};
+    bool has_changed = false;
 
-    text_add_shown(&name, slice_of(bucket.data, bucket.size));
-    complain("the saved TTL was set on bucket %.*s and applies to new writes (see quorate bucket "
-             "show)",
-             (int)name.size, (const char *)name.data);
-    buffer_done(&name);
+    for (size_t i = 0; topology && i < sizeof levels / sizeof *levels; i++) {
+        if (*levels[i] > (int)topology->replicas) {
+            *levels[i] = QUORATE_LEVEL_ALL;
+            has_changed = true;
+        }
+    }
+    return has_changed;
+}
+
+static int item_set(const struct rules_list *list, struct quorate_bucket rules,
+                    struct quorate_client *client, struct quorate_bytes bucket)
+{
+    struct quorate_result *result;
+    int code;
+
+    if (levels_fit(client, &rules))
+        item_report(bucket, "a saved level of",
+                    "needs more replicas than this cluster has, and becomes \"all\"");
+    if (list->is_dry_run)
+        return 0;
+    code = rules_set(client, bucket, RULES_ALL, &rules, &result);
+    quorate_result_free(result);
+    if (code)
+        item_report(bucket, "setting the saved properties of", "failed");
+    if (!code && rules_are_for_all(bucket))
+        complain("the cluster's bucket defaults were set from the file; they apply to all "
+                 "buckets without their own properties");
+    if (!code && list->reports_ttl && rules.ttl_ms)
+        item_report(bucket, "the saved TTL was set on",
+                    "and applies to new writes (see quorate bucket show)");
+    return code;
 }
 
 static int item_apply(const struct rules_list *list, const struct rules_item *item,
@@ -214,18 +240,16 @@ static int item_apply(const struct rules_list *list, const struct rules_item *it
 {
     struct quorate_result *result;
     int code = rules_show(client, bucket, &result);
+    bool differs = !code && !rules_equal(result->bucket, &item->rules);
 
-    if (!code && !list->sets_none && !rules_are_set(bucket, result)) {
-        quorate_result_free(result);
-        code = rules_set(client, bucket, RULES_ALL, &item->rules, &result);
-        if (!code && rules_are_for_all(bucket))
-            complain("the cluster's bucket defaults were set from the file; they apply to all "
-                     "buckets without their own properties");
-        if (!code && list->reports_ttl && item->rules.ttl_ms)
-            ttl_report(bucket);
-    } else if (!code && !rules_equal(result->bucket, &item->rules)) {
-        item_stays(bucket);
-    }
+    if (!code && !list->sets_none && !rules_are_set(bucket, result))
+        code = item_set(list, item->rules, client, bucket);
+    else if (differs && rules_are_for_all(bucket))
+        complain(
+            "the cluster's bucket defaults differ from those in the file and were not changed");
+    else if (differs)
+        item_report(bucket, "the properties of",
+                    "differ from those in the file and were not changed");
     quorate_result_free(result);
     return code;
 }

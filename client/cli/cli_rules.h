@@ -48,6 +48,7 @@ struct rules_list {
     struct buffer bucket; // of the file's first record
     bool mixed;           // others are of other buckets
     bool sets_none;       // rules_apply only reports the properties that differ
+    bool is_dry_run;      // rules_apply changes nothing
     bool reports_ttl;     // rules_apply reports each TTL that it sets
 };
 

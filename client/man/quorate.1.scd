@@ -133,15 +133,16 @@ key's causal context. Colour and progress appear only on terminals.
 	temporary file in *TMPDIR*.
 
 *load --from-redis* [USER@]HOST:PORT
-	Copies the strings, hashes and sets of a running Redis server, with their expiry times. Database _n_
+	Copies the strings, hashes and sets of a Redis server or of all masters of its cluster, with their expiry times. Database _n_
 	goes to the bucket _$redis.n_. The password is taken from *REDISCLI_AUTH*. Keys of other types and
 	databases above 15 are counted as _unsupported_ and cause exit code 2, unless *--partial* is given.
+	So does a source that is incomplete, or that evicts or moves keys during the copy.
 
 *load --table* NAME FILE
 	Puts the items of an Amazon DynamoDB export into an existing table, as _PutItem_ would. FILE is the
 	directory of a full export in the format DYNAMODB_JSON, or one of its data files, which may be
 	compressed with gzip. A directory with fewer items than its manifest counts causes exit code 2, unless
-	*--partial* is given.
+	*--partial* is given. So do different items with the same key.
 
 *dump*
 	Exports all records, or those of one bucket, as JSON lines or with *--format tsv*. *load* reads both
@@ -190,7 +191,7 @@ key's causal context. Colour and progress appear only on terminals.
 	keys; without it, encrypted keys are listed and left out.
 
 	*--bucket* NAME, *--prefix* TEXT or *--table* NAME restores one bucket, some of its keys, or one
-	DynamoDB table into a live cluster, and does not touch users. *--to* NAME gives the bucket a new
+	DynamoDB table into a live cluster, and does not touch users. *--to* NAME gives the bucket or table a new
 	name. Existing keys keep their values unless *--overwrite* is given. No key is deleted.
 
 *keys* [PREFIX] [*--limit* COUNT] [*--after* KEY]
@@ -527,7 +528,8 @@ JSON lines
 	(milliseconds since 1970). A value that is not a string is stored as its JSON text. Instead of _key_
 	and _value_, a set member has _set_ and _member_, and a hash field has _hash_, _field_ and _value_;
 	release 0.1 refuses these lines. *--key* and *--value* select other JSON members. A _ttl_ member is
-	ignored with a warning.
+	ignored with a warning. With *--key* alone, whole objects are stored if the first has no _value_.
+	The key may be a MongoDB _$oid_.
 
 Key, tab, value
 	_\\t_, _\\n_, _\\r_ and _\\\\_ stand for a tab, a line feed, a carriage return and a backslash. A third

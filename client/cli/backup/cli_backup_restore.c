@@ -6,6 +6,7 @@
 #include "client/cli/backup/backup_state.h"
 #include "client/cli/backup/backup_users.h"
 #include "client/cli/backup/cli_backup.h"
+#include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_load.h"
 #include "client/cli/transfer/cli_order.h"
 #include "client/cli/transfer/cli_restore.h"
@@ -35,7 +36,7 @@ static const struct option_row rows[] = {
     {"bucket", "NAME", "Restore only this bucket", option_text, AT(bucket), .letter = 'b'},
     {"prefix", "TEXT", "Restore only the keys of one bucket that begin with TEXT", option_text,
      AT(prefix)},
-    {"to", "NAME", "Restore the keys of one bucket into this bucket", option_text, AT(to)},
+    {"to", "NAME", "Restore the bucket or table under this name", option_text, AT(to)},
     {"table", "NAME", "Restore only this DynamoDB table, with its indexes", option_text, AT(table)},
     {"overwrite", NULL, "Replace the values of keys that exist", option_on, AT(overwrite)},
     {"dry-run", NULL, "Write nothing; list the keys that would be created or replaced", option_on,
@@ -68,14 +69,6 @@ static bool is_full(void)
 
 // ---- selecting records --------------------------------------------------------------------------
 
-static bool is_table_named(const struct record *record)
-{
-    struct slice group, name;
-
-    return group_decode(slice_of_bytes(record_key(record).key), &group, &name) == 0 &&
-           slice_is(name, options.table);
-}
-
 // The items of a table are recognised by its id, which only the sorted description gives.
 static bool is_selected(const struct record *record)
 {
@@ -84,7 +77,7 @@ static bool is_selected(const struct record *record)
     struct slice prefix = slice_of_text(options.prefix ? options.prefix : "");
 
     if (options.table)
-        return restore_is_description(record) ? is_table_named(record)
+        return restore_is_description(record) ? slice_is(restore_name_of(record), options.table)
                                               : restore_is_of_table(record);
     if (slice_is(bucket, BUCKET_PROPERTIES)) // they were deleted
         return !prefix.size && slice_is(key, options.bucket);
@@ -116,8 +109,10 @@ static enum source_step record_take(void *data, struct source *source)
         source->total = sorter->count;
         if (record_read_json(line, record, source->why))
             return SOURCE_WRONG;
-        if (options.to)
+        if (options.to && !options.table)
             record_rename(record, slice_of_text(options.to));
+        else if (options.to && restore_is_description(record))
+            definition_rename(record, options.to, restoration->label.until_ms);
         if (!options.table || restore_is_description(record) ||
             restore_table_of(record) == restoration->table_id)
             return SOURCE_RECORD;
@@ -143,19 +138,30 @@ static const char *bucket_refusal(const char *text)
                                  : "bucket names that begin with '$' are reserved";
 }
 
+static const char *table_refusal(const char *name)
+{
+    size_t size = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-");
+
+    if (name[size] || size < 3 || size > 255)
+        return "a table name has 3 to 255 letters, digits, underscores, dots and hyphens";
+    return strcmp(name, options.table) == 0 ? "--to must differ from --table" : NULL;
+}
+
 static const char *options_refusal(void)
 {
     const char *refusal;
 
-    if (options.table && (options.bucket || options.prefix || options.to))
-        return "--table cannot be combined with --bucket, --prefix or --to";
-    if (!options.bucket && (options.prefix || options.to))
+    if (options.table && (options.bucket || options.prefix))
+        return "--table cannot be combined with --bucket or --prefix";
+    if (!options.bucket && !options.table && (options.prefix || options.to))
         options.bucket = "default";
     if (options.keyring.count && !is_full())
         return "--cluster-key applies only to a full restore; other restores do not touch users";
     refusal = options.bucket ? bucket_refusal(options.bucket) : NULL;
     if (refusal || !options.to)
         return refusal;
+    if (options.table)
+        return table_refusal(options.to);
     if (bucket_is_redis(slice_of_text(options.to)) !=
         bucket_is_redis(slice_of_text(options.bucket)))
         return "either both or neither of --bucket and --to must be named $redis.NAME";
@@ -254,19 +260,25 @@ static int emptiness_check(struct restoration *restoration)
 }
 
 // If the table was created again, either its items or those in the backup would be unreachable.
-static int table_check(struct restoration *restoration, const struct record *description)
+static int table_check(struct restoration *restoration, struct record *description)
 {
-    struct ask ask = ask_get_latest(NULL, record_key(description), NULL);
     struct quorate_result *result;
-    int code = ask_wait(restoration->client, ask, &result) ? complain_result(result) : 0;
-    struct slice group, name = {0};
+    struct slice name;
+    int code;
 
-    (void)group_decode(slice_of_bytes(record_key(description).key), &group, &name);
     restoration->table_id = restore_id_of(record_value(description, description->count - 1));
+    if (options.to) { // the same point gives the same id, so an interrupted restore can continue
+        restoration->supply.renamed_table = restoration->table_id;
+        definition_rename(description, options.to, restoration->label.until_ms);
+    }
+    name = restore_name_of(description);
+    code = definition_fetch(restoration->client, name, &result) ? complain_result(result) : 0;
     for (size_t i = 0; !code && i < result->value_count; i++) {
-        if (restore_id_of(result->values[i].value) == restoration->table_id)
+        if (restore_id_of(result->values[i].value) ==
+            restore_id_of(record_value(description, description->count - 1)))
             continue;
-        complain("restore: another table named %.*s has been created since; delete it first",
+        complain("restore: another table named %.*s has been created; delete it first, or choose a "
+                 "new name with --table and --to",
                  (int)name.size, (const char *)name.data);
         code = err_exit(ERR_PRECONDITION);
     }
@@ -279,7 +291,7 @@ static int table_check(struct restoration *restoration, const struct record *des
 static int selection_check(struct restoration *restoration)
 {
     struct backup_state *state = &restoration->state;
-    const struct record *record = &state->line.record;
+    struct record *record = &state->line.record;
     struct slice line;
     char why[400];
     int code = 0;
@@ -373,7 +385,7 @@ int command_restore(struct cli *cli)
     struct restoration restoration = {
         .cli = cli,
         .state = {.selects = is_full() ? NULL : is_selected,
-                  .renamed = options.to,
+                  .renamed = options.table ? NULL : options.to,
                   .shows_progress = cli->output.error_terminal},
         .users = {.cli = cli, .keyring = options.keyring},
         .supply = {.name = cli->arguments[0], .take = record_take, .data = &restoration}};

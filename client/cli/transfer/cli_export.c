@@ -7,6 +7,8 @@
 #include "base/err.h"
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "base/text_file.h"
+#include "client/cli/transfer/cli_definition.h"
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -23,7 +25,7 @@ struct export
     size_t count, next;
     bool has_manifest;
     struct arena line;
-    struct buffer body;
+    struct buffer key, body;
 };
 
 // ---- files --------------------------------------------------------------------------------------
@@ -31,16 +33,17 @@ struct export
 static int manifest_read(struct source *source, const char *directory)
 {
     struct arena *arena = &source->export->names;
-    FILE *file = fopen(arena_text(arena, "%s/manifest-summary.json", directory), "re");
-    char *text = arena_alloc(arena, MANIFEST_MAX);
-    size_t size = file ? fread(text, 1, MANIFEST_MAX, file) : 0;
+    struct buffer text = {0}, why = {0};
     struct json *manifest = NULL;
     int64_t count = -1;
 
-    if (file)
-        (void)fclose(file);
-    if (!json_read(arena, slice_of(text, size), &manifest) && json_member(manifest, "itemCount"))
+    (void)text_file_read(arena_text(arena, "%s/manifest-summary.json", directory), MANIFEST_MAX,
+                         &text, &why);
+    if (!json_read(arena, arena_copy(arena, buffer_slice(&text)), &manifest) &&
+        json_member(manifest, "itemCount"))
         (void)json_to_integer(json_member(manifest, "itemCount"), &count);
+    buffer_done(&text);
+    buffer_done(&why);
     if (count < 0) {
         complain("%s: there is no manifest-summary.json with an itemCount: give the export's "
                  "directory, AWSDynamoDB/ID, or one of its data files",
@@ -56,11 +59,13 @@ static int manifest_read(struct source *source, const char *directory)
     return ERR_INVALID;
 }
 
+// macOS adds a file "._NAME" with the attributes of each file that it archives.
 static int is_data_file(const struct dirent *entry)
 {
     const char *suffix = strstr(entry->d_name, ".json");
 
-    return suffix && (strcmp(suffix, ".json.gz") == 0 || strcmp(suffix, ".json") == 0);
+    return entry->d_name[0] != '.' && suffix &&
+           (strcmp(suffix, ".json.gz") == 0 || strcmp(suffix, ".json") == 0);
 }
 
 static int files_list(struct export *export, const char *directory)
@@ -104,6 +109,7 @@ void export_close(struct source *source)
         return;
     arena_done(&source->export->names);
     arena_done(&source->export->line);
+    buffer_done(&source->export->key);
     buffer_done(&source->export->body);
     free(source->export);
 }
@@ -116,7 +122,7 @@ static enum source_step refuse(struct source *source, enum source_step step, con
     return step;
 }
 
-// The key only keeps the records of a file apart.
+// The record has the item's key. An item without one gets a unique key, and PutItem refuses it.
 static enum source_step item_read(struct source *source, struct slice line)
 {
     struct export *export = source->export;
@@ -138,7 +144,10 @@ static enum source_step item_read(struct source *source, struct slice line)
     buffer_add_format(body, ",\"Item\":");
     json_write_tree(item, body);
     buffer_add_u8(body, '}');
-    record_set(&source->record, slice_of(&source->done, sizeof source->done), buffer_slice(body));
+    export->key.size = 0;
+    if (!source->definition || !definition_add_key(source->definition, item, &export->key))
+        buffer_add_u64(&export->key, source->done);
+    record_set(&source->record, buffer_slice(&export->key), buffer_slice(body));
     return SOURCE_RECORD;
 }
 
@@ -163,9 +172,10 @@ enum source_step export_take(struct source *source, bool may_wait)
         struct slice line;
         enum source_step taken = source_take_line(source, may_wait, &line);
 
-        if (taken == SOURCE_WRONG)
+        if (taken == SOURCE_WRONG ||
+            (taken == SOURCE_RECORD && source->input.number == 1 && foreign_is(source)))
             return SOURCE_WRONG;
-        if (taken == SOURCE_RECORD && line.size)
+        if (taken == SOURCE_RECORD && text_trim(line).size)
             return item_read(source, line);
         if (taken == SOURCE_RECORD)
             continue;

@@ -41,6 +41,16 @@ static bool is_binary(struct slice start)
     return has_control && tabs == 0 && !memchr(start.data, '\n', start.size);
 }
 
+// A key in our own TSV can begin like a byte order mark. In UTF-16, a line feed comes with a NUL.
+static bool is_binary_key(const struct foreign *foreign, struct slice start)
+{
+    const uint8_t *end = memchr(start.data, '\n', start.size);
+
+    return foreign && foreign->size == 2 && end &&
+           memchr(start.data, '\t', (size_t)(end - start.data)) &&
+           !memmem(start.data, start.size, start.data[0] == 0xff ? "\n\0" : "\0\n", 2);
+}
+
 static void option_add(struct buffer *out, const char *name, const char *value)
 {
     if (!value)
@@ -64,6 +74,7 @@ void foreign_refuse(struct source *source, const char *what, const char *program
     buffer_add_format(&cure, " | quorate load");
     option_add(&cure, "format", is_csv ? "csv" : NULL);
     option_add(&cure, "bucket", cli->bucket);
+    option_add(&cure, "table", cli->table);
     option_add(&cure, "key", cli->key_column);
     option_add(&cure, "value", cli->value_column);
     (void)snprintf(source->why, sizeof source->why, "%.*s -", (int)cure.size,
@@ -86,6 +97,8 @@ bool foreign_is(struct source *source)
     struct slice start = lines_head(&source->input);
     const struct foreign *foreign = foreign_find(start);
 
+    if (is_binary_key(foreign, start))
+        return false;
     if (!foreign && format != FORMAT_TSV && format != FORMAT_CSV && is_binary(start))
         foreign = &binary;
     if (!foreign && start.size > 4 && start.data[0] == '*' &&

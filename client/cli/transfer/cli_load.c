@@ -7,7 +7,9 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "client/cli/cli_command.h"
+#include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_import.h"
 #include "client/cli/transfer/cli_load_report.h"
 
@@ -45,22 +47,134 @@ static bool is_wanted(const struct load *load)
 }
 
 // The node that removes a deleted table reads the description from a strict quorum.
-static void description_load(struct load *load)
+static void description_write(struct load *load, uint64_t id)
 {
     struct writer *writer = &load->writer;
     struct quorate_put_options options = writer->put;
-    struct writer_counts before;
+    uint64_t before = writer->counts.written;
 
-    writer_finish(load);
-    before = writer->counts;
-    writer->forces = false;
     writer->put.strict = true;
     writer->put.w = QUORATE_LEVEL_QUORUM;
     writer_add(writer, &load->source.record, load->source.input.number);
     writer_finish(load);
     writer->put = options;
-    restore_note(&load->restore, &load->source.record, writer->counts.written > before.written,
-                 writer->is_new || writer->counts.absent > before.absent);
+    if (writer->counts.written > before)
+        table_set(&load->restore.restored, id, load);
+}
+
+static void description_report(const struct load *load, const char *what)
+{
+    struct buffer name = {0};
+
+    text_add_shown(&name, restore_name_of(&load->source.record));
+    complain("table %.*s %s", (int)name.size, (const char *)name.data, what);
+    buffer_done(&name);
+}
+
+static void description_load(struct load *load)
+{
+    const struct record *record = &load->source.record;
+    struct quorate_bytes saved = record_value(record, record->count - 1), live = {0};
+    uint64_t id = restore_id_of(saved);
+    uint64_t items_id =
+        load->supply && load->supply->renamed_table ? load->supply->renamed_table : id;
+    struct quorate_result *result;
+
+    writer_finish(load);
+    if (definition_fetch(load->reader, restore_name_of(record), &result) == 0 && result->found)
+        live = result->values[result->value_count - 1].value;
+    if (result->err) {
+        load_report_failure(load, load->source.input.number, result->err, result->message);
+    } else if (live.size && restore_id_of(live) == id) {
+        *(bytes_equal(live, saved) ? &load->writer.counts.skipped : &load->writer.counts.kept) += 1;
+        if (!bytes_equal(live, saved))
+            description_report(load,
+                               "keeps its current definition, which applies to the saved items");
+        restore_convert(&load->restore, items_id, live);
+    } else {
+        if (live.size)
+            description_report(
+                load,
+                load->writer.if_absent
+                    ? "has been created again, and does not show the saved items"
+                    : "has been created again; the saved table replaces it and all its items");
+        description_write(load, id);
+        if (items_id != id || restore_has_job(saved))
+            restore_convert(&load->restore, items_id, saved);
+    }
+    quorate_result_free(result);
+}
+
+// An index entry follows its item, because the cluster removes entries that have none.
+static void table_record_send(void *data, const struct record *record)
+{
+    struct load *load = data;
+
+    load->writer.forces = restore_overwrites(&load->restore, record);
+    writer_add(&load->writer, record, load->line);
+    load->writer.follows = true;
+}
+
+// The saved index entries of a converted table are dropped.
+static void table_record_load(struct load *load, const struct record *record)
+{
+    struct definition *definition =
+        table_find(&load->restore.definitions, restore_table_of(record));
+
+    if (!definition) {
+        table_record_send(load, record);
+    } else if (record->bytes.data[1] == 't') {
+        bool was_new = load->writer.is_new;
+
+        load->writer.is_new = false; // an empty table can still have index entries
+        if (!definition_convert(definition, record, table_record_send, load))
+            load_report_failure(load, load->line, ERR_INVALID, "a DynamoDB item is malformed");
+        load->writer.is_new = was_new;
+    }
+    load->writer.forces = load->writer.follows = false;
+}
+
+// The surplus goes last, so that the collection is never empty in between.
+static void collection_end(struct load *load)
+{
+    struct collections *all = &load->collections;
+    int err = 0;
+
+    if (!all->surplus.count)
+        return;
+    writer_finish(load);
+    if (load->cli->dry_run)
+        load_report_intent(load, "trim", all->key);
+    else if (!load->stop)
+        err = collections_trim(all, load->reader);
+    if (err)
+        load_report_failure(load, 0, err, all->why);
+    else if (!load->stop)
+        load->removed += all->surplus.count;
+}
+
+// Only a restore replaces whole collections, because only there do their records come together.
+static void member_load(struct load *load, const struct record *record)
+{
+    struct collections *all = &load->collections;
+    struct quorate_key key = record_key(record);
+    uint64_t expires_ms = record->values[0].expires_ms;
+    int err = 0;
+
+    if (load->writer.bucket)
+        key.bucket = quorate_text(load->writer.bucket);
+    if (load->writer.if_absent) {
+        err = collections_existed(all, load->reader, key, record->kind, &load->writer.compares);
+    } else if (load->supply && (!expires_ms || expires_ms > cli_wall_ms())) {
+        if (!collections_is_current(all, record))
+            collection_end(load);
+        err = collections_keep(all, load->reader, record);
+    }
+    if (err)
+        load_report_failure(load, load->line, err, all->why);
+    else
+        writer_add(&load->writer, record, load->line);
+    load->writer.compares = false;
 }
 
 // The descriptions of tables have been written by now.
@@ -68,25 +182,29 @@ static void record_send(struct load *load, uint64_t line)
 {
     const struct record *record = &load->source.record;
 
-    load->writer.forces = !load->writer.bucket && restore_is_of_table(record) &&
-                          restore_overwrites(&load->restore, record);
-    writer_add(&load->writer, record, line);
+    load->line = line;
+    if (!load->writer.bucket && restore_is_of_table(record))
+        table_record_load(load, record);
+    else if (record->kind != GROUP_TEXT && !load->writer.is_new)
+        member_load(load, record);
+    else
+        writer_add(&load->writer, record, line);
 }
 
 static void sorter_failed(struct load *load)
 {
     sorter_explain(&load->order.sorter, load->source.why, sizeof load->source.why);
-    load->source.err = ERR_IO;
-    load->source.input.number = 0;
-    load_report_line(load);
+    load_report_failure(load, 0, ERR_IO, load->source.why);
     load->stop = true;
 }
 
 static void record_write(struct load *load)
 {
     const struct record *record = &load->source.record;
-    bool restores = !load->writer.bucket && !load->cli->dry_run;
+    bool restores = !load->writer.bucket;
 
+    if (!load->supply && !load->source.redis)
+        load_report_key(load);
     if (restores && restore_is_description(record)) {
         description_load(load);
     } else if (load->order.client) {
@@ -117,7 +235,7 @@ static void record_load(struct load *load)
         return; // this load is about some keys
     load->records++;
     if (!is_wanted(load)) {
-        load->filtered++;
+        load->source.filtered++;
         return;
     }
     load->ttls += record->has_ttl;
@@ -201,6 +319,8 @@ static void load_run(struct load *load)
     bool goes_on;
 
     load->ended = pass_run(load);
+    if (load->ended)
+        collection_end(load);
     goes_on = load->cli->go_on || !load->writer.counts.failed;
     if (goes_on && load->order.client && !load->order.sorter.error)
         sorted_pass_run(load);
@@ -209,7 +329,7 @@ static void load_run(struct load *load)
     writer_settle(&load->writer);
     writer_finish(load);
     load_report_end(load);
-    if (load->source.unsupported && !load->cli->partial && !load->code)
+    if (load->source.is_incomplete && !load->cli->partial && !load->code)
         load->code = err_exit(ERR_INVALID);
 }
 
@@ -259,6 +379,18 @@ static void writer_prepare(struct load *load)
     writer_init(writer, &load->loop);
 }
 
+// If the table does not exist, the first write reports that.
+static void export_prepare(struct load *load)
+{
+    struct quorate_result *result;
+
+    if (definition_fetch(load->reader, slice_of_text(load->cli->table), &result))
+        load_report_failure(load, 0, result->err, result->message);
+    else if (result->found)
+        load->source.definition = definition_new(result->values[result->value_count - 1].value);
+    quorate_result_free(result);
+}
+
 static int load_all(struct load *load)
 {
     struct cli *cli = load->cli;
@@ -266,7 +398,11 @@ static int load_all(struct load *load)
 
     check(uv_loop_init(&load->loop) == 0);
     writer_prepare(load);
+    load->reader = cli_open(cli);
+    if (cli->table)
+        export_prepare(load);
     load_run(load);
+    quorate_close(load->reader);
     import_free(load->writer.import);
     quorate_close(load->writer.client);
     writer_done(&load->writer);
@@ -275,7 +411,8 @@ static int load_all(struct load *load)
     load_report_summary(load);
     if (cli->dry_run && load->rules.count && !load->rules.sets_none)
         complain("dry run: the file's bucket properties would be set where a bucket has none");
-    code = load->stop || cli->dry_run ? 0 : rules_apply(&load->rules, cli);
+    load->rules.is_dry_run = cli->dry_run;
+    code = load->stop ? 0 : rules_apply(&load->rules, cli);
     return load->code ? load->code : code;
 }
 
@@ -283,6 +420,8 @@ static void load_free(struct load *load)
 {
     rules_done(&load->rules);
     restore_done(&load->restore);
+    collections_done(&load->collections);
+    sorter_done(&load->keys);
     order_done(&load->order);
     source_close(&load->source);
     free(load);

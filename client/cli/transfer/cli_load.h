@@ -11,8 +11,9 @@ struct load_supply {
     // source->done and source->total for the progress line.
     enum source_step (*take)(void *data, struct source *source);
     void *data;
-    bool is_new;           // none of the keys has a value
-    bool keeps_properties; // the saved bucket properties are not set
+    uint64_t renamed_table; // the id in the items of the only table, if its description has another
+    bool is_new;            // none of the keys has a value
+    bool keeps_properties;  // the saved bucket properties are not set
 };
 
 // Writes the records with the options in `cli`, prints the summary and returns the exit code.

@@ -4,7 +4,10 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_redis.h"
+#include "client/lib/result.h"
+#include "node/data/hash.h"
 
 #include <inttypes.h>
 
@@ -25,7 +28,7 @@ static void progress_clear(const struct load *load)
 }
 
 // What was under way when the load ended often fails for the same reason: that is told once.
-// A restore continues after a Redis key of another type, which says nothing about the other keys.
+// A restore or a copy continues after a Redis key of another type, which concerns no other key.
 static void load_failed(struct load *load, uint64_t line, int err, const char *why)
 {
     int code = err_exit(err);
@@ -33,7 +36,7 @@ static void load_failed(struct load *load, uint64_t line, int err, const char *w
 
     if (!load->code)
         load->code = code;
-    if (!load->cli->go_on && !(load->supply && err == ERR_KIND))
+    if (!load->cli->go_on && !((load->supply || load->source.redis) && err == ERR_KIND))
         load->stop = load->writer.stop = true;
     if (load->complaints < LOAD_NAMED_MAX)
         load->failed[load->complaints] = line;
@@ -48,30 +51,50 @@ static void load_failed(struct load *load, uint64_t line, int err, const char *w
         complain("%s: further failures are only counted", load->source.input.name);
 }
 
+void load_report_failure(struct load *load, uint64_t line, int err, const char *why)
+{
+    load->bad_lines++;
+    load_failed(load, line, err, why);
+}
+
 void load_report_line(struct load *load)
 {
-    const struct lines *input = &load->source.input;
+    const struct source *source = &load->source;
 
-    load->bad_lines++;
-    load_failed(load, input->number, load->source.err ? load->source.err : ERR_INVALID,
-                load->source.why);
+    load_report_failure(load, source->input.number, source->err ? source->err : ERR_INVALID,
+                        source->why);
+}
+
+// Appends the bucket and the key, escaped for a terminal or as columns of TSV.
+static void key_add(struct buffer *out, struct quorate_key key, char separator, bool is_tsv)
+{
+    struct buffer name = {0};
+    struct quorate_bytes parts[2] = {key.bucket.size ? key.bucket : quorate_text("default")};
+
+    definition_show_key(key, &name);
+    parts[1] = quorate_bytes(name.data, name.size);
+    for (int i = 0; i < 2; i++) {
+        buffer_add(out, &separator, i == 1);
+        if (is_tsv)
+            record_write_field(parts[i], out);
+        else
+            text_add_shown(out, slice_of_bytes(parts[i]));
+    }
+    buffer_done(&name);
 }
 
 // A record from Redis has no line, and is named by its key.
 static void record_failed(void *data, uint64_t line, struct quorate_key key,
                           const struct quorate_result *result)
 {
-    const struct load *load = data;
     struct buffer why = {0};
 
     if (!line) {
-        buffer_add_format(&why, "%.*s ", (int)key.bucket.size, (const char *)key.bucket.data);
-        text_add_shown(&why, slice_of(key.key.data, key.key.size));
+        key_add(&why, key, ' ', false);
         buffer_add_format(&why, ": ");
     }
-    buffer_add_format(
-        &why, "%s%s", result->message,
-        load->supply && result->err == ERR_KIND ? "; delete the key to restore its old type" : "");
+    buffer_add_format(&why, "%s%s", result->message,
+                      result->err == ERR_KIND ? "; delete the key first to change its type" : "");
     buffer_add_u8(&why, 0);
     load_failed(data, line, result->unknown ? ERR_TIMEOUT : result->err, (const char *)why.data);
     buffer_done(&why);
@@ -86,23 +109,22 @@ static void record_waits(void *data, const struct quorate_result *result)
              load->source.input.name, WRITER_PATIENCE_MS / 1000, result->message);
 }
 
-static void record_would_write(void *data, struct quorate_key key, bool replaces)
+void load_report_intent(struct load *load, const char *verb, struct quorate_key key)
 {
-    struct load *load = data;
     struct buffer line = {0};
 
     if (load->cli->format == FORMAT_JSON)
         return;
-    buffer_add_format(&line, "%s\t", replaces ? "replace" : "create");
-    record_write_field(key.bucket.size ? key.bucket : quorate_text("default"), &line);
-    buffer_add_u8(&line, '\t');
-    if (load->cli->output.terminal)
-        text_add_shown(&line, slice_of(key.key.data, key.key.size));
-    else
-        record_write_field(key.key, &line);
+    buffer_add_format(&line, "%s\t", verb);
+    key_add(&line, key, '\t', !load->cli->output.terminal);
     buffer_add_u8(&line, '\n');
     output_slice(&load->cli->output, buffer_slice(&line));
     buffer_done(&line);
+}
+
+static void record_would_write(void *data, struct quorate_key key, bool replaces)
+{
+    load_report_intent(data, replaces ? "replace" : "create", key);
 }
 
 static uint64_t rate_of(const struct load *load, uint64_t until_us)
@@ -130,7 +152,7 @@ void load_report_progress(struct load *load)
         return;
     }
     (void)fprintf(stderr, "\r\33[K%" PRIu64 " records, %" PRIu64 "/s",
-                  writer_handled(&load->writer) + load->filtered, rate_of(load, now));
+                  writer_handled(&load->writer) + load->source.filtered, rate_of(load, now));
     if (size == 0 || done == 0 || done > size || load->is_second_pass)
         return;
     percent = (unsigned)(done * 100 / size);
@@ -162,7 +184,9 @@ static void summary_json(struct load *load, const struct summary *summary)
     json_number(&json, "expired", counts->expired);
     json_number(&json, "unknown", counts->unknown);
     json_number(&json, "kept", counts->kept);
-    json_number(&json, "filtered", load->filtered);
+    json_number(&json, "filtered", load->source.filtered);
+    if (load->supply)
+        json_number(&json, "removed", load->removed);
     if (load->source.redis)
         json_number(&json, "unsupported", load->source.unsupported);
     if (load->cli->dry_run) {
@@ -189,8 +213,8 @@ static void summary_text(struct load *load, const struct summary *summary)
         output_format(output, ", %" PRIu64 " skipped (there already)", counts->skipped);
     if (counts->kept)
         output_format(output, ", %" PRIu64 " kept (the key has another value)", counts->kept);
-    if (load->filtered)
-        output_format(output, ", %" PRIu64 " filtered (another prefix)", load->filtered);
+    if (load->source.filtered)
+        output_format(output, ", %" PRIu64 " filtered (another prefix)", load->source.filtered);
     if (counts->expired)
         output_format(output, ", %" PRIu64 " expired (not written)", counts->expired);
     if (load->source.unsupported)
@@ -201,6 +225,9 @@ static void summary_text(struct load *load, const struct summary *summary)
     if (load->cli->dry_run)
         output_format(output, "; dry run: would create %" PRIu64 " and replace %" PRIu64,
                       counts->would_create, counts->would_replace);
+    if (load->removed)
+        output_format(output, "; %s %" PRIu64 " newer members or fields",
+                      load->cli->dry_run ? "would remove" : "removed", load->removed);
     output_format(output, "\n");
 }
 
@@ -254,18 +281,66 @@ static void ttls_tell(const struct load *load)
                  load->source.input.name, load->ttls);
 }
 
-// The cluster's background work on a table does not wait for a load, and can undo its writes.
 static void tables_tell(const struct load *load)
 {
     if (load->restore.last_line && !load->is_second_pass)
         complain("%s: no items of DynamoDB tables were loaded, because they are loaded last",
                  load->source.input.name);
-    else if (load->restore.has_races && load->writer.counts.written)
-        complain("%s: DynamoDB tables can be incomplete if they already existed or were dumped "
-                 "during a background job; to be sure, wait a few seconds and load the file again "
-                 "before clients "
-                 "write to them (see \"Restore DynamoDB tables\" in the manual)",
-                 load->source.input.name);
+}
+
+struct occurrence {
+    uint64_t value_hash, line;
+};
+
+void load_report_key(struct load *load)
+{
+    const struct record *record = &load->source.record;
+    struct quorate_key key = record_key(record);
+    struct occurrence one = {hash_64(slice_of_bytes(record_value(record, 0))),
+                             load->source.input.number};
+    uint64_t seed = load->cli->bucket ? 0 : hash_64(slice_of_bytes(key.bucket));
+    struct hash128 hash = hash_128(slice_of_bytes(key.key), seed);
+
+    if (record->kind != GROUP_TEXT)
+        hash.high ^= hash_64(slice_of(record->bytes.data + record->field_at, record->field_size));
+    load->keys.chunk_size = SORTER_CHUNK / 4;
+    if (!load->keys.error)
+        (void)sorter_add(&load->keys, (struct sort_key){hash.low, hash.high},
+                         slice_of(&one, sizeof one));
+}
+
+// An export has each key once, so there a repetition means that the table has the wrong keys.
+static void repetitions_report(struct load *load)
+{
+    struct occurrence one, previous = {0};
+    struct sort_key key, previous_key = {0};
+    uint64_t count = 0, lines[2] = {0};
+    struct source *source = &load->source;
+
+    for (struct slice payload; sorter_take(&load->keys, &key, &payload); previous_key = key) {
+        memcpy(&one, payload.data, sizeof one);
+        if (sort_key_equal(key, previous_key) && one.value_hash != previous.value_hash &&
+            !count++) {
+            lines[0] = previous.line;
+            lines[1] = one.line;
+        }
+        previous = one;
+    }
+    if (load->keys.error) {
+        sorter_explain(&load->keys, source->why, sizeof source->why);
+        complain("the input was not checked for repeated keys: %s", source->why);
+        source->is_incomplete |= source->export != NULL;
+    } else if (count && source->export) {
+        source_report_loss(source,
+                           "%" PRIu64
+                           " items replaced other items with the same key: check that table %s "
+                           "has the partition key and sort key of the exported table",
+                           count, load->cli->table);
+    } else if (count) {
+        complain("%s: %" PRIu64 " records repeat a key with another value, such as lines %" PRIu64
+                 " and %" PRIu64,
+                 source->input.name, count, lines[0], lines[1]);
+    }
 }
 
 // What only the end of the file shows.
@@ -288,7 +363,7 @@ static void end_tell(struct load *load)
         complain(
             "%s: there are no records; a dump that failed at its start can also look like this",
             name);
-    } else if (load->filtered && load->filtered == load->records) {
+    } else if (load->source.filtered && load->source.filtered == load->records) {
         complain("%s: no key begins with %s", name, load->cli->prefix);
     }
 }
@@ -296,14 +371,14 @@ static void end_tell(struct load *load)
 void load_report_end(struct load *load)
 {
     progress_clear(load);
-    if (load->supply) {
-        if (load->restore.has_races && load->writer.counts.written)
-            complain("%s: a DynamoDB table already existed or had a background job, so its indexes "
-                     "or expiry times can be incomplete (see \"Restore DynamoDB tables\" in the "
-                     "manual)",
-                     load->source.input.name);
+    if (load->supply)
         return;
-    }
+    if (load->source.redis && load->writer.counts.replaced)
+        complain("%" PRIu64 " keys or fields already had another value in quorate; --if-absent "
+                 "would have kept them",
+                 load->writer.counts.replaced);
+    if (load->ended && load->keys.count)
+        repetitions_report(load);
     ttls_tell(load);
     tables_tell(load);
     failures_tell(load);

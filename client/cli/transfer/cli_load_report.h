@@ -4,6 +4,7 @@
 #define CLIENT_CLI_TRANSFER_CLI_LOAD_REPORT_H
 
 #include "client/cli/cli_rules.h"
+#include "client/cli/transfer/cli_collections.h"
 #include "client/cli/transfer/cli_load.h"
 #include "client/cli/transfer/cli_order.h"
 #include "client/cli/transfer/cli_restore.h"
@@ -19,6 +20,11 @@ struct load {
     struct writer writer;
     struct restore restore;
     struct order order;
+    struct collections collections;
+    struct quorate_client *reader; // blocking, for the reads that decide how records are written
+    struct sorter keys; // the hash of each key with that of its value, to find repeated keys
+    uint64_t line;      // of the record that is being sent
+    uint64_t removed;   // members and fields that the restore point lacks
     const struct load_supply *supply; // NULL: the records come from `source`
     bool is_second_pass;              // see cli_restore.h
     bool stop;
@@ -26,7 +32,6 @@ struct load {
     uint64_t bad_lines; // that are no records
     uint64_t ttls;      // members of this name, passed over
     uint64_t records;   // read from the file
-    uint64_t filtered;  // of them, without the prefix
     bool ended;         // the file was read to its end
     uint64_t complaints;
     uint64_t failed[LOAD_NAMED_MAX]; // lines, as far as they are named at the end
@@ -41,6 +46,15 @@ void load_report_progress(struct load *load);
 
 // The source has failed with source.why.
 void load_report_line(struct load *load);
+
+// Reports a failure; `line` may be 0.
+void load_report_failure(struct load *load, uint64_t line, int err, const char *why);
+
+// Lists what a dry run would do with the key.
+void load_report_intent(struct load *load, const char *verb, struct quorate_key key);
+
+// Notes the source's record, so that load_report_end finds keys that occur with several values.
+void load_report_key(struct load *load);
 
 // After the last write. Sets load->code if the input was incomplete.
 void load_report_end(struct load *load);

@@ -1,27 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each database is read in batches of keys, with three pipelined steps:
+// The databases of each master are read in batches of keys, with four pipelined steps:
 //
-//     SCAN ─▶ TYPE and PTTL of each key ─▶ GET, HSCAN or SSCAN of each key
+//     SCAN ─▶ type and TTL of each key ─▶ size of each key ─▶ GET, HSCAN or SSCAN
 //
-// The last step is repeated for the hashes and sets that have more pages. Its replies are read one
-// record at a time, so memory does not grow with the size of a key.
+// Redis counts unsent replies against maxmemory, and evicts keys to make room for them. The last
+// step therefore requests only a fraction of the server's free memory at a time.
 #include "client/cli/transfer/cli_redis.h"
 
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "node/data/typed.h"
+#include "client/cli/transfer/redis_survey.h"
+#include "node/data/hash.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#define BATCH "256" // keys, fields or members of one page
-
-enum { DATABASES = 16, TIMEOUT_S = 60, REPLY_LINE_MAX = 512, BULK_MAX = 512 << 20 };
+enum {
+    BATCH = 256,           // keys, fields or members of one page
+    PAGE_UNMEASURED = 10,  // fields or members, if the server does not report a key's size
+    BUDGET_MIN = 16 << 10, // bytes; every connection has a reply buffer of this size anyway
+    BUDGET_MAX = 8 << 20,
+    BUDGET_SHARE = 16, // of the free memory
+    PIECEWISE_READS_MAX = 4
+};
 
 // Those before TYPE_LIST are copied.
 enum type {
@@ -41,269 +44,235 @@ struct pending_key {
     struct slice name;
     enum type type;
     uint64_t expires_ms;
-    struct slice cursor; // of the next page; empty: the key is finished
+    const char *cursor; // of the next page; NULL: the key is finished
+    uint64_t page_count, page_bytes;
+    bool was_found;
 };
 
 struct redis_source {
-    FILE *replies;
-    struct buffer commands;    // not sent yet
-    char line[REPLY_LINE_MAX]; // the last one read, without its end
-    const char *failure;       // why the server cannot be read any further
-    struct buffer text;        // the last bulk string
-    uint32_t databases;        // a bit for each that has keys and has not been begun
-    int database;              // that is being read
-    char cursor[24];           // of SCAN; empty: the database is finished
-    struct arena arena;        // of the batch
+    struct redis_link link;
+    const char *address; // as given
+    struct slice user;
+    struct arena lasting;
+    struct redis_master *next_master;
+    // the server that is being read
+    const struct redis_master *master; // NULL: none
+    struct redis_survey before;
+    uint64_t budget;  // bytes of replies in flight
+    uint64_t scanned; // keys
+    int database;
+    const char *cursor; // of SCAN; NULL: the database is finished
+    // the batch
+    struct arena arena;
     struct pending_key *keys;
-    size_t count, at; // `at` is the key whose reply comes next
-    int64_t elements; // left in the reply that is being read
+    size_t count, at, requested; // the replies for the keys from `at` to `requested` are in flight
+    int64_t elements;            // left in the reply that is being read
+    // the result
     uint64_t unsupported[TYPES];
-    uint64_t beyond; // keys in databases that quorate does not have
+    uint64_t beyond, vanished, sketches;
 };
 
-// ---- the protocol -------------------------------------------------------------------------------
-//
-// After a failure these functions do nothing and return empty results.
+// ---- batches ------------------------------------------------------------------------------------
 
-static void redis_fail(struct redis_source *redis, const char *why)
+// Reads on from the first token of a page. Returns the next cursor, which is NULL at the end.
+static const char *page_begin(struct redis_source *redis, struct resp_token first,
+                              int64_t *out_count)
 {
-    if (!redis->failure)
-        redis->failure = arena_text(&redis->arena, "%s", why);
-}
-
-static void connection_fail(struct redis_source *redis)
-{
-    redis_fail(redis, feof(redis->replies) ? "Redis has closed the connection"
-                      : errno == EAGAIN    ? "Redis has not answered for a minute"
-                                           : strerror(errno));
-}
-
-static void command_add(struct redis_source *redis, const struct slice *words, size_t count)
-{
-    buffer_add_format(&redis->commands, "*%zu\r\n", count);
-    for (size_t i = 0; i < count; i++) {
-        buffer_add_format(&redis->commands, "$%zu\r\n", words[i].size);
-        buffer_add_slice(&redis->commands, words[i]);
-        buffer_add(&redis->commands, "\r\n", 2);
-    }
-}
-
-static void command_add_two(struct redis_source *redis, const char *name, struct slice argument)
-{
-    command_add(redis, (struct slice[]){slice_of_text(name), argument}, 2);
-}
-
-static void commands_send(struct redis_source *redis)
-{
-    for (size_t at = 0; at < redis->commands.size && !redis->failure;) {
-        ssize_t sent = send(fileno(redis->replies), redis->commands.data + at,
-                            redis->commands.size - at, MSG_NOSIGNAL);
-
-        if (sent < 0)
-            connection_fail(redis);
-        at += (size_t)sent;
-    }
-    redis->commands.size = 0;
-}
-
-// Reads the first line of a reply, and returns the byte that gives its type.
-static char line_read(struct redis_source *redis)
-{
-    if (redis->commands.size)
-        commands_send(redis);
-    if (!redis->failure && !fgets(redis->line, sizeof redis->line, redis->replies))
-        connection_fail(redis);
-    if (redis->failure)
-        redis->line[0] = 0;
-    redis->line[strcspn(redis->line, "\r\n")] = 0;
-    return redis->line[0];
-}
-
-// The line that was read must have this type. Returns its number, if the type has one.
-static int64_t line_expect(struct redis_source *redis, char type)
-{
-    int64_t number = 0;
-
-    if (redis->line[0] == '-' && text_is_printable(slice_of_text(redis->line)))
-        redis_fail(redis, arena_text(&redis->arena, "Redis answers: %s", redis->line + 1));
-    else if (redis->line[0] != type ||
-             (type != '+' && !typed_integer(slice_of_text(redis->line + 1), &number)) ||
-             number > (type == ':' ? INT64_MAX : BULK_MAX))
-        redis_fail(redis, "the server does not speak the Redis protocol");
-    return redis->failure ? 0 : number;
-}
-
-static int64_t reply_read(struct redis_source *redis, char type)
-{
-    (void)line_read(redis);
-    return line_expect(redis, type);
-}
-
-// Appends the bulk string whose first line has been read. Returns false for nil.
-static bool bulk_add(struct redis_source *redis, struct buffer *out)
-{
-    int64_t size = line_expect(redis, '$');
-
-    if (size < 0 || redis->failure)
-        return false;
-    if (fread(buffer_reserve(out, (size_t)size + 2), (size_t)size + 2, 1, redis->replies) == 1)
-        out->size += (size_t)size;
-    else
-        connection_fail(redis);
-    return true;
-}
-
-// Valid until the next call.
-static struct slice bulk_read(struct redis_source *redis)
-{
-    redis->text.size = 0;
-    (void)line_read(redis);
-    (void)bulk_add(redis, &redis->text);
-    return buffer_slice(&redis->text);
-}
-
-// Reads on from the first line of a page. Returns the next cursor, which is empty at the end.
-static struct slice page_begin(struct redis_source *redis, int64_t *out_count)
-{
+    struct redis_link *link = &redis->link;
     struct slice cursor;
 
-    (void)line_expect(redis, '*');
-    cursor = bulk_read(redis);
-    *out_count = reply_read(redis, '*');
-    return slice_is(cursor, "0") ? (struct slice){0} : cursor;
+    (void)redis_link_expect(link, first, '*');
+    cursor = redis_link_expect(link, resp_take(&link->reply), '$').text;
+    *out_count = redis_link_expect(link, resp_take(&link->reply), '*').number;
+    if (!cursor.size || slice_is(cursor, "0"))
+        return NULL;
+    return arena_text(&redis->arena, "%.*s", (int)cursor.size, (const char *)cursor.data);
 }
 
-// ---- batches ------------------------------------------------------------------------------------
+static struct slice element_take(struct redis_source *redis)
+{
+    redis->elements--;
+    return redis_link_expect(&redis->link, resp_take(&redis->link.reply), '$').text;
+}
 
 // A time to live is converted with the local clock, so the clock of the server does not matter.
 static void key_describe(struct source *source, struct pending_key *key)
 {
     struct redis_source *redis = source->redis;
-    bool exists;
+    struct redis_link *link = &redis->link;
+    struct slice type = redis_link_expect(link, redis_link_reply(link), '+').text;
+    bool exists = type.size && !slice_is(type, "none");
     int64_t ttl_ms;
 
-    (void)reply_read(redis, '+');
-    exists = !redis->failure && strcmp(redis->line + 1, "none") != 0;
-    while (exists && key->type < TYPE_OTHER && strcmp(redis->line + 1, type_names[key->type]) != 0)
+    while (key->type < TYPE_OTHER && !slice_is(type, type_names[key->type]))
         key->type++;
-    ttl_ms = reply_read(redis, ':');
+    ttl_ms = redis_link_expect(link, redis_link_reply(link), ':').number;
     key->expires_ms = ttl_ms >= 0 ? cli_wall_ms() + (uint64_t)ttl_ms : 0;
-    if (!exists || ttl_ms == -2)
-        return;
-    if (key->type < TYPE_LIST) {
-        key->cursor = slice_of_text("0");
-    } else if (source_has_prefix(source, key->name)) {
+    if (!exists || ttl_ms == -2) {
+        redis->vanished += !link->failure[0];
+    } else if (key->type < TYPE_LIST) {
+        key->cursor = "0";
+    } else {
         redis->unsupported[key->type]++;
         source->unsupported++;
     }
 }
 
-static void batch_read(struct source *source)
+// An error counts as size 0 here, and is reported when the key is read.
+static void keys_measure(struct redis_source *redis)
 {
-    struct redis_source *redis = source->redis;
-    struct slice cursor;
-    int64_t count;
+    static const char *const lengths[] = {"STRLEN", "HLEN", "SCARD"};
+    struct pending_key *end = redis->keys + redis->count;
 
-    arena_reset(&redis->arena);
-    buffer_add_format(&redis->commands, "SCAN %s COUNT " BATCH "\r\n", redis->cursor);
-    (void)line_read(redis);
-    cursor = page_begin(redis, &count);
-    (void)snprintf(redis->cursor, sizeof redis->cursor, "%.*s", (int)cursor.size,
-                   cursor.size ? (const char *)cursor.data : "");
-    if (redis->cursor[strspn(redis->cursor, "0123456789")] || count < 0 || count > 1 << 20)
-        redis_fail(redis, "the server's reply to SCAN is malformed");
-    redis->count = redis->failure ? 0 : (size_t)count;
-    redis->keys = arena_new(&redis->arena, redis->count * sizeof *redis->keys);
-    for (size_t i = 0; i < redis->count; i++)
-        redis->keys[i].name = arena_copy(&redis->arena, bulk_read(redis));
-    for (size_t i = 0; i < redis->count; i++) {
-        command_add_two(redis, "TYPE", redis->keys[i].name);
-        command_add_two(redis, "PTTL", redis->keys[i].name);
+    for (const struct pending_key *key = redis->keys; key < end; key++) {
+        redis_link_add(&redis->link, key->name, "%s ?", lengths[key->type]);
+        if (key->type != TYPE_STRING)
+            redis_link_add(&redis->link, key->name, "MEMORY USAGE ? SAMPLES 4096");
     }
-    for (size_t i = 0; i < redis->count; i++)
-        key_describe(source, &redis->keys[i]);
-    source->done += redis->count;
+    for (struct pending_key *key = redis->keys; key < end; key++) {
+        uint64_t length = (uint64_t)redis_link_reply(&redis->link).number, bytes, each;
+
+        key->page_bytes = length;
+        if (key->type == TYPE_STRING)
+            continue;
+        bytes = (uint64_t)redis_link_reply(&redis->link).number;
+        each = bytes && length ? bytes / length + 1 : redis->budget / PAGE_UNMEASURED;
+        key->page_count = redis->budget / each < BATCH ? redis->budget / each + 1 : BATCH;
+        key->page_bytes = each * (length < key->page_count ? length : key->page_count);
+    }
 }
 
-// Drops the finished keys from the batch, and asks for the next page of the others.
-static void values_ask(struct redis_source *redis)
+static void finished_keys_drop(struct redis_source *redis)
 {
     size_t kept = 0;
 
     for (size_t i = 0; i < redis->count; i++) {
-        const struct pending_key *key = &redis->keys[i];
-        const struct slice scan[] = {slice_of_text(key->type == TYPE_HASH ? "HSCAN" : "SSCAN"),
-                                     key->name, key->cursor, slice_of_text("COUNT"),
-                                     slice_of_text(BATCH)};
-
-        if (!key->cursor.size)
-            continue;
-        if (key->type == TYPE_STRING)
-            command_add_two(redis, "GET", key->name);
-        else
-            command_add(redis, scan, sizeof scan / sizeof *scan);
-        redis->keys[kept++] = *key;
+        if (redis->keys[i].cursor)
+            redis->keys[kept++] = redis->keys[i];
     }
     redis->count = kept;
-    redis->at = 0;
+    redis->at = redis->requested = 0;
 }
 
-// Returns false if all databases have been read.
-static bool batch_next(struct source *source)
+static void batch_read(struct source *source)
 {
     struct redis_source *redis = source->redis;
 
-    values_ask(redis);
-    if (redis->count)
-        return true;
-    if (!redis->cursor[0] && !redis->databases)
-        return false;
-    if (!redis->cursor[0]) {
-        redis->database = __builtin_ctz(redis->databases);
-        redis->databases &= redis->databases - 1;
-        (void)strcpy(redis->cursor, "0");
-        buffer_add_format(&redis->commands, "SELECT %d\r\n", redis->database);
-        (void)reply_read(redis, '+');
+    redis_link_add(&redis->link, slice_of_text(redis->cursor), "SCAN ? COUNT %d", BATCH);
+    arena_reset(&redis->arena);
+    redis->cursor = page_begin(redis, redis_link_reply(&redis->link), &redis->elements);
+    redis->keys = arena_new(&redis->arena, (size_t)redis->elements * sizeof *redis->keys);
+    redis->scanned += (uint64_t)redis->elements;
+    source->done += (uint64_t)redis->elements;
+    while (redis->elements > 0) {
+        struct slice name = element_take(redis);
+
+        if (!source_has_prefix(source, name)) {
+            source->filtered++;
+            continue;
+        }
+        redis->keys[redis->count++].name = arena_copy(&redis->arena, name);
+        redis_link_add(&redis->link, name, "TYPE ?");
+        redis_link_add(&redis->link, name, "PTTL ?");
     }
-    if (!redis->failure) {
-        batch_read(source);
-        values_ask(redis);
+    for (size_t i = 0; i < redis->count; i++)
+        key_describe(source, &redis->keys[i]);
+    finished_keys_drop(redis);
+    keys_measure(redis);
+}
+
+static bool is_read_piecewise(const struct redis_source *redis, const struct pending_key *key)
+{
+    return key->type == TYPE_STRING && key->page_bytes > redis->budget;
+}
+
+// Requests the next page of as many keys as the budget allows. A larger key goes alone.
+static void values_request(struct redis_source *redis)
+{
+    uint64_t bytes = 0;
+
+    finished_keys_drop(redis);
+    for (; redis->requested < redis->count; redis->requested++) {
+        const struct pending_key *key = &redis->keys[redis->requested];
+
+        bytes += key->page_bytes;
+        if (redis->requested && bytes > redis->budget)
+            break;
+        if (key->type != TYPE_STRING)
+            redis_link_add(&redis->link, key->name, "%cSCAN ? %s COUNT %" PRIu64,
+                           key->type == TYPE_HASH ? 'H' : 'S', key->cursor, key->page_count);
+        else if (!is_read_piecewise(redis, key))
+            redis_link_add(&redis->link, key->name, "GET ?");
     }
-    return true;
 }
 
 // ---- records ------------------------------------------------------------------------------------
 
-// Reads a string, whose first line has been read, or the next field or member of a page. Returns
-// false if the string no longer exists.
-static bool record_read(struct redis_source *redis, const struct pending_key *key,
-                        struct record *out)
+// The value is appended next.
+static void record_begin(struct source *source, const struct pending_key *key, struct slice field)
 {
-    struct buffer *bytes = &out->bytes;
-    bool exists = true;
+    static const enum group_kind kinds[] = {GROUP_TEXT, GROUP_HASH, GROUP_SET};
+    struct record *out = &source->record;
 
-    buffer_reset(bytes, 1 << 20);
-    buffer_add_format(bytes, "$redis.%d", redis->database);
-    out->key_at = out->bucket_size = bytes->size;
+    buffer_reset(&out->bytes, 1 << 20);
+    buffer_add_format(&out->bytes, "$redis.%d", source->redis->database);
+    out->key_at = out->bucket_size = out->bytes.size;
     out->key_size = key->name.size;
-    buffer_add_slice(bytes, key->name);
-    out->kind = key->type == TYPE_HASH  ? GROUP_HASH
-                : key->type == TYPE_SET ? GROUP_SET
-                                        : GROUP_TEXT;
-    out->field_at = bytes->size;
-    if (key->type != TYPE_STRING) {
-        buffer_add_slice(bytes, bulk_read(redis));
-        redis->elements -= key->type == TYPE_HASH ? 2 : 1;
-    }
-    out->field_size = bytes->size - out->field_at;
-    out->values[0] = (struct record_value){.at = bytes->size, .expires_ms = key->expires_ms};
-    if (key->type == TYPE_HASH)
-        (void)line_read(redis);
-    if (key->type != TYPE_SET)
-        exists = bulk_add(redis, bytes);
-    out->values[0].size = bytes->size - out->values[0].at;
+    buffer_add_slice(&out->bytes, key->name);
+    out->kind = kinds[key->type];
+    out->field_at = out->bytes.size;
+    out->field_size = field.size;
+    buffer_add_slice(&out->bytes, field);
+    out->values[0] = (struct record_value){.at = out->bytes.size, .expires_ms = key->expires_ms};
     out->count = 1;
-    return exists;
+}
+
+static struct slice value_append(struct record *record, struct slice bytes)
+{
+    buffer_add_slice(&record->bytes, bytes);
+    record->values[0].size += bytes.size;
+    return slice_of(record->bytes.data + record->values[0].at, record->values[0].size);
+}
+
+// A client may write between two pieces, so the string is read until two reads agree. The value
+// goes into the record, and the returned token is an empty string, nil or an error.
+static struct resp_token string_read_piecewise(struct source *source, const struct pending_key *key)
+{
+    struct redis_source *redis = source->redis;
+    uint64_t previous = 0;
+
+    for (int i = 0; i < PIECEWISE_READS_MAX; i++) {
+        struct slice value = {0};
+        struct resp_token piece;
+
+        record_begin(source, key, value);
+        do {
+            redis_link_add(&redis->link, key->name, "GETRANGE ? %zu %" PRIu64, value.size,
+                           value.size + redis->budget - 1);
+            piece = redis_link_reply(&redis->link);
+            if (piece.type != '$')
+                return piece;
+            value = value_append(&source->record, piece.text);
+        } while (piece.text.size == redis->budget);
+        if (hash_64(value) == previous)
+            return (struct resp_token){.type = '$', .is_null = value.size == 0};
+        previous = hash_64(value);
+    }
+    return (struct resp_token){.type = '-', .text = slice_of_text("a different value each time")};
+}
+
+static enum source_step key_refuse(struct source *source, const struct pending_key *key,
+                                   struct slice error)
+{
+    struct buffer name = {0};
+
+    text_add_shown(&name, key->name);
+    buffer_add_u8(&name, 0);
+    (void)snprintf(source->why, sizeof source->why, "$redis.%d %s: Redis answers: %.*s",
+                   source->redis->database, (const char *)name.data, (int)error.size,
+                   (const char *)error.data);
+    buffer_done(&name);
+    return SOURCE_BAD;
 }
 
 // Begins the reply for the next key. SOURCE_LATER: it has produced no record yet.
@@ -311,20 +280,105 @@ static enum source_step key_read(struct source *source)
 {
     struct redis_source *redis = source->redis;
     struct pending_key *key = &redis->keys[redis->at++];
+    struct resp_token first;
+    struct slice value;
 
-    key->cursor = (struct slice){0};
-    if (line_read(redis) == '-' && text_is_printable(slice_of_text(redis->line))) {
-        redis->text.size = 0;
-        text_add_shown(&redis->text, key->name);
-        (void)snprintf(source->why, sizeof source->why, "$redis.%d %.*s: Redis answers: %.300s",
-                       redis->database, (int)redis->text.size, (const char *)redis->text.data,
-                       redis->line + 1);
-        return SOURCE_BAD;
+    key->cursor = NULL;
+    record_begin(source, key, (struct slice){0});
+    first = is_read_piecewise(redis, key) ? string_read_piecewise(source, key)
+                                          : redis_link_reply(&redis->link);
+    if (first.type == '-' && text_is_printable(first.text))
+        return key_refuse(source, key, first.text);
+    if (key->type != TYPE_STRING) {
+        key->cursor = page_begin(redis, first, &redis->elements);
+        key->was_found |= redis->elements > 0;
+        redis->vanished += first.type == '*' && !key->cursor && !key->was_found;
+        return SOURCE_LATER;
     }
-    if (key->type == TYPE_STRING)
-        return record_read(redis, key, &source->record) ? SOURCE_RECORD : SOURCE_LATER;
-    key->cursor = arena_copy(&redis->arena, page_begin(redis, &redis->elements));
-    return SOURCE_LATER;
+    value = value_append(&source->record, redis_link_expect(&redis->link, first, '$').text);
+    redis->sketches += value.size > 16 && memcmp(value.data, "HYLL", 4) == 0 && value.data[4] <= 1;
+    redis->vanished += first.is_null;
+    return first.is_null ? SOURCE_LATER : SOURCE_RECORD;
+}
+
+static enum source_step element_read(struct source *source)
+{
+    struct redis_source *redis = source->redis;
+    const struct pending_key *key = &redis->keys[redis->at - 1];
+
+    record_begin(source, key, element_take(redis));
+    if (key->type == TYPE_HASH)
+        (void)value_append(&source->record, element_take(redis));
+    return SOURCE_RECORD;
+}
+
+// ---- servers ------------------------------------------------------------------------------------
+
+static void server_connect(struct source *source, const struct redis_master *master)
+{
+    struct redis_source *redis = source->redis;
+
+    source->input.name = master->is_self ? redis->address : master->address;
+    redis_link_connect(&redis->link, source->input.name, redis->user);
+    redis->before = redis_survey(&redis->link);
+}
+
+static void server_begin(struct source *source)
+{
+    struct redis_source *redis = source->redis;
+    uint64_t share;
+
+    redis->master = redis->next_master;
+    redis->next_master = redis->master->next;
+    server_connect(source, redis->master);
+    share = redis->before.free_bytes / BUDGET_SHARE;
+    redis->budget = share < BUDGET_MIN ? BUDGET_MIN : share > BUDGET_MAX ? BUDGET_MAX : share;
+    redis->scanned = 0;
+    redis->beyond += redis->before.beyond;
+    source->unsupported += redis->before.beyond;
+}
+
+static bool has_same_slots(struct redis_source *redis)
+{
+    const struct redis_master *now = redis_masters(&redis->link, &redis->arena);
+
+    while (now && !now->is_self)
+        now = now->next;
+    return now && strcmp(now->slots, redis->master->slots) == 0 && !strchr(now->slots, '[');
+}
+
+static void server_end(struct source *source)
+{
+    struct redis_source *redis = source->redis;
+    const struct redis_survey *before = &redis->before, after = redis_survey(&redis->link);
+
+    if (after.evicted > before->evicted)
+        source_report_loss(source, "Redis evicted %" PRIu64 " keys during the copy",
+                           after.evicted - before->evicted);
+    if (redis->scanned < before->permanent)
+        source_report_loss(source,
+                           "Redis had %" PRIu64 " keys without an expiry time, but the "
+                           "copy found only %" PRIu64 " keys",
+                           before->permanent, redis->scanned);
+    if (after.is_stale && !before->is_stale)
+        source_report_loss(source, "the replica lost its master during the copy");
+    if (after.field_expiries)
+        source_report_loss(source,
+                           "%" PRIu64 " hashes have fields with their own expiry times, "
+                           "which are not copied",
+                           after.field_expiries);
+    if (redis->master->slots && !has_same_slots(redis))
+        source_report_loss(source, "slots were moving during the copy, so keys can be missing");
+    redis->master = NULL;
+}
+
+static void database_begin(struct redis_source *redis)
+{
+    redis->database = __builtin_ctz(redis->before.databases);
+    redis->before.databases &= redis->before.databases - 1;
+    redis->cursor = "0";
+    (void)redis_link_call(&redis->link, arena_text(&redis->arena, "SELECT %d", redis->database),
+                          '+');
 }
 
 enum source_step redis_source_take(struct source *source)
@@ -332,28 +386,37 @@ enum source_step redis_source_take(struct source *source)
     struct redis_source *redis = source->redis;
     enum source_step step = SOURCE_LATER;
 
-    while (step == SOURCE_LATER && !redis->failure) {
-        if (redis->elements > 0) {
-            (void)record_read(redis, &redis->keys[redis->at - 1], &source->record);
-            step = SOURCE_RECORD;
-        } else if (redis->at < redis->count) {
+    while (step == SOURCE_LATER && !redis->link.failure[0]) {
+        if (redis->elements > 0)
+            step = element_read(source);
+        else if (redis->at < redis->requested)
             step = key_read(source);
-        } else if (!batch_next(source)) {
+        else if (redis->count)
+            values_request(redis);
+        else if (redis->cursor)
+            batch_read(source);
+        else if (redis->master && redis->before.databases)
+            database_begin(redis);
+        else if (redis->master)
+            server_end(source);
+        else if (redis->next_master)
+            server_begin(source);
+        else
             step = SOURCE_ENDED;
-        }
     }
-    if (!redis->failure)
+    if (!redis->link.failure[0])
         return step;
-    (void)snprintf(source->why, sizeof source->why, "%s", redis->failure);
+    (void)snprintf(source->why, sizeof source->why, "%s", redis->link.failure);
     source->err = ERR_CLOSED;
     return SOURCE_WRONG;
 }
 
-void redis_source_report(const struct source *source)
+void redis_source_report(struct source *source)
 {
     const struct redis_source *redis = source->redis;
     struct buffer list = {0};
 
+    source->input.name = redis->address;
     for (int type = TYPE_LIST; type < TYPES; type++) {
         if (redis->unsupported[type])
             buffer_add_format(&list, "%" PRIu64 " of type %s, ", redis->unsupported[type],
@@ -362,105 +425,87 @@ void redis_source_report(const struct source *source)
     if (redis->beyond)
         buffer_add_format(&list, "%" PRIu64 " in databases above 15, ", redis->beyond);
     if (list.size)
-        complain("%s: keys that quorate cannot store were not copied: %.*s%s", source->input.name,
-                 (int)list.size - 2, (const char *)list.data,
-                 source->cli->partial ? "" : "; --partial accepts this");
+        source_report_loss(source, "keys that quorate cannot store were not copied: %.*s",
+                           (int)list.size - 2, (const char *)list.data);
+    if (redis->sketches)
+        source_report_loss(source,
+                           "%" PRIu64 " strings are HyperLogLogs, and quorate has no "
+                           "PFADD or PFCOUNT",
+                           redis->sketches);
+    if (redis->vanished)
+        complain("%s: %" PRIu64 " keys expired or were deleted before they could be read",
+                 redis->address, redis->vanished);
     buffer_done(&list);
 }
 
-// ---- connecting ---------------------------------------------------------------------------------
+// ---- checking the source ------------------------------------------------------------------------
 
-static void redis_connect(struct redis_source *redis, const char *host, uint16_t port)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    const struct timeval timeout = {.tv_sec = TIMEOUT_S};
-    struct addrinfo *found = NULL;
-    int err = getaddrinfo(host, arena_text(&redis->arena, "%u", port), &hints, &found);
-
-    if (err) {
-        redis_fail(redis, gai_strerror(err));
-        return;
-    }
-    for (const struct addrinfo *one = found; one && !redis->replies; one = one->ai_next) {
-        int file = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-        if (file >= 0 && !setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) &&
-            !setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) &&
-            !connect(file, one->ai_addr, one->ai_addrlen))
-            redis->replies = fdopen(file, "r");
-        err = errno == EINPROGRESS ? ETIMEDOUT : errno;
-        if (file >= 0 && !redis->replies)
-            (void)close(file);
-    }
-    freeaddrinfo(found);
-    if (!redis->replies)
-        redis_fail(redis, arena_text(&redis->arena, "cannot connect to Redis: %s", strerror(err)));
-}
-
-static void log_in(struct redis_source *redis, struct slice user)
-{
-    const char *password = getenv("REDISCLI_AUTH");
-
-    if (!password && !user.size)
-        return;
-    if (!password)
-        redis_fail(redis, "set REDISCLI_AUTH to the user's password");
-    else if (user.size)
-        command_add(redis, (struct slice[]){slice_of_text("AUTH"), user, slice_of_text(password)},
-                    3);
-    else
-        command_add_two(redis, "AUTH", slice_of_text(password));
-    (void)reply_read(redis, '+');
-}
-
-// INFO has a line such as "db0:keys=3,expires=0" for each database that has keys.
-static void databases_read(struct source *source)
+// Lists the masters that can be read, and reports the others.
+static void cluster_check(struct source *source)
 {
     struct redis_source *redis = source->redis;
-    const char *at;
+    struct redis_master *master = redis_masters(&redis->link, &redis->lasting);
+    uint32_t slots = 0;
 
-    command_add_two(redis, "INFO", slice_of_text("keyspace"));
-    (void)bulk_read(redis);
-    buffer_add_u8(&redis->text, 0);
-    if (!strstr((const char *)redis->text.data, "# Keyspace"))
-        redis_fail(redis, "the server's reply to INFO has no keyspace section");
-    for (at = (const char *)redis->text.data; (at = strstr(at, "\ndb"));) {
-        char *end;
-        uint64_t database = strtoull(at + 3, &end, 10);
-        uint64_t keys = strncmp(end, ":keys=", 6) == 0 ? strtoull(end + 6, &end, 10) : 0;
-
-        if (database < DATABASES)
-            redis->databases |= 1u << database;
-        *(database < DATABASES ? &source->total : &redis->beyond) += keys;
-        at = end;
+    if (redis->link.failure[0]) {
+        source_report_loss(source, "cannot list the other masters of this Redis Cluster: %s",
+                           redis->link.failure);
+        return;
     }
-    source->unsupported = redis->beyond;
+    redis->next_master = NULL;
+    source->total = 0;
+    for (struct redis_master *next; master; master = next) {
+        next = master->next;
+        slots += master->slot_count;
+        server_connect(source, master);
+        source->total += redis->before.keys;
+        master->next = redis->next_master;
+        if (redis->link.failure[0])
+            source_report_loss(source, "this master of the Redis Cluster cannot be read: %s",
+                               redis->link.failure);
+        else
+            redis->next_master = master;
+    }
+    source->input.name = redis->address;
+    if (slots < SLOTS)
+        source_report_loss(source, "%u slots of the Redis Cluster have no master", SLOTS - slots);
 }
 
 int redis_source_open(struct source *source, const char *address)
 {
     struct redis_source *redis = memory_new(sizeof *redis);
     const char *at = strrchr(address, '@');
-    struct slice user = slice_of(address, at ? (size_t)(at - address) : 0);
     char host[256];
     uint16_t port;
 
     source->redis = redis;
-    source->input.name = at ? at + 1 : address;
-    if (memchr(user.data, ':', user.size) ||
-        text_read_address(source->input.name, 6379, host, &port)) {
+    redis->address = at ? at + 1 : address;
+    redis->user = slice_of(address, at ? (size_t)(at - address) : 0);
+    if (memchr(address, ':', redis->user.size) ||
+        text_read_address(redis->address, 6379, host, &port)) {
         complain("--from-redis: give HOST:PORT or USER@HOST:PORT, and the password in "
                  "REDISCLI_AUTH");
         return ERR_INVALID;
     }
-    redis_connect(redis, host, port);
-    log_in(redis, user);
-    databases_read(source);
-    if (!redis->failure)
+    redis->next_master = arena_new(&redis->lasting, sizeof *redis->next_master);
+    redis->next_master->is_self = true;
+    server_connect(source, redis->next_master);
+    if (redis->link.failure[0]) {
+        complain("%s: %s%s", redis->address, redis->link.failure,
+                 strstr(redis->link.failure, "NOAUTH") ? " Set REDISCLI_AUTH to the password."
+                                                       : "");
+        return ERR_CONNECT;
+    }
+    source->total = redis->before.keys;
+    if (redis->before.is_cluster)
+        cluster_check(source);
+    else if (redis->before.is_stale)
+        source_report_loss(source, "this replica is not synchronized with its master");
+    redis_link_done(&redis->link);
+    if (!source->is_incomplete || source->cli->partial)
         return 0;
-    complain("%s: %s%s", source->input.name, redis->failure,
-             strstr(redis->failure, "NOAUTH") ? " Set REDISCLI_AUTH to the password." : "");
-    return ERR_CONNECT;
+    complain("%s: nothing was written", redis->address);
+    return ERR_INVALID;
 }
 
 void redis_source_close(struct source *source)
@@ -469,10 +514,8 @@ void redis_source_close(struct source *source)
 
     if (!redis)
         return;
-    if (redis->replies)
-        (void)fclose(redis->replies);
-    buffer_done(&redis->commands);
-    buffer_done(&redis->text);
+    redis_link_done(&redis->link);
     arena_done(&redis->arena);
+    arena_done(&redis->lasting);
     free(redis);
 }

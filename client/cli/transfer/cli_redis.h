@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// load --from-redis: the strings, hashes and sets of a running Redis server, as records.
+// load --from-redis: the strings, hashes and sets of a Redis server or cluster, as records.
 #ifndef CLIENT_CLI_TRANSFER_CLI_REDIS_H
 #define CLIENT_CLI_TRANSFER_CLI_REDIS_H
 
@@ -13,7 +13,7 @@ void redis_source_close(struct source *source);
 // As source_take. SOURCE_BAD: one key could not be read.
 enum source_step redis_source_take(struct source *source);
 
-// Reports the keys that quorate cannot store, by type.
-void redis_source_report(const struct source *source);
+// Reports the keys that were not copied or cannot be used.
+void redis_source_report(struct source *source);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_sorter.h"
 #include "node/dynamo/dynamo.h"
 
@@ -61,16 +62,32 @@ uint64_t restore_id_of(struct quorate_bytes description)
     return id;
 }
 
-void restore_note(struct restore *restore, const struct record *record, bool was_written,
-                  bool is_new)
+struct slice restore_name_of(const struct record *description)
 {
-    struct quorate_bytes value = record_value(record, 0);
-    struct arena arena = {0};
+    struct slice group, name = {0};
 
-    if (was_written)
-        table_set(&restore->restored, restore_id_of(value), restore);
-    restore->has_races |= !is_new || has_job(description_read(&arena, value));
+    (void)group_decode(
+        slice_of(description->bytes.data + description->key_at, description->key_size), &group,
+        &name);
+    return name;
+}
+
+bool restore_has_job(struct quorate_bytes description)
+{
+    struct arena arena = {0};
+    bool result = has_job(description_read(&arena, description));
+
     arena_done(&arena);
+    return result;
+}
+
+void restore_convert(struct restore *restore, uint64_t id, struct quorate_bytes description)
+{
+    struct definition *definition = definition_new(description);
+
+    definition_free(table_remove(&restore->definitions, id));
+    if (definition)
+        table_set(&restore->definitions, id, definition);
 }
 
 // The group of an item or an index entry begins with the id of its table.
@@ -145,6 +162,11 @@ bool restore_rewind(struct restore *restore, struct source *source)
 
 void restore_done(struct restore *restore)
 {
+    size_t at = 0;
+
+    for (struct definition *one; (one = table_next(&restore->definitions, &at));)
+        definition_free(one);
+    table_done(&restore->definitions);
     if (restore->spool)
         (void)fclose(restore->spool);
     table_done(&restore->restored);

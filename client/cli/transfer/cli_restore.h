@@ -6,6 +6,10 @@
 // A restored table has the same id, so load protects its records in two ways. It writes them only
 // after the description, in a second pass over the input. And it writes them even if they are still
 // there, because their deletion may be in flight.
+//
+// A table that still exists keeps its definition, which may have other indexes or another TTL
+// attribute than the saved one. Its items are therefore converted (cli_definition.h). So are those
+// of a table that was saved during a background job, whose expiry times and index entries lag.
 #ifndef CLIENT_CLI_TRANSFER_CLI_RESTORE_H
 #define CLIENT_CLI_TRANSFER_CLI_RESTORE_H
 
@@ -16,10 +20,10 @@
 
 // Zeroed at first.
 struct restore {
-    struct table restored; // the ids of the tables whose descriptions were written
-    FILE *spool;           // the deferred lines of input that cannot be read twice
-    uint64_t last_line;    // of the last deferred record; 0: there is none
-    bool has_races;        // background work on some table can interfere with the load
+    struct table restored;    // the ids of the tables whose descriptions were written
+    FILE *spool;              // the deferred lines of input that cannot be read twice
+    uint64_t last_line;       // of the last deferred record; 0: there is none
+    struct table definitions; // to which items are converted, by the saved id of their table
 };
 
 bool restore_is_description(const struct record *record);
@@ -29,9 +33,13 @@ bool restore_is_of_table(const struct record *record); // an item or an index en
 uint64_t restore_id_of(struct quorate_bytes description);
 uint64_t restore_table_of(const struct record *record);
 
-// The description was loaded. `is_new`: the cluster had no table of that name.
-void restore_note(struct restore *restore, const struct record *record, bool was_written,
-                  bool is_new);
+// The name of the table in a description.
+struct slice restore_name_of(const struct record *description);
+
+bool restore_has_job(struct quorate_bytes description);
+
+// The items that were saved with this id are to be converted to this description.
+void restore_convert(struct restore *restore, uint64_t id, struct quorate_bytes description);
 
 // Leaves the source's last record for the second pass. Returns false after an error, which is in
 // source->why.

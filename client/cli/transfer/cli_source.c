@@ -2,9 +2,11 @@
 #include "client/cli/transfer/cli_source.h"
 
 #include "base/err.h"
+#include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_export.h"
 #include "client/cli/transfer/cli_redis.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -36,6 +38,19 @@ enum source_step source_take_line(struct source *source, bool may_wait, struct s
     source->err = got;
     (void)snprintf(source->why, sizeof source->why, "%s", source->input.problem);
     return SOURCE_WRONG;
+}
+
+void source_report_loss(struct source *source, const char *format, ...)
+{
+    char why[SOURCE_WHY_SIZE];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(why, sizeof why, format, arguments);
+    va_end(arguments);
+    source->is_incomplete = true;
+    complain("%s: %s%s", source->input.name, why,
+             source->cli->partial ? "" : "; --partial accepts this");
 }
 
 // Returns the options that do not apply to the source, if any of them is given.
@@ -71,6 +86,7 @@ void source_close(struct source *source)
     lines_close(&source->input);
     redis_source_close(source);
     export_close(source);
+    definition_free(source->definition);
     record_done(&source->record);
     csv_fields_done(&source->fields);
 }
@@ -203,6 +219,13 @@ static enum source_step json_read(struct source *source, struct slice line)
             return SOURCE_WRONG;
         }
         return SOURCE_BAD;
+    }
+    if (source->record.bucket_size && !source->cli->bucket && !source->has_buckets &&
+        (source->cli->key_column || source->cli->value_column)) {
+        source->has_buckets = true;
+        complain("%s:%llu: each record goes to the bucket that its member \"bucket\" names; "
+                 "--bucket puts all records into one",
+                 source->input.name, (unsigned long long)source->input.number);
     }
     value = value_in_seconds(&source->record);
     if (!value)

@@ -21,16 +21,20 @@ enum source_kind { SOURCE_NEW, SOURCE_JSON, SOURCE_TSV, SOURCE_TABLE };
 struct source {
     const struct cli *cli;
     struct lines input;
-    enum source_kind kind;      // of the lines
-    struct redis_source *redis; // cli_redis.h; NULL: the records come from files
-    struct export *export;      // cli_export.h; NULL: the file is no export
-    uint64_t done, total;       // keys or items of those two; `total` is 0 if it is unknown
-    uint64_t unsupported;       // keys that Redis has and quorate cannot store
-    struct slice line;          // of the record, if the file has JSON lines
+    enum source_kind kind;         // of the lines
+    struct redis_source *redis;    // cli_redis.h; NULL: the records come from files
+    struct export *export;         // cli_export.h; NULL: the file is no export
+    uint64_t done, total;          // keys or items of those two; `total` is 0 if it is unknown
+    uint64_t unsupported;          // keys that Redis has and quorate cannot store
+    uint64_t filtered;             // records, or keys of Redis, without the prefix
+    bool is_incomplete;            // see source_report_loss
+    struct definition *definition; // of the table of an export; NULL: unknown
+    struct slice line;             // of the record, if the file has JSON lines
     struct record record;
     char why[SOURCE_WHY_SIZE];
     int err;            // with `why`; 0: ERR_INVALID
     bool has_quotes;    // and has been told so
+    bool has_buckets;   // that a foreign record names, which has been reported
     struct marks marks; // of JSON lines
     // a table
     bool has_separator; // it was given, and is not guessed
@@ -70,6 +74,10 @@ enum source_step {
 
 // The next record. source->input.number is the number of its line.
 enum source_step source_take(struct source *source, bool may_wait);
+
+// Reports why the result lacks something. The load then fails, unless --partial was given.
+void source_report_loss(struct source *source, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 // Replaces source->input. Returns 0, or ERR_INVALID after reporting the cause.
 int source_open_file(struct source *source, const char *path);

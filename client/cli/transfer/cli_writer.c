@@ -23,11 +23,12 @@ struct delivery {
     struct delivery *after; // the next record of the same key
     uint64_t hash;          // of the key
     uint64_t line;
-    uint64_t failing_us; // since when; 0: not so
-    bool is_unknown;     // the last put may have taken effect
-    bool was_unknown;    // an earlier one
-    bool is_forced;      // see struct writer
-    bool is_new;         // the same
+    uint64_t failing_us;             // since when; 0: not so
+    bool is_unknown;                 // the last put may have taken effect
+    bool was_unknown;                // an earlier one
+    bool is_forced;                  // see struct writer
+    bool is_new;                     // the same
+    bool only_compares, is_follower; // the same
     // what was there when it was read first
     bool has_read;
     struct buffer context;
@@ -201,7 +202,7 @@ static void context_pass_on(struct delivery *delivery, const struct quorate_resu
     struct delivery *after = delivery->after;
 
     if (!after || delivery->writer->blind || delivery->writer->if_absent || delivery->was_unknown ||
-        delivery->count > 1)
+        delivery->count > 1 || delivery->is_follower || after->is_follower)
         return;
     buffer_add(&after->context, result->context.data, result->context.size);
     after->has_read = true;
@@ -272,6 +273,8 @@ static void delivery_put(struct delivery *delivery)
         return;
     }
     expires_ms = delivery->values[delivery->at].expires_ms;
+    if (expires_ms > now_ms + TTL_MS_MAX) // the front ends shorten such a time in the same way
+        expires_ms = now_ms + TTL_MS_MAX;
     if (expires_ms && !writer->keeps_expiry)
         options.ttl_ms = expires_ms - now_ms;
     if (delivery->count > 1)
@@ -297,6 +300,8 @@ static bool is_same(const struct delivery *delivery, uint32_t index,
 
     if (delivery->writer->put.ttl_ms && !expires_ms)
         return false;
+    if (expires_ms > TTL_MS_MAX && value->expires_ms > TTL_MS_MAX)
+        apart_ms = 0;
     return apart_ms <= (expires_ms && value->expires_ms ? CLOCKS_APART_MS : 0) &&
            bytes_equal(value_of(delivery, index), value->value);
 }
@@ -364,7 +369,8 @@ static void get_answered(void *data, const struct quorate_result *result)
     } else if (!delivery->is_forced && is_there(delivery, result)) {
         delivery_skip(delivery, &writer->counts.skipped, delivery->count);
         return;
-    } else if (!delivery->is_forced && writer->if_absent && result->found) {
+    } else if (delivery->only_compares ||
+               (!delivery->is_forced && writer->if_absent && result->found)) {
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     } else if (writer->would_write) {
@@ -375,7 +381,7 @@ static void get_answered(void *data, const struct quorate_result *result)
         return;
     } else {
         delivery->has_read = true;
-        writer->counts.absent += !result->found;
+        writer->counts.replaced += result->found;
         buffer_add(&delivery->context, result->context.data, result->context.size);
         for (size_t i = 0; i < result->value_count; i++)
             buffer_add(&delivery->dots, &result->values[i].dot, sizeof result->values[i].dot);
@@ -494,7 +500,8 @@ static struct delivery *delivery_new(struct writer *writer, const struct record 
     delivery->key.key = quorate_bytes(delivery->bytes + record->key_at, record->key_size);
     delivery->kind = record->kind;
     delivery->field = quorate_bytes(delivery->bytes + record->field_at, record->field_size);
-    delivery->hash = key_hash_of(delivery);
+    delivery->hash = writer->follows ? writer->last_hash : key_hash_of(delivery);
+    writer->last_hash = delivery->hash;
     return delivery;
 }
 
@@ -505,6 +512,8 @@ void writer_add(struct writer *writer, const struct record *record, uint64_t lin
 
     delivery->line = line;
     delivery->is_forced = writer->forces;
+    delivery->only_compares = writer->compares;
+    delivery->is_follower = writer->follows;
     delivery->has_read = delivery->is_new = writer->is_new;
     writer->count++;
     writer->bytes += delivery->size;

@@ -29,7 +29,7 @@ struct writer_counts {
     uint64_t skipped;                     // values that were there already
     uint64_t kept;                        // records whose key has another value, with if_absent
     uint64_t would_create, would_replace; // records, with dry_run
-    uint64_t absent;                      // records whose key had no value when it was read
+    uint64_t replaced;                    // records whose key had another value when it was read
     uint64_t expired;                     // values whose time had passed
     uint64_t failed;                      // records
     uint64_t unknown;                     // of these: they may have taken effect, or still do
@@ -45,6 +45,8 @@ struct writer {
     bool if_absent; // keys that have a value keep it
     bool forces;    // the records that are added now are neither skipped nor kept
     bool is_new;    // their keys are known to have no value, so they are not read first
+    bool compares;  // they are only counted as skipped or kept
+    bool follows;   // they wait for the record before them, although its key is another
     // Expiry times are stored exactly, and a bucket's default TTL is not applied. Requires 0.3.
     bool keeps_expiry;
     // Not NULL: values are the bodies of PutItem requests, which this runs. Requires `blind`.
@@ -62,8 +64,9 @@ struct writer {
     // under way
     size_t count;
     size_t bytes;
-    bool stop;                 // nothing is tried again any more
-    struct table by_key;       // the last record of each key, by the key's hash
+    bool stop;           // nothing is tried again any more
+    struct table by_key; // the last record of each key, by the key's hash
+    uint64_t last_hash;
     struct delivery *again;    // to be tried again when the pause is over
     bool crowded;              // one of them for want of room
     struct delivery *doubtful; // written, after a put whose answer was lost

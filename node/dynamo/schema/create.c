@@ -334,6 +334,13 @@ static void time_write(struct buffer *out, const char *member, uint64_t ms)
     buffer_add_format(out, "%" PRIu64 ".%03u", ms / 1000, (unsigned)(ms % 1000));
 }
 
+static void table_id_write(struct buffer *out, uint64_t id)
+{
+    json_name(out, "TableId");
+    buffer_add_format(out, "\"%08x-%04x-%04x-0000-000000000000\"", (unsigned)(id >> 32),
+                      (unsigned)(id >> 16 & 0xffff), (unsigned)(id & 0xffff));
+}
+
 static void description_write(struct buffer *out, const struct json *request,
                               const struct create *how)
 {
@@ -356,9 +363,7 @@ static void description_write(struct buffer *out, const struct json *request,
     json_number(out, "TableSizeBytes", 0);
     json_number(out, "ItemCount", 0);
     arn_write(out, "TableArn", json_member_text(request, "TableName"), (struct slice){0});
-    json_name(out, "TableId");
-    buffer_add_format(out, "\"%08x-%04x-%04x-0000-000000000000\"", (unsigned)(how->id >> 32),
-                      (unsigned)(how->id >> 16 & 0xffff), (unsigned)(how->id & 0xffff));
+    table_id_write(out, how->id);
     json_close(out, '}');
 }
 
@@ -379,4 +384,34 @@ int create_table(struct scope *scope, const struct json *request, const struct c
     copy(out, request, "Tags");
     json_close(out, '}');
     return 0;
+}
+
+void create_copy(const struct json *from, struct slice name, uint64_t id, struct buffer *out)
+{
+    if (from->type != JSON_OBJECT && from->type != JSON_ARRAY) {
+        json_write_tree(from, out);
+        return;
+    }
+    buffer_add_u8(out, from->type == JSON_OBJECT ? '{' : '[');
+    for (const struct json *one = from->first; one; one = one->next) {
+        if (from->type == JSON_ARRAY) {
+            json_comma(out);
+            create_copy(one, name, id, out);
+        } else if (slice_is(one->name, "Id")) {
+            json_id(out, "Id", id);
+        } else if (slice_is(one->name, "TableId")) {
+            table_id_write(out, id);
+        } else if (slice_is(one->name, "TableName")) {
+            json_name(out, "TableName");
+            text_add_json(out, name);
+        } else if (slice_is(one->name, "TableArn")) {
+            arn_write(out, "TableArn", name, (struct slice){0});
+        } else if (slice_is(one->name, "IndexArn")) {
+            arn_write(out, "IndexArn", name, json_member_text(from, "IndexName"));
+        } else {
+            json_name_given(out, one->name);
+            create_copy(one, name, id, out);
+        }
+    }
+    buffer_add_u8(out, from->type == JSON_OBJECT ? '}' : ']');
 }

@@ -38,4 +38,7 @@ void create_write_throughput(struct buffer *out, const struct json *from);
 // Appends the value of "Settings": those of the request, and the others from the description `old`.
 void create_write_settings(struct buffer *out, const struct json *request, const struct json *old);
 
+// Writes the stored description `from` for a table with another name and id.
+void create_copy(const struct json *from, struct slice name, uint64_t id, struct buffer *out);
+
 #endif

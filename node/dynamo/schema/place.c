@@ -88,19 +88,25 @@ bool place_is_of(const struct table *table, struct slice group)
     return group.size > sizeof table->id && bytes_u64(group.data) == table->id;
 }
 
+struct slice place_key_value(struct slice key, char digits[DECIMAL_TEXT_MAX])
+{
+    struct slice value = slice_of(key.data + 1, key.size - 1);
+    struct decimal number;
+
+    if (key.data[0] != 'N' || !decimal_of_sorted(value, &number))
+        return value;
+    return slice_of(digits, decimal_write(&number, digits));
+}
+
 struct slice place_partition_key(struct slice bucket, struct slice group,
                                  char digits[DECIMAL_TEXT_MAX])
 {
     enum { PREFIX = sizeof "$table." - 1, BEFORE = sizeof(uint64_t) + 1 }; // the id and the letter
-    struct slice prefix = slice_of(bucket.data, bucket.size < PREFIX ? bucket.size : PREFIX), value;
-    struct decimal number;
+    struct slice prefix = slice_of(bucket.data, bucket.size < PREFIX ? bucket.size : PREFIX);
 
     if ((!slice_is(prefix, "$table.") && !slice_is(prefix, "$index.")) || group.size <= BEFORE)
         return group;
-    value = slice_of(group.data + BEFORE, group.size - BEFORE);
-    if (group.data[BEFORE - 1] != 'N' || !decimal_of_sorted(value, &number))
-        return value;
-    return slice_of(digits, decimal_write(&number, digits));
+    return place_key_value(slice_of(group.data + BEFORE - 1, group.size - BEFORE + 1), digits);
 }
 
 struct place place_of_table(struct slice name)

@@ -54,6 +54,9 @@ bool place_is_of(const struct table *table, struct slice group);
 struct slice place_partition_key(struct slice bucket, struct slice group,
                                  char digits[DECIMAL_TEXT_MAX]);
 
+// The same for one key, which begins with the letter of its type.
+struct slice place_key_value(struct slice key, char digits[DECIMAL_TEXT_MAX]);
+
 // Bytes that sort as the values do, without the letter.
 struct slice place_sorted(struct arena *arena, const struct attribute *value);
 

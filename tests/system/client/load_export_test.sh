@@ -24,6 +24,8 @@ mkdir -p "$export/data"
 echo '{"itemCount":302,"outputFormat":"DYNAMODB_JSON"}' >"$export/manifest-summary.json"
 seq 300 | sed 's/.*/{"Item":{"code":{"S":"k&"},"owner":{"S":"ann"}}}/' | gzip >"$export/data/a.json.gz"
 gzip </dev/null >"$export/data/b.json.gz"
+echo '  ' | gzip >"$export/data/blank.json.gz"
+echo attributes >"$export/data/._a.json.gz"
 types='"b":{"B":"AAE="},"code":{"S":"all"},"l":{"L":[{"NULL":true},{"M":{"t":{"BOOL":true}}}]},"n":{"NS":["1.5"]}'
 printf '{"Item":{%s}}\n{"Item":{"code":{"S":"old"},"until":{"N":"%d"}}}\n' "$types" \
     $(($(date +%s) - 3600)) | gzip >"$export/data/c.json.gz"
@@ -52,6 +54,13 @@ has 'one.json:2: One or more parameter values were invalid: Type mismatch for ke
 has 'one.json:3: expected {"Item"'
 has '1 written, 2 failed'
 dynamo_ask Scan '{"TableName":"links","IndexName":"byOwner","Select":"COUNT"}' 200 '"Count":300,'
+
+seq 3 | sed 's/.*/{"Item":{"code":{"S":"order"},"line":{"N":"&"}}}/' >"$TMPDIR/lines.json"
+says 2 load --table links "$TMPDIR/lines.json"
+has '2 items replaced other items with the same key'
+iconv -t UTF-16 "$TMPDIR/lines.json" >"$TMPDIR/wide.json"
+says 2 load --table links "$TMPDIR/wide.json"
+has 'this is text in UTF-16'
 
 head -c -9 "$export/data/a.json.gz" >"$TMPDIR/short.json.gz"
 says 2 load --table links "$TMPDIR/short.json.gz"

@@ -114,6 +114,15 @@ check_lines() {
     loads '{"key":"a","value":"1"}\n  \n{"key":"b","value":"2"}\n' b 2
     loads '{"key":"a","value":{"n":1.10}}\n' a '{"n":1.10}'
     loads '{"_id":7,"doc":[1]}\n' 7 '[1]' file --key _id --value doc
+    # shellcheck disable=SC2016
+    loads '{"_id":{"$oid":"5f"},"n":1}\n' 5f '{"_id":{"$oid":"5f"},"n":1}' file --key _id
+    loads '{"id":1}\n{"id":2,"value":3}\n' 2 '{"id":2,"value":3}' file --key id
+    loads '{"id":2,"value":3}\n' 2 3 file --key id
+    loads '\xff\xfekey\t1\nb\t2\n' b 2
+    printf '{"id":"u","team":"%s","bucket":"B"}\n' red red blue >file
+    says 0 load file --key id --value team
+    has 'its member "bucket" names'
+    has '1 records repeat a key with another value, such as lines 2 and 3'
     loads '"a"\t"1"\n' '"a"' '"1"'
     loads '{"key":7,"value":8}\n' 7 8
     printf 'a\t1\nb\nc\t1\nd\n' >file

@@ -46,6 +46,66 @@ for key in n members; do
     ((apart > -100 && apart < 100)) || fail "the expiry times of $key are $apart s apart"
 done
 
+# A repeated copy reports collisions and goes on. The last time is in the year 9999.
+printf '%s\n' 'DEL n' 'SADD n a' 'SET k1 changed' 'SET late 1 EXAT 253400000000' | at "$theirs" >/dev/null
+says 2 "${from[@]}" --partial
+has 'delete the key first'
+has '1 keys or fields already had another value'
+has '2 written, 1 failed'
+at "$theirs" PFADD visitors a >/dev/null
+says 2 "${from[@]}" --prefix visitors
+has '1 strings are HyperLogLogs'
+
+# redis_start OPTION...: sets `port`.
+redis_start() {
+    port=$("$QUORATE_BIN/../tests/system/free_port_main")
+    redis-server --bind 127.0.0.1 --port "$port" --save '' --dir "$TMPDIR" "$@" >"$TMPDIR/$port.log" &
+    node_pids+=($!)
+    until at "$port" PING &>/dev/null; do sleep 0.05; done
+}
+
+# A server at 90% of maxmemory loses no key. The largest string exceeds its free memory.
+redis_start --maxmemory-policy allkeys-lru
+{
+    seq -f 'SETRANGE page%g 19999 x' 150
+    seq -f "HSET pages %g $(printf %020000d 0)" 150
+} | at "$port" >/dev/null
+seq 150000 | at "$port" -x SET book >/dev/null
+at "$port" CONFIG SET maxmemory $(($(at "$port" INFO | sed -n 's/^used_memory:\([0-9]*\).*/\1/p') * 10 / 9)) >/dev/null
+says 0 load --from-redis "127.0.0.1:$port" --dry-run
+says 0 load --from-redis "127.0.0.1:$port"
+has '301 written'
+[ "$(at "$port" DBSIZE)" = 152 ] || fail 'Redis has evicted keys'
+cmp <(seq 150000 && echo) <(at "$ours" GET book) || fail 'a string that was read in pieces differs'
+
+# A quorate node cannot be a master, so this replica never synchronizes.
+redis_start --replicaof 127.0.0.1 "$ours"
+says 2 load --from-redis "127.0.0.1:$port"
+has 'not synchronized'
+
+masters=()
+for slots in '0 8000' '8001 16383'; do
+    bus=$("$QUORATE_BIN/../tests/system/free_port_main")
+    redis_start --cluster-enabled yes --cluster-port "$bus" --cluster-config-file "$bus.conf"
+    echo "CLUSTER ADDSLOTSRANGE $slots" | at "$port" >/dev/null
+    masters+=("$port")
+done
+says 2 load --from-redis "127.0.0.1:$port"
+has '8001 slots of the Redis Cluster have no master'
+at "${masters[0]}" CLUSTER MEET 127.0.0.1 "$port" "$bus" >/dev/null
+for port in "${masters[@]}"; do
+    until at "$port" CLUSTER INFO | grep -q cluster_state:ok; do sleep 0.1; done
+done
+seq -f 'SET c%g v' 100 | at "$port" -c >/dev/null
+says 0 load --from-redis "127.0.0.1:$port"
+has '100 written'
+at "$port" CLUSTER SETSLOT 16383 MIGRATING "$(at "${masters[0]}" CLUSTER MYID)" >/dev/null
+says 2 load --from-redis "127.0.0.1:$port"
+has 'slots were moving'
+at "${masters[0]}" CONFIG SET requirepass other >/dev/null
+says 2 load --from-redis "127.0.0.1:$port"
+has "${masters[0]}: this master of the Redis Cluster cannot be read"
+
 head -c 1100000 /dev/zero | at "$theirs" -x SET large >/dev/null
 says 2 "${from[@]}" --partial --prefix large
 has "\$redis.0 large: "

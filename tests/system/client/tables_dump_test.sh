@@ -55,7 +55,7 @@ dynamo_ask PutItem '{"TableName":"links","Item":{"code":{"S":"d"},"until":{"N":"
 timeout 60 "$QUORATE_BIN/quorate" dump | grep "$until" | grep -Eq "\"expires_ms\":${until%??}[0-9]{5}" ||
     fail 'the item stays for ever'
 
-# A dump that is taken before the TTL job has ended contains the job, and load then warns.
+# A dump that is taken before the TTL job has ended contains the job.
 until says 0 dump && [[ $out != *Renewal* ]]; do
     sleep 0.1
 done
@@ -73,11 +73,10 @@ for input in "$TMPDIR/all.json" -; do
     dynamo_ask Query "$by_owner" 200 '"Count":1003,'
 done
 
-# A table that exists can have background work, and the items before a bad line are loaded.
+# The items before a bad line are loaded.
 dynamo_ask DeleteItem '{"TableName":"links","Key":{"code":{"S":"b"}}}' 200 '{}'
 echo '{"bucket":' >>"$TMPDIR/all.json"
 says 2 load "$TMPDIR/all.json"
-has 'DynamoDB tables can be incomplete'
 dynamo_ask GetItem '{"TableName":"links","Key":{"code":{"S":"b"}}}' 200 '"owner":{"S":"ann"}'
 
 # What dead coordinators have left (node/data/item_mark.h): a dump has the committed value of each
