@@ -5,6 +5,7 @@
 // entry per member, so its length is bounded by the member table.
 #include "gossip/broadcast.h"
 
+#include "base/array.h"
 #include "base/check.h"
 
 #include <stdlib.h>
@@ -132,11 +133,7 @@ bool broadcasts_add(struct broadcasts *broadcasts, uint64_t about, struct slice 
 
     if (!fits)
         drop_last(broadcasts);
-    if (broadcasts->count == broadcasts->capacity) {
-        broadcasts->capacity = broadcasts->capacity ? broadcasts->capacity * 2 : 16;
-        broadcasts->list =
-            memory_grow(broadcasts->list, broadcasts->capacity * sizeof *broadcasts->list);
-    }
+    array_reserve(broadcasts->list, broadcasts->count, broadcasts->capacity, 16);
     broadcast = take(broadcasts, about);
     broadcasts->bytes += message.size - broadcast->bytes.size;
     free((void *)broadcast->bytes.data);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/members.h"
 
+#include "base/array.h"
 #include "base/check.h"
 
 #include <stdlib.h>
@@ -52,10 +53,7 @@ struct swim_member *members_add(struct members *members, struct slice name, stru
     check(name.size <= SWIM_NAME_MAX);
     if (members->count == members->max || table_find(&members->by_name, hash))
         return NULL;
-    if (members->count == members->capacity) {
-        members->capacity = members->capacity ? members->capacity * 2 : 16;
-        members->list = memory_grow(members->list, members->capacity * sizeof *members->list);
-    }
+    array_reserve(members->list, members->count, members->capacity, 16);
     member = memory_new(sizeof *member + name.size + 1);
     memcpy(member->name, name.data, name.size);
     member->name_hash = hash;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/observer.h"
 
-#include "base/check.h"
+#include "base/array.h"
 #include "base/err.h"
 #include "gossip/packet.h"
 
@@ -40,10 +40,7 @@ static struct observed *row_of(struct observation *observation, struct slice nam
     if (observation->count == OBSERVER_ROWS_MAX)
         return NULL;
     names_add(&observation->names, name);
-    if (observation->count == observation->capacity) {
-        observation->capacity = observation->capacity ? observation->capacity * 2 : 16;
-        observation->rows = memory_grow(observation->rows, observation->capacity * sizeof *row);
-    }
+    array_reserve(observation->rows, observation->count, observation->capacity, 16);
     row = &observation->rows[observation->count++];
     *row = (struct observed){0};
     memcpy(row->name, name.data, name.size);

@@ -11,6 +11,7 @@
 // A member that says dead about itself is left. Whoever is accused answers with a higher
 // incarnation. Each change is queued as news for the others; a claim that changes nothing is not,
 // and so news dies out.
+#include "base/array.h"
 #include "base/check.h"
 #include "gossip/machine.h"
 
@@ -354,11 +355,7 @@ void rules_suspicion_due(struct swim *swim, struct swim_member *member)
 static void forget(struct swim *swim, struct swim_member *member)
 {
     members_take(&swim->members, member);
-    if (swim->forgotten_count == swim->forgotten_capacity) {
-        swim->forgotten_capacity = swim->forgotten_capacity ? swim->forgotten_capacity * 2 : 16;
-        swim->forgotten =
-            memory_grow(swim->forgotten, swim->forgotten_capacity * sizeof *swim->forgotten);
-    }
+    array_reserve(swim->forgotten, swim->forgotten_count, swim->forgotten_capacity, 16);
     swim->forgotten[swim->forgotten_count++] = member;
     machine_notice(swim, SWIM_FORGOTTEN, member);
 }

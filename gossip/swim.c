@@ -3,6 +3,7 @@
 // looking whether a farewell is out.
 #include "gossip/swim.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "gossip/machine.h"
@@ -26,10 +27,7 @@ struct swim_action *machine_act(struct swim *swim, enum swim_action_kind kind)
 {
     struct swim_action *action;
 
-    if (swim->action_count == swim->action_capacity) {
-        swim->action_capacity = swim->action_capacity ? swim->action_capacity * 2 : 16;
-        swim->actions = memory_grow(swim->actions, swim->action_capacity * sizeof *swim->actions);
-    }
+    array_reserve(swim->actions, swim->action_count, swim->action_capacity, 16);
     action = &swim->actions[swim->action_count++];
     *action = (struct swim_action){.kind = kind};
     return action;

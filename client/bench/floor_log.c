@@ -9,6 +9,7 @@
 // barrier.
 #include "client/bench/floor_log.h"
 
+#include "base/array.h"
 #include "base/check.h"
 
 #include <stdlib.h>
@@ -166,10 +167,7 @@ void floor_log_add(struct floor_log *log, struct slice frame, struct log_mark ma
     group_reserve(group, frame.size);
     memcpy(group->bytes + group->size, frame.data, frame.size);
     group->size += frame.size;
-    if (group->count == group->capacity) {
-        group->capacity = group->capacity ? 2 * group->capacity : 64;
-        group->marks = memory_grow(group->marks, group->capacity * sizeof *group->marks);
-    }
+    array_reserve(group->marks, group->count, group->capacity, 64);
     group->marks[group->count++] = mark;
 }
 

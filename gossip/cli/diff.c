@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gossip/cli/diff.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/json.h"
 #include "base/sheet.h"
@@ -93,10 +94,7 @@ static struct diff_member *member_of(struct diff *diff, const char *name)
 
     if (number < count)
         return &diff->members[number];
-    if (number == diff->capacity) {
-        diff->capacity = diff->capacity ? diff->capacity * 2 : 16;
-        diff->members = memory_grow(diff->members, diff->capacity * sizeof *diff->members);
-    }
+    array_reserve(diff->members, number, diff->capacity, 16);
     diff->members[number] = (struct diff_member){0};
     return &diff->members[number];
 }

@@ -2,6 +2,7 @@
 #include "node/dynamo/records.h"
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/rng.h"
@@ -266,11 +267,7 @@ static void found_add(struct record_question *question, const struct scan_item *
     if (!text_of(item->versions, item->version_count, &record.value) ||
         group_decode(item->key, &record.group, &record.rest))
         return;
-    if (question->found_count == question->found_room) {
-        question->found_room = question->found_room ? 2 * question->found_room : RECORDS_FIRST;
-        question->found =
-            memory_grow(question->found, question->found_room * sizeof *question->found);
-    }
+    array_reserve(question->found, question->found_count, question->found_room, RECORDS_FIRST);
     question->size += record.value.size + RECORD_BYTES;
     question->found[question->found_count++] = (struct dynamo_record){
         arena_copy(&question->arena, record.group), arena_copy(&question->arena, record.rest),

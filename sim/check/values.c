@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Values carry their number and bytes that follow from it.
-#include "base/check.h"
+#include "base/array.h"
 #include "sim/check/users.h"
 
 #include <stdlib.h>
@@ -10,10 +10,7 @@ enum { NUMBER_BYTES = 8 };
 uint64_t users_value_new(struct values *values, struct asked *asked)
 {
     values->count += 1;
-    if (values->count >= values->capacity) {
-        values->capacity = values->capacity ? 2 * values->capacity : 1024;
-        values->list = memory_grow(values->list, values->capacity * sizeof *values->list);
-    }
+    array_reserve(values->list, values->count, values->capacity, 1024);
     values->list[values->count] = (struct value_at){.asked = asked};
     return values->count;
 }

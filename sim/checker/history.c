@@ -2,6 +2,7 @@
 
 #include "sim/checker/history.h"
 
+#include "base/array.h"
 #include "base/check.h"
 
 #include <inttypes.h>
@@ -46,10 +47,7 @@ uint32_t history_add(struct history *history, const struct history_op *op)
     struct history_op *kept;
 
     check(op_is_valid(history, op));
-    if (history->op_count == history->op_capacity) {
-        history->op_capacity = history->op_capacity ? history->op_capacity * 2 : LIST_ROOM_MIN;
-        history->ops = memory_grow(history->ops, history->op_capacity * sizeof *history->ops);
-    }
+    array_reserve(history->ops, history->op_count, history->op_capacity, LIST_ROOM_MIN);
     kept = &history->ops[history->op_count];
     *kept = *op;
     kept->sent = clock_keep(&history->arena, op->sent);
@@ -79,12 +77,7 @@ void history_set_sent(struct history *history, uint32_t op, const struct clock *
 void history_lose(struct history *history, const struct history_loss *loss)
 {
     check(loss->node < HISTORY_NODES_MAX && loss->since <= loss->at);
-    if (history->loss_count == history->loss_capacity) {
-        history->loss_capacity =
-            history->loss_capacity ? history->loss_capacity * 2 : LIST_ROOM_MIN;
-        history->losses =
-            memory_grow(history->losses, history->loss_capacity * sizeof *history->losses);
-    }
+    array_reserve(history->losses, history->loss_count, history->loss_capacity, LIST_ROOM_MIN);
     history->losses[history->loss_count++] = *loss;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/question/trial.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sim/number/summary.h"
 
@@ -144,10 +145,7 @@ void findings_done(struct findings *findings)
 
 void finding_add(struct findings *out, struct finding like, const char *metric, double value)
 {
-    if (out->count == out->capacity) {
-        out->capacity = out->capacity ? out->capacity * 2 : 64;
-        out->list = memory_grow(out->list, out->capacity * sizeof *out->list);
-    }
+    array_reserve(out->list, out->count, out->capacity, 64);
     like.event = like.event ? like.event : "";
     like.subject = like.subject ? like.subject : "";
     like.copies = like.copies ? like.copies : "";

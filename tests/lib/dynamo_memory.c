@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/lib/dynamo_memory.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/hash.h"
@@ -113,10 +114,7 @@ static struct memory_record *insert(struct dynamo_memory *memory,
     buffer_add_slice(&record->bucket, name->bucket);
     buffer_add_slice(&record->group, name->group);
     buffer_add_slice(&record->rest, name->rest);
-    if (memory->count == memory->room) {
-        memory->room = memory->room ? 2 * memory->room : 64;
-        memory->records = memory_grow(memory->records, memory->room * sizeof *memory->records);
-    }
+    array_reserve(memory->records, memory->count, memory->room, 64);
     memmove(memory->records + at + 1, memory->records + at,
             (memory->count - at) * sizeof *memory->records);
     memory->records[at] = record;
@@ -324,11 +322,7 @@ static void ask(struct dynamo_store *store, const struct dynamo_question *questi
     struct slice *parts[7];
     size_t at = 0;
 
-    if (memory->pending_count == memory->pending_room) {
-        memory->pending_room = memory->pending_room ? 2 * memory->pending_room : 64;
-        memory->pending =
-            memory_grow(memory->pending, memory->pending_room * sizeof *memory->pending);
-    }
+    array_reserve(memory->pending, memory->pending_count, memory->pending_room, 64);
     pending = &memory->pending[memory->pending_count++];
     *pending = (struct memory_pending){.question = *question};
     parts[0] = &pending->question.bucket;

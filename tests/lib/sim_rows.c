@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/lib/sim_rows.h"
 
-#include "base/check.h"
+#include "base/array.h"
 #include "base/rng.h"
 
 #include <stdlib.h>
@@ -53,10 +53,7 @@ struct row *sim_rows_add(struct sim_rows *rows, const struct row *row)
 {
     struct row *copy;
 
-    if (rows->result.count == rows->room) {
-        rows->room = rows->room ? 2 * rows->room : 64;
-        rows->result.rows = memory_grow(rows->result.rows, rows->room * sizeof *rows->result.rows);
-    }
+    array_reserve(rows->result.rows, rows->result.count, rows->room, 64);
     copy = &rows->result.rows[rows->result.count++];
     *copy = *row;
     for (unsigned label = 0; label < LABELS; label++) {

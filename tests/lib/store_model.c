@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/lib/store_model.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/rng.h"
 
@@ -415,10 +416,7 @@ static void op_do(struct model *model, const struct model_op *op)
 
 void model_add(struct model *model, const struct model_op *op)
 {
-    if (model->op_count == model->op_capacity) {
-        model->op_capacity = model->op_capacity ? model->op_capacity * 2 : 64;
-        model->ops = memory_grow(model->ops, model->op_capacity * sizeof *model->ops);
-    }
+    array_reserve(model->ops, model->op_count, model->op_capacity, 64);
     model->ops[model->op_count++] = *op;
     op_do(model, op);
 }

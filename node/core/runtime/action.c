@@ -2,6 +2,7 @@
 // What the node wants done: actions, in the order in which they were decided.
 #include "node/core/runtime/action.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <stdarg.h>
@@ -14,10 +15,7 @@ struct action *node_act(struct node *node, enum action_kind kind)
     struct actions *actions = &node->actions;
     struct action *action;
 
-    if (actions->count == actions->capacity) {
-        actions->capacity = actions->capacity ? actions->capacity * 2 : 16;
-        actions->items = memory_grow(actions->items, actions->capacity * sizeof(struct action));
-    }
+    array_reserve(actions->items, actions->count, actions->capacity, 16);
     action = &actions->items[actions->count++];
     memset(action, 0, offsetof(struct action, message));
     action->kind = kind;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/dynamo/operations/gather.h"
 
-#include "base/check.h"
+#include "base/array.h"
 
 #include <stdlib.h>
 
@@ -78,10 +78,7 @@ void gather_sort(struct gather *gather)
 // What is held may grow to twice what is wanted before it is sorted again.
 void gather_add(struct gather *gather, const struct gathered *record)
 {
-    if (gather->count == gather->room) {
-        gather->room = gather->room ? 2 * gather->room : 64;
-        gather->records = memory_grow(gather->records, gather->room * sizeof *gather->records);
-    }
+    array_reserve(gather->records, gather->count, gather->room, 64);
     gather->records[gather->count++] = copy(&gather->arenas[gather->current], record);
     gather->size += size_of(record);
     if (gather->size > 2 * gather->size_max || gather->count > 2 * (uint64_t)gather->limit + 64)

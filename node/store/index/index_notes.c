@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/index/index_notes.h"
 
+#include "base/array.h"
 #include "base/check.h"
 
 #include <stdlib.h>
@@ -62,10 +63,7 @@ static void notes_sort(struct index_note *notes, size_t count)
 
 static void note_add(struct index_notes *notes, struct slice name, struct memtable_entry *entry)
 {
-    if (notes->count == notes->room) {
-        notes->room = notes->room ? 2 * notes->room : 256;
-        notes->items = memory_grow(notes->items, notes->room * sizeof *notes->items);
-    }
+    array_reserve(notes->items, notes->count, notes->room, 256);
     notes->items[notes->count++] = (struct index_note){.name = name, .entry = entry};
     if (notes->count % STRETCH == 0) {
         notes_sort(&notes->items[notes->count - STRETCH], STRETCH);

@@ -13,6 +13,7 @@
 // eighth of the budget at most: a log that has to evict has none.
 #include "node/store/memory/dot_log.h"
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/expect.h"
 #include "base/rng.h"
@@ -121,10 +122,7 @@ static struct dot_entry *entry_take(struct dot_log *log)
         expect_bytes(entry_at(log, log->free), sizeof *entry);
         return entry;
     }
-    if (log->used == log->capacity) {
-        log->capacity = log->capacity ? log->capacity * 2 : DOT_LOG_SLOTS_MIN;
-        log->entries = memory_grow(log->entries, log->capacity * sizeof *log->entries);
-    }
+    array_reserve(log->entries, log->used, log->capacity, DOT_LOG_SLOTS_MIN);
     return &log->entries[log->used++];
 }
 

@@ -13,6 +13,7 @@
 // walk has to pass them by.
 #include "node/store/memory/memtable.h"
 
+#include "base/array.h"
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/expect.h"
@@ -218,10 +219,7 @@ static struct memtable_entry *entry_add(struct memtable *table, const uint8_t *t
 
 static void order_add(struct memtable *table, struct memtable_entry *entry)
 {
-    if (table->count == table->capacity) {
-        table->capacity = table->capacity ? table->capacity * 2 : MEMTABLE_ORDER_MIN;
-        table->order = memory_grow(table->order, table->capacity * sizeof *table->order);
-    }
+    array_reserve(table->order, table->count, table->capacity, MEMTABLE_ORDER_MIN);
     table->order[table->count++] = (struct memtable_order){bytes_u64_big(entry->tree_key), entry};
 }
 
