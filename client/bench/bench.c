@@ -270,10 +270,10 @@ static void phrases_make(struct bench *bench)
     phrases->put.w = level_of_public(cli->put.w);
     phrases->put.pw = level_of_public(cli->put.pw);
     phrases->put.strict = cli->put.strict;
-    phrases->put.blind =
+    phrases->put.write.blind =
         cli->put.blind == QUORATE_BLIND_SIBLINGS ? BLIND_SIBLINGS : BLIND_OVERWRITE;
     if (bench->options->conditional)
-        phrases->put.condition = CONDITION_PRESENT;
+        phrases->put.write.condition = CONDITION_PRESENT;
     phrases->get.latest = bench->options->conditional;
     phrases->login = bench->servers.door.login;
     phrases->values = &bench->values;
@@ -465,8 +465,8 @@ static int load(struct bench *bench)
     const struct tally *tally = &bench->loaded.tally;
     int err;
 
-    phrases.put.blind = BLIND_OVERWRITE; // of what an earlier run has left
-    phrases.put.condition = CONDITION_NONE;
+    phrases.put.write.blind = BLIND_OVERWRITE; // of what an earlier run has left
+    phrases.put.write.condition = CONDITION_NONE;
     job.phrases = &phrases;
     job.filling = true;
     job.arrivals = ARRIVALS_CLOSED;

@@ -177,7 +177,7 @@ static struct aside draw(struct driver *driver, uint64_t now_ns)
     key_name(what.op.key, name);
     what.owner_count = servers_owners(job->servers, job->phrases->put.bucket,
                                       slice_of(name, sizeof name), what.owners);
-    if (job->phrases->put.condition && what.owner_count)
+    if (job->phrases->put.write.condition && what.owner_count)
         what.owner_count = 1; // it leads the shard
     return what;
 }

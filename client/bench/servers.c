@@ -6,6 +6,7 @@
 #include "client/quorate.h"
 #include "node/data/group.h"
 #include "node/data/region.h"
+#include "node/data/status.h"
 #include "node/wire/client.h"
 #include "node/wire/decoder.h"
 #include "node/wire/rpc.h"
@@ -160,7 +161,7 @@ static int member_check(const struct servers *servers, const struct member *memb
     request_init(&request, METHOD_PING);
     if (question_ask(&door, address, &request, timeout_ms, &answered))
         return 0;
-    is_stranger = !answered.reply.err && answered.reply.status.id != member->id;
+    is_stranger = !answered.reply.err && answered.reply.status->id != member->id;
     answered_done(&answered);
     if (!is_stranger || member->role == ROLE_DEAD)
         return 0;
@@ -179,20 +180,21 @@ static int members_take(struct servers *servers, const struct reply *reply, uint
         .spread = servers->spread, .door = servers->door, .properties = servers->properties};
     int err = 0;
 
-    members.topology = topology_clone(reply->topology);
-    members.server_of = memory_new(reply->topology->member_count * sizeof *members.server_of);
-    for (uint32_t i = 0; !err && i < reply->topology->member_count; i++) {
-        const char *address = reply->topology->members[i].client_address;
+    members.topology = topology_clone(reply->cluster.topology);
+    members.server_of =
+        memory_new(reply->cluster.topology->member_count * sizeof *members.server_of);
+    for (uint32_t i = 0; !err && i < reply->cluster.topology->member_count; i++) {
+        const char *address = reply->cluster.topology->members[i].client_address;
 
         // What the record says may be old; gossip knows where the member is now.
-        for (uint32_t j = 0; j < reply->member_count; j++) {
-            if (reply->members[j].member.id == reply->topology->members[i].id)
-                address = reply->members[j].member.client_address;
+        for (uint32_t j = 0; j < reply->cluster.member_count; j++) {
+            if (reply->cluster.members[j].member.id == reply->cluster.topology->members[i].id)
+                address = reply->cluster.members[j].member.client_address;
         }
         members.server_of[i] = i;
         err = servers_add(&members, address, why);
         if (!err)
-            err = member_check(&members, &reply->topology->members[i], timeout_ms, why);
+            err = member_check(&members, &reply->cluster.topology->members[i], timeout_ms, why);
     }
     if (err) {
         servers_done(&members);
@@ -209,7 +211,8 @@ static int refusal(const struct answered *answered, const struct address *addres
     const struct reply *reply = &answered->reply;
     int err = reply->err;
 
-    if (!err && reply->method == METHOD_TOPOLOGY && (!reply->topology || !reply->topology->epoch))
+    if (!err && reply->method == METHOD_TOPOLOGY &&
+        (!reply->cluster.topology || !reply->cluster.topology->epoch))
         err = ERR_NO_CLUSTER;
     if (err == ERR_NO_CLUSTER)
         buffer_add_format(why, "%s is not in a cluster yet: create one with quorate cluster init",
@@ -235,7 +238,7 @@ static int learn_from(struct servers *servers, uint32_t which, struct slice buck
     err = question_ask(&servers->door, &address, &request, timeout_ms, &answered);
     if (!err) {
         err = refusal(&answered, &address, why);
-        servers->properties = answered.reply.properties;
+        servers->properties = answered.reply.rules.properties;
         answered_done(&answered);
     }
     if (!err)
@@ -244,7 +247,7 @@ static int learn_from(struct servers *servers, uint32_t which, struct slice buck
         (err = question_ask(&servers->door, &address, &request, timeout_ms, &answered)) == 0) {
         err = refusal(&answered, &address, why);
         if (!err && servers->spread == SPREAD_FIRST)
-            servers->topology = topology_clone(answered.reply.topology);
+            servers->topology = topology_clone(answered.reply.cluster.topology);
         else if (!err)
             err = members_take(servers, &answered.reply, timeout_ms, why);
         answered_done(&answered);

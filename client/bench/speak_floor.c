@@ -24,7 +24,7 @@ static uint32_t request_size(struct request request)
 
     key_name(0, name);
     request.key = slice_of(name, sizeof name);
-    request.value = slice_of(NULL, 0);
+    request.write.value = slice_of(NULL, 0);
     request_encode(TYPICAL_ID, &request, &bytes);
     size = (uint32_t)bytes.size;
     buffer_done(&bytes);
@@ -36,16 +36,16 @@ static uint32_t reply_size(enum method method)
     static const uint8_t token[TOKEN_SIZE] = {1};
     struct version version = {.dot = {UINT64_MAX, TYPICAL_COUNTER}, .stamp = UINT64_MAX};
     struct reply reply = {.method = method,
-                          .found = true,
-                          .versions = &version,
-                          .version_count = 1,
-                          .token = slice_of(token, sizeof token),
-                          .dot = version.dot,
-                          .replies = 2,
-                          .acks = 2,
-                          .r = 2,
-                          .w = 2,
-                          .unanimous = true};
+                          .kv.found = true,
+                          .kv.versions = &version,
+                          .kv.version_count = 1,
+                          .kv.token = slice_of(token, sizeof token),
+                          .kv.dot = version.dot,
+                          .kv.replies = 2,
+                          .kv.acks = 2,
+                          .kv.r = 2,
+                          .kv.w = 2,
+                          .kv.unanimous = true};
     struct buffer bytes = {0};
     uint32_t size;
 

@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/pack.h"
+#include "node/data/status.h"
 #include "node/wire/client.h"
 #include "node/wire/quick_get.h"
 #include "node/wire/quick_put.h"
@@ -17,8 +18,8 @@ static void quorate_login(const struct login *login, struct buffer *out)
     struct request request;
 
     request_init(&request, METHOD_LOGIN);
-    request.user = login->user;
-    request.secret = login->password;
+    request.login.user = login->user;
+    request.login.password = login->password;
     request_encode(0, &request, out);
 }
 
@@ -35,7 +36,7 @@ static bool is_starting(struct speech *speech, const struct answer *answer)
     struct reply reply;
 
     return !answer->err && !reply_decode(answer->frame, METHOD_PING, speech->decoder, &reply) &&
-           reply.status.starting;
+           !reply.err && reply.status->starting;
 }
 
 static void quorate_ask(struct speech *speech, const struct ask *ask, struct buffer *out)
@@ -44,13 +45,13 @@ static void quorate_ask(struct speech *speech, const struct ask *ask, struct buf
 
     request.key = ask->name;
     if (ask->write)
-        request.value = ask->value;
+        request.write.value = ask->value;
     if (ask->token.size) {
-        request.has_token = true;
-        request.token = ask->token;
-        request.blind = BLIND_DEFAULT;
-        if (request.condition)
-            request.condition = CONDITION_UNCHANGED;
+        request.write.has_token = true;
+        request.write.token = ask->token;
+        request.write.blind = BLIND_DEFAULT;
+        if (request.write.condition)
+            request.write.condition = CONDITION_UNCHANGED;
     }
     request_encode(ask->id, &request, out);
 }
@@ -164,13 +165,13 @@ static int quorate_read(struct speech *speech, struct answer *answer)
 
     if (err)
         return err;
-    answer->found = reply.found;
-    answer->token = reply.token;
-    answer->has_more = reply.version_count > ANSWER_VALUES_MAX;
+    answer->found = reply.kv.found;
+    answer->token = reply.kv.token;
+    answer->has_more = reply.kv.version_count > ANSWER_VALUES_MAX;
     answer->value_count =
-        reply.version_count < ANSWER_VALUES_MAX ? reply.version_count : ANSWER_VALUES_MAX;
+        reply.kv.version_count < ANSWER_VALUES_MAX ? reply.kv.version_count : ANSWER_VALUES_MAX;
     for (uint32_t i = 0; i < answer->value_count; i++)
-        answer->values[i] = reply.versions[i].value;
+        answer->values[i] = reply.kv.versions[i].value;
     return 0;
 }
 

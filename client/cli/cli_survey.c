@@ -41,7 +41,8 @@ static int members_ask(struct quorate_client *client, enum method method, bool r
     struct quorate_result **results = arena_new(&survey->arena, size);
     int code = 0;
 
-    asking.ask.request.reset = reset;
+    if (method == METHOD_SLOW)
+        asking.ask.request.slow.reset = reset;
     for (uint32_t i = 0; i < report->count; i++) {
         if (report->members[i].is_expected || method == METHOD_STATUS)
             asking.members[count++] = &report->members[i];
@@ -54,7 +55,7 @@ static int members_ask(struct quorate_client *client, enum method method, bool r
 
         survey->results[index] = results[i];
         if (!err && method == METHOD_STATUS)
-            report->members[index].status = reply_in(results[i])->status;
+            report->members[index].status = *reply_in(results[i])->status;
         if (!code && (err == ERR_DENIED || err == ERR_WRONG_CLUSTER))
             code = complain_result(results[i]);
     }
@@ -73,8 +74,8 @@ int survey_members(struct quorate_client *client, enum method method, bool reset
         quorate_result_free(out->topology);
     reply = reply_in(out->topology);
     if (reply)
-        out->report =
-            cluster_report_begin(reply->topology, reply->members, reply->member_count, &out->arena);
+        out->report = cluster_report_begin(reply->cluster.topology, reply->cluster.members,
+                                           reply->cluster.member_count, &out->arena);
     code = reply ? members_ask(client, method, reset, out) : complain_result(out->topology);
     if (code)
         cli_survey_done(out);

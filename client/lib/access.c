@@ -30,8 +30,8 @@ static int access_ask(struct quorate_client *client, enum access_action action, 
     struct request request;
 
     request_init(&request, METHOD_ACCESS);
-    request.access = action;
-    request.user = slice_of_text(name);
+    request.access.action = action;
+    request.access.user = slice_of_text(name);
     return client_call(client, &request, out);
 }
 
@@ -90,9 +90,9 @@ static int password_ask(struct quorate_client *client, enum access_action action
     if (err)
         return err;
     request_init(&request, METHOD_ACCESS);
-    request.access = action;
-    request.user = slice_of_text(name);
-    request.secret = buffer_slice(&secret);
+    request.access.action = action;
+    request.access.user = slice_of_text(name);
+    request.access.secret = buffer_slice(&secret);
     err = client_call(client, &request, out);
     buffer_done(&secret);
     return err;
@@ -116,11 +116,11 @@ static int right_ask(struct quorate_client *client, enum access_action action, c
     struct request request;
 
     request_init(&request, METHOD_ACCESS);
-    request.access = action;
-    request.user = slice_of_text(name);
+    request.access.action = action;
+    request.access.user = slice_of_text(name);
     request.bucket = slice_of_bytes(right->bucket);
-    request.prefix = slice_of_bytes(right->prefix);
-    request.rights = right->rights;
+    request.access.prefix = slice_of_bytes(right->prefix);
+    request.access.rights = right->rights;
     return client_call(client, &request, out);
 }
 
@@ -146,10 +146,10 @@ static int key_ask(struct quorate_client *client, const char *name, const char *
     struct request request;
 
     request_init(&request, METHOD_ACCESS);
-    request.access = secret.size ? ACCESS_KEY : ACCESS_REMOVE_KEY;
-    request.user = slice_of_text(name);
-    request.key = slice_of_text(id);
-    request.secret = secret;
+    request.access.action = secret.size ? ACCESS_KEY : ACCESS_REMOVE_KEY;
+    request.access.user = slice_of_text(name);
+    request.access.key_id = slice_of_text(id);
+    request.access.secret = secret;
     return client_call(client, &request, out);
 }
 
@@ -196,14 +196,14 @@ static_assert((int)QUORATE_CONTEXTS_SEALED_ONLY == (int)SEALS_ONLY, "result_acce
 
 static bool is_next_user(const struct reply *reply, uint32_t row)
 {
-    return row == 0 || !slice_equal(reply->access_rows[row].user, reply->access_rows[row - 1].user);
+    return row == 0 || !slice_equal(reply->access.rows[row].user, reply->access.rows[row - 1].user);
 }
 
 static uint32_t users_count(const struct reply *reply)
 {
     uint32_t count = 0;
 
-    for (uint32_t i = 0; i < reply->access_count; i++)
+    for (uint32_t i = 0; i < reply->access.row_count; i++)
         count += is_next_user(reply, i);
     return count;
 }
@@ -211,13 +211,13 @@ static uint32_t users_count(const struct reply *reply)
 static void keys_take(struct result_box *box, const struct reply *reply, struct quorate_access *out)
 {
     struct quorate_access_key *keys =
-        arena_new(&box->arena, reply->access_key_count * sizeof *keys);
+        arena_new(&box->arena, reply->access.key_count * sizeof *keys);
 
-    for (uint32_t i = 0; i < reply->access_key_count; i++)
-        keys[i] = (struct quorate_access_key){result_text(box, reply->access_keys[i].id),
-                                              result_text(box, reply->access_keys[i].user)};
+    for (uint32_t i = 0; i < reply->access.key_count; i++)
+        keys[i] = (struct quorate_access_key){result_text(box, reply->access.keys[i].id),
+                                              result_text(box, reply->access.keys[i].user)};
     out->keys = keys;
-    out->key_count = reply->access_key_count;
+    out->key_count = reply->access.key_count;
 }
 
 // A node of an older release does not report the cost.
@@ -226,8 +226,8 @@ static void weak_hashes_take(struct result_box *box, const struct reply *reply,
 {
     const char **names = arena_new(&box->arena, users_count(reply) * sizeof *names);
 
-    for (uint32_t i = 0; i < reply->access_count; i++) {
-        const struct access_row *row = &reply->access_rows[i];
+    for (uint32_t i = 0; i < reply->access.row_count; i++) {
+        const struct access_row *row = &reply->access.rows[i];
 
         if (is_next_user(reply, i) && row->has_password && !secret_is_strong(row->hash_cost))
             names[out->weak_hash_count++] = result_text(box, row->user);
@@ -239,17 +239,17 @@ const struct quorate_access *result_access(struct result_box *box, const struct 
 {
     struct quorate_access *access = arena_new(&box->arena, sizeof *access);
     struct quorate_user *users = arena_new(&box->arena, users_count(reply) * sizeof *users);
-    struct quorate_right *rights = arena_new(&box->arena, reply->access_count * sizeof *rights);
+    struct quorate_right *rights = arena_new(&box->arena, reply->access.row_count * sizeof *rights);
 
-    *access = (struct quorate_access){.on = reply->access_on,
-                                      .members = reply->w,
-                                      .stored = reply->acks,
+    *access = (struct quorate_access){.on = reply->access.is_on,
+                                      .members = reply->access.members,
+                                      .stored = reply->access.acks,
                                       .users = users,
-                                      .contexts = (enum quorate_contexts)reply->access_seals};
+                                      .contexts = (enum quorate_contexts)reply->access.seals};
     keys_take(box, reply, access);
     weak_hashes_take(box, reply, access);
-    for (uint32_t i = 0; i < reply->access_count; i++) {
-        const struct access_row *row = &reply->access_rows[i];
+    for (uint32_t i = 0; i < reply->access.row_count; i++) {
+        const struct access_row *row = &reply->access.rows[i];
         struct quorate_user *user;
 
         if (is_next_user(reply, i))

@@ -407,8 +407,8 @@ static uint32_t shards_counted(const struct quorate_client *client)
 static int replicas_wait(struct quorate_client *client, struct ask ask, uint32_t first_shard,
                          struct quorate_result **out)
 {
-    ask.request.shard = first_shard;
-    ask.request.shards = shards_counted(client);
+    ask.request.list.shard = first_shard;
+    ask.request.list.shards = shards_counted(client);
     return ask_wait(client, ask, out);
 }
 
@@ -430,7 +430,7 @@ static struct ask ask_held(const struct quorate_client *client,
     struct ask ask = ask_scan(options);
 
     ask.request.method = METHOD_HELD;
-    ask.request.shards = shards_counted(client);
+    ask.request.list.shards = shards_counted(client);
     return ask;
 }
 
@@ -466,10 +466,10 @@ static struct ask ask_bucket_set(struct ask ask, unsigned set,
     request_init(&ask.request, METHOD_BUCKET_SET);
     ask.request.bucket = name;
     ask.request.set = set & ~(unsigned)QUORATE_BUCKET_RESET;
-    ask.request.reset = set & QUORATE_BUCKET_RESET;
+    ask.request.bucket_set.reset = set & QUORATE_BUCKET_RESET;
     if (!properties)
         return ask;
-    ask.request.properties =
+    ask.request.bucket_set.properties =
         (struct bucket_properties){.conflict = properties->lww ? CONFLICT_LWW : CONFLICT_SIBLINGS,
                                    .r = level_of_public(properties->r),
                                    .w = level_of_public(properties->w),
@@ -511,10 +511,10 @@ int quorate_cluster_init_regions(struct quorate_client *client,
     uint32_t timeout_ms = options->timeout_ms ? options->timeout_ms : CLIENT_CLUSTER_MS;
     struct ask ask = ask_of(METHOD_CLUSTER_INIT, timeout_ms);
 
-    ask.request.steps = slice_of_text(counts ? counts : "");
-    ask.request.nodes = options->nodes;
-    ask.request.shards = options->shards ? options->shards : 256;
-    ask.request.replicas = options->replicas ? options->replicas : 3;
+    ask.request.init.regions = slice_of_text(counts ? counts : "");
+    ask.request.init.nodes = options->nodes;
+    ask.request.init.shards = options->shards ? options->shards : 256;
+    ask.request.init.replicas = options->replicas ? options->replicas : 3;
     return ask_wait(client, ask, out);
 }
 
@@ -522,7 +522,7 @@ static struct ask ask_plan(enum plan_action action, uint32_t timeout_ms)
 {
     struct ask ask = ask_of(METHOD_PLAN, timeout_ms);
 
-    ask.request.plan = action;
+    ask.request.plan.action = action;
     return ask;
 }
 
@@ -535,8 +535,8 @@ int quorate_plan_add(struct quorate_client *client, const char *step, struct quo
 {
     struct ask ask = ask_plan(PLAN_ADD, 0);
 
-    ask.request.steps = slice_of_text(step);
-    ask_measure(&ask, "step", ask.request.steps.size, STEP_SIZE_MAX);
+    ask.request.plan.steps = slice_of_text(step);
+    ask_measure(&ask, "step", ask.request.plan.steps.size, STEP_SIZE_MAX);
     return ask_wait(client, ask, out);
 }
 
@@ -568,7 +568,7 @@ int quorate_compact(struct quorate_client *client, const char *address, bool sta
 {
     struct ask ask = ask_node(METHOD_COMPACT, address, timeout_ms);
 
-    ask.request.start = start;
+    ask.request.compact.start = start;
     return ask_wait(client, ask, out);
 }
 

@@ -88,10 +88,10 @@ static struct ask ask_write(enum method method, struct quorate_key key,
     ask.request.pw = level_of_public(from->pw);
     ask.request.strict = from->strict;
     ask.request.explain = from->explain;
-    ask.request.ttl_ms = from->ttl_ms;
-    ask.request.has_token = from->context.size > 0;
-    ask.request.token = slice_of_bytes(from->context);
-    ask.request.blind = (enum blind)from->blind;
+    ask.request.write.ttl_ms = from->ttl_ms;
+    ask.request.write.has_token = from->context.size > 0;
+    ask.request.write.token = slice_of_bytes(from->context);
+    ask.request.write.blind = (enum blind)from->blind;
     return ask;
 }
 
@@ -100,7 +100,7 @@ struct ask ask_put(struct quorate_key key, struct quorate_bytes value,
 {
     struct ask ask = ask_write(METHOD_PUT, key, options);
 
-    ask.request.value = slice_of_bytes(value);
+    ask.request.write.value = slice_of_bytes(value);
     ask_measure_most(&ask, "value", value.size, REPLY_FRAME_MAX / 2);
     return ask;
 }
@@ -109,7 +109,7 @@ struct ask ask_delete(struct quorate_key key, const struct quorate_put_options *
 {
     struct ask ask = ask_write(METHOD_DELETE, key, options);
 
-    ask.request.ttl_ms = 0;
+    ask.request.write.ttl_ms = 0;
     return ask;
 }
 
@@ -127,7 +127,7 @@ struct ask ask_expire(struct quorate_key key, uint64_t ttl_ms,
     struct ask ask = ask_write(METHOD_EXPIRE, key, &write);
 
     ask.request.r = level_of_public(from->r);
-    ask.request.set = BUCKET_SET_TTL;
+    ask.request.set = EXPIRE_SET_TTL;
     return ask;
 }
 
@@ -137,9 +137,9 @@ struct ask ask_scan(const struct quorate_scan_options *options)
     const struct quorate_scan_options *from = options ? options : &defaults;
     struct ask ask = ask_of(METHOD_SCAN, from->timeout_ms);
 
-    ask.request.shard = from->shard;
-    ask.request.after = slice_of_bytes(from->after);
-    ask.request.items_max = from->items_max;
+    ask.request.list.shard = from->shard;
+    ask.request.list.after = slice_of_bytes(from->after);
+    ask.request.list.items_max = from->items_max;
     return ask;
 }
 
@@ -172,12 +172,12 @@ struct ask ask_if(enum condition condition, struct ask write)
 {
     struct request *request = &write.request;
 
-    request->condition = condition;
-    request->blind = BLIND_DEFAULT;
+    request->write.condition = condition;
+    request->write.blind = BLIND_DEFAULT;
     if (condition != CONDITION_UNCHANGED) {
-        request->has_token = false;
-        request->token = (struct slice){0};
-    } else if (!request->has_token) {
+        request->write.has_token = false;
+        request->write.token = (struct slice){0};
+    } else if (!request->write.has_token) {
         ask_refuse(&write, ERR_INVALID,
                    "the condition requires a causal context to compare the key with");
     }
@@ -217,11 +217,11 @@ struct ask ask_add(struct quorate_key key, int64_t amount,
 {
     struct ask ask = ask_write(METHOD_ADD, key, options);
 
-    ask.request.ttl_ms = 0;
-    ask.request.has_token = false;
-    ask.request.token = (struct slice){0};
-    ask.request.blind = BLIND_DEFAULT;
-    ask.request.amount = amount;
+    ask.request.write.ttl_ms = 0;
+    ask.request.write.has_token = false;
+    ask.request.write.token = (struct slice){0};
+    ask.request.write.blind = BLIND_DEFAULT;
+    ask.request.write.amount = amount;
     return ask;
 }
 
@@ -234,8 +234,8 @@ struct ask ask_fields(enum group_kind kind, struct quorate_key key,
 
     ask.kind = kind;
     ask.request.r = level_of_public(from->r);
-    ask.request.after = slice_of_bytes(from->after);
-    ask.request.items_max = from->items_max;
+    ask.request.list.after = slice_of_bytes(from->after);
+    ask.request.list.items_max = from->items_max;
     return ask;
 }
 
@@ -248,9 +248,9 @@ struct ask ask_range(enum group_kind kind, struct quorate_key key,
                                           range->timeout_ms};
     struct ask ask = ask_fields(kind, key, &page);
 
-    ask.request.ordered = true;
-    ask.request.reverse = range->reverse;
-    ask.request.from = slice_of_bytes(range->from);
-    ask.request.to = slice_of_bytes(range->to);
+    ask.request.list.ordered = true;
+    ask.request.list.reverse = range->reverse;
+    ask.request.list.from = slice_of_bytes(range->from);
+    ask.request.list.to = slice_of_bytes(range->to);
     return ask;
 }

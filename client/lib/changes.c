@@ -18,11 +18,11 @@ static struct ask ask_changes(const struct quorate_changes_options *options)
         request->bucket = slice_of_text("default");
     if (from->wait_ms > FEED_WAIT_MS_MAX)
         ask_refuse(&ask, ERR_INVALID, "wait_ms must be at most 60000");
-    request->prefix = slice_of_bytes(from->prefix);
-    request->after = slice_of_bytes(from->cursor);
-    request->items_max = from->limit;
     request->feed =
-        (struct feed_options){.wait_ms = from->wait_ms,
+        (struct feed_options){.cursor = slice_of_bytes(from->cursor),
+                              .prefix = slice_of_bytes(from->prefix),
+                              .limit = from->limit,
+                              .wait_ms = from->wait_ms,
                               .mark_ms = from->mark_ms,
                               .part = from->part,
                               .parts = from->parts,
@@ -30,7 +30,7 @@ static struct ask ask_changes(const struct quorate_changes_options *options)
                               .resync = from->resync,
                               .raw = from->raw};
     ask_measure_most(&ask, "bucket name", request->bucket.size, BUCKET_SIZE_MAX);
-    ask_measure_most(&ask, "prefix", request->prefix.size, KEY_SIZE_MAX);
+    ask_measure_most(&ask, "prefix", request->feed.prefix.size, KEY_SIZE_MAX);
     return ask;
 }
 

@@ -382,8 +382,8 @@ static void views_take(struct quorate_client *client, const struct reply *reply)
 
     TAILQ_FOREACH(site, &client->sites, entry)
         site->advertised = false;
-    for (uint32_t i = 0; i < reply->member_count; i++) {
-        const struct member_view *view = &reply->members[i];
+    for (uint32_t i = 0; i < reply->cluster.member_count; i++) {
+        const struct member_view *view = &reply->cluster.members[i];
         int at = client->topology ? topology_member(client->topology, view->member.id) : -1;
 
         site = view_site(client, view);
@@ -398,7 +398,7 @@ static void views_take(struct quorate_client *client, const struct reply *reply)
 
 void client_learn(struct quorate_client *client, const struct reply *reply)
 {
-    const struct topology *heard = reply->topology;
+    const struct topology *heard = reply->cluster.topology;
     const struct topology *known = client->topology;
     bool has_record = heard && heard->epoch && heard->owners;
 

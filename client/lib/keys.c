@@ -57,11 +57,11 @@ static void lacking_take(struct source *source, const struct reply *reply)
     uint32_t shards = source->keys->topology->shards;
     struct teller *teller = source->teller;
 
-    if (reply->lacking_count > 0 && !teller->lacks)
+    if (reply->keys.lacking_count > 0 && !teller->lacks)
         teller->lacks = memory_new(shards * sizeof *teller->lacks);
-    for (uint32_t i = 0; i < reply->lacking_count; i++) {
-        if (reply->lacking[i] < shards)
-            teller->lacks[reply->lacking[i]] = true;
+    for (uint32_t i = 0; i < reply->keys.lacking_count; i++) {
+        if (reply->keys.lacking[i] < shards)
+            teller->lacks[reply->keys.lacking[i]] = true;
     }
 }
 
@@ -80,13 +80,13 @@ static void source_told(void *data, const struct quorate_result *result)
     source->keys->waiting -= 1;
     if (result->err)
         return;
-    source->stale = reply->status.epoch != source->keys->topology->epoch;
+    source->stale = reply->keys.epoch != source->keys->topology->epoch;
     if (source->stale)
         return;
     lacking_take(source, reply);
-    for (uint32_t i = 0; i < reply->held_count; i++)
-        listed_add(names, reply->held[i].key, held_sum(&reply->held[i]));
-    if (reply->more && !(reply->ordered && names->count > 0)) {
+    for (uint32_t i = 0; i < reply->keys.count; i++)
+        listed_add(names, reply->keys.items[i].key, held_sum(&reply->keys.items[i]));
+    if (reply->more && !(reply->keys.ordered && names->count > 0)) {
         source_ask(source, reply->after);
         return;
     }
@@ -101,9 +101,9 @@ static void source_ask(struct source *source, struct slice after)
     struct operation *operation;
 
     request.about = source->member;
-    request.after = after;
+    request.list.after = after;
     if (after.size > 0)
-        request.items_max = PAGE;
+        request.list.items_max = PAGE;
     source->asked = true;
     source->keys->waiting += 1;
     operation =
@@ -161,7 +161,7 @@ static void items_choose(struct keys *keys)
     uint64_t share = (uint64_t)keys->items_max * keys->topology->replicas;
 
     share = share * 5 / 4 / keys->topology->member_count + 16;
-    keys->request.items_max = share < PAGE ? (uint32_t)share : PAGE;
+    keys->request.list.items_max = share < PAGE ? (uint32_t)share : PAGE;
 }
 
 static void sources_free(struct keys *keys)
@@ -389,7 +389,7 @@ static const char *keys_refusal(const struct keys *keys)
         return "blocking calls are not allowed on a client that is attached to an event loop";
     if (request->bucket.size > BUCKET_SIZE_MAX)
         return "keys: a bucket name has at most 255 bytes";
-    if (request->prefix.size > KEY_SIZE_MAX || request->behind.size > KEY_SIZE_MAX)
+    if (request->list.prefix.size > KEY_SIZE_MAX || request->list.behind.size > KEY_SIZE_MAX)
         return "keys: prefix and after are limited to 2048 bytes, like keys";
     if (keys->r <= LEVEL_LOCAL)
         return "keys: r cannot be local or each; with all, the list includes every local write";
@@ -409,8 +409,8 @@ int keys_list(struct quorate_client *client, struct quorate_bytes bucket,
     result_box_reset(box);
     request_init(&keys.request, METHOD_KEYS);
     keys.request.bucket = bucket.size > 0 ? slice_of_bytes(bucket) : slice_of_text("default");
-    keys.request.prefix = slice_of_bytes(keys.options->prefix);
-    keys.request.behind = slice_of_bytes(keys.options->after);
+    keys.request.list.prefix = slice_of_bytes(keys.options->prefix);
+    keys.request.list.behind = slice_of_bytes(keys.options->after);
     keys.request.timeout_ms = keys.options->timeout_ms;
     keys.items_max = keys.options->items_max ? keys.options->items_max : PAGE;
     keys.r = keys.options->r ? level_of_public(keys.options->r) : LEVEL_QUORUM;

@@ -23,6 +23,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/status.h"
 #include "node/wire/client.h"
 
 #include <inttypes.h>
@@ -128,8 +129,8 @@ static void greeting_send(struct link *link, enum method method)
     struct request request;
 
     request_init(&request, method);
-    request.user = buffer_slice(&link->turn->user);
-    request.secret = buffer_slice(&link->turn->password);
+    request.login.user = buffer_slice(&link->turn->user);
+    request.login.password = buffer_slice(&link->turn->password);
     request_encode(GREETING_ID, &request, out);
     link->queued += out->size - before;
 }
@@ -216,11 +217,11 @@ static int greeting_answered(struct link *link, struct slice frame)
     struct reply reply;
     int err = reply_decode(frame, method, &decoder, &reply);
 
-    if (!err && method == METHOD_PING) {
-        link->cluster = reply.status.cluster;
-        link->node = reply.status.id;
+    if (!err && method == METHOD_PING && !reply.err) {
+        link->cluster = reply.status->cluster;
+        link->node = reply.status->id;
         if (link->site)
-            site_pinged(link->site, &reply.status);
+            site_pinged(link->site, reply.status);
     }
     if (!err && reply.err && !is_of_old(link, &reply)) {
         refused(link, &reply);

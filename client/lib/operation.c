@@ -95,7 +95,7 @@ static struct wish wish_of(const struct operation *operation)
                          .key = request->key,
                          .first = retry_is_for_first(request),
                          .has_shard = request->method == METHOD_SCAN,
-                         .shard = request->shard,
+                         .shard = request->method == METHOD_SCAN ? request->list.shard : 0,
                          .is_feed = request->method == METHOD_CHANGES,
                          .tried = operation->tried,
                          .tried_count = operation->attempts};
@@ -185,7 +185,7 @@ static void node_refused(struct operation *operation, const struct reply *reply)
     operation->failure = (struct failure){.method = retry_method(&operation->request),
                                           .err = reply->err,
                                           .answered = true,
-                                          .acks = reply->acks};
+                                          .acks = reply_kv(reply)->acks};
     if (operation_meets_old(operation, reply))
         why_old(operation);
     else
@@ -264,7 +264,7 @@ static void site_learn(struct operation *operation, const struct reply *reply)
     if (!reply->err && is_timed(operation))
         speed_measure(&operation->site->speed, now_us, now_us - operation->asked_us);
     if (!reply->err && reply->method == METHOD_PING && !operation->request.about)
-        site_pinged(operation->site, &reply->status);
+        site_pinged(operation->site, reply->status);
 }
 
 static void node_answered(struct operation *operation, const struct outcome *outcome)
@@ -363,7 +363,7 @@ static bool may_ask_another(const struct operation *operation)
         operation->deadline_ms < turn_now_ms() + CLIENT_SILENCE_MS_MIN * 2)
         return false;
     return link_holds(&operation->question) ||
-           (retry_is_read(retry_method(&operation->request)) && !wish.member &&
+           (!method_writes(retry_method(&operation->request)) && !wish.member &&
             operation->request.method != METHOD_CHANGES &&
             operation->attempts < client_choices(client, &wish));
 }
@@ -499,39 +499,13 @@ static void operation_try(struct operation *operation)
         speed_asked(&operation->site->speed, operation->asked_us);
 }
 
-static struct slice bytes_keep(uint8_t **at, struct slice from)
-{
-    struct slice kept = slice_of(*at, from.size);
-
-    if (from.size > 0)
-        (void)memcpy(*at, from.data, from.size);
-    *at += from.size;
-    return kept;
-}
-
 static struct operation *operation_new(struct quorate_client *client, const struct request *request)
 {
-    size_t size = request->bucket.size + request->key.size + request->value.size +
-                  request->token.size + request->after.size + request->prefix.size +
-                  request->behind.size + request->steps.size + request->user.size +
-                  request->secret.size;
-    struct operation *operation = memory_grow(NULL, sizeof *operation + size);
-    uint8_t *at;
+    struct operation *operation = memory_grow(NULL, sizeof *operation + request_bytes(request));
 
     (void)memset(operation, 0, sizeof *operation);
-    at = operation->bytes;
     operation->client = client;
-    operation->request = *request;
-    operation->request.bucket = bytes_keep(&at, request->bucket);
-    operation->request.key = bytes_keep(&at, request->key);
-    operation->request.value = bytes_keep(&at, request->value);
-    operation->request.token = bytes_keep(&at, request->token);
-    operation->request.after = bytes_keep(&at, request->after);
-    operation->request.prefix = bytes_keep(&at, request->prefix);
-    operation->request.behind = bytes_keep(&at, request->behind);
-    operation->request.steps = bytes_keep(&at, request->steps);
-    operation->request.user = bytes_keep(&at, request->user);
-    operation->request.secret = bytes_keep(&at, request->secret);
+    operation->request = request_copy(request, operation->bytes);
     operation->question.greeted = question_greeted;
     operation->question.answered = question_answered;
     operation->alarm.ring = alarm_rings;

@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "client/quorate_changes.h"
+#include "node/data/status.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -169,10 +170,10 @@ static void fill_explain(struct result_box *box, const struct explain *from)
 
 static void fill_items(struct result_box *box, const struct reply *reply)
 {
-    struct quorate_item *items = arena_new(&box->arena, reply->item_count * sizeof *items);
+    struct quorate_item *items = arena_new(&box->arena, reply->scan.item_count * sizeof *items);
 
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        const struct scan_item *from = &reply->items[i];
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        const struct scan_item *from = &reply->scan.items[i];
 
         items[i].key.bucket = bytes_of_slice(from->bucket);
         items[i].key.key = bytes_of_slice(from->key);
@@ -181,24 +182,24 @@ static void fill_items(struct result_box *box, const struct reply *reply)
         items[i].context = bytes_of_slice(from->token);
     }
     box->result.items = items;
-    box->result.item_count = reply->item_count;
+    box->result.item_count = reply->scan.item_count;
     box->result.more = reply->more;
     box->result.after = bytes_of_slice(reply->after);
 }
 
 static void fill_fields(struct result_box *box, const struct reply *reply)
 {
-    struct quorate_field *fields = arena_new(&box->arena, reply->item_count * sizeof *fields);
+    struct quorate_field *fields = arena_new(&box->arena, reply->scan.item_count * sizeof *fields);
 
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        const struct scan_item *from = &reply->items[i];
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        const struct scan_item *from = &reply->scan.items[i];
 
         fields[i] = (struct quorate_field){.name = bytes_of_slice(from->key),
                                            .value = bytes_of_slice(from->versions[0].value),
                                            .expires_ms = from->versions[0].expires_ms};
     }
     box->result.fields = fields;
-    box->result.field_count = reply->item_count;
+    box->result.field_count = reply->scan.item_count;
     box->result.more = reply->more;
     box->result.after = bytes_of_slice(reply->after);
 }
@@ -237,10 +238,11 @@ static void fill_changes(struct result_box *box, const struct reply *reply)
 
 static void fill_replicas(struct result_box *box, const struct reply *reply)
 {
-    struct quorate_copy *replicas = arena_new(&box->arena, reply->replica_count * sizeof *replicas);
+    struct quorate_copy *replicas =
+        arena_new(&box->arena, reply->replicas.count * sizeof *replicas);
 
-    for (uint32_t i = 0; i < reply->replica_count; i++) {
-        const struct replica_view *from = &reply->replicas[i];
+    for (uint32_t i = 0; i < reply->replicas.count; i++) {
+        const struct replica_view *from = &reply->replicas.items[i];
         struct buffer clock = {0};
 
         clock_encode(&from->clock, &clock);
@@ -258,16 +260,16 @@ static void fill_replicas(struct result_box *box, const struct reply *reply)
         buffer_done(&clock);
     }
     box->result.copies = replicas;
-    box->result.copy_count = reply->replica_count;
+    box->result.copy_count = reply->replicas.count;
     box->result.more = reply->more;
 }
 
 static void fill_held(struct result_box *box, const struct reply *reply)
 {
-    struct quorate_held *held = arena_new(&box->arena, reply->held_count * sizeof *held);
+    struct quorate_held *held = arena_new(&box->arena, reply->keys.count * sizeof *held);
 
-    for (uint32_t i = 0; i < reply->held_count; i++) {
-        const struct held_key *from = &reply->held[i];
+    for (uint32_t i = 0; i < reply->keys.count; i++) {
+        const struct held_key *from = &reply->keys.items[i];
         struct quorate_dot *dots = arena_new(&box->arena, from->dot_count * sizeof *dots);
 
         for (uint32_t k = 0; k < from->dot_count; k++)
@@ -279,7 +281,7 @@ static void fill_held(struct result_box *box, const struct reply *reply)
             .dot_count = from->dot_count};
     }
     box->result.held = held;
-    box->result.held_count = reply->held_count;
+    box->result.held_count = reply->keys.count;
     box->result.more = reply->more;
     box->result.after = bytes_of_slice(reply->after);
 }
@@ -299,9 +301,9 @@ static void fill_bucket(struct result_box *box, const struct reply *reply)
 {
     struct quorate_bucket *bucket = arena_new(&box->arena, sizeof *bucket);
 
-    *bucket = result_bucket_of(&reply->properties);
+    *bucket = result_bucket_of(&reply->rules.properties);
     box->result.bucket = bucket;
-    box->result.source = properties_source_names[reply->source];
+    box->result.source = properties_source_names[reply->rules.source];
 }
 
 static void fill_member(struct result_box *box, const struct member_view *from,
@@ -327,25 +329,26 @@ static void fill_member(struct result_box *box, const struct member_view *from,
 static void fill_topology(struct result_box *box, const struct reply *reply)
 {
     struct quorate_topology *topology = arena_new(&box->arena, sizeof *topology);
-    const char **regions = arena_new(&box->arena, reply->member_count * sizeof *regions);
+    const char **regions = arena_new(&box->arena, reply->cluster.member_count * sizeof *regions);
     struct quorate_member *members;
 
-    members = arena_new(&box->arena, reply->member_count * sizeof *members);
-    for (uint32_t i = 0; i < reply->member_count; i++) {
-        fill_member(box, &reply->members[i], &members[i]);
-        regions[i] = result_text(box, slice_of_text(reply->members[i].member.region));
+    members = arena_new(&box->arena, reply->cluster.member_count * sizeof *members);
+    for (uint32_t i = 0; i < reply->cluster.member_count; i++) {
+        fill_member(box, &reply->cluster.members[i], &members[i]);
+        regions[i] = result_text(box, slice_of_text(reply->cluster.members[i].member.region));
     }
     topology->member_regions = regions;
-    if (reply->topology) {
-        topology->epoch = reply->topology->epoch;
-        topology->cluster = reply->topology->cluster;
-        topology->shards = reply->topology->epoch ? topology_first_shards(reply->topology) : 0;
-        topology->replicas = reply->topology->replicas;
+    if (reply->cluster.topology) {
+        topology->epoch = reply->cluster.topology->epoch;
+        topology->cluster = reply->cluster.topology->cluster;
+        topology->shards =
+            reply->cluster.topology->epoch ? topology_first_shards(reply->cluster.topology) : 0;
+        topology->replicas = reply->cluster.topology->replicas;
     }
     topology->members = members;
-    topology->member_count = reply->member_count;
-    topology->shared_hosts = reply->shared_hosts;
-    topology->record = result_record(box, reply->topology);
+    topology->member_count = reply->cluster.member_count;
+    topology->shared_hosts = reply->cluster.shared_hosts;
+    topology->record = result_record(box, reply->cluster.topology);
     box->result.topology = topology;
 }
 
@@ -353,9 +356,9 @@ static void fill_plan(struct result_box *box, const struct reply *reply)
 {
     struct quorate_plan *plan = arena_new(&box->arena, sizeof *plan);
 
-    plan->steps = result_text(box, reply->steps);
-    plan->record = result_record(box, reply->topology);
-    plan->shared_hosts = reply->shared_hosts;
+    plan->steps = result_text(box, reply->cluster.steps);
+    plan->record = result_record(box, reply->cluster.topology);
+    plan->shared_hosts = reply->cluster.shared_hosts;
     box->result.plan = plan;
 }
 
@@ -390,33 +393,35 @@ static void fill_compaction(struct result_box *box, const struct compaction *fro
     box->result.compaction = compaction;
 }
 
-static void fill_common(struct result_box *box, const struct reply *reply)
+static void fill_kv(struct result_box *box, const struct kv_result *kv)
 {
     struct quorate_result *result = &box->result;
 
-    result->err = reply->err;
-    result->found = reply->found;
-    result->values = public_values(box, reply->versions, reply->version_count);
-    result->value_count = reply->version_count;
-    result->context = bytes_of_slice(reply->token);
-    result->dot = public_dot(reply->dot);
-    result->replies = reply->replies;
-    result->acks = reply->acks;
-    result->r = reply->r;
-    result->w = reply->w;
-    result->unanimous = reply->unanimous;
-    result->expires_ms = reply->expires_ms;
-    result->replaced = reply->replaced;
-    result->number = reply->number;
-    if (reply->has_explain)
-        fill_explain(box, &reply->explain);
+    result->found = kv->found;
+    result->values = public_values(box, kv->versions, kv->version_count);
+    result->value_count = kv->version_count;
+    result->context = bytes_of_slice(kv->token);
+    result->dot = public_dot(kv->dot);
+    result->replies = kv->replies;
+    result->acks = kv->acks;
+    result->r = kv->r;
+    result->w = kv->w;
+    result->unanimous = kv->unanimous;
+    result->expires_ms = kv->expires_ms;
+    result->replaced = kv->replaced;
+    result->number = kv->number;
+    if (kv->has_explain)
+        fill_explain(box, &kv->explain);
 }
 
 void result_fill(struct result_box *box, const struct reply *reply)
 {
-    fill_common(box, reply);
+    box->result.err = reply->err;
+    fill_kv(box, reply_kv(reply));
     if (reply->err)
         return;
+    if (!method_has_key(reply->method))
+        box->keys = *reply;
     switch (reply->method) {
     case METHOD_SCAN:
         fill_items(box, reply);
@@ -434,7 +439,6 @@ void result_fill(struct result_box *box, const struct reply *reply)
     case METHOD_TOPOLOGY:
     case METHOD_CLUSTER_INIT:
         fill_topology(box, reply);
-        box->keys = *reply;
         break;
     case METHOD_PLAN:
         fill_plan(box, reply);
@@ -445,22 +449,17 @@ void result_fill(struct result_box *box, const struct reply *reply)
     case METHOD_HELD:
         fill_held(box, reply);
         break;
-    case METHOD_KEYS:
-    case METHOD_TOP:
-    case METHOD_SLOW:
-    case METHOD_SIZES:
-        box->keys = *reply;
-        break;
     case METHOD_COMPACT:
         fill_compaction(box, &reply->compaction);
         break;
     case METHOD_ACCESS:
         box->result.access = result_access(box, reply);
+        box->result.acks = reply->access.acks;
+        box->result.w = reply->access.members;
         break;
     case METHOD_STATUS:
     case METHOD_PING:
-        fill_status(box, &reply->status);
-        box->keys = *reply;
+        fill_status(box, reply->status);
         break;
     default:
         break;

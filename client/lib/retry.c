@@ -5,27 +5,19 @@
 #include "base/err.h"
 #include "node/data/group.h"
 
-bool retry_is_read(enum method method)
-{
-    return method != METHOD_PUT && method != METHOD_DELETE && method != METHOD_EXPIRE &&
-           method != METHOD_ADD && method != METHOD_BUCKET_SET && method != METHOD_CLUSTER_INIT &&
-           method != METHOD_PLAN && method != METHOD_ACCESS;
-}
-
 enum method retry_method(const struct request *request)
 {
-    bool shows = (request->method == METHOD_PLAN && request->plan == PLAN_SHOW) ||
-                 (request->method == METHOD_ACCESS && request->access == ACCESS_SHOW);
+    bool shows = (request->method == METHOD_PLAN && request->plan.action == PLAN_SHOW) ||
+                 (request->method == METHOD_ACCESS && request->access.action == ACCESS_SHOW);
 
     return shows ? METHOD_TOPOLOGY : request->method;
 }
 
 bool retry_is_for_first(const struct request *request)
 {
-    bool reads_many = retry_is_read(request->method) && request->r != 1 && request->r != LEVEL_ONE;
+    bool reads_many = !method_writes(request->method) && request->r != 1 && request->r != LEVEL_ONE;
 
-    return request->condition || request->latest ||
-           (bucket_is_redis(request->bucket) && !reads_many);
+    return request_is_led(request) || (bucket_is_redis(request->bucket) && !reads_many);
 }
 
 #define BIT(err) (UINT64_C(1) << -(err))
@@ -70,7 +62,7 @@ static bool was_wrong(const struct failure *failure)
 
 bool failure_is_unknown(const struct failure *failure)
 {
-    if (retry_is_read(failure->method))
+    if (!method_writes(failure->method))
         return false;
     if (!failure->answered)
         return failure->sent;

@@ -6,10 +6,6 @@
 #include "base/rng.h"
 #include "node/data/message.h"
 
-// True for requests that change nothing, so that a node which has not answered may still be at work
-// on one while another node is asked.
-bool retry_is_read(enum method method);
-
 // By which method's rules a request is tried again: a plan that is only shown changes as little as
 // a question for the topology.
 enum method retry_method(const struct request *request);

@@ -3,6 +3,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "client/lib/link.h"
+#include "node/data/status.h"
 
 // Of those that are up, else of those on their way.
 static struct link *least_busy(const struct site *site)

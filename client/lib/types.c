@@ -19,16 +19,16 @@ static void bounds_encode(struct ask *ask, struct buffer *bytes)
 {
     struct request *request = &ask->request;
     size_t from = bytes->size;
-    size_t to = from + 1 + request->from.size;
+    size_t to = from + 1 + request->list.from.size;
 
-    ask_measure_most(ask, "lower bound", request->from.size, GROUP_SIZE_MAX);
-    ask_measure_most(ask, "upper bound", request->to.size, GROUP_SIZE_MAX);
+    ask_measure_most(ask, "lower bound", request->list.from.size, GROUP_SIZE_MAX);
+    ask_measure_most(ask, "upper bound", request->list.to.size, GROUP_SIZE_MAX);
     buffer_add_u8(bytes, (uint8_t)ask->kind);
-    buffer_add_slice(bytes, request->from);
-    buffer_add_u8(bytes, (uint8_t)(ask->kind + (request->to.size == 0)));
-    buffer_add_slice(bytes, request->to);
-    request->from = slice_of(bytes->data + from, to - from);
-    request->to = slice_of(bytes->data + to, bytes->size - to);
+    buffer_add_slice(bytes, request->list.from);
+    buffer_add_u8(bytes, (uint8_t)(ask->kind + (request->list.to.size == 0)));
+    buffer_add_slice(bytes, request->list.to);
+    request->list.from = slice_of(bytes->data + from, to - from);
+    request->list.to = slice_of(bytes->data + to, bytes->size - to);
 }
 
 void types_encode(struct ask *ask, struct buffer *bytes)
@@ -51,12 +51,12 @@ void types_encode(struct ask *ask, struct buffer *bytes)
     buffer_done(&rest);
     key_size = bytes->size;
     if (request->method == METHOD_PUT)
-        typed_write_text(request->value, bytes);
-    if (request->ordered)
+        typed_write_text(request->write.value, bytes);
+    if (request_is_ordered(request))
         bounds_encode(ask, bytes);
     request->key = slice_of(bytes->data, key_size);
     if (request->method == METHOD_PUT)
-        request->value = slice_of(bytes->data + key_size, bytes->size - key_size);
+        request->write.value = slice_of(bytes->data + key_size, bytes->size - key_size);
 }
 
 bool types_show_values(const struct quorate_item *record, struct arena *arena,
@@ -102,15 +102,15 @@ static void items_show(const struct request *request, struct arena *arena, struc
     uint8_t kind = request->key.data[request->key.size - 1];
     uint32_t count = 0;
 
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        reply->items[count] = reply->items[i];
-        count += item_show(&reply->items[count], kind, arena);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        reply->scan.items[count] = reply->scan.items[i];
+        count += item_show(&reply->scan.items[count], kind, arena);
     }
-    if (count == 0 && reply->item_count > 0 && request->after.size == 0) {
+    if (count == 0 && reply->scan.item_count > 0 && request->list.after.size == 0) {
         reply->err = ERR_KIND;
         reply->text = slice_of_text(err_text(ERR_KIND));
     }
-    reply->item_count = count;
+    reply->scan.item_count = count;
 }
 
 void types_show_reply(const struct request *request, struct arena *arena, struct reply *reply)

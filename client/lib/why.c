@@ -41,8 +41,7 @@ bool operation_meets_old(const struct operation *operation, const struct reply *
 
     if (reply->err == ERR_METHOD)
         return said->size >= sizeof method && memcmp(said->data, method, sizeof method - 1) == 0;
-    return reply->err == ERR_INVALID && said->size &&
-           (request->condition || request->latest || request->about) &&
+    return reply->err == ERR_INVALID && said->size && (request_is_led(request) || request->about) &&
            memmem(said->data, said->size, ": no option ", 12);
 }
 
@@ -60,7 +59,7 @@ static const char *advice_unknown(const struct operation *operation)
 {
     if (operation->request.method == METHOD_ADD)
         return ": the increment may still take effect; a retry may count it twice";
-    return operation->request.condition
+    return request_is_led(&operation->request)
                ? ": it may still take effect; ask the same node for the latest value"
                : ": it may still take effect; retry with the same token";
 }

@@ -189,16 +189,6 @@ static void name_message(struct node *node, uint64_t from, const struct message 
         damaged_named(node, from, message);
 }
 
-// The message answers a question of one of this node's operations.
-static bool is_answer(enum message_kind kind)
-{
-    return kind == MESSAGE_APPLIED || kind == MESSAGE_OBJECT || kind == MESSAGE_RANGED ||
-           kind == MESSAGE_TALLIED || kind == MESSAGE_FORWARDED || kind == MESSAGE_PREPARED ||
-           kind == MESSAGE_COMMITTED || kind == MESSAGE_PROMISED || kind == MESSAGE_ACCEPTED ||
-           kind == MESSAGE_DECIDED || kind == MESSAGE_ACCESSED || kind == MESSAGE_CONFIRMED ||
-           kind == MESSAGE_FED;
-}
-
 static void message_step(struct node *node, uint64_t from, const struct message *message)
 {
     switch (message->kind) {
@@ -240,7 +230,7 @@ static void message_step(struct node *node, uint64_t from, const struct message 
         users_told(node, from, message);
         break;
     case MESSAGE_PROPERTIES:
-        bucket_forget(node, message->bucket);
+        bucket_forget(node, message->changed_bucket);
         break;
     case MESSAGE_NAME:
     case MESSAGE_NAMED:
@@ -258,7 +248,7 @@ static void message_step(struct node *node, uint64_t from, const struct message 
         clock_message(node, from, message);
         break;
     default:
-        if (is_answer(message->kind))
+        if (message_rows[message->kind].is_answer)
             op_answered(node, from, message);
         else
             cluster_message(node, from, message);

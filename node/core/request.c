@@ -76,9 +76,9 @@ static int data_refusal(struct node *node, const struct request *request, const 
         *out_text = reply_no_cluster;
         return ERR_NO_CLUSTER;
     }
-    if (request->value.size > node->settings.value_size_max) {
+    if (request_write(request)->value.size > node->settings.value_size_max) {
         *out_text = arena_text(&node->arena, "a value of %zu bytes is over the limit of %zu bytes",
-                               request->value.size, node->settings.value_size_max);
+                               request->write.value.size, node->settings.value_size_max);
         return ERR_TOO_LARGE;
     }
     if (request->bucket.size && request->bucket.data[0] == BUCKET_SYSTEM_PREFIX &&
@@ -195,68 +195,32 @@ static void data_request(struct node *node, const struct origin *origin,
         coordinate_when_cached(node, *origin, request, &key);
 }
 
+typedef void request_handler(struct node *node, const struct origin *origin,
+                             const struct request *request);
+
+// A login has no handler, because the driver answers it.
+static request_handler *const handlers[METHOD_COUNT] = {
+    [METHOD_PING] = status_request,        [METHOD_GET] = data_request,
+    [METHOD_PUT] = data_request,           [METHOD_DELETE] = data_request,
+    [METHOD_SCAN] = scan_request,          [METHOD_BUCKET_SET] = bucket_request,
+    [METHOD_BUCKET_SHOW] = bucket_request, [METHOD_CLUSTER_INIT] = cluster_init_request,
+    [METHOD_TOPOLOGY] = topology_request,  [METHOD_STATUS] = status_request,
+    [METHOD_REPLICAS] = replicas_request,  [METHOD_HELD] = held_request,
+    [METHOD_COMPACT] = compact_request,    [METHOD_PLAN] = plan_request,
+    [METHOD_EXPIRE] = data_request,        [METHOD_KEYS] = keys_request,
+    [METHOD_ADD] = data_request,           [METHOD_GROUP] = data_request,
+    [METHOD_ACCESS] = users_request,       [METHOD_SIZES] = sizes_request,
+    [METHOD_TOP] = observe_request,        [METHOD_SLOW] = observe_request,
+    [METHOD_CHANGES] = changes_request,
+};
+
 static void request_dispatch(struct node *node, const struct origin *origin,
                              const struct request *request)
 {
-    switch (request->method) {
-    case METHOD_GET:
-    case METHOD_PUT:
-    case METHOD_DELETE:
-    case METHOD_EXPIRE:
-    case METHOD_ADD:
-    case METHOD_GROUP:
-        data_request(node, origin, request);
-        break;
-    case METHOD_SCAN:
-        scan_request(node, origin, request);
-        break;
-    case METHOD_BUCKET_SET:
-    case METHOD_BUCKET_SHOW:
-        bucket_request(node, origin, request);
-        break;
-    case METHOD_CLUSTER_INIT:
-        cluster_init_request(node, origin, request);
-        break;
-    case METHOD_TOPOLOGY:
-        topology_request(node, origin);
-        break;
-    case METHOD_REPLICAS:
-        replicas_request(node, origin, request);
-        break;
-    case METHOD_HELD:
-        held_request(node, origin, request);
-        break;
-    case METHOD_KEYS:
-        keys_request(node, origin, request);
-        break;
-    case METHOD_SIZES:
-        sizes_request(node, origin, request);
-        break;
-    case METHOD_COMPACT:
-        compact_request(node, origin, request);
-        break;
-    case METHOD_PLAN:
-        plan_request(node, origin, request);
-        break;
-    case METHOD_PING:
-    case METHOD_STATUS:
-        status_request(node, origin, request);
-        break;
-    case METHOD_TOP:
-    case METHOD_SLOW:
-        observe_request(node, origin, request);
-        break;
-    case METHOD_ACCESS:
-        users_request(node, origin, request);
-        break;
-    case METHOD_CHANGES:
-        changes_request(node, origin, request);
-        break;
-    case METHOD_LOGIN: // answered by the driver, which knows the connection
-    case METHOD_COUNT:
+    if (handlers[request->method])
+        handlers[request->method](node, origin, request);
+    else
         reply_error(node, origin, request->method, ERR_METHOD, "no such method");
-        break;
-    }
 }
 
 // Nodes ask how they are while somebody looks on: that is no load to be shown.
@@ -269,26 +233,23 @@ static bool is_of_nodes(const struct origin *origin, const struct request *reque
 static bool scan_is_held(struct node *node, const struct origin *origin,
                          const struct request *request)
 {
-    return (request->method == METHOD_SCAN || request->method == METHOD_HELD ||
-            request->method == METHOD_KEYS || request->method == METHOD_SIZES) &&
-           gate_is_on(node) && gate_holds_request(node, origin, request, NULL);
+    return method_is(request->method, M_SCANS) && gate_is_on(node) &&
+           gate_holds_request(node, origin, request, NULL);
 }
 
 void request_step(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct request checked = *request;
-    bool about_us = checked.method == METHOD_PING || checked.method == METHOD_STATUS ||
-                    checked.method == METHOD_TOPOLOGY || checked.method == METHOD_COMPACT ||
-                    checked.method == METHOD_TOP || checked.method == METHOD_SLOW;
     const char *text = NULL;
     int err = 0;
 
+    check(checked.method < METHOD_COUNT);
     if (checked.timeout_ms == 0)
         checked.timeout_ms = TIMEOUT_MS_DEFAULT;
     if (checked.timeout_ms > TIMEOUT_MS_MAX)
         checked.timeout_ms = TIMEOUT_MS_MAX;
     // A ping asks whether requests may come (again).
-    if (!about_us || (node->draining && checked.method == METHOD_PING))
+    if (!method_is(checked.method, M_INSTANT) || (node->draining && checked.method == METHOD_PING))
         err = admission_refusal(node, origin, &checked, &text);
     node->counts.requests += !is_of_nodes(origin, &checked);
     if (err)

@@ -11,83 +11,21 @@
 enum { PROPERTIES_VERSION = 1, PROPERTIES_STRICT = 2 };
 enum { SHARDS_DEFAULT = 256, REPLICAS_DEFAULT = 3 };
 
-static const char *const method_names[] = {
-    [METHOD_PING] = "ping",
-    [METHOD_GET] = "get",
-    [METHOD_PUT] = "put",
-    [METHOD_DELETE] = "delete",
-    [METHOD_SCAN] = "scan",
-    [METHOD_BUCKET_SET] = "bucket_set",
-    [METHOD_BUCKET_SHOW] = "bucket_show",
-    [METHOD_CLUSTER_INIT] = "cluster_init",
-    [METHOD_TOPOLOGY] = "topology",
-    [METHOD_STATUS] = "status",
-    [METHOD_REPLICAS] = "replicas",
-    [METHOD_HELD] = "held",
-    [METHOD_KEYS] = "keys",
-    [METHOD_ADD] = "add",
-    [METHOD_GROUP] = "group",
-    [METHOD_COMPACT] = "compact",
-    [METHOD_PLAN] = "plan",
-    [METHOD_EXPIRE] = "expire",
-    [METHOD_LOGIN] = "login",
-    [METHOD_ACCESS] = "access",
-    [METHOD_SIZES] = "sizes",
-    [METHOD_TOP] = "top",
-    [METHOD_SLOW] = "slow",
-    [METHOD_CHANGES] = "changes",
+enum { ACCESS_ANY = 0 };
+
+const struct method_row method_rows[METHOD_COUNT] = {
+#define X(id, name, title, args, params, result, scope, rights, flags)                             \
+    {name, title, ARGS_##args, PARAMS_##params, RESULT_##result, {SCOPE_##scope, ACCESS_##rights}, \
+     flags},
+    METHOD_MAP(X)
+#undef X
 };
 
-#define WORD(text)                                                                                 \
-    {                                                                                              \
-        (const uint8_t *)(text), sizeof(text) - 1                                                  \
-    }
-
-static const struct slice kind_words[] = {
-    [MESSAGE_APPLY] = WORD("apply"),
-    [MESSAGE_APPLIED] = WORD("applied"),
-    [MESSAGE_READ] = WORD("read"),
-    [MESSAGE_OBJECT] = WORD("object"),
-    [MESSAGE_FORWARD] = WORD("forward"),
-    [MESSAGE_FORWARDED] = WORD("forwarded"),
-    [MESSAGE_TOPOLOGY_GET] = WORD("topology_get"),
-    [MESSAGE_TOPOLOGY] = WORD("topology"),
-    [MESSAGE_PREPARE] = WORD("prepare"),
-    [MESSAGE_PREPARED] = WORD("prepared"),
-    [MESSAGE_COMMIT] = WORD("commit"),
-    [MESSAGE_COMMITTED] = WORD("committed"),
-    [MESSAGE_PROPERTIES] = WORD("properties"),
-    [MESSAGE_OFFER] = WORD("offer"),
-    [MESSAGE_NAME] = WORD("name"),
-    [MESSAGE_NAMED] = WORD("named"),
-    [MESSAGE_SYNC] = WORD("sync"),
-    [MESSAGE_SYNCED] = WORD("synced"),
-    [MESSAGE_FILL] = WORD("fill"),
-    [MESSAGE_FILLED] = WORD("filled"),
-    [MESSAGE_CLOCK_GET] = WORD("clock_get"),
-    [MESSAGE_CLOCK] = WORD("clock"),
-    [MESSAGE_PROMISE] = WORD("promise"),
-    [MESSAGE_PROMISED] = WORD("promised"),
-    [MESSAGE_ACCEPT] = WORD("accept"),
-    [MESSAGE_ACCEPTED] = WORD("accepted"),
-    [MESSAGE_LEAD] = WORD("lead"),
-    [MESSAGE_LED] = WORD("led"),
-    [MESSAGE_DECIDE] = WORD("decide"),
-    [MESSAGE_DECIDED] = WORD("decided"),
-    [MESSAGE_CANCEL] = WORD("cancel"),
-    [MESSAGE_RANGE] = WORD("range"),
-    [MESSAGE_RANGED] = WORD("ranged"),
-    [MESSAGE_ACCESS] = WORD("access"),
-    [MESSAGE_ACCESSED] = WORD("accessed"),
-    [MESSAGE_TALLY] = WORD("tally"),
-    [MESSAGE_TALLIED] = WORD("tallied"),
-    [MESSAGE_CONFIRM] = WORD("confirm"),
-    [MESSAGE_CONFIRMED] = WORD("confirmed"),
-    [MESSAGE_FEED] = WORD("feed"),
-    [MESSAGE_FED] = WORD("fed"),
-    [MESSAGE_DRAIN] = WORD("drain"),
-    [MESSAGE_DRAINED] = WORD("drained"),
-    [MESSAGE_RESUME] = WORD("resume"),
+const struct message_row message_rows[MESSAGE_KIND_COUNT] = {
+#define X(id, name, body, is_answer)                                                               \
+    {{(const uint8_t *)(name), sizeof(name) - 1}, BODY_##body, is_answer},
+    MESSAGE_MAP(X)
+#undef X
 };
 
 const char *const member_state_names[] = {"unknown", "alive", "suspect", "dead", "left", NULL};
@@ -99,55 +37,26 @@ const char *const conflict_names[] = {"siblings", "lww", NULL};
 const char *const condition_names[] = {"none", "absent", "present", "unchanged", "any", NULL};
 const char *const properties_source_names[] = {"unknown", "bucket", "cluster", NULL};
 
-static_assert(sizeof method_names / sizeof *method_names == METHOD_COUNT, "a name per method");
-static_assert(sizeof kind_words / sizeof *kind_words == MESSAGE_KIND_COUNT, "a name per kind");
+#define ENDS(type, member) (offsetof(type, member) + sizeof((type *)NULL)->member == sizeof(type))
+static_assert(ENDS(struct request, list) && ENDS(struct reply, kv) && ENDS(struct message, replica),
+              "the first member of each union is its largest");
 
 const char *method_name(enum method method)
 {
     check(method < METHOD_COUNT);
-    return method_names[method];
+    return method_rows[method].name;
 }
 
 const char *method_title(enum method method)
 {
-    switch (method) {
-    case METHOD_BUCKET_SET:
-        return "bucket set";
-    case METHOD_BUCKET_SHOW:
-        return "bucket show";
-    case METHOD_CLUSTER_INIT:
-        return "cluster init";
-    case METHOD_PLAN:
-        return "cluster plan";
-    case METHOD_ACCESS:
-        return "user";
-    default:
-        return method_name(method);
-    }
-}
-
-bool method_has_key(enum method method)
-{
-    return method == METHOD_GET || method == METHOD_PUT || method == METHOD_DELETE ||
-           method == METHOD_EXPIRE || method == METHOD_ADD || method == METHOD_GROUP;
-}
-
-bool method_writes(enum method method)
-{
-    return method == METHOD_PUT || method == METHOD_DELETE || method == METHOD_BUCKET_SET ||
-           method == METHOD_PLAN || method == METHOD_EXPIRE || method == METHOD_ADD ||
-           method == METHOD_ACCESS;
-}
-
-struct slice message_word(enum message_kind kind)
-{
-    check(kind < MESSAGE_KIND_COUNT);
-    return kind_words[kind];
+    check(method < METHOD_COUNT);
+    return method_rows[method].title ? method_rows[method].title : method_rows[method].name;
 }
 
 const char *message_name(enum message_kind kind)
 {
-    return (const char *)message_word(kind).data;
+    check(kind < MESSAGE_KIND_COUNT);
+    return (const char *)message_rows[kind].name.data;
 }
 
 const char *member_state_name(enum member_state state)
@@ -243,7 +152,7 @@ int bucket_properties_decode(struct slice bytes, struct bucket_properties *out)
 
 bool request_is_led(const struct request *request)
 {
-    return request->condition != CONDITION_NONE || request->latest;
+    return request_write(request)->condition != CONDITION_NONE || request->latest;
 }
 
 void request_init(struct request *request, enum method method)
@@ -252,20 +161,63 @@ void request_init(struct request *request, enum method method)
                                 .r = LEVEL_DEFAULT,
                                 .w = LEVEL_DEFAULT,
                                 .pr = LEVEL_DEFAULT,
-                                .pw = LEVEL_DEFAULT,
-                                .properties = bucket_properties_default,
-                                .amount = method == METHOD_ADD,
-                                .shards = method == METHOD_CLUSTER_INIT ? SHARDS_DEFAULT : 0,
-                                .replicas = REPLICAS_DEFAULT};
-    if (method == METHOD_CHANGES)
-        request->feed = (struct feed_options){0};
+                                .pw = LEVEL_DEFAULT};
+    if (method == METHOD_ADD) {
+        request->write.amount = 1;
+    } else if (method == METHOD_BUCKET_SET) {
+        request->bucket_set.properties = bucket_properties_default;
+    } else if (method == METHOD_CLUSTER_INIT) {
+        request->init.shards = SHARDS_DEFAULT;
+        request->init.replicas = REPLICAS_DEFAULT;
+    }
+}
+
+// The offsets of the slices in each member of the union. Each list ends with 0.
+#define AT(member) offsetof(struct request, member)
+static const uint16_t param_slices[PARAMS_COUNT][6] = {
+    [PARAMS_WRITE] = {AT(write.value), AT(write.token)},
+    [PARAMS_LIST] = {AT(list.after), AT(list.prefix), AT(list.behind), AT(list.from), AT(list.to)},
+    [PARAMS_FEED] = {AT(feed.cursor), AT(feed.prefix)},
+    [PARAMS_PLAN] = {AT(plan.steps)},
+    [PARAMS_INIT] = {AT(init.regions)},
+    [PARAMS_ACCESS] = {AT(access.user), AT(access.prefix), AT(access.key_id), AT(access.secret)},
+    [PARAMS_LOGIN] = {AT(login.user), AT(login.password)},
+};
+
+size_t request_bytes(const struct request *request)
+{
+    size_t size = request->bucket.size + request->key.size;
+
+    for (const uint16_t *at = param_slices[method_rows[request->method].params]; *at; at++)
+        size += ((const struct slice *)((const char *)request + *at))->size;
+    return size;
+}
+
+static uint8_t *slice_move(struct slice *slice, uint8_t *to)
+{
+    if (slice->size)
+        memcpy(to, slice->data, slice->size);
+    slice->data = to;
+    return to + slice->size;
+}
+
+struct request request_copy(const struct request *request, uint8_t *memory)
+{
+    struct request copy = *request;
+
+    memory = slice_move(&copy.key, slice_move(&copy.bucket, memory));
+    for (const uint16_t *at = param_slices[method_rows[copy.method].params]; *at; at++)
+        memory = slice_move((struct slice *)((char *)&copy + *at), memory);
+    return copy;
 }
 
 size_t reply_values_size(const struct reply *reply)
 {
-    size_t size = versions_size(reply->versions, reply->version_count);
+    size_t size = versions_size(reply_kv(reply)->versions, reply_kv(reply)->version_count);
 
-    for (uint32_t i = 0; i < reply->item_count; i++)
-        size += versions_size(reply->items[i].versions, reply->items[i].version_count);
+    if (method_rows[reply->method].result != RESULT_SCAN)
+        return size;
+    for (uint32_t i = 0; i < reply->scan.item_count; i++)
+        size += versions_size(reply->scan.items[i].versions, reply->scan.items[i].version_count);
     return size;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is said: requests and replies of clients, and the messages of nodes among themselves. Plain
-// structs; node/wire turns them into bytes and back. All slices are borrowed.
+// Requests and replies of clients, and messages between nodes. Each is a head and a union, of which
+// the method or kind selects one member. node/wire encodes and decodes them. Slices are borrowed.
 #ifndef NODE_DATA_MESSAGE_H
 #define NODE_DATA_MESSAGE_H
 
@@ -8,56 +8,14 @@
 #include "node/data/compaction.h"
 #include "node/data/feed/feed.h"
 #include "node/data/key.h"
+#include "node/data/method.h"
 #include "node/data/object.h"
 #include "node/data/observed.h"
 #include "node/data/repair.h"
-#include "node/data/status.h"
 #include "node/data/term.h"
 #include "node/data/topology.h"
 
 // ---- requests -----------------------------------------------------------------------------------
-
-enum method {
-    METHOD_PING,
-    METHOD_GET,
-    METHOD_PUT,
-    METHOD_DELETE,
-    METHOD_SCAN,
-    METHOD_BUCKET_SET,
-    METHOD_BUCKET_SHOW,
-    METHOD_CLUSTER_INIT,
-    METHOD_TOPOLOGY,
-    METHOD_STATUS,
-    METHOD_REPLICAS, // the replicas that the node asked holds itself
-    METHOD_HELD,     // the keys of one of them
-    METHOD_COMPACT,  // the tree of the node asked: how it stands, or begin
-    METHOD_PLAN,     // another set of members, other owners
-    METHOD_EXPIRE,   // the value stays, with another expiry
-    METHOD_KEYS,     // the keys of one bucket that the node asked holds itself
-    METHOD_ADD,      // to the number under a key of a typed bucket
-    METHOD_GROUP,    // the records of one group of a typed bucket; without a key: of all groups
-    METHOD_LOGIN,    // who speaks on this connection: answered before the machine hears of it
-    METHOD_ACCESS,   // users and their rights
-    METHOD_SIZES,    // keys and bytes of each bucket in the cluster
-    METHOD_TOP,      // the recent load that the node asked has received
-    METHOD_SLOW,     // its slow requests
-    METHOD_CHANGES,  // a page of the change feed
-    METHOD_COUNT     // nodes tell each other these numbers
-};
-
-// The name on the wire: "ping", "get", "put", "delete", "scan", "bucket_set", "bucket_show",
-// "cluster_init", "topology", "status", "replicas", "held", "compact", "plan", "expire", "keys",
-// "add", "group", "login", "access", "sizes", "top", "slow", "changes".
-const char *method_name(enum method method);
-
-// The same in sentences for people: the words of the command line ("cluster init").
-const char *method_title(enum method method);
-
-// Whether it changes something: done twice is not the same as done once.
-bool method_writes(enum method method);
-
-// Whether it reads or writes the data of one key.
-bool method_has_key(enum method method);
 
 // How many replicas: a number 0..REPLICAS_MAX or one of these. They are resolved by level_resolve.
 enum level {
@@ -127,7 +85,7 @@ enum properties_source {
 };
 extern const char *const properties_source_names[]; // "unknown", "bucket", "cluster", then NULL
 
-// Which properties a bucket_set changes.
+// The bits of request.set: options for which being absent differs from being zero.
 enum {
     BUCKET_SET_CONFLICT = 1,
     BUCKET_SET_R = 2,
@@ -135,10 +93,10 @@ enum {
     BUCKET_SET_PR = 8,
     BUCKET_SET_PW = 16,
     BUCKET_SET_TTL = 32,
-    BUCKET_SET_STRICT = 64
+    BUCKET_SET_STRICT = 64,
+    PUT_SET_EXPIRES = 256, // write.expires_ms
+    EXPIRE_SET_TTL = 512   // write.ttl_ms of an expire
 };
-
-enum { PUT_SET_EXPIRES = 256 }; // in request.set of a put or expire: it has expires_ms
 
 // A bucket's properties as the value of its key in the system bucket: one canonical layout:
 // u8 version (1, or 2 when strict), u8 conflict, i8 r, w, pr, pw, varint ttl_ms.
@@ -194,101 +152,108 @@ struct lock_use {
     bool is_bare;  // a get that reads nothing: it releases the lock, or holds it for its timeout
 };
 
-struct request {
-    enum method method;
-    // get, put, delete, expire, keys, add, group; bucket of bucket_set and bucket_show: empty for
-    // the cluster's defaults; scan: only its records, or empty
-    struct slice bucket;
-    struct slice key;
+// put, delete, expire, add. It is all zero in a get, which takes the same path through the core.
+struct write_params {
     struct slice value;
-    struct slice token; // binary, see token_encode
+    struct slice token; // the causal context, see token_encode
     enum blind blind;   // used without a token
     enum condition condition;
+    uint64_t ttl_ms;     // 0: the bucket's default in a put, and no expiry in an expire
+    uint64_t expires_ms; // instead of ttl_ms: since 1970; 0: never
+    int64_t amount;      // add
     bool has_token;
-    bool latest;      // get: the leader answers, so that it shows every write acknowledged before
-    int r, w, pr, pw; // levels
-    bool strict;      // no guests
-    bool explain;
-    uint64_t ttl_ms;     // put; 0: the bucket's default. expire, with BUCKET_SET_TTL; 0: for ever
-    uint64_t expires_ms; // with PUT_SET_EXPIRES, instead of ttl_ms: since 1970; 0: never
+    // The caller has read the record under its exclusive lock. An expire then brings the value,
+    // token, stamp and expiry that were read, and the node does not read again. An add brings the
+    // digits that were read, fails if they have changed, and may set an expiry as a put does.
+    bool follows_read;
+    uint64_t stamp;           // 0: the current time
+    uint64_t read_expires_ms; // 0: none
+};
+
+// scan, group, replicas, held, keys, sizes
+struct list_params {
+    struct slice after;          // the cursor from the previous reply, or empty
+    struct slice prefix, behind; // keys, sizes: only names with this prefix, greater than `behind`
+    struct slice from, to;       // group: bounds of positions (span.h)
+    uint32_t items_max;          // 0: SCAN_ITEMS_MAX
+    uint32_t shard;              // scan, held, replicas: where the listing begins
+    uint32_t shards;             // the shard count that `shard` refers to; 0: the initial one
+    bool counts;                 // group: asks only for the number of fields or members
+    bool ordered, reverse;       // group: `reverse`, `from` and `to` imply `ordered`
+    bool recount;                // sizes: an earlier count is not good enough
+};
+
+struct request {
+    enum method method;
     uint32_t timeout_ms; // 0: TIMEOUT_MS_DEFAULT
-    int64_t amount;      // add; 1 unless it is said
-    // held; replicas: the first shard; scan: by the first number of shards that the cluster had
-    uint32_t shard;
-    struct slice after; // scan, held, keys, group: tree key to start behind, or empty
-    uint32_t items_max; // 0: SCAN_ITEMS_MAX
-    // group, in "$redis.": only how many fields or members it has, as the rest of the key says (see
-    // reply.has_count)
-    bool counts;
-    // group: in the order of positions (data/span.h). `reverse`, `from` and `to` imply `ordered`.
-    bool ordered;
-    bool reverse;
-    // keys; sizes: of the names of buckets. No method has both members of a union.
-    union {
-        struct slice prefix; // that they begin with
-        struct slice from;
-    };
-    union {
-        struct slice behind; // only those greater than this one; empty: all
-        struct slice to;
-    };
-    // compact; sizes: counts again instead of using an earlier result
-    bool start;
-    // bucket_set
-    uint32_t set; // BUCKET_SET_*
-    bool reset;   // as if it had never been set; then `set` is 0. slow: empties the log
-    union {
-        struct bucket_properties properties;
-        struct feed_options feed; // changes
-    };
-    // plan
-    enum plan_action plan;
-    struct slice steps; // lines; in a cluster_init, the replica counts by region, if any
-
-    // login, access
-    struct slice user;
-    // login: the password; access: what is stored of it (net/secret.h), or the secret of `key`
-    struct slice secret;
-    // access: with `bucket` and `prefix`, which are empty for all; `key` is the id of a key
-    enum access_action access;
-    uint32_t rights; // ACCESS_READ, ...
-
-    // status, topology, within the node: the node itself asks, about this member; 0: somebody else
-    uint64_t about;
-
-    // Set by the Redis front end only. An expire under an exclusive lock brings the value, token
-    // and stamp that the command has read. An add under one comes from a script: it brings the
-    // digits that the script has read of a string, and may state an expiry as a put does.
+    struct slice bucket; // where it is optional, empty means all buckets or the cluster's defaults
+    struct slice key;
+    int r, w, pr, pw; // levels
+    uint32_t set;     // BUCKET_SET_*, ...
+    bool strict;      // no fallback nodes
+    bool latest;      // the leader answers, so the read is linearizable
+    bool explain;
+    bool is_authorized; // a front end has checked the permissions of the whole command
+    bool is_continued;  // the command has begun: overload and shutdown let it finish
+    uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
-    uint64_t read_expires_ms; // such an expire: the deadline that the value had; 0: none
-    bool is_authorized;       // the permissions of the whole command have been checked
-    bool is_continued;        // the command has begun: overload and shutdown let it finish
-
-    // a write, within the node (core/behind.c): its key has been read for it; and why the node's
-    // own copy has not taken what was read, or 0
-    bool has_read;
-    bool needs_majority; // it fails unless a majority answers that read
-    int16_t repair_err;
-
-    // expire, within the node: the value as it was read, on its way to be written again
-    uint32_t reads;     // how often, beyond the first time
-    uint64_t stamp;     // 0: that of now
-    struct slice trace; // how it was read; good for a step
-
-    // cluster_init
-    uint32_t nodes;  // that gossip must see, exactly
-    uint32_t shards; // held, replicas: how many the asker counts; 0: as many as at first
-    uint32_t replicas;
+    union { // selected by method_row.params; the largest is first, so that initializers clear all
+        struct list_params list;
+        struct write_params write;
+        struct feed_options feed;
+        struct {
+            struct bucket_properties properties;
+            bool reset; // as if it had never been set; then `set` is 0
+        } bucket_set;
+        struct {
+            enum plan_action action;
+            struct slice steps; // lines
+        } plan;
+        struct {
+            uint32_t nodes; // that gossip must see, exactly
+            uint32_t shards, replicas;
+            struct slice regions; // the replica counts by region, or empty
+        } init;
+        struct {
+            enum access_action action;
+            uint32_t rights; // ACCESS_READ, ..., for the keys of `bucket` with `prefix`
+            struct slice user, prefix, key_id;
+            struct slice secret; // a password's hash (net/secret.h), or the secret of `key_id`
+        } access;
+        struct {
+            struct slice user, password;
+        } login;
+        struct {
+            bool start;
+        } compact;
+        struct {
+            bool reset; // empties the log
+        } slow;
+    };
 };
 
 // All fields at their defaults for the method.
 void request_init(struct request *request, enum method method);
 
+// Copies a request, and what its slices point to into `memory`, which has request_bytes bytes.
+size_t request_bytes(const struct request *request);
+struct request request_copy(const struct request *request, uint8_t *memory);
+
+// For code that handles any method: request->write, or all zero if the method has none.
+static inline const struct write_params *request_write(const struct request *request)
+{
+    static const struct write_params none;
+
+    return method_rows[request->method].params == PARAMS_WRITE ? &request->write : &none;
+}
+
 // The time to live that is left at `now_ms` of a put with PUT_SET_EXPIRES: at least 1, or 0 if the
 // value never expires.
 static inline uint64_t request_ttl_left(const struct request *request, uint64_t now_ms)
 {
-    return request->expires_ms > now_ms ? request->expires_ms - now_ms : request->expires_ms != 0;
+    uint64_t expires_ms = request->write.expires_ms;
+
+    return expires_ms > now_ms ? expires_ms - now_ms : expires_ms != 0;
 }
 
 // How long the node may wait before the request's timeout begins to count.
@@ -299,8 +264,8 @@ static inline uint32_t request_wait_ms(const struct request *request)
 
 static inline bool request_is_ordered(const struct request *request)
 {
-    return request->method == METHOD_GROUP &&
-           (request->ordered || request->reverse || request->from.size || request->to.size);
+    return request->method == METHOD_GROUP && (request->list.ordered || request->list.reverse ||
+                                               request->list.from.size || request->list.to.size);
 }
 
 // It states a condition, or wants the latest: only the leader of the shard can do it.
@@ -396,92 +361,111 @@ struct access_row {
     struct slice hash_cost; // the parameters at the start of the password's hash
 };
 
-struct reply {
-    enum method method;
-    int err; // 0 or ERR_*
-    struct slice
-        text; // with err: the sentence behind the code ("put k: 1 of 2 acknowledgements...")
-    // get, put, delete, expire; also beside TIMEOUT and UNAVAILABLE where known
-    bool found; // get, expire
-    // put, delete in a typed bucket: the coordinating replica held a value before, as it had seen
-    bool replaced;
-    int64_t number; // add: what the key now holds
-    struct version *versions;
-    uint32_t version_count;
-    struct slice token;  // get: full merged context; put and delete: what the writer now has seen
-    struct slice bucket; // the token's, where a client of this node gets it: see reply_of_key
-    struct slice key;
-    // get, within the node: nothing was found, and whether the key holds another type is known for
-    // certain only at the first owner. The key that was asked for; otherwise without data.
-    struct slice doubted_key;
-    struct dot dot;      // put, delete, expire
-    uint32_t replies;    // get: replicas that answered
-    uint32_t acks;       // put, delete, expire: durable acknowledgements
-    uint32_t r, w;       // as resolved
-    bool unanimous;      // get: all answers were the same
-    uint64_t expires_ms; // expire: of the value now; 0: never
-    uint64_t epoch;      // of the node that passed the request on, if it is not the first; else 0
+// get, put, delete, expire, add. An error reply has as much of it as is known.
+struct kv_result {
+    bool found;     // get, expire
+    bool replaced;  // put or delete in a typed bucket: the coordinator's replica had a value
+    bool unanimous; // get: all answers were the same
     bool has_explain;
+    uint32_t version_count;
+    struct version *versions;
+    int64_t number;           // add: the new total
+    struct slice token;       // get: the merged context; a write: what the writer has now seen
+    struct slice bucket, key; // of the token, if the driver is to sign it (reply_of_key)
+    // For a front end whose get found nothing: the key, if only the first owner can tell whether it
+    // holds another type. Otherwise `data` is NULL.
+    struct slice doubted_key;
+    struct dot dot;         // of a write
+    uint32_t replies, acks; // replicas that answered a read, or made a write durable
+    uint32_t r, w;          // as resolved
+    uint64_t expires_ms;    // expire: the new expiry; 0: never
     struct explain explain;
-    // scan, group
-    struct scan_item *items;
-    uint32_t item_count;
-    bool more;
-    struct slice after;
-    // group that counts: `number` says how many. Without it and with `more` the owners are still
-    // counting: ask again. With neither they do not agree, or do not know this: read the records,
-    // which may be here already.
-    bool has_count;
-    struct feed_page feed; // changes
-    // replicas; `more`: ask on from the shard behind the last one
-    struct replica_view *replicas;
-    uint32_t replica_count;
-    // held, keys; more and after as for a scan
-    struct held_key *held;
-    uint32_t held_count;
-    // keys; and status.epoch
-    bool ordered;      // by their bytes; else by their hashes
-    uint32_t *lacking; // shards that the node owns and cannot tell all keys of
-    uint32_t lacking_count;
-    // sizes, sorted by bucket; and `more`
-    struct bucket_size *sizes;
-    uint32_t size_count;
-    uint32_t share;   // of the key space that was counted: SHARDS_MAX for each complete replica
-    uint64_t age_ms;  // since the oldest count began
-    bool is_estimate; // the numbers are extrapolated, and small buckets may be missing
-    // bucket_set, bucket_show
-    struct bucket_properties properties;
-    enum properties_source source;
-    // topology: the record (epoch 0: none yet; `owners` NULL then) and how the members stand
-    const struct topology *topology;
-    struct member_view *members;
-    uint32_t member_count;
-    // cluster_init: as topology, without members; how many shards share hosts. plan: the same of
-    // what is planned, and the steps that are staged
-    uint32_t shared_hosts;
-    struct slice steps;
-    // status, ping
-    struct status status;
-    // compact
-    struct compaction compaction;
-    // top, slow
-    struct load_report load;
-    struct slow_report slow;
-    // Within the node, if the slow log has taken the request: the driver fills in its client.
-    struct kept_requester *slow_client;
-    // access; `acks` of `w` members have the change on stable storage
-    bool access_on;
-    enum access_seals access_seals;
-    uint64_t access_digest; // show: of the encoded list
-    bool has_access_export;
+};
+
+struct access_result {
+    bool is_on;
+    bool has_export;
+    enum access_seals seals;
+    uint32_t acks, members; // so many of the members have stored the change
+    uint64_t digest;        // show: of the encoded list
     struct access_export {
         struct slice list; // encoded
-    } access_export;
-    struct access_row *access_rows;
-    uint32_t access_count;
-    struct access_key *access_keys; // without their secrets
-    uint32_t access_key_count;
+    } export;
+    struct access_row *rows;
+    struct access_key *keys; // without their secrets
+    uint32_t row_count, key_count;
 };
+
+struct reply {
+    enum method method;
+    int err;            // 0 or ERR_*; with an error, the union is zero unless it is `kv`
+    struct slice text;  // the error message
+    uint64_t epoch;     // of the node that forwarded the request, unless that is 1; otherwise 0
+    bool more;          // a listing has another page
+    struct slice after; // the cursor for that page
+    struct kept_requester *slow_client; // an entry of the slow log, for the driver to complete
+    union { // selected by method_row.result; the largest is first, so that initializers clear all
+        struct kv_result kv;
+        struct {
+            struct scan_item *items;
+            uint32_t item_count;
+            // If a count was requested and is missing, `more` means that the owners are still
+            // counting. Otherwise the caller must count the records, which may be in `items`.
+            bool has_count;
+            int64_t count;
+        } scan;
+        struct feed_page feed;
+        struct {
+            struct replica_view *items; // the next page begins after the last one's shard
+            uint32_t count;
+        } replicas;
+        struct {
+            struct held_key *items;
+            uint32_t *lacking; // owned shards whose keys the node cannot list completely
+            uint32_t count, lacking_count;
+            bool ordered;   // by name; otherwise by hash
+            uint64_t epoch; // of the listing node's topology
+        } keys;
+        struct {
+            struct bucket_size *items; // sorted by bucket
+            uint32_t count;
+            uint32_t share;   // of the key space counted: SHARDS_MAX for each complete replica
+            uint64_t age_ms;  // since the oldest count began
+            bool is_estimate; // the numbers are extrapolated, and small buckets may be missing
+        } sizes;
+        struct {
+            struct bucket_properties properties;
+            enum properties_source source;
+        } rules;
+        struct {
+            const struct topology *topology; // NULL or epoch 0: none yet; plan: the outcome
+            struct member_view *members;     // topology
+            uint32_t member_count;
+            uint32_t shared_hosts; // cluster_init, plan: shards with two replicas on one host
+            struct slice steps;    // plan: those that are staged
+        } cluster;
+        const struct status *status; // status.h
+        struct compaction compaction;
+        struct load_report load;
+        struct slow_report slow;
+        struct access_result access;
+        struct {
+            bool is_required; // access control is on
+            bool is_user;     // for the Redis front end: the name and password matched
+        } login;
+    };
+};
+
+// For code that handles any method: reply->kv, or all zero if the method has another result.
+static inline const struct kv_result *reply_kv(const struct reply *reply)
+{
+    static const struct kv_result none;
+
+    return method_rows[reply->method].result == RESULT_KV ? &reply->kv : &none;
+}
+
+// The bytes of all values in the reply.
+size_t reply_values_size(const struct reply *reply);
 
 // ---- among nodes --------------------------------------------------------------------------------
 
@@ -508,95 +492,124 @@ enum {
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that
 // the receiver does not know (late, or of an older life) are dropped.
-enum message_kind {
-    MESSAGE_APPLY,     // apply this delta and report when it is durable (op 0: a repair, no answer)
-    MESSAGE_APPLIED,   // err, or 0: durable here
-    MESSAGE_READ,      // what do you hold under this key?
-    MESSAGE_OBJECT,    // err, or the versions and full context
-    MESSAGE_FORWARD,   // coordinate this request for my client
-    MESSAGE_FORWARDED, // its reply
-    MESSAGE_TOPOLOGY_GET, // send your topology record
-    MESSAGE_TOPOLOGY,     // the record, encoded (empty: none)
-    MESSAGE_PREPARE,      // cluster init: durably accept this record under this ballot
-    MESSAGE_PREPARED,     // err and the ballot held
-    MESSAGE_COMMIT,       // cluster init: it is decided
-    MESSAGE_COMMITTED,    // err, or 0: durable here
-    MESSAGE_PROPERTIES,   // a bucket's properties changed: forget what you cached (bucket)
-    MESSAGE_OFFER,        // what I have of these shards durably (op unused)
-    MESSAGE_NAME,         // what is the name of the key with this hash?
-    MESSAGE_NAMED,        // the name; or NOT_FOUND: I hold nothing of it, and have seen object.rest
-    MESSAGE_SYNC,         // send what I lack of this shard
-    MESSAGE_SYNCED,       // err, or a page of it
-    MESSAGE_FILL,         // send me all of this shard, from this key on
-    MESSAGE_FILLED,       // err, or a page of it
-    MESSAGE_CLOCK_GET,    // what does your wall clock show? (op: the asker's monotonic clock)
-    MESSAGE_CLOCK,        // it shows that
-    MESSAGE_PROMISE,      // the next record is to be decided: accept none under a lower ballot
-    MESSAGE_PROMISED,     // err; the record accepted before and its ballot, if there is one
-    MESSAGE_ACCEPT,       // accept this record under this ballot
-    MESSAGE_ACCEPTED,     // err, or 0: accepted durably
-    MESSAGE_LEAD,         // a shard has a new leader: promise to follow no older term
-    MESSAGE_LED,          // err; what was promised and accepted before
-    MESSAGE_DECIDE,       // accept these writes of the shard's leader
-    MESSAGE_DECIDED,      // err, or 0: accepted durably
-    MESSAGE_CANCEL,       // nobody waits for the forward with this op any more (0: for any so far)
-    MESSAGE_RANGE,        // what do you hold of this group? (record: behind this tree key; without
-                          // a key: of this bucket, in the shard that the walk has come to)
-    MESSAGE_RANGED,       // err, or a page of it
-    MESSAGE_ACCESS,       // this is the digest of my list of users, and perhaps the list
-    MESSAGE_ACCESSED,     // err, or 0: I have it durably
-    MESSAGE_TALLY,        // how many records has the group of this key?
-    MESSAGE_TALLIED,      // err, or what it counts (data/tally.h)
-    MESSAGE_CONFIRM,      // are your copies of these keys as mine are?
-    MESSAGE_CONFIRMED,    // which are, and what the others are like (data/confirm.h)
-    MESSAGE_FEED,         // what has changed in these shards since this cursor?
-    MESSAGE_FED,          // err, or the changes (data/feed/feed_ask.h)
-    MESSAGE_DRAIN,        // the sender is shutting down: forward no more requests to it
-    MESSAGE_DRAINED,      // the sender forwards none; AGAIN: it still awaits replies
-    MESSAGE_RESUME,       // the sender has restarted and accepts forwarded requests
-    MESSAGE_KIND_COUNT
+// The columns are those of struct message_row. A new kind goes at the end.
+#define MESSAGE_MAP(X)                                                                             \
+    X(APPLY, "apply", REPLICA, false)            /* apply this delta; op 0: do not answer */       \
+    X(APPLIED, "applied", ACKS, true)            /* the delta is durable */                        \
+    X(READ, "read", REPLICA, false)              /* send the versions of this key */               \
+    X(OBJECT, "object", OBJECT, true)            /* the versions and the full context */           \
+    X(FORWARD, "forward", REQUEST, false)        /* coordinate this request */                     \
+    X(FORWARDED, "forwarded", REPLY, true)       /* its reply */                                   \
+    X(TOPOLOGY_GET, "topology_get", NONE, false) /* send your topology */                          \
+    X(TOPOLOGY, "topology", RELEASE, false)      /* the encoded topology; empty: none */           \
+    X(PREPARE, "prepare", PAYLOAD, false)        /* cluster init: accept this topology */          \
+    X(PREPARED, "prepared", BALLOT, true)        /* with the ballot that the sender holds */       \
+    X(COMMIT, "commit", PAYLOAD, false)          /* cluster init: this topology is decided */      \
+    X(COMMITTED, "committed", NONE, true)        /* it is durable */                               \
+    X(PROPERTIES, "properties", BUCKET, false)   /* drop the bucket's cached properties */         \
+    X(OFFER, "offer", OFFERS, false)             /* the sender's durable shard clocks */           \
+    X(NAME, "name", NAME, false)                 /* which key has this hash? */                    \
+    X(NAMED, "named", NAME, false)               /* the key, or NOT_FOUND and the shard clock */   \
+    X(SYNC, "sync", NEED, false)                 /* send the writes that the sender lacks */       \
+    X(SYNCED, "synced", PAGE, false)             /* a page of them */                              \
+    X(FILL, "fill", NEED, false)                 /* send the whole shard, from this key on */      \
+    X(FILLED, "filled", PAGE, false)             /* a page of it */                                \
+    X(CLOCK_GET, "clock_get", NONE, false)       /* send the time; op: a monotonic clock */        \
+    X(CLOCK, "clock", CLOCK, false)              /* the sender's wall clock */                     \
+    X(PROMISE, "promise", BASE, false)           /* next topology: refuse lower ballots */         \
+    X(PROMISED, "promised", PAYLOAD, true)       /* what was accepted before, if anything */       \
+    X(ACCEPT, "accept", PAYLOAD, false)          /* accept this topology under this ballot */      \
+    X(ACCEPTED, "accepted", NONE, true)          /* it is durable */                               \
+    X(LEAD, "lead", PAYLOAD, false)              /* a new leader: refuse older terms (term.h) */   \
+    X(LED, "led", SHARD, false)                  /* the shard's Paxos state */                     \
+    X(DECIDE, "decide", PAYLOAD, false)          /* accept these writes of the leader */           \
+    X(DECIDED, "decided", BALLOT, true)          /* they are durable */                            \
+    X(CANCEL, "cancel", NONE, false)             /* abandon the forward with this op; 0: all */    \
+    X(RANGE, "range", REPLICA, false)            /* send this group, or the whole bucket */        \
+    X(RANGED, "ranged", PAGE, true)              /* a page of it */                                \
+    X(ACCESS, "access", ACCESS, false)           /* the users' digest, and perhaps the list */     \
+    X(ACCESSED, "accessed", NONE, true)          /* the list is durable */                         \
+    X(TALLY, "tally", REPLICA, false)            /* count the records of this group */             \
+    X(TALLIED, "tallied", TALLY, true)           /* the counts (tally.h) */                        \
+    X(CONFIRM, "confirm", PAYLOAD, false)        /* do your replicas of these keys match? */       \
+    X(CONFIRMED, "confirmed", PAYLOAD, true)     /* which do, and the others (confirm.h) */        \
+    X(FEED, "feed", PAYLOAD, false)              /* send the changes after this cursor */          \
+    X(FED, "fed", PAYLOAD, true)                 /* the changes (feed/feed_ask.h) */               \
+    X(DRAIN, "drain", NONE, false)               /* shutting down: forward no more requests */     \
+    X(DRAINED, "drained", NONE, false)           /* agreed; AGAIN: replies are outstanding */      \
+    X(RESUME, "resume", NONE, false)             /* restarted: forward requests again */
+
+#define X(id, ...) MESSAGE_##id,
+enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };
+#undef X
+
+// The layout of a message (wire/peer.c). The first five use no member of the union.
+// clang-format off
+enum message_body {
+    BODY_NONE, BODY_ACKS, BODY_BALLOT, BODY_PAYLOAD, BODY_TALLY, BODY_REPLICA, BODY_OBJECT,
+    BODY_REQUEST, BODY_REPLY, BODY_OFFERS, BODY_NEED, BODY_PAGE, BODY_NAME, BODY_BASE, BODY_BUCKET,
+    BODY_RELEASE, BODY_SHARD, BODY_CLOCK, BODY_ACCESS
+};
+// clang-format on
+
+struct message_row {
+    struct slice name; // terminated
+    enum message_body body;
+    bool is_answer; // the core passes it to the operation that `op` names
 };
 
-const char *message_name(enum message_kind kind);  // "apply", "applied", ...
-struct slice message_word(enum message_kind kind); // the same
+extern const struct message_row message_rows[MESSAGE_KIND_COUNT];
+
+const char *message_name(enum message_kind kind);
+
+// What a coordinator asks of a replica.
+struct replica_params {
+    struct slice bucket, key;
+    bool guest;               // the receiver acts as a fallback node
+    uint32_t items_max;       // range
+    struct slice after;       // range: a tree key, or empty
+    uint64_t generation;      // of the shard, as the sender knows it; 0 is 1
+    struct term term;         // read by a leader: refused after a newer promise
+    struct delta delta;       // apply
+    const uint64_t *relay_to; // apply: the owners to which the receiver relays it
+    uint32_t relay_count;
+    uint64_t coordinator; // a relayed apply: the node that gets the answer
+};
 
 struct message {
     enum message_kind kind;
-    uint64_t op;
     int err;
-    // apply, read, properties (bucket only)
-    struct slice bucket;
-    struct slice key;
-    bool guest;          // apply, read: asked as a stand-in, of a shard that it does not own
-    uint64_t generation; // apply, read: of the shard, as the asker knows it; 0 is 1
-    struct term term;    // read: of the leader who asks; not answered after a newer promise
-    struct delta delta;  // apply
-    // apply: the owners to which the receiver relays it, and in a relayed one who gets the answer
-    const uint64_t *relay_to;
-    uint32_t relay_count;
-    uint64_t coordinator;
-    struct object object; // object: versions, and in rest the full context; see also `encoded`
-    // forward, forwarded
-    const struct request *request;
-    const struct reply *reply;
-    // topology, prepare, commit, accept, promised, access; name, named, range: a tree key; lead,
-    // decide, led: as in data/term.h; confirm, confirmed: as in data/confirm.h
-    struct slice record;
-    uint32_t items_max; // range: at most so many records
-    uint64_t ballot;    // decided, led, object with an error: the term promised; led: the shard
-    uint64_t epoch;     // promise: of the record before the one that is to be decided
-    uint64_t digest;    // the same; access
-    uint64_t clock_ms;  // clock: since 1970
-    // offer, sync and fill, synced and filled
-    const struct offers *offers;
-    const struct need *need;
-    const struct page *page; // synced, filled, ranged, read; NULL with err
-    // The page as its giver encoded it: the writer looks at nothing else. The object, when it was
-    // read. Range: the question of an ordered read (data/span.h), or nothing.
-    struct slice encoded; // applied, when it was read: more of them (node/wire/acks.h)
+    uint64_t op;
+    uint64_t ballot; // a Paxos ballot, or the number of the term that the sender has promised
+    // The part that the subsystems encode themselves, such as a topology or a page. A received
+    // object or page is here as well as in the union.
+    struct slice payload;
+    union { // selected by message_row.body; the largest is first, so that initializers clear all
+        struct replica_params replica;
+        struct object object;
+        const struct request *request;
+        const struct reply *reply;
+        const struct offers *offers;
+        const struct need *need;
+        const struct page *page; // only in a received message without an error
+        struct {
+            struct slice tree_key, bucket, key;
+            struct clock seen;
+        } name;
+        struct {
+            uint64_t epoch, digest; // of the topology whose successor is to be decided
+        } base;
+        struct slice changed_bucket;
+        uint64_t release;  // that all members are known to run; 0: not stated
+        uint32_t shard;    // by shard_name
+        uint64_t clock_ms; // since 1970
+        uint64_t access_digest;
+    };
 };
 
-// Bytes of all values that it has, those of its items too.
-size_t reply_values_size(const struct reply *reply);
+static inline bool message_has(const struct message *message, enum message_body body)
+{
+    return message_rows[message->kind].body == body;
+}
 
 #endif

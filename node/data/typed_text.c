@@ -36,10 +36,10 @@ void typed_text_reply(struct reply *reply, struct arena *arena)
 {
     struct version *shown;
 
-    if (reply->version_count == 0)
+    if (reply_kv(reply)->version_count == 0)
         return;
     shown = arena_new(arena, sizeof *shown);
-    reply->found = typed_text_of(reply->versions, reply->version_count, arena, shown);
-    reply->versions = shown;
-    reply->version_count = reply->found;
+    reply->kv.found = typed_text_of(reply->kv.versions, reply->kv.version_count, arena, shown);
+    reply->kv.versions = shown;
+    reply->kv.version_count = reply->kv.found;
 }

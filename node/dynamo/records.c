@@ -84,7 +84,7 @@ static void after_set(struct record_question *question, struct slice name)
     const struct topology *topology = question->records->driver->topology(question->records);
     uint8_t tree_key[TREE_KEY_SIZE];
     struct request *request = &question->request;
-    struct key_span span = {request->from, request->to, false};
+    struct key_span span = {request->list.from, request->list.to, false};
     struct slice position;
     struct key key;
 
@@ -93,10 +93,10 @@ static void after_set(struct record_question *question, struct slice name)
         return; // it will be refused
     key_tree(&key, tree_key);
     position = span_table_position(&key, &question->arena);
-    request->after = request->ordered
-                         ? span_cursor(&span, position, &question->arena)
-                         : arena_copy(&question->arena, slice_of(tree_key, TREE_KEY_SIZE));
-    if (request->ordered && !span_has(&span, position))
+    request->list.after = request->list.ordered
+                              ? span_cursor(&span, position, &question->arena)
+                              : arena_copy(&question->arena, slice_of(tree_key, TREE_KEY_SIZE));
+    if (request->list.ordered && !span_has(&span, position))
         question->refusal = "The provided starting key is invalid: it does not belong to this "
                             "Segment and TotalSegments";
 }
@@ -115,14 +115,14 @@ static void order_set(struct record_question *question, const struct dynamo_ques
     struct request *request = &question->request;
     struct arena *arena = &question->arena;
 
-    request->ordered = true;
-    request->reverse = from->span.reverse;
-    request->from = from->segments ? segment_start(arena, from->segment, from->segments)
-                                   : arena_copy(arena, from->span.from);
-    request->to = from->segments ? segment_start(arena, from->segment + 1, from->segments)
-                                 : arena_copy(arena, from->span.to);
+    request->list.ordered = true;
+    request->list.reverse = from->span.reverse;
+    request->list.from = from->segments ? segment_start(arena, from->segment, from->segments)
+                                        : arena_copy(arena, from->span.from);
+    request->list.to = from->segments ? segment_start(arena, from->segment + 1, from->segments)
+                                      : arena_copy(arena, from->span.to);
     question->count_max = from->count_max;
-    request->items_max = from->count_max < SCAN_ITEMS_MAX ? from->count_max : 0;
+    request->list.items_max = from->count_max < SCAN_ITEMS_MAX ? from->count_max : 0;
 }
 
 static void request_make(struct record_question *question, const struct dynamo_question *from)
@@ -147,18 +147,19 @@ static void request_make(struct record_question *question, const struct dynamo_q
     if (from->verb == DYNAMO_WALK)
         request->key = (struct slice){0};
     if (from->verb == DYNAMO_SIZE) {
-        request->prefix = request->bucket;
+        request->list.prefix = request->bucket;
         request->timeout_ms = SIZE_TIMEOUT_MS;
     }
     if (from->verb == DYNAMO_PUT) {
         at = bytes->size;
         typed_write_text(from->value, bytes);
-        request->value = written(bytes, at);
+        request->write.value = written(bytes, at);
     }
-    if (from->verb == DYNAMO_PUT || from->verb == DYNAMO_DELETE)
-        request->condition = conditions[from->condition];
-    request->has_token = request->condition == CONDITION_UNCHANGED;
-    request->token = copied(bytes, from->token);
+    if (from->verb == DYNAMO_PUT || from->verb == DYNAMO_DELETE) {
+        request->write.condition = conditions[from->condition];
+        request->write.has_token = request->write.condition == CONDITION_UNCHANGED;
+        request->write.token = copied(bytes, from->token);
+    }
     request->latest = from->verb == DYNAMO_GET && from->level == DYNAMO_LATEST;
     if (from->level != DYNAMO_DEFAULT && !request->latest)
         request->r = LEVEL_QUORUM;
@@ -247,14 +248,14 @@ static void value_take(const struct reply *reply, struct dynamo_answer *answer)
 {
     struct typed_view view;
 
-    typed_view(reply->versions, reply->version_count, &view);
+    typed_view(reply->kv.versions, reply->kv.version_count, &view);
     answer->found = view.kind == TYPED_TEXT;
     if (!answer->found)
         return;
     answer->value = view.text;
     answer->expires_ms = view.expires_ms;
-    for (uint32_t i = 0; i < reply->version_count; i++) {
-        struct dot dot = reply->versions[i].dot;
+    for (uint32_t i = 0; i < reply->kv.version_count; i++) {
+        struct dot dot = reply->kv.versions[i].dot;
 
         answer->version += rng_mix(rng_mix(dot.actor) + dot.counter);
     }
@@ -279,15 +280,15 @@ static bool listing_take(struct record_question *question, const struct reply *r
 {
     uint32_t left;
 
-    for (uint32_t i = 0; i < reply->item_count; i++)
-        found_add(question, &reply->items[i]);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++)
+        found_add(question, &reply->scan.items[i]);
     left = question->count_max ? question->count_max - question->found_count : UINT32_MAX;
     if (!reply->more || !left || (question->found_count && question->size >= question->size_max))
         return false;
     question->after.size = 0;
     buffer_add_slice(&question->after, reply->after);
-    question->request.after = buffer_slice(&question->after);
-    question->request.items_max = left < SCAN_ITEMS_MAX ? left : 0;
+    question->request.list.after = buffer_slice(&question->after);
+    question->request.list.items_max = left < SCAN_ITEMS_MAX ? left : 0;
     return true;
 }
 
@@ -310,7 +311,8 @@ static void question_end(struct record_question *question, const struct dynamo_a
 // Whoever serves no such buckets as yet says PRECONDITION as well.
 static int err_of(const struct reply *reply)
 {
-    return reply->err == ERR_PRECONDITION && !reply->token.size ? ERR_NOT_SERVING : reply->err;
+    return reply->err == ERR_PRECONDITION && !reply_kv(reply)->token.size ? ERR_NOT_SERVING
+                                                                          : reply->err;
 }
 
 // It is asked again when another request has ended, or at the next tick.
@@ -335,7 +337,8 @@ struct records *records_of(const struct record_question *question)
 void records_reply(struct record_question *question, const struct reply *reply)
 {
     struct records *records = question->records;
-    struct dynamo_answer answer = {.err = err_of(reply), .why = reply->text, .token = reply->token};
+    struct dynamo_answer answer = {
+        .err = err_of(reply), .why = reply->text, .token = reply_kv(reply)->token};
 
     TAILQ_REMOVE(&records->underway, question, entry);
     if (reply->err != ERR_OVERLOADED)
@@ -352,9 +355,10 @@ void records_reply(struct record_question *question, const struct reply *reply)
         answer.more = reply->more;
     } else if (!reply->err && question->verb == DYNAMO_GET) {
         value_take(reply, &answer);
-    } else if (reply->size_count && slice_equal(reply->sizes->bucket, question->request.bucket)) {
-        answer.total_records = reply->sizes->keys;
-        answer.total_bytes = reply->sizes->bytes;
+    } else if (reply->method == METHOD_SIZES && reply->sizes.count &&
+               slice_equal(reply->sizes.items->bucket, question->request.bucket)) {
+        answer.total_records = reply->sizes.items->keys;
+        answer.total_bytes = reply->sizes.items->bytes;
     }
     question_end(question, &answer);
 }
@@ -367,9 +371,9 @@ static void expiry_set(struct record_question *question, uint64_t now_ms)
 
     if (question->expires_ms < now_ms + TTL_MS_MAX) {
         request->set = PUT_SET_EXPIRES;
-        request->expires_ms = question->expires_ms;
+        request->write.expires_ms = question->expires_ms;
     } else {
-        request->ttl_ms = TTL_MS_MAX;
+        request->write.ttl_ms = TTL_MS_MAX;
     }
 }
 
@@ -385,7 +389,7 @@ static void question_ask(struct records *records, struct record_question *questi
     if (question->expires_ms)
         expiry_set(question, now_ms);
     else if (question->ttl_ms)
-        question->request.ttl_ms = question->ttl_ms;
+        question->request.write.ttl_ms = question->ttl_ms;
     TAILQ_INSERT_TAIL(&records->underway, question, entry);
     if (records->driver->ask(records, question, &question->request))
         return;

@@ -43,7 +43,7 @@ int kv_read_time(const char *text, uint64_t max_ms, uint64_t *out_ms)
 static int read_ttl(const struct param *param, const char *text, struct request *out)
 {
     (void)param;
-    return kv_read_time(text, TTL_MS_MAX, &out->ttl_ms);
+    return kv_read_time(text, TTL_MS_MAX, &out->write.ttl_ms);
 }
 
 static int read_timeout(const struct param *param, const char *text, struct request *out)
@@ -74,14 +74,14 @@ static int read_latest(const struct param *param, const char *text, struct reque
 static int read_blind(const struct param *param, const char *text, struct request *out)
 {
     (void)param;
-    out->blind = strcmp(text, "siblings") == 0 ? BLIND_SIBLINGS : BLIND_OVERWRITE;
-    return out->blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
+    out->write.blind = strcmp(text, "siblings") == 0 ? BLIND_SIBLINGS : BLIND_OVERWRITE;
+    return out->write.blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
 }
 
 static int read_add(const struct param *param, const char *text, struct request *out)
 {
     (void)param;
-    return typed_integer(slice_of_text(text), &out->amount) ? 0 : ERR_INVALID;
+    return typed_integer(slice_of_text(text), &out->write.amount) ? 0 : ERR_INVALID;
 }
 
 static const char level_wants[] = "one, quorum, all, local, each or a number of replicas";
@@ -191,7 +191,7 @@ static int method_of(const struct http_request *http, struct request *out)
         return DELETES;
     case HTTP_POST:
         request_init(out, METHOD_ADD);
-        out->amount = 1;
+        out->write.amount = 1;
         return ADDS;
     default:
         request_init(out, METHOD_GET);
@@ -241,16 +241,17 @@ static int typed_read(struct arena *arena, struct request *out, const char **out
                    "HEAD, PUT and DELETE";
         return HTTP_STATUS_METHOD_NOT_ALLOWED;
     }
-    if (out->method == METHOD_ADD && out->condition) {
+    if (out->method == METHOD_ADD && out->write.condition) {
         *out_why = "POST does not support conditions";
         return HTTP_STATUS_BAD_REQUEST;
     }
     group_encode(out->key, (struct slice){0}, &record);
     key_size = record.size;
-    typed_write_text(out->value, &record);
+    typed_write_text(out->write.value, &record);
     out->key = arena_copy(arena, slice_of(record.data, key_size));
     if (out->method == METHOD_PUT)
-        out->value = arena_copy(arena, slice_of(record.data + key_size, record.size - key_size));
+        out->write.value =
+            arena_copy(arena, slice_of(record.data + key_size, record.size - key_size));
     buffer_done(&record);
     return 0;
 }
@@ -265,8 +266,8 @@ static int context_read(struct slice text, struct arena *arena, struct request *
         return 0;
     err = text_read_base64(text, &token);
     if (err == 0)
-        out->token = arena_copy(arena, buffer_slice(&token));
-    out->has_token = true;
+        out->write.token = arena_copy(arena, buffer_slice(&token));
+    out->write.has_token = true;
     buffer_done(&token);
     if (err == 0)
         return 0;
@@ -285,13 +286,13 @@ static int condition_read(const struct http_request *http, struct arena *arena, 
 
     if (!match.size && !none.size)
         return 0;
-    out->condition = none.size              ? CONDITION_ABSENT
-                     : slice_is(match, "*") ? CONDITION_PRESENT
-                                            : CONDITION_UNCHANGED;
-    if (out->has_token || (match.size && none.size) || (none.size && !slice_is(none, "*")))
+    out->write.condition = none.size              ? CONDITION_ABSENT
+                           : slice_is(match, "*") ? CONDITION_PRESENT
+                                                  : CONDITION_UNCHANGED;
+    if (out->write.has_token || (match.size && none.size) || (none.size && !slice_is(none, "*")))
         *out_why = "give only one of If-None-Match: *, If-Match: *, If-Match: \"CONTEXT\" and "
                    "Quorate-Context";
-    else if (out->condition != CONDITION_UNCHANGED)
+    else if (out->write.condition != CONDITION_UNCHANGED)
         return 0;
     else if (!quoted)
         *out_why = "If-Match: expected *, or the Quorate-Context of a response in double quotes";
@@ -349,7 +350,7 @@ int kv_request(const struct http_request *http, struct arena *arena, struct requ
         status = context_read(http->headers[HEADER_CONTEXT], arena, out, out_why);
     if (status == 0 && reading.method != GETS)
         status = condition_read(http, arena, out, out_why);
-    out->value = http->method == HTTP_PUT ? http->body : (struct slice){0};
+    out->write.value = http->method == HTTP_PUT ? http->body : (struct slice){0};
     return status ? status : typed_read(arena, out, out_why);
 }
 
@@ -404,10 +405,10 @@ int kv_status(int err)
 static void add_json(const struct reply *reply, struct buffer *out)
 {
     json_open(out, NULL, '{');
-    json_bool(out, "found", reply->version_count > 0);
-    versions_json(reply->versions, reply->version_count, reply->token, out);
-    json_number(out, "replies", reply->replies);
-    json_number(out, "r", reply->r);
+    json_bool(out, "found", reply->kv.version_count > 0);
+    versions_json(reply->kv.versions, reply->kv.version_count, reply->kv.token, out);
+    json_number(out, "replies", reply->kv.replies);
+    json_number(out, "r", reply->kv.r);
     json_close(out, '}');
     buffer_add_u8(out, '\n');
 }
@@ -415,16 +416,16 @@ static void add_json(const struct reply *reply, struct buffer *out)
 static void get_response(const struct reply *reply, bool json, struct buffer *body,
                          struct http_response *out)
 {
-    out->status = reply->version_count == 0  ? HTTP_STATUS_NOT_FOUND
-                  : reply->version_count > 1 ? HTTP_STATUS_MULTIPLE_CHOICES
-                                             : HTTP_STATUS_OK;
-    if (json || reply->version_count > 1) {
+    out->status = reply->kv.version_count == 0  ? HTTP_STATUS_NOT_FOUND
+                  : reply->kv.version_count > 1 ? HTTP_STATUS_MULTIPLE_CHOICES
+                                                : HTTP_STATUS_OK;
+    if (json || reply->kv.version_count > 1) {
         add_json(reply, body);
         out->type = "application/json";
         out->body = buffer_slice(body);
-    } else if (reply->version_count) {
+    } else if (reply->kv.version_count) {
         out->type = "application/octet-stream";
-        out->body = reply->versions[0].value;
+        out->body = reply->kv.versions[0].value;
     } else {
         out->body = slice_of_text("NOT_FOUND there is no value\n");
     }
@@ -432,7 +433,7 @@ static void get_response(const struct reply *reply, bool json, struct buffer *bo
 
 static void add_response(const struct reply *reply, struct buffer *body, struct http_response *out)
 {
-    buffer_add_format(body, "%" PRId64 "\n", reply->number);
+    buffer_add_format(body, "%" PRId64 "\n", reply->kv.number);
     out->status = HTTP_STATUS_OK;
     out->type = "text/plain";
     out->body = buffer_slice(body);
@@ -441,9 +442,9 @@ static void add_response(const struct reply *reply, struct buffer *body, struct 
 static void reply_response(const struct reply *reply, bool json, struct buffer *headers,
                            struct buffer *body, struct http_response *out)
 {
-    if (reply->token.size) {
+    if (reply_kv(reply)->token.size) {
         buffer_add_format(headers, "Quorate-Context: ");
-        text_add_base64url(headers, reply->token);
+        text_add_base64url(headers, reply->kv.token);
         buffer_add_format(headers, "\r\n");
     }
     if (reply->err) {

@@ -73,7 +73,7 @@ static const char *param_read(struct slice name, struct slice value, struct requ
     uint64_t ms;
 
     if (slice_is(name, "prefix")) {
-        out->prefix = value;
+        out->feed.prefix = value;
         return value.size > KEY_SIZE_MAX ? "prefix: at most 2048 bytes are allowed" : NULL;
     }
     if (slice_is(name, "from")) {
@@ -127,10 +127,11 @@ static const char *body_read(struct slice body, struct arena *arena, struct requ
     if (body.size && body.data[body.size - 1] == '\n')
         body.size--;
     err = text_read_base64(body, &cursor);
-    out->after = arena_copy(arena, buffer_slice(&cursor));
+    out->feed.cursor = arena_copy(arena, buffer_slice(&cursor));
     buffer_done(&cursor);
-    return err || !out->after.size ? "the body must be the text of a cursor; use GET for a new feed"
-                                   : NULL;
+    return err || !out->feed.cursor.size
+               ? "the body must be the text of a cursor; use GET for a new feed"
+               : NULL;
 }
 
 int watch_request(const struct http_request *http, const struct watch_ids *ids, struct arena *arena,
@@ -146,8 +147,8 @@ int watch_request(const struct http_request *http, const struct watch_ids *ids, 
     if (*out_why)
         return HTTP_STATUS_BAD_REQUEST;
     if (text_read_id(last_id, &id) == 0)
-        ids_find(ids, id, arena, &out->after);
-    if (!last_id.size || out->after.size)
+        ids_find(ids, id, arena, &out->feed.cursor);
+    if (!last_id.size || out->feed.cursor.size)
         return 0;
     out->feed.start = FEED_FROM_SNAPSHOT;
     out->r = LEVEL_QUORUM; // this snapshot is a resync, so a region's majority is not enough

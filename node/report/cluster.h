@@ -7,6 +7,7 @@
 #include "node/data/message.h"
 #include "node/data/region_report.h"
 #include "node/data/standing.h"
+#include "node/data/status.h"
 
 struct cluster_member {
     struct member_view view;            // with the labels and the role that are in effect

@@ -232,7 +232,7 @@ static void topology_take(struct task *task, uint32_t part, const struct reply *
     struct slot_map map;
 
     (void)part;
-    if (!reply->topology || !reply->topology->owners) {
+    if (!reply->cluster.topology || !reply->cluster.topology->owners) {
         say_failure(task, ERR_NO_CLUSTER, slice_of(none, sizeof none - 1));
         return;
     }

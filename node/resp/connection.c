@@ -118,8 +118,8 @@ static void make_login(struct task *task, uint32_t part, struct request *out)
     const struct slice *password = task->state; // the name stands before it
 
     (void)part;
-    *out = (struct request){.method = METHOD_LOGIN, .secret = *password};
-    out->user = password == &task->args[1] ? slice_of_text("default") : password[-1];
+    *out = (struct request){.method = METHOD_LOGIN, .login.password = *password};
+    out->login.user = password == &task->args[1] ? slice_of_text("default") : password[-1];
 }
 
 // False: it is answered why not.
@@ -202,7 +202,7 @@ static void take_auth(struct task *task, uint32_t part, const struct reply *repl
     (void)part;
     if (!is_let_in(task, reply))
         return;
-    if (reply->found)
+    if (reply->login.is_user)
         say_ok(task);
     else
         say_error(task, "ERR AUTH <password> called without any password configured for the "

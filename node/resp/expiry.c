@@ -103,7 +103,7 @@ static void text_take(struct task *task, uint32_t part, const struct reply *repl
     (void)part;
     if (reply->err && reply->err != ERR_KIND)
         task_fail(task, reply->err, reply->text);
-    else if (!reply->err && reply->found)
+    else if (!reply->err && reply->kv.found)
         say_number(task, 1);
 }
 
@@ -111,7 +111,7 @@ static void text_make(struct task *task, uint32_t part, struct request *out)
 {
     (void)part;
     task_request(task, METHOD_EXPIRE, task->args[1], out);
-    out->set = BUCKET_SET_TTL;
+    out->set = EXPIRE_SET_TTL;
     task_expiry(task, out);
 }
 

@@ -18,8 +18,8 @@ static void read_make(struct task *task, uint32_t part, struct request *out)
     uint32_t at = gather->asked[part];
 
     task_request(task, METHOD_GROUP, key_at(task, at), out);
-    out->after = gather->groups[at].after;
-    out->items_max = gather->groups[at].more ? 0 : gather->items_max;
+    out->list.after = gather->groups[at].after;
+    out->list.items_max = gather->groups[at].more ? 0 : gather->items_max;
     if (!out->lock.mode) // for this page only, so that a long read does not stop the writers
         out->lock.mode = LOCK_SHARED;
 }
@@ -70,8 +70,8 @@ static void read_take(struct task *task, uint32_t part, const struct reply *repl
 {
     struct gathered *group = &task->gather->groups[task->gather->asked[part]];
 
-    for (uint32_t i = 0; i < reply->item_count; i++)
-        add_record(task, group, &reply->items[i]);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++)
+        add_record(task, group, &reply->scan.items[i]);
     group->more = reply->more;
     if (reply->more)
         group->after = arena_copy(&task->pages, reply->after);

@@ -3,6 +3,8 @@
 // whose value is not known is left out.
 #include "node/resp/info.h"
 
+#include "node/data/status.h"
+
 #include <inttypes.h>
 
 enum section { SERVER, CLIENTS, MEMORY, PERSISTENCE, STATS, REPLICATION, CLUSTER, KEYSPACE };
@@ -130,7 +132,7 @@ static void info_make(struct task *task, uint32_t part, struct request *out)
         return;
     }
     request_init(out, METHOD_SIZES);
-    out->prefix = slice_of_text("$redis.");
+    out->list.prefix = slice_of_text("$redis.");
     out->timeout_ms = SIZES_TIMEOUT_MS;
     out->is_authorized = true;
 }
@@ -144,12 +146,13 @@ static void info_take(struct task *task, uint32_t part, const struct reply *repl
         return;
     if (reply->method == METHOD_STATUS) {
         info->has_memory = true;
-        info->memory_bytes = reply->status.memory_bytes + task->session->all->held;
+        info->memory_bytes = reply->status->memory_bytes + task->session->all->held;
+        return;
     }
-    for (uint32_t i = 0; i < reply->size_count; i++) {
+    for (uint32_t i = 0; i < reply->sizes.count; i++) {
         for (int database = 0; database < SESSION_DATABASES; database++) {
-            if (slice_equal(reply->sizes[i].bucket, database_bucket((uint8_t)database)))
-                info->databases[database] = reply->sizes[i];
+            if (slice_equal(reply->sizes.items[i].bucket, database_bucket((uint8_t)database)))
+                info->databases[database] = reply->sizes.items[i];
         }
     }
 }
@@ -203,7 +206,7 @@ static void slow_make(struct task *task, uint32_t part, struct request *out)
 {
     (void)part;
     request_init(out, METHOD_SLOW);
-    out->reset = task->options;
+    out->slow.reset = task->options;
 }
 
 static void add_detail(struct task *task, const char *name, struct slice text)

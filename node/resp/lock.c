@@ -92,7 +92,7 @@ static void acquire_make(struct task *task, uint32_t part, struct request *out)
 static void acquire_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     (void)part;
-    task->has_old_owner |= reply->err == ERR_KIND || reply->token.size;
+    task->has_old_owner |= reply->err == ERR_KIND || reply->kv.token.size;
     if (reply->err && reply->err != ERR_KIND)
         task_fail(task, reply->err, reply->text);
 }

@@ -7,8 +7,8 @@ static void request_make(struct task *task, enum method method, struct request *
 {
     task_request(task, method, task->args[2], out);
     if (task->state) {
-        out->has_token = true;
-        out->token = *(const struct slice *)task->state;
+        out->write.has_token = true;
+        out->write.token = *(const struct slice *)task->state;
     }
 }
 
@@ -35,8 +35,8 @@ static uint32_t count_texts(const struct reply *reply)
 
     if (view.kind == TYPED_NUMBER)
         return 1;
-    for (uint32_t i = 0; i < reply->version_count; i++)
-        count += is_text(reply->versions[i].value);
+    for (uint32_t i = 0; i < reply->kv.version_count; i++)
+        count += is_text(reply->kv.versions[i].value);
     return count;
 }
 
@@ -47,14 +47,14 @@ static void get_take(struct task *task, uint32_t part, const struct reply *reply
     struct buffer context = {0};
 
     (void)part;
-    text_add_base64url(&context, reply->token);
+    text_add_base64url(&context, reply->kv.token);
     resp_array(out, 1 + count_texts(reply));
     resp_text(out, buffer_slice(&context));
     buffer_done(&context);
     if (view.kind == TYPED_NUMBER)
         resp_view(out, &view);
-    for (uint32_t i = 0; view.kind == TYPED_TEXT && i < reply->version_count; i++) {
-        struct slice value = reply->versions[i].value;
+    for (uint32_t i = 0; view.kind == TYPED_TEXT && i < reply->kv.version_count; i++) {
+        struct slice value = reply->kv.versions[i].value;
 
         if (is_text(value))
             resp_text(out, slice_of(value.data + 1, value.size - 1));

@@ -98,8 +98,8 @@ static void journal_get_take(struct task *task, uint32_t part, const struct repl
     uint64_t newest = reader_u64(&reader);
 
     (void)part;
-    rename->has_journal = reply->found;
-    rename->resumes = reply->found && rename->oldest <= newest &&
+    rename->has_journal = reply->kv.found;
+    rename->resumes = reply->kv.found && rename->oldest <= newest &&
                       slice_equal(reader_slice(&reader, reader_left(&reader)), task->args[TARGET]);
 }
 
@@ -138,8 +138,8 @@ static void delete_make(struct task *task, uint32_t part, struct request *out)
     const struct record *record = &rename->records[rename->done + part];
 
     task_record(task, METHOD_DELETE, task->args[SOURCE], record->rest, out);
-    out->has_token = true;
-    out->token = record->token;
+    out->write.has_token = true;
+    out->write.token = record->token;
 }
 
 static void source_delete(struct task *task)
@@ -170,9 +170,9 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     task_record(task, METHOD_PUT, task->args[TARGET], record->rest, out);
     task_value(task, view_text(&record->view, memory), out);
     out->set = PUT_SET_EXPIRES;
-    out->expires_ms = record->view.expires_ms;
+    out->write.expires_ms = record->view.expires_ms;
     if (is_for_new_names(task) && !record->rest.size) {
-        out->condition = CONDITION_ABSENT;
+        out->write.condition = CONDITION_ABSENT;
         out->w = out->pw = LEVEL_DEFAULT;
     }
 }

@@ -24,15 +24,16 @@ static void record_make(struct task *task, uint32_t part, struct request *out)
 
     task_record(task, wish->expires ? METHOD_EXPIRE : METHOD_DELETE, task->args[wish->arg],
                 record->rest, out);
-    out->has_token = true;
-    out->token = record->token;
+    out->write.has_token = true;
+    out->write.token = record->token;
     if (!wish->expires)
         return;
     task_value(task, view_text(&record->view, memory), out);
-    out->set = BUCKET_SET_TTL;
+    out->set = EXPIRE_SET_TTL;
     task_expiry(task, out);
-    out->stamp = record->view.stamp;
-    out->read_expires_ms = record->view.expires_ms;
+    out->write.follows_read = true;
+    out->write.stamp = record->view.stamp;
+    out->write.read_expires_ms = record->view.expires_ms;
 }
 
 // A record that has expired since it was read gets no new expiry.
@@ -40,7 +41,8 @@ static void record_take(struct task *task, uint32_t part, const struct reply *re
 {
     struct rewriting *rewriting = task->rewriting;
 
-    rewriting->has_changed |= part < rewriting->live && (reply->found || !rewriting->wish.expires);
+    rewriting->has_changed |=
+        part < rewriting->live && (reply->kv.found || !rewriting->wish.expires);
 }
 
 static void page_read(struct task *task, struct slice after);

@@ -176,14 +176,14 @@ void single_write(struct task *task, enum group_kind kind, uint32_t width,
 static void add_make(struct task *task, uint32_t part, struct request *out)
 {
     single_make(task, METHOD_ADD, part, out);
-    out->amount = task->number;
+    out->write.amount = task->number;
 }
 
 static void add_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     (void)part;
     if (!reply->err)
-        say_number(task, reply->number);
+        say_number(task, reply->kv.number);
     else if (task->kind == GROUP_HASH &&
              slice_is(reply->text, "value is not an integer or out of range"))
         task_fail(task, reply->err, slice_of_text("hash value is not an integer"));
@@ -212,7 +212,7 @@ static void delete_make(struct task *task, uint32_t part, struct request *out)
 static void count_old(struct task *task, uint32_t part, const struct reply *reply)
 {
     (void)part;
-    task->number += reply->replaced;
+    task->number += reply->kv.replaced;
 }
 
 void single_delete(struct task *task, enum group_kind kind)
@@ -236,7 +236,7 @@ void single_make_put(struct task *task, uint32_t part, struct request *out)
 static void count_new(struct task *task, uint32_t part, const struct reply *reply)
 {
     (void)part;
-    task->number += !reply->replaced;
+    task->number += !reply->kv.replaced;
 }
 
 void single_put(struct task *task, enum group_kind kind)

@@ -28,7 +28,7 @@ static void count_make(struct task *task, uint32_t part, struct request *out)
 {
     (void)part;
     task_part(task, METHOD_GROUP, (struct slice){0}, out);
-    out->counts = true;
+    out->list.counts = true;
     out->lock.mode = LOCK_SHARED;
 }
 
@@ -37,9 +37,9 @@ static void count_take(struct task *task, uint32_t part, const struct reply *rep
     bool goes_on = reply->more && !reply->after.size;
 
     (void)part;
-    if (reply->has_count)
-        say_number(task, reply->number);
-    else if (reply->item_count || reply->after.size)
+    if (reply->scan.has_count)
+        say_number(task, reply->scan.count);
+    else if (reply->scan.item_count || reply->after.size)
         task->clash = TRIES_MAX;
     else
         task->clash += !goes_on;

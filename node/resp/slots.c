@@ -23,15 +23,15 @@ static uint32_t bits_of(uint32_t shards)
 
 static void list_nodes(struct task *task, const struct reply *reply, struct slot_map *out)
 {
-    const struct topology *topology = reply->topology;
+    const struct topology *topology = reply->cluster.topology;
     struct session *session = task->session;
 
     out->node_count = topology->member_count;
     out->nodes = arena_new(&task->arena, out->node_count * sizeof *out->nodes);
     for (uint32_t i = 0; i < out->node_count; i++)
         out->nodes[i].id = topology->members[i].id;
-    for (uint32_t i = 0; i < reply->member_count; i++) {
-        const struct member_view *view = &reply->members[i];
+    for (uint32_t i = 0; i < reply->cluster.member_count; i++) {
+        const struct member_view *view = &reply->cluster.members[i];
         int at = topology_member(topology, view->member.id);
 
         if (at >= 0 && (view->state == MEMBER_ALIVE || view->member.id == session->all->self))
@@ -41,7 +41,7 @@ static void list_nodes(struct task *task, const struct reply *reply, struct slot
 
 void slot_map_make(struct task *task, const struct reply *reply, struct slot_map *out)
 {
-    const struct topology *topology = reply->topology;
+    const struct topology *topology = reply->cluster.topology;
     uint32_t bits = bits_of(topology->shards);
 
     *out = (struct slot_map){.shards = topology->shards, .range_count = (uint32_t)1 << bits};

@@ -215,8 +215,8 @@ static bool has_room(const struct task *task, const struct reply *reply)
     const struct session *session = task->session;
     size_t size = task->held;
 
-    for (uint32_t i = 0; i < reply->version_count; i++)
-        size += reply->versions[i].value.size;
+    for (uint32_t i = 0; i < reply_kv(reply)->version_count; i++)
+        size += reply->kv.versions[i].value.size;
     return size <= ARENA_KEEP || task->has_written || task->parent || session->is_abandoned ||
            (session->all->held <= session->all->held_max &&
             session->all->calls->has_room(session->client, size));
@@ -263,7 +263,7 @@ static bool is_asked_again(struct task *task, const struct reply *reply)
     if (reply->method != METHOD_GET || task->round->wants_errors || task->parts != 1 ||
         task->lock.mode || task->asked_again.size)
         return false;
-    task->asked_again = arena_copy(&task->arena, reply->doubted_key);
+    task->asked_again = arena_copy(&task->arena, reply->kv.doubted_key);
     round = arena_alloc(&task->arena, sizeof *round);
     *round = *task->round;
     round->make = again_make;
@@ -278,7 +278,7 @@ static void take_error(struct task *task, uint32_t part, const struct reply *rep
     if (reply->err == ERR_OVERLOADED && is_retried(task, part))
         return;
     // Only the leader reports a failed condition, and it sends the context of what it found.
-    if (reply->err == ERR_PRECONDITION && !reply->token.size)
+    if (reply->err == ERR_PRECONDITION && !reply_kv(reply)->token.size)
         task_fail(task, ERR_NOT_SERVING, reply->text);
     else if (task->round->wants_errors && task->round->take)
         task->round->take(task, part, reply);
@@ -303,7 +303,7 @@ void task_take(struct task *task, uint32_t part, const struct reply *reply)
     }
     check(task->open > 0 && !task->is_done);
     task->open--;
-    if (reply->doubted_key.data && is_asked_again(task, reply))
+    if (reply_kv(reply)->doubted_key.data && is_asked_again(task, reply))
         return;
     if (task->session->is_abandoned && !(task->command->flags & COMMAND_WRITES)) {
         task_fail(task, ERR_CLOSED, (struct slice){0});
@@ -314,9 +314,9 @@ void task_take(struct task *task, uint32_t part, const struct reply *reply)
     } else {
         command_of(task)->has_written |= writes;
         command_of(task)->has_changed |=
-            writes && (reply->method != METHOD_DELETE || reply->replaced);
+            writes && (reply->method != METHOD_DELETE || reply->kv.replaced);
         if (writes)
-            acks_note(task->session, reply->acks);
+            acks_note(task->session, reply_kv(reply)->acks);
         task->is_continued = task->lock.mode;
         task->stalled_ms = 0;
         if (task->round->take)
@@ -354,7 +354,7 @@ void task_database(struct task *task, enum method method, struct request *out)
     out->w = task->scope.w == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
     out->is_authorized = task->is_authorized;
     out->is_continued = task->is_continued || command_of(task)->has_written;
-    if (method_writes(method) || method == METHOD_ADD) {
+    if (method_writes(method)) {
         out->w = task->scope.w;
         out->pw = task->scope.pw;
     } else {
@@ -397,5 +397,5 @@ void task_value(struct task *task, struct slice text, struct request *out)
 
     buffer_reset(value, ARENA_KEEP);
     typed_write_text(text, value);
-    out->value = buffer_slice(value);
+    out->write.value = buffer_slice(value);
 }

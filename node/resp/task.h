@@ -137,10 +137,10 @@ void task_value(struct task *task, struct slice text, struct request *out);
 static inline void task_expiry(const struct task *task, struct request *out)
 {
     if (!task->expires_ms) {
-        out->ttl_ms = task->ttl_ms;
+        out->write.ttl_ms = task->ttl_ms;
         return;
     }
-    out->expires_ms = task->expires_ms;
+    out->write.expires_ms = task->expires_ms;
     out->set = PUT_SET_EXPIRES;
 }
 

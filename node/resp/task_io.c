@@ -139,7 +139,7 @@ struct typed_view view_of(const struct reply *reply)
 {
     struct typed_view view;
 
-    typed_view(reply->versions, reply->version_count, &view);
+    typed_view(reply->kv.versions, reply->kv.version_count, &view);
     return view;
 }
 

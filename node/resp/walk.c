@@ -58,11 +58,11 @@ static void page_make(struct task *task, uint32_t part, struct request *out)
     struct stretch *stretch = &walk->stretches[walk->asked[part]];
 
     task_database(task, METHOD_GROUP, out);
-    out->items_max = stretch->is_inside ? WALK_PAGE : walk->page;
+    out->list.items_max = stretch->is_inside ? WALK_PAGE : walk->page;
     if (task->command->flags & COMMAND_WRITES) // only the first owner has the writes in flight
         out->lock.mode = LOCK_SHARED;
     if (stretch->has_after)
-        out->after = slice_of(stretch->after, TREE_KEY_SIZE);
+        out->list.after = slice_of(stretch->after, TREE_KEY_SIZE);
 }
 
 // A page may end among the expired records of a key that also has live ones. The next page then
@@ -77,17 +77,17 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     uint64_t end, low;
     bool is_found;
 
-    for (uint32_t i = 0; i < reply->item_count; i++)
-        meet(task, at, &reply->items[i]);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++)
+        meet(task, at, &reply->scan.items[i]);
     key_shard_last(stretch->shard, task->session->all->shards, last);
     stretch->is_inside = false;
     stretch->is_over = !reply->more || reply->after.size != TREE_KEY_SIZE;
     if (stretch->is_over)
         return;
     end = bytes_u64_big(reply->after.data);
-    is_found =
-        bytes_u64_big(reply->after.data + TREE_KEY_SIZE / 2) == UINT64_MAX ||
-        (reply->item_count && place_of(task, &reply->items[reply->item_count - 1], &low) == end);
+    is_found = bytes_u64_big(reply->after.data + TREE_KEY_SIZE / 2) == UINT64_MAX ||
+               (reply->scan.item_count &&
+                place_of(task, &reply->scan.items[reply->scan.item_count - 1], &low) == end);
     stretch->has_after = true;
     stretch->is_inside = !is_found && end <= begin;
     if (stretch->is_inside)
@@ -186,7 +186,7 @@ static void topology_take(struct task *task, uint32_t part, const struct reply *
     bool *mine;
 
     (void)part;
-    if (!reply->topology || !reply->topology->owners)
+    if (!reply->cluster.topology || !reply->cluster.topology->owners)
         return;
     slot_map_make(task, reply, &map);
     mine = arena_new(&task->arena, map.shards * sizeof *mine);

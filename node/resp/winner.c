@@ -64,7 +64,7 @@ static void look(struct task *task, const struct reply *reply)
 
     arena_reset(&task->pages);
     winner->is_there = is.kind != TYPED_NOTHING;
-    winner->token = arena_copy(&task->pages, reply->token);
+    winner->token = arena_copy(&task->pages, reply->kv.token);
     winner->change = (struct change){0};
     if (winner->wish.keeps_ttl)
         task->expires_ms = is.expires_ms;
@@ -84,10 +84,10 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
         task_value(task, winner->change.value, out);
         task_expiry(task, out);
     }
-    out->condition = winner->is_there ? CONDITION_UNCHANGED : CONDITION_ABSENT;
-    out->has_token = winner->is_there;
+    out->write.condition = winner->is_there ? CONDITION_UNCHANGED : CONDITION_ABSENT;
+    out->write.has_token = winner->is_there;
     if (winner->is_there)
-        out->token = winner->token;
+        out->write.token = winner->token;
 }
 
 static bool is_in_the_way(const struct task *task, const struct reply *reply)
@@ -254,7 +254,7 @@ static void condition_make(struct task *task, uint32_t part, struct request *out
 
     single_make_put(task, part, out);
     task_expiry(task, out);
-    out->condition = winner->wish.absent ? CONDITION_ABSENT : CONDITION_PRESENT;
+    out->write.condition = winner->wish.absent ? CONDITION_ABSENT : CONDITION_PRESENT;
 }
 
 static void answer_condition(struct task *task, bool was_done)

@@ -42,12 +42,12 @@ void acks_add(struct acks *acks, const struct message *applied, struct buffer *o
 
 bool acks_next(struct message *message)
 {
-    struct reader reader = reader_of(message->encoded);
+    struct reader reader = reader_of(message->payload);
 
-    if (message->kind != MESSAGE_APPLIED || !message->encoded.size)
+    if (message->kind != MESSAGE_APPLIED || !message->payload.size)
         return false;
     message->op = distance_pass(message->op, reader_varint(&reader));
     message->err = peer_err_read(&reader);
-    message->encoded = slice_of(reader.at, reader_left(&reader));
+    message->payload = slice_of(reader.at, reader_left(&reader));
     return true;
 }

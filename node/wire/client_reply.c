@@ -11,19 +11,13 @@
 #include "node/wire/result.h"
 #include "node/wire/value.h"
 
-// Only these tell, beside an error, how far they came.
-static bool tells_counts(enum method method)
-{
-    return method == METHOD_GET || method == METHOD_PUT || method == METHOD_DELETE ||
-           method == METHOD_EXPIRE;
-}
-
 static bool anything_known(const struct reply *reply)
 {
-    if (!tells_counts(reply->method))
+    if (!method_is(reply->method, M_COUNTS))
         return false;
-    return reply->r || reply->w || reply->acks || reply->replies || reply->has_explain ||
-           reply->token.size || reply->version_count || reply->dot.counter;
+    return reply->kv.r || reply->kv.w || reply->kv.acks || reply->kv.replies ||
+           reply->kv.has_explain || reply->kv.token.size || reply->kv.version_count ||
+           reply->kv.dot.counter;
 }
 
 void reply_encode_error(uint32_t id, int err, struct slice text, struct buffer *out)
@@ -59,17 +53,17 @@ static bool got_decode(struct slice frame, struct wire_decoder *decoder, struct 
     if (!size || size != frame.size)
         return false;
     *out = (struct reply){.method = METHOD_GET,
-                          .found = got.found,
-                          .token = got.token,
-                          .replies = got.replies,
-                          .r = got.r,
-                          .unanimous = got.unanimous};
+                          .kv.found = got.found,
+                          .kv.token = got.token,
+                          .kv.replies = got.replies,
+                          .kv.r = got.r,
+                          .kv.unanimous = got.unanimous};
     if (!got.found)
         return true;
     version = arena_alloc(&decoder->arena, sizeof *version);
     *version = (struct version){.value = got.value, .expires_ms = got.expires_ms};
-    out->versions = version;
-    out->version_count = 1;
+    out->kv.versions = version;
+    out->kv.version_count = 1;
     return !dot_read(got.dot, &version->dot) && !text_read_id(got.stamp, &version->stamp);
 }
 
@@ -82,8 +76,8 @@ static bool stored_decode(struct slice frame, struct reply *out)
     if (!size || size != frame.size)
         return false;
     *out = (struct reply){
-        .method = METHOD_PUT, .token = stored.token, .acks = stored.acks, .w = stored.w};
-    return !dot_read(stored.dot, &out->dot);
+        .method = METHOD_PUT, .kv.token = stored.token, .kv.acks = stored.acks, .kv.w = stored.w};
+    return !dot_read(stored.dot, &out->kv.dot);
 }
 
 int reply_decode_more(struct slice frame, enum method method, struct wire_decoder *decoder,
@@ -104,7 +98,8 @@ int reply_decode_more(struct slice frame, enum method method, struct wire_decode
             return ERR_PROTOCOL;
         error_read(error, &reply.err, &reply.text);
     }
-    if (!reply.err || (tells_counts(method) && envelope.result->type != MSGPACK_OBJECT_NIL)) {
+    if (!reply.err ||
+        (method_is(method, M_COUNTS) && envelope.result->type != MSGPACK_OBJECT_NIL)) {
         fields = pack_fields_of(envelope.result);
         result_read(&fields, decoder, &reply);
         if (fields.failed)

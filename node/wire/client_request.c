@@ -12,95 +12,47 @@
 #include "node/wire/quick_put.h"
 #include "node/wire/value.h"
 
-// The parameters before the options.
-enum param {
-    PARAM_NONE,
-    PARAM_BUCKET,
-    PARAM_KEY,
-    PARAM_VALUE,
-    PARAM_SHARD,
-    PARAM_USER,
-    PARAM_PASSWORD
-};
+#define AT(member) offsetof(struct request, member)
 
-enum { PARAMS_MAX = 3 };
-
-static const struct {
-    enum param params[PARAMS_MAX];
+// The parameters before the options. The shard is a number, and the others are slices.
+static const struct signature {
     uint32_t count;
     const char *usage;
-} signatures[METHOD_COUNT] = {
-    [METHOD_PING] = {{PARAM_NONE}, 0, "ping()"},
-    [METHOD_GET] = {{PARAM_BUCKET, PARAM_KEY}, 2, "get(bucket, key, {options})"},
-    [METHOD_PUT] = {{PARAM_BUCKET, PARAM_KEY, PARAM_VALUE},
-                    3,
-                    "put(bucket, key, value, {options})"},
-    [METHOD_DELETE] = {{PARAM_BUCKET, PARAM_KEY}, 2, "delete(bucket, key, {options})"},
-    [METHOD_SCAN] = {{PARAM_SHARD}, 1, "scan(shard, {options})"},
-    [METHOD_BUCKET_SET] = {{PARAM_BUCKET}, 1, "bucket_set(bucket, {options})"},
-    [METHOD_BUCKET_SHOW] = {{PARAM_BUCKET}, 1, "bucket_show(bucket, {options})"},
-    [METHOD_CLUSTER_INIT] = {{PARAM_NONE}, 0, "cluster_init({options})"},
-    [METHOD_TOPOLOGY] = {{PARAM_NONE}, 0, "topology()"},
-    [METHOD_STATUS] = {{PARAM_NONE}, 0, "status()"},
-    [METHOD_REPLICAS] = {{PARAM_SHARD}, 1, "replicas(shard, {options})"},
-    [METHOD_HELD] = {{PARAM_SHARD}, 1, "held(shard, {options})"},
-    [METHOD_KEYS] = {{PARAM_BUCKET}, 1, "keys(bucket, {options})"},
-    [METHOD_ADD] = {{PARAM_BUCKET, PARAM_KEY}, 2, "add(bucket, key, {options})"},
-    [METHOD_GROUP] = {{PARAM_BUCKET, PARAM_KEY}, 2, "group(bucket, key, {options})"},
-    [METHOD_COMPACT] = {{PARAM_NONE}, 0, "compact({options})"},
-    [METHOD_PLAN] = {{PARAM_NONE}, 0, "plan({options})"},
-    [METHOD_EXPIRE] = {{PARAM_BUCKET, PARAM_KEY}, 2, "expire(bucket, key, {options})"},
-    [METHOD_LOGIN] = {{PARAM_USER, PARAM_PASSWORD}, 2, "login(user, password)"},
-    [METHOD_ACCESS] = {{PARAM_NONE}, 0, "access({options})"},
-    [METHOD_SIZES] = {{PARAM_NONE}, 0, "sizes({options})"},
-    [METHOD_TOP] = {{PARAM_NONE}, 0, "top()"},
-    [METHOD_SLOW] = {{PARAM_NONE}, 0, "slow({options})"},
-    [METHOD_CHANGES] = {{PARAM_BUCKET}, 1, "changes(bucket, {options})"},
+    const char *names[3];
+    size_t places[3];
+} signatures[] = {
+    [ARGS_NONE] = {.usage = "{options}"},
+    [ARGS_BUCKET] = {1, "bucket, {options}", {"bucket"}, {AT(bucket)}},
+    [ARGS_KEY] = {2, "bucket, key, {options}", {"bucket", "key"}, {AT(bucket), AT(key)}},
+    [ARGS_VALUE] = {3,
+                    "bucket, key, value, {options}",
+                    {"bucket", "key", "value"},
+                    {AT(bucket), AT(key), AT(write.value)}},
+    [ARGS_SHARD] = {1, "shard, {options}", {"shard"}, {AT(list.shard)}},
+    [ARGS_LOGIN] = {2,
+                    "user, password",
+                    {"user", "password"},
+                    {AT(login.user), AT(login.password)}},
 };
-
-static const char *const param_names[] = {
-    [PARAM_BUCKET] = "bucket", [PARAM_KEY] = "key",   [PARAM_VALUE] = "value",
-    [PARAM_SHARD] = "shard",   [PARAM_USER] = "user", [PARAM_PASSWORD] = "password"};
-
-// Where a parameter of bytes stands.
-static struct slice *param_place(struct request *request, enum param param)
-{
-    switch (param) {
-    case PARAM_BUCKET:
-        return &request->bucket;
-    case PARAM_KEY:
-        return &request->key;
-    case PARAM_VALUE:
-        return &request->value;
-    case PARAM_USER:
-        return &request->user;
-    case PARAM_PASSWORD:
-        return &request->secret;
-    case PARAM_NONE:
-    case PARAM_SHARD:
-        break;
-    }
-    return NULL;
-}
 
 // ---- writing ------------------------------------------------------------------------------------
 
 static void others_encode(uint32_t id, const struct request *request, struct buffer *out)
 {
-    struct request copy = *request;
-    uint32_t count = signatures[request->method].count;
+    enum method_args args = method_rows[request->method].args;
+    uint32_t count = signatures[args].count;
     size_t params;
 
     envelope_begin_request(id, method_name(request->method), out);
     params = out->size;
     pack_array(out, count + 1);
     for (uint32_t i = 0; i < count; i++) {
-        const struct slice *bytes = param_place(&copy, signatures[request->method].params[i]);
+        const void *place = (const char *)request + signatures[args].places[i];
 
-        if (bytes)
-            write_bin(out, *bytes);
+        if (args == ARGS_SHARD)
+            pack_u64(out, request->list.shard);
         else
-            pack_u64(out, request->shard);
+            write_bin(out, *(const struct slice *)place);
     }
     if (!options_write(request, out))
         out->data[params]--; // no map: one parameter less
@@ -165,32 +117,31 @@ static bool read_method(const msgpack_object *method, enum method *out)
     return false;
 }
 
-// The first parameter that is not what it must be, PARAM_NONE when all are well.
-static enum param read_params(const msgpack_object *params, struct request *request)
+// Returns the name of the first malformed parameter, or NULL.
+static const char *read_params(const msgpack_object *params, struct request *request)
 {
-    uint32_t count = signatures[request->method].count;
-    uint64_t shard;
+    enum method_args args = method_rows[request->method].args;
+    uint64_t shard = 0;
 
-    for (uint32_t i = 0; i < count; i++) {
-        enum param param = signatures[request->method].params[i];
-        struct slice *place = param_place(request, param);
+    for (uint32_t i = 0; i < signatures[args].count; i++) {
+        void *place = (char *)request + signatures[args].places[i];
 
-        if (place ? pack_take_raw(&params[i], place)
-                  : pack_take_u64(&params[i], SHARDS_MAX - 1, &shard))
-            return param;
-        if (!place)
-            request->shard = (uint32_t)shard;
+        if (args == ARGS_SHARD ? pack_take_u64(&params[i], SHARDS_MAX - 1, &shard)
+                               : pack_take_raw(&params[i], place))
+            return signatures[args].names[i];
     }
-    return PARAM_NONE;
+    if (args == ARGS_SHARD)
+        request->list.shard = (uint32_t)shard;
+    return NULL;
 }
 
 static int read_request(const msgpack_object *params, struct wire_decoder *decoder,
                         struct wire_request *out)
 {
-    enum method method = out->request.method;
-    uint32_t needed = signatures[method].count;
+    const struct method_row *method = &method_rows[out->request.method];
+    uint32_t needed = signatures[method->args].count;
     uint32_t count = 0;
-    enum param bad;
+    const char *bad;
     struct slice text;
     int err;
 
@@ -199,19 +150,18 @@ static int read_request(const msgpack_object *params, struct wire_decoder *decod
     else if (params->type != MSGPACK_OBJECT_NIL)
         return refuse(out, ERR_INVALID, slice_of_text("the parameters must be an array"));
     if (count < needed || count > needed + 1) {
-        const char *usage = signatures[method].usage;
+        const char *usage = needed || method->params ? signatures[method->args].usage : "";
 
         return refuse(out, ERR_INVALID,
-                      slice_of_text(arena_text(&decoder->arena, "%u parameters given, not %s",
-                                               count, usage)));
+                      slice_of_text(arena_text(&decoder->arena, "%u parameters given, not %s(%s)",
+                                               count, method->name, usage)));
     }
     bad = read_params(params->via.array.ptr, &out->request);
-    if (bad != PARAM_NONE)
+    if (bad)
         return refuse(out, ERR_INVALID,
-                      slice_of_text(arena_text(&decoder->arena, "%s: the %s must be %s",
-                                               method_name(method), param_names[bad],
-                                               bad == PARAM_SHARD ? "a shard number"
-                                                                  : "a string or binary")));
+                      slice_of_text(arena_text(
+                          &decoder->arena, "%s: the %s must be %s", method->name, bad,
+                          method->args == ARGS_SHARD ? "a shard number" : "a string or binary")));
     err = count == needed
               ? 0
               : options_read(&params->via.array.ptr[needed], decoder, &out->request, &text);

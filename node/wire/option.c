@@ -13,12 +13,15 @@ struct option {
     uint32_t set;     // BUCKET_SET_*: written when request.set has it, and notes there that it came
 };
 
-#define M(method) (1u << METHOD_##method)
-#define M_WRITES  (M(PUT) | M(DELETE))
-#define M_COPIES  (M(GET) | M_WRITES | M(EXPIRE) | M(ADD) | M(GROUP))
-#define M_HELD    (M(REPLICAS) | M(HELD) | M(KEYS))
-#define M_RELAYED (M(PING) | M(STATUS) | M(TOP) | M(SLOW) | M_HELD)
-#define M_INSTANT (M_RELAYED | M(TOPOLOGY) | M(COMPACT))
+#define M(method)   (1u << METHOD_##method)
+#define STORES      (M(PUT) | M(DELETE))
+#define LOCAL_LISTS (M(REPLICAS) | M(HELD) | M(KEYS))
+
+#define IF_RELAYED(id, name, title, args, params, result, scope, rights, flags)                    \
+    | (M_RELAYED & (flags) ? M(id) : 0)
+#define IF_INSTANT(id, name, title, args, params, result, scope, rights, flags)                    \
+    | (M_INSTANT & (flags) ? M(id) : 0)
+enum { RELAYED = 0 METHOD_MAP(IF_RELAYED), INSTANT = 0 METHOD_MAP(IF_INSTANT) };
 
 // With the greatest value of a number.
 #define OPTION(name, type, member, max, methods)                                                   \
@@ -27,60 +30,64 @@ struct option {
     }
 #define PROPERTY(name, type, max, words, set)                                                      \
     {                                                                                              \
-        FIELD_ROW(#name, type, request, properties.name, max, 0, words), M(BUCKET_SET),            \
+        FIELD_ROW(#name, type, request, bucket_set.properties.name, max, 0, words), M(BUCKET_SET), \
             BUCKET_SET_##set                                                                       \
     }
 
 static const char *const blind_names[] = {"default", "siblings", "overwrite", NULL};
 
+// A row may name only the head of the request, or the union member that all its methods select.
 static const struct option options[] = {
     OPTION("r", LEVEL, r, 0, M(GET) | M(EXPIRE) | M(GROUP)),
-    OPTION("w", LEVEL, w, 0, M_WRITES | M(EXPIRE) | M(ADD)),
+    OPTION("w", LEVEL, w, 0, STORES | M(EXPIRE) | M(ADD)),
     OPTION("pr", LEVEL, pr, 0, M(GET) | M(GROUP)),
-    OPTION("pw", LEVEL, pw, 0, M_WRITES | M(EXPIRE) | M(ADD)),
-    OPTION("strict", BOOL, strict, 0, M_COPIES),
-    OPTION("context", TOKEN, token, 0, M_WRITES),
-    {FIELD_WORDS("blind", ENUM, request, blind, blind_names), M_WRITES, 0},
-    {FIELD_WORDS("if", ENUM, request, condition, condition_names), M_WRITES, 0},
+    OPTION("pw", LEVEL, pw, 0, STORES | M(EXPIRE) | M(ADD)),
+    OPTION("strict", BOOL, strict, 0, M(GET) | STORES | M(EXPIRE) | M(ADD) | M(GROUP)),
+    OPTION("context", TOKEN, write.token, 0, STORES),
+    {FIELD_WORDS("blind", ENUM, request, write.blind, blind_names), STORES, 0},
+    {FIELD_WORDS("if", ENUM, request, write.condition, condition_names), STORES, 0},
     OPTION("latest", BOOL, latest, 0, M(GET)),
-    OPTION("ttl_ms", U64, ttl_ms, TTL_MS_MAX, M(PUT)),
-    {FIELD_ROW("expires_ms", U64, request, expires_ms, 2 * TTL_MS_MAX, 0, NULL), M(PUT) | M(EXPIRE),
-     PUT_SET_EXPIRES},
-    {FIELD_ROW("ttl_ms", U64, request, ttl_ms, TTL_MS_MAX, 0, NULL), M(EXPIRE), BUCKET_SET_TTL},
-    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, ~(M_INSTANT | M(LOGIN))),
-    OPTION("node", ID, about, 0, M_RELAYED),
-    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, M_RELAYED),
-    OPTION("explain", BOOL, explain, 0, M(GET) | M_WRITES | M(EXPIRE) | M(ADD)),
-    OPTION("amount", I64, amount, 0, M(ADD)),
+    OPTION("ttl_ms", U64, write.ttl_ms, TTL_MS_MAX, M(PUT)),
+    {FIELD_ROW("expires_ms", U64, request, write.expires_ms, 2 * TTL_MS_MAX, 0, NULL),
+     M(PUT) | M(EXPIRE), PUT_SET_EXPIRES},
+    {FIELD_ROW("ttl_ms", U64, request, write.ttl_ms, TTL_MS_MAX, 0, NULL), M(EXPIRE),
+     EXPIRE_SET_TTL},
+    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, ~(INSTANT | RELAYED | M(LOGIN))),
+    OPTION("node", ID, about, 0, RELAYED),
+    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, RELAYED),
+    OPTION("explain", BOOL, explain, 0, M(GET) | STORES | M(EXPIRE) | M(ADD)),
+    OPTION("amount", I64, write.amount, 0, M(ADD)),
     OPTION("bucket", BIN, bucket, 0, M(SCAN)),
-    OPTION("after", BIN, after, 0, M(SCAN) | M(HELD) | M(KEYS) | M(GROUP)),
-    OPTION("items", U32, items_max, SCAN_ITEMS_MAX, M(SCAN) | M_HELD | M(GROUP)),
-    OPTION("count", BOOL, counts, 0, M(GROUP)),
-    OPTION("ordered", BOOL, ordered, 0, M(GROUP)),
-    OPTION("from", BIN, from, 0, M(GROUP)),
-    OPTION("to", BIN, to, 0, M(GROUP)),
-    OPTION("reverse", BOOL, reverse, 0, M(GROUP)),
-    OPTION("prefix", BIN, prefix, 0, M(KEYS) | M(SIZES) | M(CHANGES)),
-    OPTION("behind", BIN, behind, 0, M(KEYS) | M(SIZES)),
-    OPTION("start", BOOL, start, 0, M(COMPACT) | M(SIZES)),
-    OPTION("cursor", BIN, after, 0, M(CHANGES)),
+    OPTION("after", BIN, list.after, 0, M(SCAN) | M(HELD) | M(KEYS) | M(GROUP)),
+    OPTION("items", U32, list.items_max, SCAN_ITEMS_MAX, M(SCAN) | LOCAL_LISTS | M(GROUP)),
+    OPTION("count", BOOL, list.counts, 0, M(GROUP)),
+    OPTION("ordered", BOOL, list.ordered, 0, M(GROUP)),
+    OPTION("from", BIN, list.from, 0, M(GROUP)),
+    OPTION("to", BIN, list.to, 0, M(GROUP)),
+    OPTION("reverse", BOOL, list.reverse, 0, M(GROUP)),
+    OPTION("prefix", BIN, list.prefix, 0, M(KEYS) | M(SIZES)),
+    OPTION("prefix", BIN, feed.prefix, 0, M(CHANGES)),
+    OPTION("behind", BIN, list.behind, 0, M(KEYS) | M(SIZES)),
+    OPTION("start", BOOL, list.recount, 0, M(SIZES)),
+    OPTION("start", BOOL, compact.start, 0, M(COMPACT)),
+    OPTION("cursor", BIN, feed.cursor, 0, M(CHANGES)),
     {FIELD_WORDS("from", ENUM, request, feed.start, feed_start_names), M(CHANGES), 0},
     OPTION("resync", BOOL, feed.resync, 0, M(CHANGES)),
     OPTION("raw", BOOL, feed.raw, 0, M(CHANGES)),
-    OPTION("limit", U32, items_max, SCAN_ITEMS_MAX, M(CHANGES)),
+    OPTION("limit", U32, feed.limit, SCAN_ITEMS_MAX, M(CHANGES)),
     OPTION("wait_ms", U32, feed.wait_ms, FEED_WAIT_MS_MAX, M(CHANGES)),
     OPTION("mark_ms", U32, feed.mark_ms, FEED_MARK_MS_MAX, M(CHANGES)),
     OPTION("part", U32, feed.part, SHARDS_MAX - 1, M(CHANGES)),
     OPTION("parts", U32, feed.parts, SHARDS_MAX, M(CHANGES)),
-    {FIELD_WORDS("do", ENUM, request, plan, plan_action_names), M(PLAN), 0},
-    OPTION("steps", BIN, steps, 0, M(PLAN)),
-    {FIELD_WORDS("do", ENUM, request, access, access_action_names), M(ACCESS), 0},
-    OPTION("user", BIN, user, 0, M(ACCESS)),
-    OPTION("secret", BIN, secret, 0, M(ACCESS)),
-    OPTION("id", BIN, key, 0, M(ACCESS)),
+    {FIELD_WORDS("do", ENUM, request, plan.action, plan_action_names), M(PLAN), 0},
+    OPTION("steps", BIN, plan.steps, 0, M(PLAN)),
+    {FIELD_WORDS("do", ENUM, request, access.action, access_action_names), M(ACCESS), 0},
+    OPTION("user", BIN, access.user, 0, M(ACCESS)),
+    OPTION("secret", BIN, access.secret, 0, M(ACCESS)),
+    OPTION("id", BIN, access.key_id, 0, M(ACCESS)),
     OPTION("bucket", BIN, bucket, 0, M(ACCESS)),
-    OPTION("prefix", BIN, prefix, 0, M(ACCESS)),
-    OPTION("rights", U32, rights, ACCESS_ALL, M(ACCESS)),
+    OPTION("prefix", BIN, access.prefix, 0, M(ACCESS)),
+    OPTION("rights", U32, access.rights, ACCESS_ALL, M(ACCESS)),
     PROPERTY(conflict, ENUM, 0, conflict_names, CONFLICT),
     PROPERTY(r, LEVEL, 0, NULL, R),
     PROPERTY(w, LEVEL, 0, NULL, W),
@@ -88,11 +95,13 @@ static const struct option options[] = {
     PROPERTY(pw, LEVEL, 0, NULL, PW),
     PROPERTY(ttl_ms, U64, TTL_MS_MAX, NULL, TTL),
     PROPERTY(strict, BOOL, 0, NULL, STRICT),
-    OPTION("reset", BOOL, reset, 0, M(BUCKET_SET) | M(SLOW)),
-    OPTION("nodes", U32, nodes, MEMBERS_MAX, M(CLUSTER_INIT)),
-    OPTION("shards", U32, shards, SHARDS_MAX, M(CLUSTER_INIT) | M(REPLICAS) | M(HELD)),
-    OPTION("regions", BIN, steps, 0, M(CLUSTER_INIT)),
-    OPTION("replicas", U32, replicas, REPLICAS_MAX, M(CLUSTER_INIT)),
+    OPTION("reset", BOOL, bucket_set.reset, 0, M(BUCKET_SET)),
+    OPTION("reset", BOOL, slow.reset, 0, M(SLOW)),
+    OPTION("nodes", U32, init.nodes, MEMBERS_MAX, M(CLUSTER_INIT)),
+    OPTION("shards", U32, init.shards, SHARDS_MAX, M(CLUSTER_INIT)),
+    OPTION("shards", U32, list.shards, SHARDS_MAX, M(REPLICAS) | M(HELD)),
+    OPTION("regions", BIN, init.regions, 0, M(CLUSTER_INIT)),
+    OPTION("replicas", U32, init.replicas, REPLICAS_MAX, M(CLUSTER_INIT)),
 };
 
 enum { OPTIONS_COUNT = sizeof options / sizeof options[0] };
@@ -114,12 +123,12 @@ static bool is_written(const struct option *option, const struct request *reques
 
     if (!option_suits(option, request->method))
         return false;
-    if (option->methods == M_RELAYED && !request->about)
+    if (option->methods == RELAYED && !request->about)
         return false; // older releases refuse these options, and a direct request needs neither
     if (option->set)
         return request->set & option->set;
     if (field->type == FIELD_TOKEN)
-        return request->has_token;
+        return request->write.has_token;
     if (field->type == FIELD_BIN)
         return ((const struct slice *)(const void *)at)->size != 0;
     return memcmp(at, (const char *)defaults + field->place, size) != 0;
@@ -142,7 +151,7 @@ bool options_write(const struct request *request, struct buffer *out)
     for (uint32_t i = 0; i < count; i++) {
         write_name(out, written[i]->field.name);
         if (written[i]->field.type == FIELD_TOKEN)
-            write_bin(out, request->token); // an empty one is none that was left out
+            write_bin(out, request->write.token); // an empty one is none that was left out
         else
             field_write(&written[i]->field, request, out);
     }
@@ -165,8 +174,8 @@ static int read_token(const msgpack_object *value, struct wire_decoder *decoder,
             return ERR_TOKEN;
         token = arena_copy(&decoder->arena, buffer_slice(&decoder->scratch));
     }
-    request->token = token;
-    request->has_token = true;
+    request->write.token = token;
+    request->write.has_token = true;
     return 0;
 }
 

@@ -12,7 +12,7 @@
 //      applied                     nothing, or more of them, to the end (acks.h): each the op's
 //                                  distance from the one before (varint, zigzag), err (u8)
 //      object                      object; then ballot, with PRECONDITION: of a newer term
-//      forward                     a prefix (forward.h), a client's request frame, to the end
+//      forward                     a prefix (see below), a client's request frame, to the end
 //      forwarded                   method (u8), its response frame, to the end
 //      topology, prepare, commit   ballot (varint), record, to the end
 //      accept, promised            the same
@@ -31,22 +31,206 @@
 //      clock                       milliseconds since 1970 (varint)
 //      access                      digest (u64), list of users or nothing, to the end
 //
-// where bucket is u8 size and bytes, and key is varint size and bytes. role.h lays out the role,
-// and node/data/repair.h offers, need and page.
+// where bucket is u8 size and bytes, and key is varint size and bytes. node/data/repair.h lays out
+// offers, need and page.
 #include "node/wire/peer.h"
 
 #include "base/check.h"
 #include "base/err.h"
 #include "base/pack.h"
 #include "node/data/hash.h"
+#include "node/data/message.h"
 #include "node/data/span_question.h"
 #include "node/data/tally.h"
+#include "node/wire/client.h"
 #include "node/wire/envelope.h"
-#include "node/wire/forward.h"
-#include "node/wire/role.h"
 #include "node/wire/rpc.h"
 #include "node/wire/shape.h"
 #include "node/wire/value.h"
+
+// ---- roles --------------------------------------------------------------------------------------
+
+// The role in which a replica is asked about a key. It is a u8 of these bits, followed by their
+// fields in this order:
+//
+//      1   as a fallback node
+//      2   the generation of the shard (varint, at least 2)
+//      4   read: the term of the leader (varint number, not 0; u64 actor)
+//      8   apply: the owners to relay it to (u8 count, 1..REPLICAS_MAX - 1; u64 ids)
+//      16  apply, not with 8: the coordinator, which gets the answer (u64 id, not 0)
+
+enum {
+    ROLE_GUEST = 1,
+    ROLE_GENERATION = 2,
+    ROLE_TERM = 4,
+    ROLE_RELAY = 8,
+    ROLE_RELAYED = 16,
+    ROLES = 31
+};
+
+static void role_encode(const struct replica_params *role, struct buffer *out)
+{
+    bool generation = role->generation > 1;
+    bool term = role->term.number;
+    bool relay = role->relay_count;
+    bool relayed = role->coordinator;
+
+    buffer_add_u8(out, (uint8_t)(role->guest * ROLE_GUEST | generation * ROLE_GENERATION |
+                                 term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED));
+    if (generation)
+        buffer_add_varint(out, role->generation);
+    if (term) {
+        buffer_add_varint(out, role->term.number);
+        buffer_add_u64(out, role->term.life);
+    }
+    if (relay)
+        buffer_add_u8(out, (uint8_t)role->relay_count);
+    for (uint32_t i = 0; i < role->relay_count; i++)
+        buffer_add_u64(out, role->relay_to[i]);
+    if (relayed)
+        buffer_add_u64(out, role->coordinator);
+}
+
+static void relay_decode(struct reader *reader, struct arena *arena, struct message *out)
+{
+    uint8_t count = reader_u8(reader);
+    uint64_t *ids;
+
+    if (count < 1 || count >= REPLICAS_MAX) {
+        reader->failed = true;
+        return;
+    }
+    if (!arena) {
+        (void)reader_slice(reader, count * sizeof *ids);
+        return;
+    }
+    ids = arena_alloc(arena, count * sizeof *ids);
+    for (uint32_t i = 0; i < count; i++)
+        ids[i] = reader_u64(reader);
+    out->replica.relay_to = ids;
+    out->replica.relay_count = count;
+}
+
+// Reads out->kind, and fails the reader if the role does not fit it. Without an arena, the owners
+// to relay to are skipped.
+static void role_decode(struct reader *reader, struct arena *arena, struct message *out)
+{
+    uint8_t role = reader_u8(reader);
+
+    out->replica.guest = role & ROLE_GUEST;
+    out->replica.generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
+    if (role & ROLE_TERM) {
+        out->replica.term.number = reader_varint(reader);
+        out->replica.term.life = reader_u64(reader);
+    }
+    if (role & ROLE_RELAY)
+        relay_decode(reader, arena, out);
+    if (role & ROLE_RELAYED)
+        out->replica.coordinator = reader_u64(reader);
+    if (role > ROLES || (role & ROLE_GENERATION && out->replica.generation < 2) ||
+        (role & ROLE_TERM && (!out->replica.term.number || out->kind != MESSAGE_READ)) ||
+        (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY) ||
+        (role & ROLE_RELAYED && (role & ROLE_RELAY || !out->replica.coordinator)))
+        reader->failed = true;
+}
+
+// ---- forwarded requests -------------------------------------------------------------------------
+
+// A request under a lock has a prefix before its frame. Nodes before release 0.3 get none.
+//
+//      u8 0xc1 (no MessagePack value begins so), u8 lock mode and flags, varint lock id
+//      with ADDS:      u8 1 and varint expires_ms, or u8 0 and varint ttl_ms; the value
+//      with REWRITES:  varint stamp, varint read_expires_ms, the value, the token
+//
+// These two flags mark an add or an expire with `follows_read`.
+enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };
+
+static void write_sized(struct slice bytes, struct buffer *out)
+{
+    buffer_add_varint(out, bytes.size);
+    buffer_add_slice(out, bytes);
+}
+
+// Release 0.3 accepts the flags only under an exclusive lock, and requires them there.
+static int follows_flag(const struct request *request)
+{
+    if (request->lock.mode != LOCK_EXCLUSIVE)
+        return 0;
+    return request->method == METHOD_ADD ? ADDS : request->method == METHOD_EXPIRE ? REWRITES : 0;
+}
+
+static void prefix_write(const struct request *request, struct buffer *out)
+{
+    const struct write_params *write = request_write(request);
+    const struct lock_use *lock = &request->lock;
+    int follows = follows_flag(request);
+
+    check_slow(write->follows_read == (follows != 0));
+    buffer_add_u8(out, MARK);
+    buffer_add_u8(out, (uint8_t)(lock->mode | lock->releases * RELEASES | lock->is_bare * BARE |
+                                 request->is_continued * CONTINUED | follows));
+    buffer_add_varint(out, lock->id);
+    if (follows == ADDS) {
+        buffer_add_u8(out, request->set == PUT_SET_EXPIRES);
+        buffer_add_varint(out, request->set ? write->expires_ms : write->ttl_ms);
+        write_sized(write->value, out);
+    } else if (follows == REWRITES) {
+        buffer_add_varint(out, write->stamp);
+        buffer_add_varint(out, write->read_expires_ms);
+        write_sized(write->value, out);
+        write_sized(write->token, out);
+    }
+}
+
+// Returns ADDS, REWRITES, both or 0. Only with one of them does it touch out->write.
+static int prefix_read(struct reader *reader, struct request *out)
+{
+    uint8_t flags = reader_u8(reader);
+    struct write_params *write = &out->write;
+
+    out->lock =
+        (struct lock_use){reader_varint(reader), flags & MODE, flags & RELEASES, flags & BARE};
+    out->is_continued = flags & CONTINUED;
+    if (flags & ADDS) {
+        write->follows_read = true;
+        out->set = reader_u8(reader) ? PUT_SET_EXPIRES : 0;
+        *(out->set ? &write->expires_ms : &write->ttl_ms) = reader_varint(reader);
+        write->value = reader_slice(reader, reader_varint(reader));
+        reader->failed |= write->ttl_ms > TTL_MS_MAX;
+    } else if (flags & REWRITES) {
+        write->follows_read = write->has_token = true;
+        write->stamp = reader_varint(reader);
+        write->read_expires_ms = reader_varint(reader);
+        write->value = reader_slice(reader, reader_varint(reader));
+        write->token = reader_slice(reader, reader_varint(reader));
+    }
+    reader->failed |= flags >= 2 * ADDS || !out->lock.mode || out->lock.mode > LOCK_EXCLUSIVE;
+    return flags & (ADDS | REWRITES);
+}
+
+// The prefix is read twice: first to find the frame, then into the request that the frame holds.
+static int read_forward(struct reader *reader, struct wire_decoder *decoder, struct message *out)
+{
+    struct wire_request *read = arena_new(&decoder->arena, sizeof *read);
+    struct reader prefix = *reader;
+    bool has_prefix = reader_u8(&prefix) == MARK;
+    struct slice frame;
+    int follows;
+
+    if (has_prefix) {
+        *reader = prefix;
+        (void)prefix_read(reader, &read->request);
+    }
+    frame = reader_slice(reader, reader_left(reader));
+    if (reader->failed || !rpc_is_frame(frame, REQUEST_VALUES_MAX) ||
+        request_decode_more(frame, decoder, read))
+        return ERR_PROTOCOL;
+    if (read->refused)
+        return ERR_METHOD;
+    out->request = &read->request;
+    follows = has_prefix ? prefix_read(&prefix, &read->request) : 0;
+    return follows == follows_flag(out->request) ? 0 : ERR_PROTOCOL;
+}
 
 // ---- writing messages ---------------------------------------------------------------------------
 
@@ -57,129 +241,108 @@ static void write_bucket(struct slice bucket, struct buffer *out)
     buffer_add_slice(out, bucket);
 }
 
-static void write_key(const struct message *message, struct buffer *out)
-{
-    write_bucket(message->bucket, out);
-    buffer_add_varint(out, message->key.size);
-    buffer_add_slice(out, message->key);
-}
-
 enum { RANGE_AFTER = 1, RANGE_ORDERED = 2 };
 
-static void write_range(const struct message *message, struct buffer *out)
+static void write_replica(const struct message *message, struct buffer *out)
 {
-    buffer_add_varint(out, message->items_max);
-    buffer_add_u8(out, (message->record.size ? RANGE_AFTER : 0) |
-                           (message->encoded.size ? RANGE_ORDERED : 0));
-    buffer_add_slice(out, message->record);
-    buffer_add_slice(out, message->encoded);
+    const struct replica_params *replica = &message->replica;
+
+    role_encode(replica, out);
+    write_bucket(replica->bucket, out);
+    write_sized(replica->key, out);
+    if (message->kind == MESSAGE_APPLY)
+        delta_encode(&replica->delta, out);
+    if (message->kind != MESSAGE_RANGE)
+        return;
+    buffer_add_varint(out, replica->items_max);
+    buffer_add_u8(out, (replica->after.size ? RANGE_AFTER : 0) |
+                           (message->payload.size ? RANGE_ORDERED : 0));
+    buffer_add_slice(out, replica->after);
+    buffer_add_slice(out, message->payload);
 }
 
 static void write_named(const struct message *message, struct buffer *out)
 {
-    check(message->record.size == TREE_KEY_SIZE);
-    buffer_add_slice(out, message->record);
-    if (message->kind == MESSAGE_NAMED && !message->err)
-        write_key(message, out);
+    check(message->name.tree_key.size == TREE_KEY_SIZE);
+    buffer_add_slice(out, message->name.tree_key);
+    if (message->kind == MESSAGE_NAMED && !message->err) {
+        write_bucket(message->name.bucket, out);
+        write_sized(message->name.key, out);
+    }
     if (message->kind == MESSAGE_NAMED && message->err == ERR_NOT_FOUND)
-        clock_encode(&message->object.rest, out);
+        clock_encode(&message->name.seen, out);
 }
 
-// Of the cluster's record. False: it is none of these.
-static bool write_record(const struct message *message, struct buffer *out)
+static void write_payload(const struct message *message, struct buffer *out)
 {
-    switch (message->kind) {
-    case MESSAGE_TOPOLOGY:
-    case MESSAGE_PREPARE:
-    case MESSAGE_COMMIT:
-    case MESSAGE_ACCEPT:
-    case MESSAGE_LEAD:
-    case MESSAGE_DECIDE:
-    case MESSAGE_CONFIRM:
-    case MESSAGE_CONFIRMED:
-    case MESSAGE_FEED:
+    if (message_has(message, BODY_RELEASE))
+        buffer_add_varint(out, message->release);
+    else if (message_has(message, BODY_SHARD) && !message->err)
+        buffer_add_varint(out, message->shard);
+    else
         buffer_add_varint(out, message->ballot);
-        buffer_add_slice(out, message->record);
-        return true;
-    case MESSAGE_PROMISED: // these wait for the log as they were encoded
-    case MESSAGE_LED:
-    case MESSAGE_FED:
-        buffer_add_varint(out, message->ballot);
-        buffer_add_slice(out, message->encoded);
-        return true;
-    case MESSAGE_PREPARED:
-    case MESSAGE_DECIDED:
-        buffer_add_varint(out, message->ballot);
-        return true;
-    case MESSAGE_PROMISE:
-        buffer_add_varint(out, message->ballot);
-        buffer_add_varint(out, message->epoch);
-        buffer_add_u64(out, message->digest);
-        return true;
-    default:
-        return false;
-    }
+    buffer_add_slice(out, message->payload);
 }
 
 static void write_body(const struct message *message, struct buffer *out)
 {
-    if (write_record(message, out))
-        return;
-    switch (message->kind) {
-    case MESSAGE_APPLY:
-    case MESSAGE_READ:
-    case MESSAGE_RANGE:
-    case MESSAGE_TALLY:
-        role_encode(message, out);
-        write_key(message, out);
-        if (message->kind == MESSAGE_APPLY)
-            delta_encode(&message->delta, out);
-        else if (message->kind == MESSAGE_RANGE)
-            write_range(message, out);
+    switch (message_rows[message->kind].body) {
+    case BODY_NONE:
+    case BODY_ACKS:
         break;
-    case MESSAGE_OBJECT:
+    case BODY_REPLICA:
+        write_replica(message, out);
+        break;
+    case BODY_BALLOT:
+        buffer_add_varint(out, message->ballot);
+        break;
+    case BODY_PAYLOAD:
+    case BODY_RELEASE:
+    case BODY_SHARD:
+        write_payload(message, out);
+        break;
+    case BODY_BASE:
+        buffer_add_varint(out, message->ballot);
+        buffer_add_varint(out, message->base.epoch);
+        buffer_add_u64(out, message->base.digest);
+        break;
+    case BODY_OBJECT:
         object_encode(&message->object, out);
         if (message->err == ERR_PRECONDITION)
             buffer_add_varint(out, message->ballot);
         break;
-    case MESSAGE_FORWARD:
-        forward_encode(message->request, out);
+    case BODY_REQUEST:
+        if (message->request->lock.mode)
+            prefix_write(message->request, out);
+        request_encode(0, message->request, out);
         break;
-    case MESSAGE_FORWARDED:
+    case BODY_REPLY:
         buffer_add_u8(out, (uint8_t)message->reply->method);
         reply_encode(0, message->reply, out);
         break;
-    case MESSAGE_PROPERTIES:
-        write_bucket(message->bucket, out);
+    case BODY_BUCKET:
+        write_bucket(message->changed_bucket, out);
         break;
-    case MESSAGE_NAME:
-    case MESSAGE_NAMED:
+    case BODY_NAME:
         write_named(message, out);
         break;
-    case MESSAGE_OFFER:
+    case BODY_OFFERS:
         offers_encode(message->offers, out);
         break;
-    case MESSAGE_SYNC:
-        need_encode_sync(message->need, out);
+    case BODY_NEED:
+        (message->kind == MESSAGE_SYNC ? need_encode_sync : need_encode_fill)(message->need, out);
         break;
-    case MESSAGE_FILL:
-        need_encode_fill(message->need, out);
-        break;
-    case MESSAGE_SYNCED:
-    case MESSAGE_FILLED:
-    case MESSAGE_RANGED:
-    case MESSAGE_TALLIED:
+    case BODY_PAGE:
+    case BODY_TALLY:
         if (!message->err)
-            buffer_add_slice(out, message->encoded);
+            buffer_add_slice(out, message->payload);
         break;
-    case MESSAGE_CLOCK:
+    case BODY_CLOCK:
         buffer_add_varint(out, message->clock_ms);
         break;
-    case MESSAGE_ACCESS:
-        buffer_add_u64(out, message->digest);
-        buffer_add_slice(out, message->record);
-        break;
-    default:
+    case BODY_ACCESS:
+        buffer_add_u64(out, message->access_digest);
+        buffer_add_slice(out, message->payload);
         break;
     }
 }
@@ -190,7 +353,7 @@ enum { HEAD_SUM = 2, HEAD_BODY = 11, HEAD_SIZE = 15, HEAD_NAME = 3, WORD_MAX = 3
 void peer_message_encode(const struct message *message, struct buffer *out)
 {
     static const uint8_t head[HEAD_SIZE] = {0x92, 0xcf, [10] = 0xc6};
-    struct slice name = message_word(message->kind);
+    struct slice name = message_rows[message->kind].name;
     size_t at = out->size;
 
     check(name.size <= WORD_MAX);
@@ -235,11 +398,12 @@ static struct slice read_bucket(struct reader *reader)
     return bucket;
 }
 
-static void read_key(struct reader *reader, struct message *out)
+static void read_key(struct reader *reader, enum message_kind kind, struct slice *out_bucket,
+                     struct slice *out_key)
 {
-    out->bucket = read_bucket(reader);
-    out->key = reader_slice(reader, reader_varint(reader));
-    if ((out->key.size == 0 && out->kind != MESSAGE_RANGE) || out->key.size > KEY_SIZE_MAX)
+    *out_bucket = read_bucket(reader);
+    *out_key = reader_slice(reader, reader_varint(reader));
+    if ((out_key->size == 0 && kind != MESSAGE_RANGE) || out_key->size > KEY_SIZE_MAX)
         reader->failed = true;
 }
 
@@ -287,7 +451,7 @@ static int read_page(struct reader *reader, struct arena *arena, struct message 
     if (out->err)
         return 0;
     out->page = page;
-    out->encoded = slice_of(begin, (size_t)(reader->at - begin));
+    out->payload = slice_of(begin, (size_t)(reader->at - begin));
     return err;
 }
 
@@ -297,7 +461,7 @@ static int read_tallied(struct reader *reader, struct arena *arena, struct messa
     struct tallied tallied;
     int err = out->err ? 0 : tallied_decode(reader, arena, &tallied);
 
-    out->encoded = slice_of(begin, (size_t)(reader->at - begin));
+    out->payload = slice_of(begin, (size_t)(reader->at - begin));
     return err;
 }
 
@@ -310,7 +474,7 @@ static int read_applied(struct reader *reader, struct message *out)
         (void)reader_varint(reader);
         (void)reader_u8(reader);
     }
-    out->encoded = slice_of(begin, (size_t)(reader->at - begin));
+    out->payload = slice_of(begin, (size_t)(reader->at - begin));
     return 0;
 }
 
@@ -319,7 +483,7 @@ static int read_object(struct reader *reader, struct arena *arena, struct messag
     const uint8_t *begin = reader->at;
     int err = object_decode(reader, arena, &out->object);
 
-    out->encoded = slice_of(begin, (size_t)(reader->at - begin));
+    out->payload = slice_of(begin, (size_t)(reader->at - begin));
     if (!err && out->err == ERR_PRECONDITION)
         out->ballot = reader_varint(reader);
     return err;
@@ -333,125 +497,96 @@ static int read_range(struct reader *reader, struct arena *arena, struct message
 
     if (items_max < 1 || items_max > SCAN_ITEMS_MAX || flags > (RANGE_AFTER | RANGE_ORDERED))
         return ERR_PROTOCOL;
-    out->items_max = (uint32_t)items_max;
-    out->record = reader_slice(reader, flags & RANGE_AFTER ? TREE_KEY_SIZE : 0);
-    out->encoded = slice_of(reader->at, reader_left(reader));
+    out->replica.items_max = (uint32_t)items_max;
+    out->replica.after = reader_slice(reader, flags & RANGE_AFTER ? TREE_KEY_SIZE : 0);
+    out->payload = slice_of(reader->at, reader_left(reader));
     return flags & RANGE_ORDERED ? span_question_decode(reader, arena, &question) : 0;
 }
 
 static int read_of_key(struct reader *reader, struct arena *arena, struct message *out)
 {
     role_decode(reader, arena, out);
-    read_key(reader, out);
+    read_key(reader, out->kind, &out->replica.bucket, &out->replica.key);
     if (out->kind == MESSAGE_APPLY)
-        return delta_decode(reader, arena, &out->delta);
+        return delta_decode(reader, arena, &out->replica.delta);
     return out->kind == MESSAGE_RANGE ? read_range(reader, arena, out) : 0;
 }
 
 static int read_named(struct reader *reader, struct arena *arena, struct message *out)
 {
-    out->record = reader_slice(reader, TREE_KEY_SIZE);
+    out->name.tree_key = reader_slice(reader, TREE_KEY_SIZE);
     if (out->kind == MESSAGE_NAMED && out->err == ERR_NOT_FOUND) {
-        out->object.rest = clock_in(arena);
-        return clock_decode(reader, &out->object.rest);
+        out->name.seen = clock_in(arena);
+        return clock_decode(reader, &out->name.seen);
     }
     if (out->kind == MESSAGE_NAMED && !out->err)
-        read_key(reader, out);
+        read_key(reader, out->kind, &out->name.bucket, &out->name.key);
     return 0;
 }
 
-static void read_promise(struct reader *reader, struct message *out)
+static void read_payload(struct reader *reader, struct message *out)
 {
-    out->ballot = reader_varint(reader);
-    out->epoch = reader_varint(reader);
-    out->digest = reader_u64(reader);
-}
+    uint64_t number = reader_varint(reader);
 
-static bool read_record(struct reader *reader, struct message *out)
-{
-    switch (out->kind) {
-    case MESSAGE_TOPOLOGY:
-    case MESSAGE_PREPARE:
-    case MESSAGE_COMMIT:
-    case MESSAGE_ACCEPT:
-    case MESSAGE_PROMISED:
-    case MESSAGE_LEAD:
-    case MESSAGE_LED:
-    case MESSAGE_DECIDE:
-    case MESSAGE_CONFIRM:
-    case MESSAGE_CONFIRMED:
-    case MESSAGE_FEED:
-    case MESSAGE_FED:
-        out->ballot = reader_varint(reader);
-        out->record = out->encoded = read_rest(reader);
-        return true;
-    case MESSAGE_PREPARED:
-    case MESSAGE_DECIDED:
-        out->ballot = reader_varint(reader);
-        return true;
-    case MESSAGE_PROMISE:
-        read_promise(reader, out);
-        return true;
-    default:
-        return false;
-    }
+    if (message_has(out, BODY_RELEASE))
+        out->release = number;
+    else if (message_has(out, BODY_SHARD) && !out->err)
+        out->shard = (uint32_t)number;
+    else
+        out->ballot = number;
+    out->payload = read_rest(reader);
 }
 
 static int read_body(struct reader *reader, struct wire_decoder *decoder, struct message *out)
 {
-    if (read_record(reader, out))
-        return 0;
-    switch (out->kind) {
-    case MESSAGE_APPLY:
-    case MESSAGE_READ:
-    case MESSAGE_RANGE:
-    case MESSAGE_TALLY:
-        return read_of_key(reader, &decoder->arena, out);
-    case MESSAGE_APPLIED:
+    switch (message_rows[out->kind].body) {
+    case BODY_NONE:
+        break;
+    case BODY_ACKS:
         return read_applied(reader, out);
-    case MESSAGE_OBJECT:
+    case BODY_REPLICA:
+        return read_of_key(reader, &decoder->arena, out);
+    case BODY_BALLOT:
+        out->ballot = reader_varint(reader);
+        break;
+    case BODY_PAYLOAD:
+    case BODY_RELEASE:
+    case BODY_SHARD:
+        read_payload(reader, out);
+        break;
+    case BODY_BASE:
+        out->ballot = reader_varint(reader);
+        out->base.epoch = reader_varint(reader);
+        out->base.digest = reader_u64(reader);
+        break;
+    case BODY_OBJECT:
         return read_object(reader, &decoder->arena, out);
-    case MESSAGE_FORWARD:
-        return forward_decode(reader, decoder, &out->request);
-    case MESSAGE_FORWARDED:
+    case BODY_REQUEST:
+        return read_forward(reader, decoder, out);
+    case BODY_REPLY:
         return read_forwarded(reader, decoder, out);
-    case MESSAGE_PROPERTIES:
-        out->bucket = read_bucket(reader);
-        return 0;
-    case MESSAGE_NAME:
-    case MESSAGE_NAMED:
+    case BODY_BUCKET:
+        out->changed_bucket = read_bucket(reader);
+        break;
+    case BODY_NAME:
         return read_named(reader, &decoder->arena, out);
-    case MESSAGE_OFFER:
+    case BODY_OFFERS:
         return read_offers(reader, &decoder->arena, out);
-    case MESSAGE_SYNC:
-    case MESSAGE_FILL:
+    case BODY_NEED:
         return read_need(reader, &decoder->arena, out);
-    case MESSAGE_SYNCED:
-    case MESSAGE_FILLED:
-    case MESSAGE_RANGED:
+    case BODY_PAGE:
         return read_page(reader, &decoder->arena, out);
-    case MESSAGE_TALLIED:
+    case BODY_TALLY:
         return read_tallied(reader, &decoder->arena, out);
-    case MESSAGE_CLOCK:
+    case BODY_CLOCK:
         out->clock_ms = reader_varint(reader);
-        return 0;
-    case MESSAGE_ACCESS:
-        out->digest = reader_u64(reader);
-        out->record = read_rest(reader);
-        return 0;
-    case MESSAGE_ACCESSED:
-    case MESSAGE_TOPOLOGY_GET:
-    case MESSAGE_COMMITTED:
-    case MESSAGE_CLOCK_GET:
-    case MESSAGE_ACCEPTED:
-    case MESSAGE_CANCEL:
-    case MESSAGE_DRAIN:
-    case MESSAGE_DRAINED:
-    case MESSAGE_RESUME:
-        return 0;
-    default:
-        return ERR_PROTOCOL;
+        break;
+    case BODY_ACCESS:
+        out->access_digest = reader_u64(reader);
+        out->payload = read_rest(reader);
+        break;
     }
+    return 0;
 }
 
 // The name of a message is said twice; that of a newer build is not known.
@@ -460,10 +595,10 @@ static int read_kind(struct slice name, uint8_t said, enum message_kind *out)
     bool known = false;
 
     *out = (enum message_kind)said;
-    if (said < MESSAGE_KIND_COUNT && slice_equal(name, message_word(*out)))
+    if (said < MESSAGE_KIND_COUNT && slice_equal(name, message_rows[*out].name))
         return 0;
     for (unsigned i = 0; i < MESSAGE_KIND_COUNT && !known; i++)
-        known = slice_equal(name, message_word((enum message_kind)i));
+        known = slice_equal(name, message_rows[i].name);
     return known ? ERR_DAMAGED : ERR_METHOD;
 }
 
@@ -552,7 +687,7 @@ bool peer_message_key(struct slice frame, struct key *out)
     (void)reader_varint(&reader); // op
     (void)reader_u8(&reader);     // error
     role_decode(&reader, NULL, &message);
-    read_key(&reader, &message);
-    *out = (struct key){.bucket = message.bucket, .key = message.key};
+    *out = (struct key){0};
+    read_key(&reader, message.kind, &out->bucket, &out->key);
     return !reader.failed;
 }

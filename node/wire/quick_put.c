@@ -13,19 +13,19 @@ enum { FRAME_SIZE = 128 }; // at most, without names, value and token
 static bool is_quick(const struct request *request)
 {
     return request->method == METHOD_PUT && request->w >= LEVEL_DEFAULT &&
-           request->pw == LEVEL_DEFAULT && !request->strict && !request->condition &&
-           !request->ttl_ms && !request->set && !request->explain;
+           request->pw == LEVEL_DEFAULT && !request->strict && !request->write.condition &&
+           !request->write.ttl_ms && !request->set && !request->explain;
 }
 
 static uint8_t *options_write(uint8_t *at, const struct request *request)
 {
     if (request->w != LEVEL_DEFAULT)
         at = flat_number(flat_text(at, "w"), (uint64_t)request->w);
-    if (request->has_token)
-        at = flat_bin(flat_text(at, "context"), request->token);
-    if (request->blind == BLIND_OVERWRITE)
+    if (request->write.has_token)
+        at = flat_bin(flat_text(at, "context"), request->write.token);
+    if (request->write.blind == BLIND_OVERWRITE)
         at = flat_text(flat_text(at, "blind"), "overwrite");
-    if (request->blind == BLIND_SIBLINGS)
+    if (request->write.blind == BLIND_SIBLINGS)
         at = flat_text(flat_text(at, "blind"), "siblings");
     if (request->timeout_ms)
         at = flat_number(flat_text(at, "timeout_ms"), request->timeout_ms);
@@ -34,19 +34,19 @@ static uint8_t *options_write(uint8_t *at, const struct request *request)
 
 bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *out)
 {
-    int options = (request->w != LEVEL_DEFAULT) + request->has_token +
-                  (request->blind != BLIND_DEFAULT) + (request->timeout_ms != 0);
+    int options = (request->w != LEVEL_DEFAULT) + request->write.has_token +
+                  (request->write.blind != BLIND_DEFAULT) + (request->timeout_ms != 0);
     uint8_t *at;
 
     if (!is_quick(request))
         return false;
     at = buffer_reserve(out, FRAME_SIZE + request->bucket.size + request->key.size +
-                                 request->value.size + request->token.size);
+                                 request->write.value.size + request->write.token.size);
     *at++ = 0x94;
     *at++ = RPC_REQUEST;
     at = flat_text(flat_number(at, id), "put");
     *at++ = options ? 0x94 : 0x93;
-    at = flat_bin(flat_bin(flat_bin(at, request->bucket), request->key), request->value);
+    at = flat_bin(flat_bin(flat_bin(at, request->bucket), request->key), request->write.value);
     if (options)
         *at++ = (uint8_t)(0x80 | options);
     out->size = (size_t)(options_write(at, request) - out->data);
@@ -121,11 +121,11 @@ void quick_put_request(const struct quick_put *put, struct request *out)
     request_init(out, METHOD_PUT);
     out->bucket = put->bucket;
     out->key = put->key;
-    out->value = put->value;
+    out->write.value = put->value;
     out->w = put->w;
-    out->has_token = put->has_token;
-    out->token = put->token;
-    out->blind = put->blind;
+    out->write.has_token = put->has_token;
+    out->write.token = put->token;
+    out->write.blind = put->blind;
     out->timeout_ms = put->timeout_ms;
 }
 
@@ -135,19 +135,19 @@ bool quick_stored_write(uint32_t id, const struct reply *reply, struct buffer *o
 {
     uint8_t *at;
 
-    if (reply->method != METHOD_PUT || reply->err || reply->epoch || reply->has_explain ||
-        reply->replaced || !reply->dot.counter || !reply->token.size)
+    if (reply->method != METHOD_PUT || reply->err || reply->epoch || reply->kv.has_explain ||
+        reply->kv.replaced || !reply->kv.dot.counter || !reply->kv.token.size)
         return false;
-    at = buffer_reserve(out, FRAME_SIZE + reply->token.size);
+    at = buffer_reserve(out, FRAME_SIZE + reply->kv.token.size);
     *at++ = 0x94;
     *at++ = RPC_RESPONSE;
     at = flat_number(at, id);
     *at++ = FLAT_NIL;
     *at++ = 0x84;
-    at = flat_dot(flat_text(at, "dot"), reply->dot);
-    at = flat_bin(flat_text(at, "context"), reply->token);
-    at = flat_number(flat_text(at, "acks"), reply->acks);
-    at = flat_number(flat_text(at, "w"), reply->w);
+    at = flat_dot(flat_text(at, "dot"), reply->kv.dot);
+    at = flat_bin(flat_text(at, "context"), reply->kv.token);
+    at = flat_number(flat_text(at, "acks"), reply->kv.acks);
+    at = flat_number(flat_text(at, "w"), reply->kv.w);
     buffer_end_at(out, at);
     return true;
 }

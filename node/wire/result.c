@@ -5,9 +5,12 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/wire/shape.h"
 
 enum { VIEWS_MAX = 4 * MEMBERS_MAX };
+
+#define RESULT(type, family, name) FIELD_AS(#name, type, reply, family.name)
 
 static const struct field dot_fields[] = {{"", 0, FIELD_DOT, 0, 0, 0, NULL}};
 static const struct shape dots = SHAPE(dot_fields, dot);
@@ -45,45 +48,46 @@ static const struct field explain_fields[] = {
 static const struct shape explain = SHAPE(explain_fields, explain);
 
 static const struct field get_fields[] = {
-    FIELD(BOOL, reply, found),
-    FIELD_ITEMS("values", LIST, reply, versions, version_count, &versions, OBJECT_VERSIONS_MAX),
-    FIELD_AS("context", TOKEN, reply, token),
-    FIELD(U32, reply, replies),
-    FIELD(U32, reply, r),
-    FIELD(BOOL, reply, unanimous),
+    RESULT(BOOL, kv, found),
+    FIELD_ITEMS("values", LIST, reply, kv.versions, kv.version_count, &versions,
+                OBJECT_VERSIONS_MAX),
+    FIELD_AS("context", TOKEN, reply, kv.token),
+    RESULT(U32, kv, replies),
+    RESULT(U32, kv, r),
+    RESULT(BOOL, kv, unanimous),
     FIELD(SOME, reply, epoch),
-    FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
+    FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
 
 static const struct field put_fields[] = {
-    FIELD(DOT, reply, dot),
-    FIELD_AS("context", TOKEN, reply, token),
-    FIELD(U32, reply, acks),
-    FIELD(U32, reply, w),
-    FIELD(TRUE, reply, replaced),
+    RESULT(DOT, kv, dot),
+    FIELD_AS("context", TOKEN, reply, kv.token),
+    RESULT(U32, kv, acks),
+    RESULT(U32, kv, w),
+    RESULT(TRUE, kv, replaced),
     FIELD(SOME, reply, epoch),
-    FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
+    FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
 
 static const struct field add_fields[] = {
-    FIELD(I64, reply, number),
-    FIELD(DOT, reply, dot),
-    FIELD_AS("context", TOKEN, reply, token),
-    FIELD(U32, reply, acks),
-    FIELD(U32, reply, w),
+    RESULT(I64, kv, number),
+    RESULT(DOT, kv, dot),
+    FIELD_AS("context", TOKEN, reply, kv.token),
+    RESULT(U32, kv, acks),
+    RESULT(U32, kv, w),
     FIELD(SOME, reply, epoch),
-    FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
+    FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
 
 static const struct field expire_fields[] = {
-    FIELD(BOOL, reply, found),
-    FIELD(DOT, reply, dot),
-    FIELD_AS("context", TOKEN, reply, token),
-    FIELD(U32, reply, acks),
-    FIELD(U32, reply, w),
-    FIELD(TIME, reply, expires_ms),
+    RESULT(BOOL, kv, found),
+    RESULT(DOT, kv, dot),
+    FIELD_AS("context", TOKEN, reply, kv.token),
+    RESULT(U32, kv, acks),
+    RESULT(U32, kv, w),
+    RESULT(TIME, kv, expires_ms),
     FIELD(SOME, reply, epoch),
-    FIELD_ITEMS("explain", MAYBE, reply, explain, has_explain, &explain, 0),
+    FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
 
 static const struct field scan_item_fields[] = {
@@ -95,7 +99,7 @@ static const struct field scan_item_fields[] = {
 static const struct shape scan_items = SHAPE(scan_item_fields, scan_item);
 
 static const struct field scan_fields[] = {
-    FIELD_ITEMS("items", LIST, reply, items, item_count, &scan_items, SCAN_ITEMS_MAX),
+    FIELD_ITEMS("items", LIST, reply, scan.items, scan.item_count, &scan_items, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
 };
@@ -104,11 +108,11 @@ static const struct field count_fields[] = {{"", 0, FIELD_I64, 0, 0, 0, NULL}};
 static const struct shape counts = SHAPE(count_fields, reply);
 
 static const struct field group_fields[] = {
-    FIELD_ITEMS("items", LIST, reply, items, item_count, &scan_items, SCAN_ITEMS_MAX),
+    FIELD_ITEMS("items", LIST, reply, scan.items, scan.item_count, &scan_items, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
     FIELD(SOME, reply, epoch),
-    FIELD_ITEMS("count", MAYBE, reply, number, has_count, &counts, 0),
+    FIELD_ITEMS("count", MAYBE, reply, scan.count, scan.has_count, &counts, 0),
 };
 
 // ---- the change feed ----------------------------------------------------------------------------
@@ -183,7 +187,7 @@ static const struct field replica_fields[] = {
 static const struct shape replicas = SHAPE(replica_fields, replica_view);
 
 static const struct field replicas_fields[] = {
-    FIELD_ITEMS("replicas", LIST, reply, replicas, replica_count, &replicas, SCAN_ITEMS_MAX),
+    FIELD_ITEMS("replicas", LIST, reply, replicas.items, replicas.count, &replicas, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
 };
 
@@ -196,7 +200,7 @@ static const struct field held_key_fields[] = {
 static const struct shape held_keys = SHAPE(held_key_fields, held_key);
 
 static const struct field held_fields[] = {
-    FIELD_ITEMS("keys", LIST, reply, held, held_count, &held_keys, SCAN_ITEMS_MAX),
+    FIELD_ITEMS("keys", LIST, reply, keys.items, keys.count, &held_keys, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
 };
@@ -211,12 +215,12 @@ static const struct field number_fields[] = {{"", 0, FIELD_U32, 0, UINT32_MAX, 0
 static const struct shape numbers = {number_fields, 1, sizeof(uint32_t)};
 
 static const struct field keys_fields[] = {
-    FIELD_ITEMS("keys", LIST, reply, held, held_count, &names, SCAN_ITEMS_MAX),
-    FIELD(BOOL, reply, ordered),
+    FIELD_ITEMS("keys", LIST, reply, keys.items, keys.count, &names, SCAN_ITEMS_MAX),
+    RESULT(BOOL, keys, ordered),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
-    FIELD_AS("epoch", U64, reply, status.epoch),
-    FIELD_ITEMS("lacking", LIST, reply, lacking, lacking_count, &numbers, SHARDS_MAX),
+    RESULT(U64, keys, epoch),
+    FIELD_ITEMS("lacking", LIST, reply, keys.lacking, keys.lacking_count, &numbers, SHARDS_MAX),
 };
 
 // ---- buckets, status, compaction ----------------------------------------------------------------
@@ -229,28 +233,28 @@ static const struct field size_fields[] = {
 static const struct shape sizes = SHAPE(size_fields, bucket_size);
 
 static const struct field sizes_fields[] = {
-    FIELD_ITEMS("buckets", LIST, reply, sizes, size_count, &sizes, SCAN_ITEMS_MAX),
+    FIELD_ITEMS("buckets", LIST, reply, sizes.items, sizes.count, &sizes, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
-    FIELD_AS("estimate", BOOL, reply, is_estimate),
-    FIELD(U64, reply, age_ms),
-    FIELD(U32, reply, share),
+    FIELD_AS("estimate", BOOL, reply, sizes.is_estimate),
+    RESULT(U64, sizes, age_ms),
+    RESULT(U32, sizes, share),
 };
 
-#define PROPERTY(name, type) FIELD_AS(#name, type, reply, properties.name)
+#define PROPERTY(name, type) FIELD_AS(#name, type, reply, rules.properties.name)
 
 static const struct field properties_fields[] = {
-    FIELD_WORDS("conflict", ENUM, reply, properties.conflict, conflict_names),
+    FIELD_WORDS("conflict", ENUM, reply, rules.properties.conflict, conflict_names),
     PROPERTY(r, LEVEL),
     PROPERTY(w, LEVEL),
     PROPERTY(pr, LEVEL),
     PROPERTY(pw, LEVEL),
     PROPERTY(ttl_ms, U64),
     PROPERTY(strict, BOOL),
-    FIELD_WORDS("source", STATE, reply, source, properties_source_names),
+    FIELD_WORDS("source", STATE, reply, rules.source, properties_source_names),
 };
 
 static const struct field status_fields[] = {
-#define X(name, type, unit, json, text) FIELD_AS(#name, type, reply, status.name),
+#define X(name, type, unit, json, text) FIELD(type, status, name),
     STATUS_MAP(X)
 #undef X
 };
@@ -342,17 +346,17 @@ static const struct shape access_keys = SHAPE(access_key_fields, access_key);
 static const struct field access_export_fields[] = {FIELD(BIN, access_export, list)};
 static const struct shape access_export = SHAPE(access_export_fields, access_export);
 
-static const struct field login_fields[] = {FIELD_AS("access", BOOL, reply, access_on)};
+static const struct field login_fields[] = {FIELD_AS("access", BOOL, reply, login.is_required)};
 
 static const struct field access_fields[] = {
-    FIELD_AS("on", BOOL, reply, access_on),
-    FIELD_ITEMS("users", LIST, reply, access_rows, access_count, &access_rows, UINT32_MAX),
-    FIELD_ITEMS("keys", LIST, reply, access_keys, access_key_count, &access_keys, UINT32_MAX),
-    FIELD(U32, reply, acks),
-    FIELD_AS("members", U32, reply, w),
-    FIELD_WORDS("contexts", STATE, reply, access_seals, access_seals_names),
-    FIELD_AS("digest", SOME, reply, access_digest),
-    FIELD_ITEMS("export", MAYBE, reply, access_export, has_access_export, &access_export, 0),
+    FIELD_AS("on", BOOL, reply, access.is_on),
+    FIELD_ITEMS("users", LIST, reply, access.rows, access.row_count, &access_rows, UINT32_MAX),
+    FIELD_ITEMS("keys", LIST, reply, access.keys, access.key_count, &access_keys, UINT32_MAX),
+    RESULT(U32, access, acks),
+    RESULT(U32, access, members),
+    FIELD_WORDS("contexts", STATE, reply, access.seals, access_seals_names),
+    FIELD_AS("digest", SOME, reply, access.digest),
+    FIELD_ITEMS("export", MAYBE, reply, access.export, access.has_export, &access_export, 0),
 };
 
 // ---- topology -----------------------------------------------------------------------------------
@@ -379,13 +383,13 @@ static const struct field member_fields[] = {
 static const struct shape members = SHAPE(member_fields, member_view);
 
 static const struct field topology_fields[] = {
-    FIELD_ITEMS("members", LIST, reply, members, member_count, &members, VIEWS_MAX),
-    FIELD(U32, reply, shared_hosts),
+    FIELD_ITEMS("members", LIST, reply, cluster.members, cluster.member_count, &members, VIEWS_MAX),
+    RESULT(U32, cluster, shared_hosts),
 };
 
 static const struct field plan_fields[] = {
-    FIELD(TEXT, reply, steps),
-    FIELD(U32, reply, shared_hosts),
+    RESULT(TEXT, cluster, steps),
+    RESULT(U32, cluster, shared_hosts),
 };
 
 static const struct field id_fields[] = {
@@ -455,7 +459,7 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
         fields->failed = true;
     else if (epoch && regions.size && topology_decode_regions(regions, decoder->topology))
         fields->failed = true;
-    out->topology = decoder->topology ? decoder->topology : &none;
+    out->cluster.topology = decoder->topology ? decoder->topology : &none;
 }
 
 // ---- by method ----------------------------------------------------------------------------------
@@ -472,7 +476,7 @@ static const struct shape shapes[METHOD_COUNT] = {
     [METHOD_BUCKET_SHOW] = SHAPE(properties_fields, reply),
     [METHOD_CLUSTER_INIT] = SHAPE(topology_fields, reply),
     [METHOD_TOPOLOGY] = SHAPE(topology_fields, reply),
-    [METHOD_STATUS] = SHAPE(status_fields, reply),
+    [METHOD_STATUS] = SHAPE(status_fields, status),
     [METHOD_REPLICAS] = SHAPE(replicas_fields, reply),
     [METHOD_HELD] = SHAPE(held_fields, reply),
     [METHOD_KEYS] = SHAPE(keys_fields, reply),
@@ -487,11 +491,6 @@ static const struct shape shapes[METHOD_COUNT] = {
     [METHOD_CHANGES] = SHAPE(changes_fields, reply),
 };
 
-static bool has_record(enum method method)
-{
-    return method == METHOD_TOPOLOGY || method == METHOD_CLUSTER_INIT || method == METHOD_PLAN;
-}
-
 // A write whose condition does not hold is told what is there, as by a get.
 static const struct shape *shape_of(const struct reply *reply)
 {
@@ -504,19 +503,21 @@ static const struct shape *shape_of(const struct reply *reply)
 void result_write(const struct reply *reply, struct buffer *out)
 {
     const struct shape *shape = shape_of(reply);
+    enum method_result result = method_rows[reply->method].result;
 
-    if (reply->method == METHOD_CHANGES) {
+    if (result == RESULT_FEED) {
         changes_write(reply, out);
         return;
     }
-    if (!has_record(reply->method)) {
-        shape_write(shape, reply, out);
+    if (result != RESULT_CLUSTER) {
+        shape_write(shape, result == RESULT_STATUS ? (const void *)reply->status : reply, out);
         return;
     }
-    if (reply->topology && reply->topology->epoch) {
-        pack_map(out, RECORD_FIELDS + (reply->topology->epoch > 1 ? 1U : 0U) +
-                          (topology_names_regions(reply->topology) ? 1U : 0U) + shape->count);
-        record_write(reply->topology, out);
+    if (reply->cluster.topology && reply->cluster.topology->epoch) {
+        pack_map(out, RECORD_FIELDS + (reply->cluster.topology->epoch > 1 ? 1U : 0U) +
+                          (topology_names_regions(reply->cluster.topology) ? 1U : 0U) +
+                          shape->count);
+        record_write(reply->cluster.topology, out);
     } else {
         pack_map(out, 1 + shape->count);
         write_number(out, "epoch", 0);
@@ -526,7 +527,11 @@ void result_write(const struct reply *reply, struct buffer *out)
 
 void result_read(struct pack_fields *fields, struct wire_decoder *decoder, struct reply *out)
 {
-    if (has_record(out->method))
+    void *into = out;
+
+    if (method_rows[out->method].result == RESULT_STATUS)
+        out->status = into = arena_new(&decoder->arena, sizeof *out->status);
+    if (method_rows[out->method].result == RESULT_CLUSTER)
         record_read(fields, decoder, out);
-    shape_read(shape_of(out), fields, &decoder->arena, out);
+    shape_read(shape_of(out), fields, &decoder->arena, into);
 }

@@ -140,8 +140,8 @@ static bool sent_find(struct users *users, struct asked *asked, const struct rep
         return true;
     }
     *out = clock_in(&users->arena);
-    if (!asked->condition && reply && !reply->err && reply->token.size)
-        *out = decode(users, asked->op.key, reply->token);
+    if (!asked->condition && reply && !reply->err && reply->kv.token.size)
+        *out = decode(users, asked->op.key, reply->kv.token);
     else if (asked->context_told)
         clock_copy(out, &asked->context);
     else
@@ -153,11 +153,11 @@ static bool sent_find(struct users *users, struct asked *asked, const struct rep
 static const struct history_sibling *siblings_of(struct users *users, const struct reply *reply)
 {
     struct history_sibling *siblings =
-        arena_new(&users->arena, (reply->version_count + 1) * sizeof *siblings);
+        arena_new(&users->arena, (reply->kv.version_count + 1) * sizeof *siblings);
 
-    for (uint32_t i = 0; i < reply->version_count; i++) {
-        siblings[i].value = users_value_number(reply->versions[i].value);
-        siblings[i].dot = reply->versions[i].dot;
+    for (uint32_t i = 0; i < reply->kv.version_count; i++) {
+        siblings[i].value = users_value_number(reply->kv.versions[i].value);
+        siblings[i].dot = reply->kv.versions[i].dot;
     }
     return siblings;
 }
@@ -179,10 +179,10 @@ void asked_record(struct users *users, struct asked *asked, const struct reply *
     uint32_t id;
 
     arena_reset(&users->arena);
-    if (reply && reply->dot.actor)
-        op->dot = reply->dot;
-    if (reply && !reply->err && reply->token.size) {
-        received = decode(users, op->key, reply->token);
+    if (reply && reply->kv.dot.actor)
+        op->dot = reply->kv.dot;
+    if (reply && !reply->err && reply->kv.token.size) {
+        received = decode(users, op->key, reply->kv.token);
         op->received = &received;
     }
     if (asked->condition == CONDITION_UNCHANGED) {
@@ -197,7 +197,7 @@ void asked_record(struct users *users, struct asked *asked, const struct reply *
         op->sent = &sent;
     if (op->told || (asked->method == METHOD_GET && reply && !reply->err)) {
         op->siblings = siblings_of(users, reply);
-        op->sibling_count = reply->version_count;
+        op->sibling_count = reply->kv.version_count;
     }
     id = history_add(users->history, op);
     if (op->value) {

@@ -222,12 +222,12 @@ static void use_cluster(struct founding *run)
 {
     expect_founders(run, first_secret);
     request_init(&run->request, METHOD_PUT);
-    run->request.bucket = run->request.key = run->request.value = slice_of_text("a");
+    run->request.bucket = run->request.key = run->request.write.value = slice_of_text("a");
     expect_success(run, "a quorum write");
     request_init(&run->request, METHOD_ACCESS);
-    run->request.access = ACCESS_PASSWORD;
-    run->request.user = slice_of_text(admin);
-    run->request.secret = slice_of_text(second_secret);
+    run->request.access.action = ACCESS_PASSWORD;
+    run->request.access.user = slice_of_text(admin);
+    run->request.access.secret = slice_of_text(second_secret);
     expect_success(run, "a change of password");
     for (uint32_t i = 0; i < run->count; i++) {
         host_stop(run->sim, i, HOST_POWER_OFF);

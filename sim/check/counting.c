@@ -127,14 +127,14 @@ static void ask(struct counting *counting, struct asking *asking)
     request.key = key_of(asking, &key);
     value_write(asking, &value);
     if (method == METHOD_PUT)
-        request.value = buffer_slice(&value);
+        request.write.value = buffer_slice(&value);
     if (method == METHOD_ADD)
-        request.amount = counter_amount(asking->op);
+        request.write.amount = counter_amount(asking->op);
     *(asking->reads ? &request.r : &request.w) = firm ? LEVEL_QUORUM : LEVEL_ONE;
     request.strict = firm;
     if (method == METHOD_GROUP) {
-        request.items_max = PAGE;
-        request.after = asking->after;
+        request.list.items_max = PAGE;
+        request.list.after = asking->after;
     }
     request.timeout_ms = (uint32_t)counting->knobs->at[KNOB_TIMEOUT_MS];
     sim_tell(counting->sim, -1,
@@ -244,10 +244,10 @@ static void total_judge(struct counting *counting, const struct asking *asking,
 {
     const struct counter *counter = &counting->counters[asking->key];
     struct counted_op read = asking->reads ? asking->at : counter->ops[asking->op];
-    struct typed_view view = {.number = reply->number};
+    struct typed_view view = {.number = reply->kv.number};
 
     if (asking->reads)
-        typed_view(reply->versions, reply->version_count, &view);
+        typed_view(reply->kv.versions, reply->kv.version_count, &view);
     read.firm &= asking->reads && !counting->lossy;
     counter_judge(counter, view.number, &read, counting->verdict);
 }
@@ -271,10 +271,10 @@ static void members_judge(struct counting *counting, const struct asking *asking
 // True when there is more to ask for.
 static bool page_take(struct asking *asking, const struct reply *reply)
 {
-    for (uint32_t i = 0; i < reply->item_count; i++) {
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
         struct slice group, rest;
 
-        if (group_decode(reply->items[i].key, &group, &rest) == 0 && rest.size > 1)
+        if (group_decode(reply->scan.items[i].key, &group, &rest) == 0 && rest.size > 1)
             asking->found |= UINT64_C(1) << strtoul((const char *)rest.data + 1, NULL, 10) % 64;
     }
     free((void *)(uintptr_t)asking->after.data);

@@ -51,7 +51,7 @@ void folds_message(struct folds *folds, const struct sim *sim, uint32_t from,
 {
     struct topology *record = NULL;
 
-    if (message->kind != MESSAGE_ACCEPT || topology_decode(message->record, &record))
+    if (message->kind != MESSAGE_ACCEPT || topology_decode(message->payload, &record))
         return;
     if (record->fold > folds->judged && record->fold > node_topology(host_node(sim, from))->fold) {
         folds->judged = record->fold;

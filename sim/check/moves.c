@@ -220,8 +220,8 @@ static void commit(struct moves *moves, struct slice steps)
     struct request request;
 
     request_init(&request, METHOD_PLAN);
-    request.plan = steps.size ? PLAN_COMMIT : PLAN_ABORT;
-    request.steps = steps;
+    request.plan.action = steps.size ? PLAN_COMMIT : PLAN_ABORT;
+    request.plan.steps = steps;
     request.timeout_ms = TIMEOUT_MS;
     sim_tell(moves->sim, -1, "plan: %.*s", (int)steps.size, (const char *)steps.data);
     sim_ask(moves->sim, (uint32_t)rng_below(&moves->rng, sim_nodes(moves->sim)),

@@ -207,7 +207,7 @@ static void see_page(const struct pending *pending, const struct page *page, uin
 static void see_pages(const struct pending *list, size_t count, const struct message *message,
                       uint32_t node, struct verdict *verdict)
 {
-    struct reader reader = reader_of(message->encoded);
+    struct reader reader = reader_of(message->payload);
     struct arena arena = {0};
     struct page page = {0};
 
@@ -276,11 +276,11 @@ void acks_done(struct acks *acks)
 
 static void write_sent(struct acks *acks, const struct acks_sight *sight, const struct key *key)
 {
-    const struct clock *dots = &sight->message->delta.dots;
+    const struct clock *dots = &sight->message->replica.delta.dots;
     const struct acks_write *before;
     struct acks_write *write;
 
-    if (clock_size(dots) != 1 || sight->message->coordinator || // a relay may hold nothing
+    if (clock_size(dots) != 1 || sight->message->replica.coordinator || // a relay may hold nothing
         table_find(&acks->by_op, sight->message->op))
         return;
     write = arena_new(&acks->arena, sizeof *write);
@@ -366,7 +366,7 @@ uint64_t acks_reply(const struct acks *acks, const struct sim *sim, struct early
                     const struct acks_told *told, struct verdict *verdict)
 {
     const struct key *key = &told->key;
-    struct dot dot = told->reply->dot;
+    struct dot dot = told->reply->kv.dot;
     const struct acks_write *write = table_find(&acks->by_dot, dot_id(key, dot));
     uint32_t level, count;
     uint64_t holders;

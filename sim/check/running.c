@@ -48,8 +48,8 @@ static void see_acknowledged(struct running *run, uint64_t ticket, const struct 
     const struct asked *asked = table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS);
 
     if (asked && asked->strict && asked->method != METHOD_GET && !told->reply->err &&
-        told->reply->dot.counter && 2 * told->level > run->knobs.at[KNOB_REPLICAS])
-        watched_acknowledged(watchers_checker(run->watchers), &told->key, told->reply->dot);
+        told->reply->kv.dot.counter && 2 * told->level > run->knobs.at[KNOB_REPLICAS])
+        watched_acknowledged(watchers_checker(run->watchers), &told->key, told->reply->kv.dot);
 }
 
 static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
@@ -171,7 +171,7 @@ static bool is_owner(struct running *run, uint32_t node, uint32_t shard)
 // A rebuild asks owners without a complete copy for what little they have, as it asks guests.
 static void see_asked(struct running *run, const struct message *message)
 {
-    if (message->kind == MESSAGE_READ && message->guest)
+    if (message->kind == MESSAGE_READ && message->replica.guest)
         run->asked_for_little[message->op % ASKED_KEPT] = message->op;
 }
 
@@ -208,12 +208,13 @@ static void see_context(struct running *run, uint32_t node, const struct key *ke
 static void see_key(struct running *run, uint32_t from, uint32_t to, const struct message *message)
 {
     struct acks_sight sight = {run->sim, &run->early, from, to, message};
-    bool named = users_key_number(message->bucket, message->key) != UINT32_MAX;
+    bool named = message_has(message, BODY_REPLICA) &&
+                 users_key_number(message->replica.bucket, message->replica.key) != UINT32_MAX;
     struct key key;
 
     if (named)
-        check(key_make(run->moves.newest->seed, run->moves.newest->shards, message->bucket,
-                       message->key, &key) == 0);
+        check(key_make(run->moves.newest->seed, run->moves.newest->shards, message->replica.bucket,
+                       message->replica.key, &key) == 0);
     acks_message(&run->acks, &sight, named ? &key : NULL, &run->verdict);
     if (named && message->kind == MESSAGE_READ && to < sim_nodes(run->sim))
         see_context(run, to, &key);

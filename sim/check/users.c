@@ -153,11 +153,11 @@ static void send(struct users *users, struct asked *asked)
     users->scratch.size = 0;
     if (asked->method == METHOD_PUT)
         users_value_write(asked->op.value, users->knobs->at[KNOB_VALUE_BYTES], &users->scratch);
-    request.value = buffer_slice(&users->scratch);
-    request.has_token = asked->token.size > 0;
-    request.token = buffer_slice(&asked->token);
-    request.blind = asked->overwrites ? BLIND_OVERWRITE : BLIND_SIBLINGS;
-    request.condition = asked->condition;
+    request.write.value = buffer_slice(&users->scratch);
+    request.write.has_token = asked->token.size > 0;
+    request.write.token = buffer_slice(&asked->token);
+    request.write.blind = asked->overwrites ? BLIND_OVERWRITE : BLIND_SIBLINGS;
+    request.write.condition = asked->condition;
     request.latest = asked->latest;
     if (asked->latest || asked->condition) {
         request.r = request.w = LEVEL_DEFAULT; // a majority, always
@@ -169,7 +169,7 @@ static void send(struct users *users, struct asked *asked)
         request.pw = asked->owners;
     }
     request.strict = asked->strict;
-    request.ttl_ms = asked->ttl_ms;
+    request.write.ttl_ms = asked->ttl_ms;
     request.timeout_ms = timeout_ms(users, asked);
     sim_tell(users->sim, -1,
              "client %" PRIu32 " op %" PRIu64 " to n%" PRIu32 ": %s%s %s value %" PRIu64
@@ -177,9 +177,9 @@ static void send(struct users *users, struct asked *asked)
              asked->op.client, asked->number, asked->node + 1, method_name(asked->method),
              asked->latest ? " latest" : "", key, asked->op.value, asked->condition ? ", if " : "",
              asked->condition ? condition_names[asked->condition] : "",
-             request.has_token   ? ", token"
-             : asked->overwrites ? ", blind overwrite"
-                                 : "",
+             request.write.has_token ? ", token"
+             : asked->overwrites     ? ", blind overwrite"
+                                     : "",
              asked->level, asked->word ? ", " : "", asked->word ? level_name(asked->word) : "");
     sim_ask(users->sim, asked->node, sim_ticket(asked->number, asked->method), &request);
 }
@@ -350,8 +350,8 @@ void users_reply(struct users *users, uint64_t ticket, const struct reply *reply
     if (reply_tells_present(reply))
         probe_hit(users->sim, PROBE_LOST);
     if (!reply->err || reply_tells_present(reply)) {
-        tokens_keep(&users->list[asked->user], asked, reply->token);
-        if (reply->version_count > 1)
+        tokens_keep(&users->list[asked->user], asked, reply->kv.token);
+        if (reply->kv.version_count > 1)
             probe_hit(users->sim, PROBE_SIBLINGS);
     }
     finish(users, asked, reply->err, reply);

@@ -151,7 +151,7 @@ uint32_t user_node(struct users *users, struct user *user, bool any);
 // A write whose condition does not hold is told what is there.
 static inline bool reply_tells_present(const struct reply *reply)
 {
-    return reply->err == ERR_PRECONDITION && reply->replies;
+    return reply->err == ERR_PRECONDITION && reply->kv.replies;
 }
 
 // fight.c

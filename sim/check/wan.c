@@ -63,8 +63,8 @@ void wan_see_holders(struct running *run, const struct asked *asked, uint64_t ho
 
 static void see_crossing(struct running *run, uint32_t region, const struct message *message)
 {
-    const struct run *dot = message->delta.dots.runs;
-    uint64_t key = users_key_number(message->bucket, message->key);
+    const struct run *dot = message->replica.delta.dots.runs;
+    uint64_t key = users_key_number(message->replica.bucket, message->replica.key);
     uint64_t id = rng_mix(rng_mix(rng_mix(dot->actor) + dot->first) + key) + region;
 
     if (table_find(&run->wan.crossed, id))
@@ -103,11 +103,12 @@ void wan_see_message(struct running *run, uint32_t from, uint32_t to, const stru
 
     if (region == layout_region(&run->layout, from))
         return;
-    if (message->kind == MESSAGE_APPLY && message->guest)
+    if (message->kind == MESSAGE_APPLY && message->replica.guest)
         verdict_add(&run->verdict, VERDICT_WAN,
                     "n%" PRIu32 " uses n%" PRIu32 " in another region as a fallback node", from + 1,
                     to + 1);
-    else if (watch == WAN_HEALTHY && message->kind == MESSAGE_APPLY && message->delta.dots.count)
+    else if (watch == WAN_HEALTHY && message->kind == MESSAGE_APPLY &&
+             message->replica.delta.dots.count)
         see_crossing(run, region, message);
     else if ((watch == WAN_HEALTHY && moves_writes(message)) ||
              (watch == WAN_CUT && has_clients(run, from) && awaits_answer(run, message)))
@@ -133,7 +134,7 @@ static bool defaults_set(struct running *run)
 
     request_init(&request, METHOD_BUCKET_SET);
     request.set = BUCKET_SET_R | BUCKET_SET_W;
-    request.properties.r = request.properties.w = LEVEL_LOCAL;
+    request.bucket_set.properties.r = request.bucket_set.properties.w = LEVEL_LOCAL;
     request.timeout_ms = PLAN_SECONDS * 1000;
     for (uint32_t i = 0; i < FORM_SECONDS / PLAN_SECONDS && !run->wan.has_defaults; i++) {
         sim_ask(run->sim, 0, sim_ticket(TICKETS + i, METHOD_BUCKET_SET), &request);

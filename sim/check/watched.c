@@ -68,8 +68,8 @@ static bool is_watched(const struct consumer *consumer, const struct key *key)
     struct slice name = group_name(key->bucket, key->key);
 
     return !request->bucket.size ||
-           (slice_equal(key->bucket, request->bucket) && name.size >= request->prefix.size &&
-            slice_equal(slice_of(name.data, request->prefix.size), request->prefix));
+           (slice_equal(key->bucket, request->bucket) && name.size >= request->feed.prefix.size &&
+            slice_equal(slice_of(name.data, request->feed.prefix.size), request->feed.prefix));
 }
 
 // Whether the events show typed records as one value, which stands for several versions.

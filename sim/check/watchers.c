@@ -86,7 +86,7 @@ static void ask(void *data, uint64_t index)
         watcher->home = (uint32_t)rng_below(&watcher->rng, sim_nodes(watchers->sim));
     if (watchers->phase == FINISHING)
         request.feed.wait_ms = 0;
-    request.after = buffer_slice(&watcher->consumer.cursor);
+    request.feed.cursor = buffer_slice(&watcher->consumer.cursor);
     watcher->number = NUMBERS + ++watchers->next_number * WATCHERS_MAX + index;
     sim_tell(watchers->sim, -1, "watcher %" PRIu64 " asks n%" PRIu32, index, watcher->home + 1);
     sim_ask(watchers->sim, watcher->home, sim_ticket(watcher->number, METHOD_CHANGES), &request);
@@ -164,7 +164,7 @@ static void filter_choose(struct watcher *watcher, const struct knobs *knobs, st
     out->bucket = slice_of_text(!is_typed ? "b" : at[KNOB_REDIS] ? "$redis.0" : "$redis.1");
     out->feed.raw = one_in(watcher, 2);
     if (at[KNOB_KEYS] > 1 && (at[KNOB_REDIS] || !is_typed) && one_in(watcher, 2))
-        out->prefix = slice_of_text("k1");
+        out->feed.prefix = slice_of_text("k1");
 }
 
 static void watcher_init(struct watcher *watcher, const struct watched_setup *setup)
@@ -177,7 +177,7 @@ static void watcher_init(struct watcher *watcher, const struct watched_setup *se
     request_init(request, METHOD_CHANGES);
     filter_choose(watcher, setup->knobs, request);
     request->timeout_ms = TIMEOUT_MS;
-    request->items_max = limits[rng_below(&watcher->rng, 4)] * (at[KNOB_KEYS] > 64 ? 8 : 1);
+    request->feed.limit = limits[rng_below(&watcher->rng, 4)] * (at[KNOB_KEYS] > 64 ? 8 : 1);
     request->feed.wait_ms = waits_ms[rng_below(&watcher->rng, 3)];
     request->feed.mark_ms = marks_ms[rng_below(&watcher->rng, 3)];
     request->feed.start = one_in(watcher, 3) ? FEED_FROM_NOW : FEED_FROM_SNAPSHOT;

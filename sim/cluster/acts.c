@@ -111,8 +111,8 @@ void acts_done(struct play *play)
 void acts_plan(const struct play *play, const struct ask *ask, struct request *out)
 {
     request_init(out, METHOD_PLAN);
-    out->plan = PLAN_COMMIT;
-    out->steps = slice_of_text(play->setup->script->acts[ask->key].steps);
+    out->plan.action = PLAN_COMMIT;
+    out->plan.steps = slice_of_text(play->setup->script->acts[ask->key].steps);
     out->timeout_ms = PLAN_TIMEOUT_MS;
 }
 
@@ -323,11 +323,11 @@ static bool is_owner(const struct play *play, uint32_t shard, uint32_t node)
 static void page_count(struct play *play, uint32_t from, const struct message *message)
 {
     struct series *series = play->setup->series;
-    struct reader reader = reader_of(message->encoded);
+    struct reader reader = reader_of(message->payload);
     struct page page;
 
     arena_reset(&series->scratch);
-    if (message->err || !message->encoded.size || page_decode(&reader, &series->scratch, &page))
+    if (message->err || !message->payload.size || page_decode(&reader, &series->scratch, &page))
         return;
     *series_at(series, since_us(play), from,
                is_owner(play, page.shard, from) ? SERIES_repaired : SERIES_handed_over) +=
@@ -344,7 +344,7 @@ void acts_message(struct play *play, uint32_t from, uint32_t to, const struct me
         page_count(play, from, message);
     else if (sim_is_read_repair(message))
         *series_at(series, since_us(play), from, SERIES_repaired) += 1;
-    else if (message->kind == MESSAGE_APPLY && message->guest)
+    else if (message->kind == MESSAGE_APPLY && message->replica.guest)
         *series_at(series, since_us(play), to, SERIES_stood_in) += 1;
 }
 

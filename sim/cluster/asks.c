@@ -133,8 +133,8 @@ static void request_fill(const struct play *play, const struct ask *ask, struct 
         return;
     }
     request->w = ask->kind == ASK_FILL ? (int)play->owners.replicas : w[play->setup->level];
-    request->blind = BLIND_OVERWRITE;
-    request->value = slice_of(play->value, value_size(play, ask->key));
+    request->write.blind = BLIND_OVERWRITE;
+    request->write.value = slice_of(play->value, value_size(play, ask->key));
 }
 
 static void ask_send(struct play *play, uint32_t slot)
@@ -225,7 +225,7 @@ static void attempt_failed(struct play *play, struct ask *ask, const struct fail
 void ask_replied(void *data, uint64_t ticket, const struct reply *reply)
 {
     struct ask *ask = ask_of(data, ticket);
-    struct failure failure = {.err = reply->err, .answered = true, .acks = reply->acks};
+    struct failure failure = {.err = reply->err, .answered = true, .acks = reply_kv(reply)->acks};
 
     if (!ask || ask->node == NOWHERE)
         return;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/cluster/acts.h"
 
+#include "node/data/status.h"
 #include "sim/world/host.h"
 
 // The index of a key among what is judged: probes and the others side by side.
@@ -31,7 +32,7 @@ static uint32_t behind_of(struct play *play, const struct ask *ask, const struct
                                                            .name = name,
                                                            .key = judged_key(ask->key),
                                                            .began_us = ask->began_us,
-                                                           .token = reply->token});
+                                                           .token = reply->kv.token});
 }
 
 static void judge_read(struct play *play, const struct ask *ask, const struct reply *reply)
@@ -102,11 +103,11 @@ void gain_ended(struct play *play, const struct ask *ask, const struct reply *re
     }
     if (ask->kind == ASK_STATUS) {
         if (good)
-            note_status(play, ask->node, &reply->status);
+            note_status(play, ask->node, reply->status);
         return;
     }
     if (good && ask->method == METHOD_PUT && ask->kind != ASK_FILL)
-        fresh_written(&play->fresh, judged_key(ask->key), reply->dot, sim_now_us(play->sim));
+        fresh_written(&play->fresh, judged_key(ask->key), reply->kv.dot, sim_now_us(play->sim));
     if (good && ask->method == METHOD_GET && ask->measured)
         judge_read(play, ask, reply);
     if (ask->kind == ASK_LOAD)

@@ -32,7 +32,7 @@ static void pass_on(void *data, uint64_t number)
 // Whether it writes a transaction's record or a mark. A value begins with the byte of its type.
 static bool prepares_or_decides(const struct request *request)
 {
-    struct slice value = request->value;
+    struct slice value = request_write(request)->value;
 
     return request->method == METHOD_PUT &&
            (slice_is(request->bucket, TRANSACT_BUCKET) ||
@@ -43,7 +43,7 @@ static bool prepares_or_decides(const struct request *request)
 static bool is_of_transaction(const struct request *request)
 {
     return prepares_or_decides(request) ||
-           (request->is_continued && request->condition == CONDITION_UNCHANGED &&
+           (request->is_continued && request_write(request)->condition == CONDITION_UNCHANGED &&
             slice_is(request->bucket, "$table.tab0"));
 }
 
@@ -53,11 +53,7 @@ static void time_out(struct delayed *one)
     struct arena *arena = &one->server->arena;
     struct request *copy = arena_alloc(arena, sizeof *copy);
 
-    *copy = *one->request;
-    copy->bucket = arena_copy(arena, copy->bucket);
-    copy->key = arena_copy(arena, copy->key);
-    copy->value = arena_copy(arena, copy->value);
-    copy->token = arena_copy(arena, copy->token);
+    *copy = request_copy(one->request, arena_alloc(arena, request_bytes(one->request)));
     records_reply(one->question, &(struct reply){.err = ERR_TIMEOUT});
     one->question = NULL;
     one->request = copy;
@@ -71,7 +67,7 @@ static uint32_t delay_odds(const struct server *server, const struct request *re
         return request->latest && !request->is_continued && server->is_transactional ? 2 : 0;
     if (is_of_transaction(request))
         return prepares_or_decides(request) ? 12 : 5;
-    return request->condition == CONDITION_ABSENT ? 3 : 30;
+    return request_write(request)->condition == CONDITION_ABSENT ? 3 : 30;
 }
 
 // A pause seldom falls between two particular steps of a call, so such delays are also injected

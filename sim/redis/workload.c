@@ -22,26 +22,31 @@ enum {
 };
 
 static const struct request strict_setup[] = {
-    {.method = METHOD_BUCKET_SET, .set = BUCKET_SET_STRICT, .properties = {.strict = true}},
+    {.method = METHOD_BUCKET_SET,
+     .set = BUCKET_SET_STRICT,
+     .bucket_set.properties = {.strict = true}},
     {.method = METHOD_BUCKET_SHOW}}; // at every member, as the manual says: it may miss the change
 
 // The clients may use the keys of the workload, and no others.
 static const struct request user_setup[] = {
-    {.method = METHOD_ACCESS, .access = ACCESS_ADD, .user = TEXT("root")},
-    {.method = METHOD_ACCESS, .access = ACCESS_GIVE, .user = TEXT("root"), .rights = ACCESS_ALL},
-    {.method = METHOD_ACCESS, .access = ACCESS_ADD, .user = TEXT("app")},
+    {.method = METHOD_ACCESS, .access.action = ACCESS_ADD, .access.user = TEXT("root")},
     {.method = METHOD_ACCESS,
-     .access = ACCESS_GIVE,
-     .user = TEXT("app"),
+     .access.action = ACCESS_GIVE,
+     .access.user = TEXT("root"),
+     .access.rights = ACCESS_ALL},
+    {.method = METHOD_ACCESS, .access.action = ACCESS_ADD, .access.user = TEXT("app")},
+    {.method = METHOD_ACCESS,
+     .access.action = ACCESS_GIVE,
+     .access.user = TEXT("app"),
      .bucket = TEXT("$redis.0"),
-     .prefix = TEXT("k"),
-     .rights = ACCESS_READ | ACCESS_WRITE},
+     .access.prefix = TEXT("k"),
+     .access.rights = ACCESS_READ | ACCESS_WRITE},
     {.method = METHOD_ACCESS,
-     .access = ACCESS_GIVE,
-     .user = TEXT("app"),
+     .access.action = ACCESS_GIVE,
+     .access.user = TEXT("app"),
      .bucket = TEXT("$redis.1"),
-     .rights = ACCESS_READ | ACCESS_WRITE},
-    {.method = METHOD_ACCESS, .access = ACCESS_ON}};
+     .access.rights = ACCESS_READ | ACCESS_WRITE},
+    {.method = METHOD_ACCESS, .access.action = ACCESS_ON}};
 
 // ---- the administrator --------------------------------------------------------------------------
 
@@ -65,7 +70,7 @@ static void setup_answer(void *data, uint64_t node, const struct reply *reply)
     struct redis_run *run = data;
     struct sim *sim = run->frontend->setup.sim;
     bool verifies = run->setup->method == METHOD_BUCKET_SHOW;
-    bool repeats = reply->err || (verifies && !reply->properties.strict);
+    bool repeats = reply->err || (verifies && !reply->rules.properties.strict);
 
     if (reply->err)
         sim_tell(sim, 0, "redis setup: %s %.*s", err_code(reply->err), (int)reply->text.size,

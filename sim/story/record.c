@@ -52,11 +52,11 @@ void scene_plan(struct stage *stage, struct phrase *words)
         between = last ? '\n' : ' ';
     }
     request_init(&request, METHOD_PLAN);
-    request.plan = PLAN_COMMIT;
-    request.steps = arena_copy(&stage->arena, buffer_slice(&steps));
+    request.plan.action = PLAN_COMMIT;
+    request.plan.steps = arena_copy(&stage->arena, buffer_slice(&steps));
     request.timeout_ms = STEPS_TIMEOUT_MS;
     buffer_done(&steps);
-    if (request.steps.size)
+    if (request.plan.steps.size)
         stage_ask(stage, words, &request);
     else
         stage_wrong(stage, "plan what?");

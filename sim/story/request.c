@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/status.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -159,38 +160,39 @@ static void outcome_say(struct stage *stage, const struct asked *asked, const st
     if (reply->err) {
         buffer_add_format(out, "%s: ", err_code(reply->err));
         say_sentence(reply->text, out);
-        if (reply->version_count) {
+        if (reply->kv.version_count) {
             buffer_add_format(out, "; there is ");
-            say_versions(stage, reply->versions, reply->version_count, out);
+            say_versions(stage, reply->kv.versions, reply->kv.version_count, out);
         }
-        token_say(stage, asked, reply->token, out);
+        token_say(stage, asked, reply->kv.token, out);
     } else if (reply->method == METHOD_GET) {
-        if (reply->found)
-            say_versions(stage, reply->versions, reply->version_count, out);
+        if (reply->kv.found)
+            say_versions(stage, reply->kv.versions, reply->kv.version_count, out);
         else
             buffer_add_format(out, "not found");
-        say_total(reply->versions, reply->version_count, out);
-        buffer_add_format(out, " (%" PRIu32 " answered%s)", reply->replies,
-                          reply->unanimous ? ", all the same" : "");
-        token_say(stage, asked, reply->token, out);
-    } else if (reply->method == METHOD_EXPIRE && !reply->found) {
+        say_total(reply->kv.versions, reply->kv.version_count, out);
+        buffer_add_format(out, " (%" PRIu32 " answered%s)", reply->kv.replies,
+                          reply->kv.unanimous ? ", all the same" : "");
+        token_say(stage, asked, reply->kv.token, out);
+    } else if (reply->method == METHOD_EXPIRE && !reply->kv.found) {
         buffer_add_format(out, "not found");
     } else if (reply->method == METHOD_GROUP) {
         say_group(stage, reply, out);
-    } else if (method_writes(reply->method) && reply->dot.counter) {
+    } else if (method_writes(reply->method) && reply_kv(reply)->dot.counter) {
         if (reply->method == METHOD_ADD)
-            buffer_add_format(out, "%" PRIi64 ", ", reply->number);
+            buffer_add_format(out, "%" PRIi64 ", ", reply->kv.number);
         else
             buffer_add_format(out, "ok, ");
-        say_dot(stage, reply->dot, out);
-        buffer_add_format(out, " (%" PRIu32 " acknowledged, w %" PRIu32 ")", reply->acks, reply->w);
-        token_say(stage, asked, reply->token, out);
+        say_dot(stage, reply->kv.dot, out);
+        buffer_add_format(out, " (%" PRIu32 " acknowledged, w %" PRIu32 ")", reply->kv.acks,
+                          reply->kv.w);
+        token_say(stage, asked, reply->kv.token, out);
     } else {
         buffer_add_format(out, "ok");
     }
     buffer_add_format(out, "\n");
-    if (reply->has_explain)
-        explain_say(stage, asked, &reply->explain, out);
+    if (reply_kv(reply)->has_explain)
+        explain_say(stage, asked, &reply->kv.explain, out);
 }
 
 static void status_say(const struct status *status, struct buffer *out)
@@ -223,7 +225,7 @@ void request_answered(void *data, uint64_t ticket, const struct reply *reply)
     if (!asked)
         return;
     if (reply->method == METHOD_STATUS && !reply->err)
-        status_say(&reply->status, &asked->text);
+        status_say(reply->status, &asked->text);
     else
         outcome_say(stage, asked, reply, &asked->text);
     asked->answered = true;
@@ -296,8 +298,8 @@ static void token_take(struct stage *stage, struct phrase *words, struct request
     if (name && !token) {
         stage_wrong(stage, "no such token: %s", name);
     } else if (token) {
-        out->has_token = true;
-        out->token = buffer_slice(&token->bytes);
+        out->write.has_token = true;
+        out->write.token = buffer_slice(&token->bytes);
     }
 }
 
@@ -321,7 +323,8 @@ void request_make(struct stage *stage, struct phrase *words, enum method method,
     out->timeout_ms = (uint32_t)ms_read(stage, words, "timeout", "2s", TIMEOUT_MS_MAX);
     out->strict = phrase_flag(words, "strict");
     out->explain = phrase_flag(words, "explain");
-    token_take(stage, words, out);
+    if (method != METHOD_GROUP)
+        token_take(stage, words, out);
     if (method == METHOD_GET || method == METHOD_GROUP) {
         out->r = level(stage, words, "r");
         out->pr = level(stage, words, "pr");
@@ -330,18 +333,18 @@ void request_make(struct stage *stage, struct phrase *words, enum method method,
     }
     out->w = level(stage, words, "w");
     out->pw = level(stage, words, "pw");
-    out->blind = blind_read(stage, phrase_value(words, "blind", ""));
-    out->condition = condition_read(stage, phrase_value(words, "if", ""));
+    out->write.blind = blind_read(stage, phrase_value(words, "blind", ""));
+    out->write.condition = condition_read(stage, phrase_value(words, "if", ""));
     if (method == METHOD_EXPIRE) {
         out->r = level(stage, words, "r");
-        out->set = BUCKET_SET_TTL;
+        out->set = EXPIRE_SET_TTL;
     }
     if (method == METHOD_PUT)
-        out->value = stage_value(stage, words);
+        out->write.value = stage_value(stage, words);
     if (method == METHOD_PUT && phrase_flag(words, "forever"))
         out->set = PUT_SET_EXPIRES;
     else if (method == METHOD_PUT || method == METHOD_EXPIRE)
-        out->ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
+        out->write.ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
 }
 
 static struct asked *ask(struct stage *stage, struct phrase *words, const struct request *request)
@@ -463,18 +466,18 @@ void scene_bucket(struct stage *stage, struct phrase *words)
     request.bucket = slice_of_text(phrase_value(words, "name", "b"));
     if (phrase_flag(words, "defaults"))
         request.bucket = (struct slice){0};
-    request.properties.ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
-    if (request.properties.ttl_ms)
+    request.bucket_set.properties.ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
+    if (request.bucket_set.properties.ttl_ms)
         request.set |= BUCKET_SET_TTL;
     if (phrase_flag(words, "lww")) {
         request.set |= BUCKET_SET_CONFLICT;
-        request.properties.conflict = CONFLICT_LWW;
+        request.bucket_set.properties.conflict = CONFLICT_LWW;
     } else if (phrase_flag(words, "siblings")) {
         request.set |= BUCKET_SET_CONFLICT;
     }
     if (phrase_flag(words, "strict")) {
         request.set |= BUCKET_SET_STRICT;
-        request.properties.strict = true;
+        request.bucket_set.properties.strict = true;
     }
     stage_ask(stage, words, &request);
 }
@@ -510,7 +513,7 @@ void scene_load(struct stage *stage, struct phrase *words)
     request_make(stage, words, del ? METHOD_DELETE : METHOD_PUT, &request);
     memset(value, 'v', sizeof value);
     if (!del)
-        request.value = slice_of(value, size);
+        request.write.value = slice_of(value, size);
     (void)phrase_value(words, "via", NULL);
     for (uint64_t i = 0; i < count && !stage->wrong[0]; i++) {
         snprintf(key, sizeof key, "%s%04" PRIu64, prefix, i);

@@ -125,10 +125,10 @@ static void item_note(struct stage *stage, const struct page *page, const struct
 
 static uint32_t items_of(struct stage *stage, const struct message *message)
 {
-    struct reader reader = reader_of(message->encoded);
+    struct reader reader = reader_of(message->payload);
     struct page page;
 
-    if (message->encoded.size == 0 || page_decode(&reader, &stage->arena, &page))
+    if (message->payload.size == 0 || page_decode(&reader, &stage->arena, &page))
         return 0;
     for (uint32_t i = 0; i < page.count && stage->tell_items; i++)
         item_note(stage, &page, &page.items[i]);
@@ -180,8 +180,9 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     }
     snprintf(text, sizeof text, "n%" PRIu32 " %s n%" PRIu32 " %s%s%s%s%s", from + 1,
              wire->cut ? "-x" : "->", to + 1, message_name(message->kind),
-             message->guest ? ", as a guest" : "", sim_is_read_repair(message) ? ", a repair" : "",
-             message->err ? ": " : "", message->err ? err_code(message->err) : "");
+             message_has(message, BODY_REPLICA) && message->replica.guest ? ", as a guest" : "",
+             sim_is_read_repair(message) ? ", a repair" : "", message->err ? ": " : "",
+             message->err ? err_code(message->err) : "");
     event = event_note(stage, text, false);
     if (event && pages)
         event->items += items_of(stage, message);

@@ -83,8 +83,8 @@ void say_total(const struct version *versions, uint32_t count, struct buffer *ou
 
 void say_group(const struct stage *stage, const struct reply *reply, struct buffer *out)
 {
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        const struct scan_item *item = &reply->items[i];
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        const struct scan_item *item = &reply->scan.items[i];
         struct slice group, rest;
 
         if (group_decode(item->key, &group, &rest))
@@ -95,7 +95,8 @@ void say_group(const struct stage *stage, const struct reply *reply, struct buff
         buffer_add_format(out, rest.size ? ": " : "");
         say_versions(stage, item->versions, item->version_count, out);
     }
-    buffer_add_format(out, reply->item_count ? "%s" : "nothing%s", reply->more ? ", more" : "");
+    buffer_add_format(out, reply->scan.item_count ? "%s" : "nothing%s",
+                      reply->more ? ", more" : "");
 }
 
 void scene_add(struct stage *stage, struct phrase *words)
@@ -104,7 +105,7 @@ void scene_add(struct stage *stage, struct phrase *words)
     struct request request;
 
     request_make(stage, words, METHOD_ADD, &request);
-    if (!typed_integer(slice_of_text(by), &request.amount))
+    if (!typed_integer(slice_of_text(by), &request.write.amount))
         stage_wrong(stage, "by=%s is no number", by);
     else if (!stage->wrong[0])
         stage_ask(stage, words, &request);
@@ -115,7 +116,7 @@ void scene_group(struct stage *stage, struct phrase *words)
     struct request request;
 
     request_make(stage, words, METHOD_GROUP, &request);
-    request.items_max =
+    request.list.items_max =
         (uint32_t)stage_number(stage, phrase_value(words, "items_max", "0"), SCAN_ITEMS_MAX);
     if (!stage->wrong[0])
         stage_ask(stage, words, &request);

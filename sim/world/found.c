@@ -53,7 +53,7 @@ static void record_encode(const struct sim *sim, const struct sim_plan *plan, st
 
 static void tell_all(struct sim *sim, enum message_kind kind, struct slice record)
 {
-    struct message message = {.kind = kind, .ballot = FIRST_BALLOT, .record = record};
+    struct message message = {.kind = kind, .ballot = FIRST_BALLOT, .payload = record};
 
     for (uint32_t i = 0; i < sim->settings.nodes; i++) {
         struct event event = {.kind = EVENT_MESSAGE, .from = sim->ids[0], .message = &message};

@@ -286,7 +286,7 @@ static void note_kind(struct sim *sim, const struct message *message)
         probe_hit(sim, PROBE_FORWARDED);
     else if (sim_is_read_repair(message))
         probe_hit(sim, PROBE_READ_REPAIR);
-    else if (message->kind == MESSAGE_APPLY && message->guest)
+    else if (message->kind == MESSAGE_APPLY && message->replica.guest)
         probe_hit(sim, PROBE_GUESTED);
     else if (message->kind == MESSAGE_SYNCED)
         probe_hit(sim, message->err == ERR_STALE ? PROBE_SYNC_STALE : PROBE_SYNCED);
@@ -418,13 +418,16 @@ static bool means_the_same(struct sim *sim, const struct happening *happening,
 static void note_message(struct sim *sim, const struct happening *happening,
                          const struct message *message)
 {
+    struct slice key = message_has(message, BODY_REPLICA) ? message->replica.key
+                       : message_has(message, BODY_NAME)  ? message->name.key
+                                                          : (struct slice){0};
+
     sim_mark(sim, 'm', (uint64_t)happening->other << 8 | happening->host, message->kind);
     sim_tell(sim, (int)happening->host, "%s from n%" PRIu32 ", op %" PRIx64 "%s%s%s%.*s",
              message_name(message->kind), happening->other + 1, message->op & 0xffffff,
              message->err ? " " : "", message->err ? err_code(message->err) : "",
-             message->key.size ? ", key " : "", (int)message->key.size,
-             message->key.size ? (const char *)message->key.data : "");
-    if (message->page)
+             key.size ? ", key " : "", (int)key.size, key.size ? (const char *)key.data : "");
+    if (message_has(message, BODY_PAGE) && message->page)
         sim_tell(sim, (int)happening->host,
                  "... shard %" PRIu32 ", %" PRIu32 " items, %zu bytes%s%s", message->page->shard,
                  message->page->count, happening->bytes.size, message->page->more ? ", more" : "",

@@ -453,11 +453,11 @@ int sim_init(struct sim *sim, uint32_t shards, uint32_t replicas)
     uint64_t until_us;
 
     request_init(&request, METHOD_CLUSTER_INIT);
-    request.nodes = sim->settings.founders;
-    request.shards = shards;
-    request.replicas = replicas;
+    request.init.nodes = sim->settings.founders;
+    request.init.shards = shards;
+    request.init.replicas = replicas;
     if (sim->settings.copies)
-        request.steps = slice_of_text(sim->settings.copies);
+        request.init.regions = slice_of_text(sim->settings.copies);
     for (int i = 0; i < INIT_TRIES; i++) {
         // Gossip and links need some time to come up.
         sim_run(sim, sim->now_us + 5 * sim->settings.gossip_us + 10 * sim->settings.delay_us);

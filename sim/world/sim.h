@@ -173,7 +173,7 @@ enum sim_traffic_kind {
 // An apply that waits for no answer is a read repair, unless it stands for a write of its own.
 static inline bool sim_is_read_repair(const struct message *message)
 {
-    return message->kind == MESSAGE_APPLY && message->op == 0 && !message->delta.dots.count;
+    return message->kind == MESSAGE_APPLY && message->op == 0 && !message->replica.delta.dots.count;
 }
 
 struct sim_traffic {

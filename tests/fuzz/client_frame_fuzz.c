@@ -61,10 +61,12 @@ static void look_at_put(struct slice bytes, size_t frame)
         return;
     check(size == frame && request_decode(slice_of(bytes.data, size), &decoder, &wire) == 0);
     check(!wire.refused && !wire.notification && wire.id == put.id);
-    check(request->method == METHOD_PUT && request->w == put.w && request->blind == put.blind);
-    check(request->timeout_ms == put.timeout_ms && request->has_token == put.has_token);
+    check(request->method == METHOD_PUT && request->w == put.w &&
+          request->write.blind == put.blind);
+    check(request->timeout_ms == put.timeout_ms && request->write.has_token == put.has_token);
     check(slice_equal(request->bucket, put.bucket) && slice_equal(request->key, put.key));
-    check(slice_equal(request->value, put.value) && slice_equal(request->token, put.token));
+    check(slice_equal(request->write.value, put.value) &&
+          slice_equal(request->write.token, put.token));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -89,8 +91,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check(request_decode(buffer_slice(&once), &other, &back) == 0 && !back.refused);
     request_encode(back.id, &back.request, &twice);
     check(slice_equal(buffer_slice(&once), buffer_slice(&twice)));
-    check(slice_equal(request.request.value, back.request.value));
-    check(slice_equal(request.request.token, back.request.token));
+    check(slice_equal(request_write(&request.request)->value, request_write(&back.request)->value));
+    check(slice_equal(request_write(&request.request)->token, request_write(&back.request)->token));
     buffer_done(&once);
     buffer_done(&twice);
     return 0;

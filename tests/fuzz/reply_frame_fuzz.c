@@ -49,7 +49,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     reply_encode(7, &reply, &once);
     read_the_long_way(slice_of(data + 1, frame), method, buffer_slice(&once));
     check(reply_decode(buffer_slice(&once), method, &other, &back) == 0);
-    check(back.err == reply.err && back.version_count == reply.version_count);
+    check(back.err == reply.err &&
+          reply_kv(&back)->version_count == reply_kv(&reply)->version_count);
     reply_encode(7, &back, &twice);
     check(slice_equal(buffer_slice(&once), buffer_slice(&twice)));
     buffer_done(&once);

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/status.h"
 
 #include <stdio.h>
 
@@ -12,12 +13,12 @@
 static bool answer_topology(struct guest *guest, const struct wire_request *request)
 {
     struct fake *fake = guest->fake;
-    struct reply reply = {.method = METHOD_TOPOLOGY, .topology = fake->topology};
+    struct reply reply = {.method = METHOD_TOPOLOGY, .cluster.topology = fake->topology};
 
     if (request->request.method != METHOD_TOPOLOGY)
         return false;
-    reply.members = fake->views;
-    reply.member_count = fake->topology ? fake->topology->member_count : 0;
+    reply.cluster.members = fake->views;
+    reply.cluster.member_count = fake->topology ? fake->topology->member_count : 0;
     if (!fake->topology)
         reply.err = ERR_NO_CLUSTER;
     guest_reply(guest, request->id, &reply);
@@ -26,15 +27,19 @@ static bool answer_topology(struct guest *guest, const struct wire_request *requ
 
 void answer_well(struct guest *guest, const struct wire_request *request)
 {
+    static const struct status status;
     struct version version = {.dot = {1, 1}, .stamp = 77 << 16, .value = request->request.key};
-    struct reply reply = {.method = request->request.method, .found = true, .acks = 2, .w = 2};
+    struct reply reply = {.method = request->request.method};
 
     if (answer_topology(guest, request))
         return;
-    reply.dot = version.dot;
+    if (method_rows[reply.method].result == RESULT_KV)
+        reply.kv = (struct kv_result){.found = true, .acks = 2, .w = 2, .dot = version.dot};
+    if (method_rows[reply.method].result == RESULT_STATUS)
+        reply.status = &status;
     if (reply.method == METHOD_GET) {
-        reply.versions = &version;
-        reply.version_count = 1;
+        reply.kv.versions = &version;
+        reply.kv.version_count = 1;
     }
     guest_reply(guest, request->id, &reply);
 }

@@ -44,7 +44,7 @@ void consumer_write(struct consumer *consumer, uint32_t node, int from, int to, 
 
         snprintf(key, sizeof key, "%d", i);
         request = *value ? query_put(key, value) : query_delete(key);
-        request.blind = BLIND_OVERWRITE;
+        request.write.blind = BLIND_OVERWRITE;
         assert_int_equal(query(consumer->world, node, &request).err, 0);
         snprintf(consumer->truth[i], VALUE_SIZE, "%s", value);
     }
@@ -53,7 +53,7 @@ void consumer_write(struct consumer *consumer, uint32_t node, int from, int to, 
 
 static void key_take(struct consumer *consumer, const struct feed_event *event)
 {
-    struct reply reply = {.versions = event->versions, .version_count = event->version_count};
+    struct reply reply = {.kv.versions = event->versions, .kv.version_count = event->version_count};
     int i = 0;
 
     for (size_t at = 0; at < event->key.size; at++)
@@ -86,7 +86,7 @@ const struct feed_page *consumer_get(struct consumer *consumer, uint32_t node)
     consumer->last = query(consumer->world, node, &consumer->request);
     if (consumer->last.err)
         return NULL;
-    consumer->request.after = consumer->last.reply->after;
+    consumer->request.feed.cursor = consumer->last.reply->after;
     return &consumer->last.reply->feed;
 }
 
@@ -128,8 +128,8 @@ void consumer_plan(struct consumer *consumer, const char *steps)
     struct request request;
 
     request_init(&request, METHOD_PLAN);
-    request.plan = PLAN_COMMIT;
-    request.steps = slice_of_text(steps);
+    request.plan.action = PLAN_COMMIT;
+    request.plan.steps = slice_of_text(steps);
     assert_int_equal(query(consumer->world, 1, &request).err, 0);
     world_run(consumer->world, 40 * SECOND_US);
 }

@@ -2,6 +2,7 @@
 #include "tests/lib/fake_node.h"
 
 #include "base/check.h"
+#include "node/data/status.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -50,9 +51,9 @@ void guest_reply(struct guest *guest, uint32_t id, const struct reply *reply)
 
 void fake_greet(struct guest *guest, const struct wire_request *request)
 {
-    struct reply reply = {.method = METHOD_PING,
-                          .status.cluster = guest->fake->cluster,
-                          .status.id = guest->fake->id};
+    struct reply reply = {
+        .method = METHOD_PING,
+        .status = &(struct status){.cluster = guest->fake->cluster, .id = guest->fake->id}};
 
     guest_reply(guest, request->id, &reply);
 }

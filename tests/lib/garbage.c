@@ -128,10 +128,14 @@ static void request_fill(uint32_t which, struct request *request)
     request_init(request, which < METHOD_COUNT ? (enum method)which : method);
     request->bucket = slice_of_text("hostile");
     request->key = slice_of_text("key");
-    request->value = slice_of_text("a value that is no trouble");
-    request->nodes = 3;
-    request->shards = 16;
-    request->replicas = 3;
+    if (request->method == METHOD_PUT)
+        request->write.value = slice_of_text("a value that is no trouble");
+    if (request->method == METHOD_CLUSTER_INIT) {
+        request->init.nodes = 3;
+        request->init.shards = 16;
+    } else if (method_rows[request->method].params == PARAMS_LIST) {
+        request->list.shards = 16;
+    }
     if (which < METHOD_COUNT)
         return;
     request->r = 2;
@@ -140,7 +144,7 @@ static void request_fill(uint32_t which, struct request *request)
     request->pw = LEVEL_ONE;
     request->strict = true;
     request->explain = true;
-    request->ttl_ms = 100000;
+    request->write.ttl_ms = 100000;
     request->timeout_ms = 500;
 }
 

@@ -36,10 +36,10 @@ struct request people_wish(enum access_action action, const char *user)
     struct request request;
 
     request_init(&request, METHOD_ACCESS);
-    request.access = action;
-    request.user = slice_of_text(user);
+    request.access.action = action;
+    request.access.user = slice_of_text(user);
     if (action == ACCESS_ADD || action == ACCESS_PASSWORD)
-        request.secret = slice_of_text("hash");
+        request.access.secret = slice_of_text("hash");
     return request;
 }
 
@@ -54,7 +54,7 @@ int people_give(struct world *world, const char *user, unsigned rights, const ch
 {
     struct request request = people_wish(ACCESS_GIVE, user);
 
-    request.rights = rights;
+    request.access.rights = rights;
     request.bucket = slice_of_text(bucket);
     return people_ask(world, 0, &request, people_user("root")).err;
 }

@@ -30,7 +30,7 @@ struct request query_put(const char *key, const char *value)
 {
     struct request request = query_key(METHOD_PUT, key);
 
-    request.value = slice_of_text(value);
+    request.write.value = slice_of_text(value);
     return request;
 }
 
@@ -69,11 +69,11 @@ const char *query_values(const struct reply *reply, char *out, size_t size)
     size_t used = 0;
 
     out[0] = 0;
-    assert_true(reply->version_count <= 128);
-    for (uint32_t i = 0; i < reply->version_count; i++)
-        values[i] = reply->versions[i].value;
-    qsort(values, reply->version_count, sizeof values[0], text_compare);
-    for (uint32_t i = 0; i < reply->version_count; i++)
+    assert_true(reply->kv.version_count <= 128);
+    for (uint32_t i = 0; i < reply->kv.version_count; i++)
+        values[i] = reply->kv.versions[i].value;
+    qsort(values, reply->kv.version_count, sizeof values[0], text_compare);
+    for (uint32_t i = 0; i < reply->kv.version_count; i++)
         used += (size_t)snprintf(out + used, size - used, "%s%.*s", i ? "," : "",
                                  (int)values[i].size, (const char *)values[i].data);
     return out;
@@ -89,7 +89,7 @@ struct world_reply query_expect(struct world *world, uint32_t node, const char *
     if (reply.err)
         fail_msg("get %s: %s %s", key, err_code(reply.err), reply.text);
     assert_string_equal(query_values(reply.reply, held, sizeof held), values);
-    assert_int_equal(reply.reply->found, values[0] != 0);
+    assert_int_equal(reply.reply->kv.found, values[0] != 0);
     return reply;
 }
 

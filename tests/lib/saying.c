@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/status.h"
 #include "tests/lib/saying_dice.h"
 
 void saying_init(struct saying *saying, uint64_t seed)
@@ -58,8 +59,8 @@ static void expire_options(struct saying *saying, struct request *out)
     out->pw = level(saying);
     out->strict = coin(saying);
     out->explain = coin(saying);
-    out->set = BUCKET_SET_TTL;
-    out->ttl_ms = coin(saying) ? number(saying) >> 20 : 0;
+    out->set = EXPIRE_SET_TTL;
+    out->write.ttl_ms = coin(saying) ? number(saying) >> 20 : 0;
 }
 
 static void quorum_options(struct saying *saying, struct request *out)
@@ -71,19 +72,19 @@ static void quorum_options(struct saying *saying, struct request *out)
     } else {
         out->w = level(saying);
         out->pw = level(saying);
-        out->condition = (enum condition)below(saying, 4);
-        out->has_token = coin(saying);
-        if (out->has_token)
-            out->token = saying_bytes(saying, 300);
-        out->blind = (enum blind)below(saying, 3);
+        out->write.condition = (enum condition)below(saying, 4);
+        out->write.has_token = coin(saying);
+        if (out->write.has_token)
+            out->write.token = saying_bytes(saying, 300);
+        out->write.blind = (enum blind)below(saying, 3);
     }
     out->strict = coin(saying);
     out->explain = coin(saying);
     if (out->method == METHOD_PUT)
-        out->ttl_ms = number(saying) >> 20;
+        out->write.ttl_ms = number(saying) >> 20;
     if (out->method == METHOD_PUT && coin(saying)) {
         out->set = PUT_SET_EXPIRES;
-        out->expires_ms = coin(saying) ? number(saying) >> 20 : 0;
+        out->write.expires_ms = coin(saying) ? number(saying) >> 20 : 0;
     }
 }
 
@@ -91,19 +92,19 @@ static void bucket_options(struct saying *saying, struct request *out)
 {
     out->set = below(saying, 128);
     if (out->set & BUCKET_SET_CONFLICT)
-        out->properties.conflict = (enum conflict_rule)below(saying, 2);
+        out->bucket_set.properties.conflict = (enum conflict_rule)below(saying, 2);
     if (out->set & BUCKET_SET_R)
-        out->properties.r = level(saying);
+        out->bucket_set.properties.r = level(saying);
     if (out->set & BUCKET_SET_W)
-        out->properties.w = level(saying);
+        out->bucket_set.properties.w = level(saying);
     if (out->set & BUCKET_SET_PR)
-        out->properties.pr = level(saying);
+        out->bucket_set.properties.pr = level(saying);
     if (out->set & BUCKET_SET_PW)
-        out->properties.pw = level(saying);
+        out->bucket_set.properties.pw = level(saying);
     if (out->set & BUCKET_SET_TTL)
-        out->properties.ttl_ms = number(saying) >> 20;
+        out->bucket_set.properties.ttl_ms = number(saying) >> 20;
     if (out->set & BUCKET_SET_STRICT)
-        out->properties.strict = coin(saying);
+        out->bucket_set.properties.strict = coin(saying);
 }
 
 void saying_request(struct saying *saying, enum method method, struct request *out)
@@ -126,34 +127,34 @@ void saying_request(struct saying *saying, enum method method, struct request *o
     if (method == METHOD_EXPIRE)
         expire_options(saying, out);
     if (method == METHOD_PUT)
-        out->value = saying_bytes(saying, below(saying, 50) ? 200 : 70000);
+        out->write.value = saying_bytes(saying, below(saying, 50) ? 200 : 70000);
     if (!instant && coin(saying))
         out->timeout_ms = below(saying, TIMEOUT_MS_MAX + 1);
     if (method == METHOD_SCAN || method == METHOD_HELD || keys)
-        out->after = saying_bytes(saying, TREE_KEY_SIZE);
+        out->list.after = saying_bytes(saying, TREE_KEY_SIZE);
     if (method == METHOD_SCAN || held) {
-        out->shard = below(saying, SHARDS_MAX);
-        out->items_max = below(saying, SCAN_ITEMS_MAX + 1);
+        out->list.shard = below(saying, SHARDS_MAX);
+        out->list.items_max = below(saying, SCAN_ITEMS_MAX + 1);
     }
     if (keys) {
-        out->prefix = saying_bytes(saying, 20);
-        out->behind = saying_bytes(saying, KEY_SIZE_MAX);
-        out->items_max = below(saying, SCAN_ITEMS_MAX + 1);
+        out->list.prefix = saying_bytes(saying, 20);
+        out->list.behind = saying_bytes(saying, KEY_SIZE_MAX);
+        out->list.items_max = below(saying, SCAN_ITEMS_MAX + 1);
     }
     if (method == METHOD_COMPACT)
-        out->start = coin(saying);
+        out->compact.start = coin(saying);
     if (method == METHOD_BUCKET_SET)
         bucket_options(saying, out);
     if (method == METHOD_PLAN) {
-        out->plan = (enum plan_action)below(saying, PLAN_ABORT + 1);
-        out->steps = saying_text(saying, 200);
+        out->plan.action = (enum plan_action)below(saying, PLAN_ABORT + 1);
+        out->plan.steps = saying_text(saying, 200);
     }
     if (method == METHOD_ACCESS || method == METHOD_LOGIN)
         saying_access_request(saying, out);
     if (method == METHOD_CLUSTER_INIT) {
-        out->nodes = below(saying, MEMBERS_MAX + 1);
-        out->shards = below(saying, SHARDS_MAX + 1);
-        out->replicas = below(saying, REPLICAS_MAX + 1);
+        out->init.nodes = below(saying, MEMBERS_MAX + 1);
+        out->init.shards = below(saying, SHARDS_MAX + 1);
+        out->init.replicas = below(saying, REPLICAS_MAX + 1);
     }
 }
 
@@ -189,10 +190,10 @@ static void explain_replica(struct saying *saying, struct explain_replica *out)
 
 static void explain(struct saying *saying, struct reply *out)
 {
-    struct explain *explain = &out->explain;
+    struct explain *explain = &out->kv.explain;
 
-    out->has_explain = coin(saying);
-    if (!out->has_explain)
+    out->kv.has_explain = coin(saying);
+    if (!out->kv.has_explain)
         return;
     explain->shard = below(saying, SHARDS_MAX);
     explain->epoch = number(saying);
@@ -212,34 +213,34 @@ static void get_or_put(struct saying *saying, struct reply *out)
 {
     bool refused = out->err == ERR_PRECONDITION && out->method != METHOD_EXPIRE;
 
-    out->token = saying_bytes(saying, 100);
+    out->kv.token = saying_bytes(saying, 100);
     out->epoch = below(saying, 4) ? 0 : number(saying);
     explain(saying, out);
     if (out->method == METHOD_GET || refused) {
-        out->version_count = below(saying, 4);
-        out->versions = saying_versions(saying, out->version_count);
-        out->found = coin(saying);
-        out->replies = below(saying, 8);
-        out->r = below(saying, 8);
-        out->unanimous = coin(saying);
+        out->kv.version_count = below(saying, 4);
+        out->kv.versions = saying_versions(saying, out->kv.version_count);
+        out->kv.found = coin(saying);
+        out->kv.replies = below(saying, 8);
+        out->kv.r = below(saying, 8);
+        out->kv.unanimous = coin(saying);
     } else {
         if (coin(saying))
-            out->dot = (struct dot){number(saying) | 1, number(saying) | 1};
-        out->acks = below(saying, 8);
-        out->w = below(saying, 8);
+            out->kv.dot = (struct dot){number(saying) | 1, number(saying) | 1};
+        out->kv.acks = below(saying, 8);
+        out->kv.w = below(saying, 8);
     }
     if (out->method == METHOD_EXPIRE) {
-        out->found = coin(saying);
-        out->expires_ms = coin(saying) ? number(saying) : 0;
+        out->kv.found = coin(saying);
+        out->kv.expires_ms = coin(saying) ? number(saying) : 0;
     }
 }
 
 static void scan(struct saying *saying, struct reply *out)
 {
-    out->item_count = below(saying, 6);
-    out->items = arena_new(&saying->arena, out->item_count * sizeof *out->items);
-    for (uint32_t i = 0; i < out->item_count; i++) {
-        struct scan_item *item = &out->items[i];
+    out->scan.item_count = below(saying, 6);
+    out->scan.items = arena_new(&saying->arena, out->scan.item_count * sizeof *out->scan.items);
+    for (uint32_t i = 0; i < out->scan.item_count; i++) {
+        struct scan_item *item = &out->scan.items[i];
 
         item->bucket = key_bytes(saying, 20);
         item->key = key_bytes(saying, 40);
@@ -253,21 +254,22 @@ static void scan(struct saying *saying, struct reply *out)
 
 static void plan(struct saying *saying, struct reply *out)
 {
-    out->topology = saying_topology(saying);
-    out->shared_hosts = below(saying, 10);
-    out->steps = saying_text(saying, 200);
+    out->cluster.topology = saying_topology(saying);
+    out->cluster.shared_hosts = below(saying, 10);
+    out->cluster.steps = saying_text(saying, 200);
 }
 
 static void cluster(struct saying *saying, struct reply *out)
 {
     static const struct topology none;
 
-    out->topology = below(saying, 4) ? saying_topology(saying) : &none;
-    out->shared_hosts = below(saying, 10);
-    out->member_count = below(saying, 5);
-    out->members = arena_new(&saying->arena, out->member_count * sizeof *out->members);
-    for (uint32_t i = 0; i < out->member_count; i++) {
-        struct member_view *view = &out->members[i];
+    out->cluster.topology = below(saying, 4) ? saying_topology(saying) : &none;
+    out->cluster.shared_hosts = below(saying, 10);
+    out->cluster.member_count = below(saying, 5);
+    out->cluster.members =
+        arena_new(&saying->arena, out->cluster.member_count * sizeof *out->cluster.members);
+    for (uint32_t i = 0; i < out->cluster.member_count; i++) {
+        struct member_view *view = &out->cluster.members[i];
 
         saying_member(saying, number(saying), &view->member);
         view->state = (enum member_state)below(saying, MEMBER_LEFT + 1);
@@ -279,18 +281,23 @@ static void cluster(struct saying *saying, struct reply *out)
     }
 }
 
-static void status(struct saying *saying, struct status *out)
+static const struct status *status(struct saying *saying, int rows)
 {
-#define SAY_ID(name)                    out->name = number(saying)
-#define SAY_U64                         SAY_ID
-#define SAY_TOTAL                       SAY_ID
-#define SAY_U32(name)                   out->name = (uint32_t)number(saying)
-#define SAY_ERR(name)                   out->name = coin(saying) ? ERR_DISK_FULL : 0
-#define SAY_TEXT(name)                  out->name = saying_text(saying, 20)
-#define SAY_WORD(name)                  out->name = saying_text(saying, 15)
-#define X(name, type, unit, json, text) SAY_##type(name);
+    struct status *out = arena_new(&saying->arena, sizeof *out);
+
+#define SAY_ID(name)   out->name = number(saying)
+#define SAY_U64        SAY_ID
+#define SAY_TOTAL      SAY_ID
+#define SAY_U32(name)  out->name = (uint32_t)number(saying)
+#define SAY_ERR(name)  out->name = coin(saying) ? ERR_DISK_FULL : 0
+#define SAY_TEXT(name) out->name = saying_text(saying, 20)
+#define SAY_WORD(name) out->name = saying_text(saying, 15)
+#define X(name, type, unit, json, text)                                                            \
+    if (STATUS_ROW_##name < rows)                                                                  \
+        SAY_##type(name);
     STATUS_MAP(X)
 #undef X
+    return out;
 }
 
 static void failure(struct saying *saying, struct reply *out)
@@ -322,28 +329,21 @@ void saying_reply(struct saying *saying, enum method method, struct reply *out)
     if (method == METHOD_KEYS)
         saying_keys(saying, out);
     if (method == METHOD_BUCKET_SET || method == METHOD_BUCKET_SHOW) {
-        out->properties = (struct bucket_properties){(enum conflict_rule)below(saying, 2),
-                                                     level(saying),
-                                                     level(saying),
-                                                     level(saying),
-                                                     level(saying),
-                                                     number(saying),
-                                                     coin(saying)};
-        out->source = (enum properties_source)below(saying, 3);
+        out->rules.properties = (struct bucket_properties){(enum conflict_rule)below(saying, 2),
+                                                           level(saying),
+                                                           level(saying),
+                                                           level(saying),
+                                                           level(saying),
+                                                           number(saying),
+                                                           coin(saying)};
+        out->rules.source = (enum properties_source)below(saying, 3);
     }
     if (method == METHOD_TOPOLOGY || method == METHOD_CLUSTER_INIT)
         cluster(saying, out);
     if (method == METHOD_PLAN)
         plan(saying, out);
-    if (method == METHOD_PING) {
-        out->status.id = number(saying);
-        out->status.name = saying_text(saying, 30);
-        out->status.cluster = number(saying);
-        out->status.epoch = number(saying);
-        out->status.build = saying_text(saying, 10);
-    }
-    if (method == METHOD_STATUS)
-        status(saying, &out->status);
+    if (method == METHOD_PING || method == METHOD_STATUS)
+        out->status = status(saying, method == METHOD_PING ? STATUS_PING : STATUS_ROWS);
     if (method == METHOD_LOGIN || method == METHOD_ACCESS)
         saying_access_reply(saying, out);
     if (method == METHOD_COMPACT)

@@ -19,11 +19,12 @@ static uint64_t number_up_to(struct saying *saying, uint64_t max)
 
 void saying_replicas(struct saying *saying, struct reply *out)
 {
-    out->replica_count = (uint32_t)number_up_to(saying, 5);
-    out->replicas = arena_new(&saying->arena, out->replica_count * sizeof *out->replicas);
+    out->replicas.count = (uint32_t)number_up_to(saying, 5);
+    out->replicas.items =
+        arena_new(&saying->arena, out->replicas.count * sizeof *out->replicas.items);
     out->more = number_up_to(saying, 1);
-    for (uint32_t i = 0; i < out->replica_count; i++) {
-        struct replica_view *view = &out->replicas[i];
+    for (uint32_t i = 0; i < out->replicas.count; i++) {
+        struct replica_view *view = &out->replicas.items[i];
 
         *view = (struct replica_view){.shard = (uint32_t)number_up_to(saying, SHARDS_MAX - 1),
                                       .owner = number_up_to(saying, 1),
@@ -42,12 +43,12 @@ void saying_replicas(struct saying *saying, struct reply *out)
 
 void saying_held(struct saying *saying, struct reply *out)
 {
-    out->held_count = (uint32_t)number_up_to(saying, 5);
-    out->held = arena_new(&saying->arena, out->held_count * sizeof *out->held);
+    out->keys.count = (uint32_t)number_up_to(saying, 5);
+    out->keys.items = arena_new(&saying->arena, out->keys.count * sizeof *out->keys.items);
     out->more = number_up_to(saying, 1);
     out->after = saying_bytes(saying, TREE_KEY_SIZE);
-    for (uint32_t i = 0; i < out->held_count; i++) {
-        struct held_key *held = &out->held[i];
+    for (uint32_t i = 0; i < out->keys.count; i++) {
+        struct held_key *held = &out->keys.items[i];
 
         *held = (struct held_key){.tree_key = slice_of("0123456789abcdef", TREE_KEY_SIZE),
                                   .bucket = saying_bytes(saying, BUCKET_SIZE_MAX),
@@ -63,14 +64,15 @@ void saying_held(struct saying *saying, struct reply *out)
 void saying_keys(struct saying *saying, struct reply *out)
 {
     saying_held(saying, out);
-    for (uint32_t i = 0; i < out->held_count; i++)
-        out->held[i].tree_key = out->held[i].bucket = (struct slice){0};
-    out->ordered = number_up_to(saying, 1);
-    out->status.epoch = number_up_to(saying, UINT64_MAX - 1);
-    out->lacking_count = (uint32_t)number_up_to(saying, 3);
-    out->lacking = arena_new(&saying->arena, out->lacking_count * sizeof *out->lacking);
-    for (uint32_t i = 0; i < out->lacking_count; i++)
-        out->lacking[i] = (uint32_t)number_up_to(saying, SHARDS_MAX - 1);
+    for (uint32_t i = 0; i < out->keys.count; i++)
+        out->keys.items[i].tree_key = out->keys.items[i].bucket = (struct slice){0};
+    out->keys.ordered = number_up_to(saying, 1);
+    out->keys.epoch = number_up_to(saying, UINT64_MAX - 1);
+    out->keys.lacking_count = (uint32_t)number_up_to(saying, 3);
+    out->keys.lacking =
+        arena_new(&saying->arena, out->keys.lacking_count * sizeof *out->keys.lacking);
+    for (uint32_t i = 0; i < out->keys.lacking_count; i++)
+        out->keys.lacking[i] = (uint32_t)number_up_to(saying, SHARDS_MAX - 1);
 }
 
 static void same_replica(const struct replica_view *a, const struct replica_view *b)
@@ -98,14 +100,18 @@ static void same_held_key(const struct held_key *a, const struct held_key *b)
 
 void saying_same_held(const struct reply *a, const struct reply *b)
 {
-    SAME(replica_count);
-    for (uint32_t i = 0; i < a->replica_count; i++)
-        same_replica(&a->replicas[i], &b->replicas[i]);
-    SAME(held_count);
-    for (uint32_t i = 0; i < a->held_count; i++)
-        same_held_key(&a->held[i], &b->held[i]);
-    SAME(ordered);
-    SAME(lacking_count);
-    for (uint32_t i = 0; i < a->lacking_count; i++)
-        SAME(lacking[i]);
+    if (a->method == METHOD_REPLICAS) {
+        SAME(replicas.count);
+        for (uint32_t i = 0; i < a->replicas.count; i++)
+            same_replica(&a->replicas.items[i], &b->replicas.items[i]);
+        return;
+    }
+    SAME(keys.epoch);
+    SAME(keys.count);
+    for (uint32_t i = 0; i < a->keys.count; i++)
+        same_held_key(&a->keys.items[i], &b->keys.items[i]);
+    SAME(keys.ordered);
+    SAME(keys.lacking_count);
+    for (uint32_t i = 0; i < a->keys.lacking_count; i++)
+        SAME(keys.lacking[i]);
 }

@@ -35,14 +35,14 @@ static void apply_message(struct saying *saying, struct message *out)
 {
     uint64_t *ids = arena_new(&saying->arena, REPLICAS_MAX * sizeof *ids);
 
-    delta(saying, &out->delta);
+    delta(saying, &out->replica.delta);
     if (coin(saying)) {
-        out->coordinator = number(saying);
+        out->replica.coordinator = number(saying);
         return;
     }
-    out->relay_to = ids;
-    out->relay_count = below(saying, REPLICAS_MAX);
-    for (uint32_t i = 0; i < out->relay_count; i++)
+    out->replica.relay_to = ids;
+    out->replica.relay_count = below(saying, REPLICAS_MAX);
+    for (uint32_t i = 0; i < out->replica.relay_count; i++)
         ids[i] = number(saying);
 }
 
@@ -143,7 +143,7 @@ static void some_page(struct saying *saying, struct message *out)
         some_item(saying, &page->items[i]);
     page_encode(page, &bytes);
     out->page = page;
-    out->encoded = arena_copy(&saying->arena, buffer_slice(&bytes));
+    out->payload = arena_copy(&saying->arena, buffer_slice(&bytes));
     buffer_done(&bytes);
 }
 
@@ -157,7 +157,7 @@ static void some_tallied(struct saying *saying, struct message *out)
     struct buffer bytes = {0};
 
     tallied_encode(&tallied, &bytes);
-    out->encoded = arena_copy(&saying->arena, buffer_slice(&bytes));
+    out->payload = arena_copy(&saying->arena, buffer_slice(&bytes));
     buffer_done(&bytes);
 }
 
@@ -185,26 +185,27 @@ bool saying_to_the_end(enum message_kind kind)
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)
 {
     if (saying_to_the_end(kind))
-        out->record = out->encoded = saying_bytes(saying, 400);
-    if (kind == MESSAGE_ACCESS) {
-        out->encoded = slice_of(NULL, 0);
-        out->digest = number(saying);
-        return;
-    }
-    if (saying_to_the_end(kind) || kind == MESSAGE_PREPARED || kind == MESSAGE_PROMISE ||
-        kind == MESSAGE_DECIDED)
+        out->payload = saying_bytes(saying, 400);
+    if (kind == MESSAGE_ACCESS)
+        out->access_digest = number(saying);
+    else if (kind == MESSAGE_TOPOLOGY)
+        out->release = number(saying);
+    else if (kind == MESSAGE_LED && !out->err)
+        out->shard = (uint32_t)number(saying);
+    else if (saying_to_the_end(kind) || kind == MESSAGE_PREPARED || kind == MESSAGE_PROMISE ||
+             kind == MESSAGE_DECIDED)
         out->ballot = number(saying);
     if (kind == MESSAGE_PROMISE) {
-        out->epoch = number(saying);
-        out->digest = number(saying);
+        out->base.epoch = number(saying);
+        out->base.digest = number(saying);
     }
 }
 
 static void range_message(struct saying *saying, struct message *out)
 {
-    out->items_max = 1 + below(saying, SCAN_ITEMS_MAX);
+    out->replica.items_max = 1 + below(saying, SCAN_ITEMS_MAX);
     if (coin(saying))
-        out->record = slice_of("0123456789abcdef", TREE_KEY_SIZE);
+        out->replica.after = slice_of("0123456789abcdef", TREE_KEY_SIZE);
 }
 
 void saying_message(struct saying *saying, enum message_kind kind, struct message *out)
@@ -212,31 +213,30 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
     *out = (struct message){.kind = kind, .op = number(saying)};
     out->err = coin(saying) ? -1 - (int)below(saying, 29) : 0;
     if (kind == MESSAGE_NAME || kind == MESSAGE_NAMED)
-        out->record = slice_of("0123456789abcdef", TREE_KEY_SIZE);
+        out->name.tree_key = slice_of("0123456789abcdef", TREE_KEY_SIZE);
     if (kind == MESSAGE_NAMED && out->err == ERR_NOT_FOUND) {
-        out->object.rest = clock_in(&saying->arena);
-        random_dots(saying, &out->object.rest);
+        out->name.seen = some_clock(saying);
     }
     if (kind == MESSAGE_NAMED && !out->err) {
-        out->bucket = key_bytes(saying, BUCKET_SIZE_MAX);
-        out->key = key_bytes(saying, KEY_SIZE_MAX);
+        out->name.bucket = key_bytes(saying, BUCKET_SIZE_MAX);
+        out->name.key = key_bytes(saying, KEY_SIZE_MAX);
     }
     if (kind == MESSAGE_RANGE)
         range_message(saying, out);
-    if (kind == MESSAGE_APPLY || kind == MESSAGE_READ || kind == MESSAGE_PROPERTIES ||
-        kind == MESSAGE_RANGE || kind == MESSAGE_TALLY)
-        out->bucket = key_bytes(saying, BUCKET_SIZE_MAX);
-    if (kind == MESSAGE_APPLY || kind == MESSAGE_READ || kind == MESSAGE_RANGE ||
-        kind == MESSAGE_TALLY) {
-        out->guest = coin(saying);
-        out->generation = coin(saying) ? 1 : number(saying) | 2;
-        out->key = key_bytes(saying, KEY_SIZE_MAX);
+    if (kind == MESSAGE_PROPERTIES)
+        out->changed_bucket = key_bytes(saying, BUCKET_SIZE_MAX);
+    if (message_has(out, BODY_REPLICA)) {
+        out->replica.bucket = key_bytes(saying, BUCKET_SIZE_MAX);
+        out->replica.guest = coin(saying);
+        out->replica.generation = coin(saying) ? 1 : number(saying) | 2;
+        out->replica.key = key_bytes(saying, KEY_SIZE_MAX);
     }
     if (kind == MESSAGE_READ && coin(saying))
-        out->term = (struct term){number(saying) | 1, number(saying)};
+        out->replica.term = (struct term){number(saying) | 1, number(saying)};
     if (kind == MESSAGE_APPLY)
         apply_message(saying, out);
-    out->clock_ms = kind == MESSAGE_CLOCK ? number(saying) : 0;
+    if (kind == MESSAGE_CLOCK)
+        out->clock_ms = number(saying);
     if (kind == MESSAGE_OBJECT) {
         out->object.count = below(saying, 4);
         out->object.versions = saying_versions(saying, out->object.count);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/data/status.h"
 #include "tests/lib/saying.h"
 
 #include <setjmp.h>
@@ -24,15 +25,11 @@ static void same_properties(const struct bucket_properties *a, const struct buck
 
 void saying_same_request(const struct request *a, const struct request *b)
 {
+    enum method_params params = method_rows[a->method].params;
+
     SAME(method);
-    SAME(expires_ms);
     SAME_BYTES(bucket);
     SAME_BYTES(key);
-    SAME_BYTES(value);
-    SAME(has_token);
-    SAME_BYTES(token);
-    SAME(blind);
-    SAME(condition);
     SAME(latest);
     SAME(r);
     SAME(w);
@@ -40,25 +37,47 @@ void saying_same_request(const struct request *a, const struct request *b)
     SAME(pw);
     SAME(strict);
     SAME(explain);
-    SAME(ttl_ms);
     SAME(timeout_ms);
-    SAME(shard);
-    SAME_BYTES(after);
-    SAME(items_max);
-    SAME_BYTES(prefix);
-    SAME_BYTES(behind);
-    SAME(start);
     SAME(set);
-    same_properties(&a->properties, &b->properties);
-    SAME(nodes);
-    SAME(shards);
-    SAME(replicas);
-    SAME(plan);
-    SAME_BYTES(steps);
-    SAME(access);
-    SAME_BYTES(user);
-    SAME_BYTES(secret);
-    SAME(rights);
+    if (params == PARAMS_WRITE) {
+        SAME_BYTES(write.value);
+        SAME_BYTES(write.token);
+        SAME(write.has_token);
+        SAME(write.blind);
+        SAME(write.condition);
+        SAME(write.ttl_ms);
+        SAME(write.expires_ms);
+    } else if (params == PARAMS_LIST) {
+        SAME(list.shard);
+        SAME(list.shards);
+        SAME(list.items_max);
+        SAME_BYTES(list.after);
+        SAME_BYTES(list.prefix);
+        SAME_BYTES(list.behind);
+        SAME(list.recount);
+    } else if (params == PARAMS_INIT) {
+        SAME(init.nodes);
+        SAME(init.shards);
+        SAME(init.replicas);
+        SAME_BYTES(init.regions);
+    } else if (params == PARAMS_PLAN) {
+        SAME(plan.action);
+        SAME_BYTES(plan.steps);
+    } else if (params == PARAMS_ACCESS) {
+        SAME(access.action);
+        SAME(access.rights);
+        SAME_BYTES(access.user);
+        SAME_BYTES(access.secret);
+        SAME_BYTES(access.prefix);
+        SAME_BYTES(access.key_id);
+    } else if (params == PARAMS_LOGIN) {
+        SAME_BYTES(login.user);
+        SAME_BYTES(login.password);
+    } else if (params == PARAMS_COMPACT) {
+        SAME(compact.start);
+    } else if (params == PARAMS_BUCKET_SET) {
+        same_properties(&a->bucket_set.properties, &b->bucket_set.properties);
+    }
 }
 
 static void same_access_row(const struct access_row *a, const struct access_row *b)
@@ -119,10 +138,10 @@ static void same_explain(const struct explain *a, const struct explain *b)
 
 static void same_items(const struct reply *left, const struct reply *right)
 {
-    assert_int_equal(left->item_count, right->item_count);
-    for (uint32_t i = 0; i < left->item_count; i++) {
-        const struct scan_item *a = &left->items[i];
-        const struct scan_item *b = &right->items[i];
+    assert_int_equal(left->scan.item_count, right->scan.item_count);
+    for (uint32_t i = 0; i < left->scan.item_count; i++) {
+        const struct scan_item *a = &left->scan.items[i];
+        const struct scan_item *b = &right->scan.items[i];
 
         SAME_BYTES(bucket);
         SAME_BYTES(key);
@@ -159,46 +178,61 @@ static void same_status(const struct status *a, const struct status *b)
 
 void saying_same_reply(const struct reply *a, const struct reply *b)
 {
+    enum method_result result = method_rows[a->method].result;
+
     SAME(method);
     SAME(err);
     SAME_BYTES(text);
-    SAME(found);
-    SAME(version_count);
-    same_versions(a->versions, b->versions, a->version_count);
-    SAME_BYTES(token);
-    same_dot(a->dot, b->dot);
-    SAME(replies);
-    SAME(acks);
-    SAME(r);
-    SAME(w);
-    SAME(unanimous);
     SAME(epoch);
-    SAME(expires_ms);
-    SAME(has_explain);
-    if (a->has_explain)
-        same_explain(&a->explain, &b->explain);
-    same_items(a, b);
     SAME(more);
     SAME_BYTES(after);
-    saying_same_held(a, b);
-    same_properties(&a->properties, &b->properties);
-    SAME(source);
-    saying_same_topology(a->topology, b->topology);
-    SAME(member_count);
-    for (uint32_t i = 0; i < a->member_count; i++)
-        same_view(&a->members[i], &b->members[i]);
-    SAME(shared_hosts);
-    SAME_BYTES(steps);
-    same_status(&a->status, &b->status);
-    SAME(access_on);
-    SAME(access_seals);
-    SAME(access_count);
-    for (uint32_t i = 0; i < a->access_count; i++)
-        same_access_row(&a->access_rows[i], &b->access_rows[i]);
-    SAME(access_key_count);
-    for (uint32_t i = 0; i < a->access_key_count; i++)
-        same_access_key(&a->access_keys[i], &b->access_keys[i]);
-    saying_same_compaction(&a->compaction, &b->compaction);
+    if (result == RESULT_KV) {
+        SAME(kv.found);
+        SAME(kv.version_count);
+        same_versions(a->kv.versions, b->kv.versions, a->kv.version_count);
+        SAME_BYTES(kv.token);
+        same_dot(a->kv.dot, b->kv.dot);
+        SAME(kv.replies);
+        SAME(kv.acks);
+        SAME(kv.r);
+        SAME(kv.w);
+        SAME(kv.unanimous);
+        SAME(kv.expires_ms);
+        SAME(kv.has_explain);
+        if (a->kv.has_explain)
+            same_explain(&a->kv.explain, &b->kv.explain);
+    } else if (result == RESULT_SCAN) {
+        same_items(a, b);
+    } else if (result == RESULT_REPLICAS || result == RESULT_KEYS) {
+        saying_same_held(a, b);
+    } else if (result == RESULT_RULES) {
+        same_properties(&a->rules.properties, &b->rules.properties);
+        SAME(rules.source);
+    } else if (result == RESULT_CLUSTER) {
+        saying_same_topology(a->cluster.topology, b->cluster.topology);
+        SAME(cluster.member_count);
+        for (uint32_t i = 0; i < a->cluster.member_count; i++)
+            same_view(&a->cluster.members[i], &b->cluster.members[i]);
+        SAME(cluster.shared_hosts);
+        SAME_BYTES(cluster.steps);
+    } else if (result == RESULT_STATUS && !a->err) {
+        same_status(a->status, b->status);
+    } else if (result == RESULT_LOGIN) {
+        SAME(login.is_required);
+    } else if (result == RESULT_ACCESS) {
+        SAME(access.is_on);
+        SAME(access.acks);
+        SAME(access.members);
+        SAME(access.seals);
+        SAME(access.row_count);
+        for (uint32_t i = 0; i < a->access.row_count; i++)
+            same_access_row(&a->access.rows[i], &b->access.rows[i]);
+        SAME(access.key_count);
+        for (uint32_t i = 0; i < a->access.key_count; i++)
+            same_access_key(&a->access.keys[i], &b->access.keys[i]);
+    } else if (result == RESULT_COMPACTION) {
+        saying_same_compaction(&a->compaction, &b->compaction);
+    }
 }
 
 static void same_encoded(struct buffer *a, struct buffer *b)
@@ -213,23 +247,19 @@ static void same_repair(const struct message *a, const struct message *b)
     struct buffer left = {0};
     struct buffer right = {0};
 
-    assert_int_equal(!a->offers, !b->offers);
-    assert_int_equal(!a->need, !b->need);
-    assert_int_equal(!a->page, !b->page);
-    if (a->offers) {
+    if (message_has(a, BODY_OFFERS)) {
         offers_encode(a->offers, &left);
         offers_encode(b->offers, &right);
     }
-    if (a->need) {
+    if (message_has(a, BODY_NEED)) {
         need_encode_sync(a->need, &left);
         need_encode_fill(a->need, &left);
         need_encode_sync(b->need, &right);
         need_encode_fill(b->need, &right);
     }
-    if (a->page) {
+    if (message_has(a, BODY_PAGE) && !a->err) {
         page_encode(a->page, &left);
         page_encode(b->page, &right);
-        assert_true(slice_equal(a->encoded, b->encoded));
     }
     same_encoded(&left, &right);
 }
@@ -239,34 +269,52 @@ void saying_same_message(const struct message *a, const struct message *b)
     SAME(kind);
     SAME(op);
     SAME(err);
-    SAME_BYTES(bucket);
-    SAME_BYTES(key);
-    SAME(guest);
-    SAME(generation);
-    SAME(term.number);
-    SAME(term.life);
-    SAME(coordinator);
-    SAME(relay_count);
-    for (uint32_t i = 0; i < a->relay_count; i++)
-        SAME(relay_to[i]);
-    SAME(delta.count);
-    same_versions(a->delta.versions, b->delta.versions, a->delta.count);
-    assert_true(clock_equal(&a->delta.context, &b->delta.context));
-    assert_true(clock_equal(&a->delta.dots, &b->delta.dots));
-    SAME(object.count);
-    same_versions(a->object.versions, b->object.versions, a->object.count);
-    assert_true(clock_equal(&a->object.rest, &b->object.rest));
-    assert_int_equal(!a->request, !b->request);
-    if (a->request)
-        saying_same_request(a->request, b->request);
-    assert_int_equal(!a->reply, !b->reply);
-    if (a->reply)
-        saying_same_reply(a->reply, b->reply);
-    SAME_BYTES(record);
     SAME(ballot);
-    SAME(epoch);
-    SAME(digest);
-    SAME(clock_ms);
+    if (!message_has(a, BODY_OBJECT) && !message_has(a, BODY_ACKS))
+        SAME_BYTES(payload);
+    if (message_has(a, BODY_REPLICA)) {
+        SAME_BYTES(replica.bucket);
+        SAME_BYTES(replica.after);
+        SAME_BYTES(replica.key);
+        SAME(replica.guest);
+        SAME(replica.generation);
+        SAME(replica.term.number);
+        SAME(replica.term.life);
+        SAME(replica.coordinator);
+        SAME(replica.relay_count);
+        for (uint32_t i = 0; i < a->replica.relay_count; i++)
+            SAME(replica.relay_to[i]);
+        SAME(replica.delta.count);
+        same_versions(a->replica.delta.versions, b->replica.delta.versions, a->replica.delta.count);
+        assert_true(clock_equal(&a->replica.delta.context, &b->replica.delta.context));
+        assert_true(clock_equal(&a->replica.delta.dots, &b->replica.delta.dots));
+    } else if (message_has(a, BODY_OBJECT)) {
+        SAME(object.count);
+        same_versions(a->object.versions, b->object.versions, a->object.count);
+        assert_true(clock_equal(&a->object.rest, &b->object.rest));
+    } else if (message_has(a, BODY_REQUEST)) {
+        saying_same_request(a->request, b->request);
+    } else if (message_has(a, BODY_REPLY)) {
+        saying_same_reply(a->reply, b->reply);
+    } else if (message_has(a, BODY_NAME)) {
+        SAME_BYTES(name.tree_key);
+        SAME_BYTES(name.bucket);
+        SAME_BYTES(name.key);
+        assert_true(clock_equal(&a->name.seen, &b->name.seen));
+    } else if (message_has(a, BODY_BASE)) {
+        SAME(base.epoch);
+        SAME(base.digest);
+    } else if (message_has(a, BODY_BUCKET)) {
+        SAME_BYTES(changed_bucket);
+    } else if (message_has(a, BODY_RELEASE)) {
+        SAME(release);
+    } else if (message_has(a, BODY_SHARD)) {
+        SAME(shard);
+    } else if (message_has(a, BODY_CLOCK)) {
+        SAME(clock_ms);
+    } else if (message_has(a, BODY_ACCESS)) {
+        SAME(access_digest);
+    }
     same_repair(a, b);
 }
 

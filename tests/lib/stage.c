@@ -16,15 +16,16 @@ bool stage_owns(const struct stage *stage, uint32_t node)
 static void watch(void *data, uint32_t from, uint32_t to, const struct message *message)
 {
     struct stage *stage = data;
-    bool about_k = slice_is(message->key, "k") && slice_is(message->bucket, "b");
+    bool about_k = message_has(message, BODY_REPLICA) && slice_is(message->replica.key, "k") &&
+                   slice_is(message->replica.bucket, "b");
 
     (void)from;
     if ((message->kind != MESSAGE_APPLY && message->kind != MESSAGE_READ) || !about_k)
         return;
-    assert_int_equal(message->guest, !stage_owns(stage, to));
-    stage->guest_applies += message->kind == MESSAGE_APPLY && message->guest;
+    assert_int_equal(message->replica.guest, !stage_owns(stage, to));
+    stage->guest_applies += message->kind == MESSAGE_APPLY && message->replica.guest;
     stage->repairs += message->kind == MESSAGE_APPLY && message->op == 0;
-    assert_false(message->kind == MESSAGE_APPLY && message->op == 0 && message->guest);
+    assert_false(message->kind == MESSAGE_APPLY && message->op == 0 && message->replica.guest);
 }
 
 static void guests_find(struct stage *stage)
@@ -119,10 +120,10 @@ void stage_strict(struct stage *stage, bool strict)
     request_init(&set, METHOD_BUCKET_SET);
     set.bucket = slice_of_text("b");
     set.set = BUCKET_SET_STRICT;
-    set.properties.strict = strict;
+    set.bucket_set.properties.strict = strict;
     reply = query(stage->world, 0, &set);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->properties.strict, strict);
+    assert_int_equal(reply.reply->rules.properties.strict, strict);
     world_run(stage->world, 100000);
     for (uint32_t node = 0; node < stage->nodes; node++)
         query_expect(stage->world, node, "warm", "");

@@ -46,7 +46,7 @@ struct request typed_put(const char *group, const char *rest, const char *text)
     struct buffer value = {0};
 
     typed_write_text(slice_of_text(text), &value);
-    request.value = kept(&value);
+    request.write.value = kept(&value);
     return request;
 }
 
@@ -57,8 +57,8 @@ const char *typed_shown(struct world *world, uint32_t node, const char *group, c
     struct typed_view view;
 
     assert_int_equal(reply.err, 0);
-    typed_view(reply.reply->versions, reply.reply->version_count, &view);
-    assert_int_equal(reply.reply->found, view.kind != TYPED_NOTHING);
+    typed_view(reply.reply->kv.versions, reply.reply->kv.version_count, &view);
+    assert_int_equal(reply.reply->kv.found, view.kind != TYPED_NOTHING);
     if (view.kind == TYPED_NUMBER)
         return arena_text(&arena, "%" PRIi64, view.number);
     return arena_text(&arena, "%.*s", (int)view.text.size, (const char *)view.text.data);
@@ -70,8 +70,8 @@ void typed_add_ok(struct world *world, uint32_t node, const char *group, int64_t
     struct request request = typed_request(METHOD_ADD, group, "");
     struct world_reply reply;
 
-    request.amount = amount;
+    request.write.amount = amount;
     reply = query(world, node, &request);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->number, total);
+    assert_int_equal(reply.reply->kv.number, total);
 }

@@ -100,19 +100,19 @@ static void show(struct typed_record *record, struct version *version, struct re
                                 .stamp = record->generation,
                                 .expires_ms = record->expires_ms,
                                 .value = buffer_slice(&record->value)};
-    reply->versions = version;
-    reply->version_count = 1;
-    reply->token = slice_of(&record->generation, sizeof record->generation);
+    reply->kv.versions = version;
+    reply->kv.version_count = 1;
+    reply->kv.token = slice_of(&record->generation, sizeof record->generation);
 }
 
 static int judge(const struct request *request, const struct typed_record *record)
 {
-    bool is_unchanged =
-        record && request->has_token && memcmp(request->token.data, &record->generation, 8) == 0;
+    bool is_unchanged = record && request->write.has_token &&
+                        memcmp(request->write.token.data, &record->generation, 8) == 0;
 
-    if ((request->condition == CONDITION_ABSENT && record) ||
-        (request->condition == CONDITION_PRESENT && !record) ||
-        (request->condition == CONDITION_UNCHANGED && !is_unchanged))
+    if ((request->write.condition == CONDITION_ABSENT && record) ||
+        (request->write.condition == CONDITION_PRESENT && !record) ||
+        (request->write.condition == CONDITION_UNCHANGED && !is_unchanged))
         return ERR_PRECONDITION;
     return 0;
 }
@@ -120,8 +120,8 @@ static int judge(const struct request *request, const struct typed_record *recor
 static uint64_t deadline(const struct typed_store *store, const struct request *request)
 {
     if (request->set & PUT_SET_EXPIRES)
-        return request->expires_ms;
-    return request->ttl_ms ? store->all.now_ms + request->ttl_ms : 0;
+        return request->write.expires_ms;
+    return request->write.ttl_ms ? store->all.now_ms + request->write.ttl_ms : 0;
 }
 
 static void write(struct typed_store *store, const struct request *request,
@@ -144,15 +144,15 @@ static void sum(struct typed_store *store, const struct request *request,
     struct buffer value = {0};
     char digits[24];
 
-    if (!typed_integer(text, &reply->number)) {
+    if (!typed_integer(text, &reply->kv.number)) {
         reply->err = ERR_INVALID;
         reply->text = slice_of_text("value is not an integer or out of range");
         return;
     }
-    if (record && record->expires_ms && !request->ttl_ms)
-        same.ttl_ms = record->expires_ms - store->all.now_ms;
-    reply->number += request->amount;
-    snprintf(digits, sizeof digits, "%lld", (long long)reply->number);
+    if (record && record->expires_ms && !request->write.ttl_ms)
+        same.write.ttl_ms = record->expires_ms - store->all.now_ms;
+    reply->kv.number += request->write.amount;
+    snprintf(digits, sizeof digits, "%lld", (long long)reply->kv.number);
     typed_write_text(slice_of_text(digits), &value);
     write(store, &same, record, buffer_slice(&value));
     buffer_done(&value);
@@ -163,7 +163,7 @@ static void one(struct typed_store *store, const struct request *request, struct
     struct typed_record *record = find(store, request);
     static struct version version;
 
-    reply->replaced = reply->found = record != NULL;
+    reply->kv.replaced = reply->kv.found = record != NULL;
     if (request->method != METHOD_DELETE && request->method != METHOD_EXPIRE &&
         is_other_kind(store, request))
         reply->err = ERR_KIND;
@@ -172,11 +172,11 @@ static void one(struct typed_store *store, const struct request *request, struct
     if (record && (request->method == METHOD_GET || reply->err == ERR_PRECONDITION))
         show(record, &version, reply);
     else if (reply->err == ERR_PRECONDITION)
-        reply->token = slice_of_text("nothing");
+        reply->kv.token = slice_of_text("nothing");
     if (reply->err)
         return;
     if (request->method == METHOD_PUT)
-        write(store, request, record, request->value);
+        write(store, request, record, request->write.value);
     else if (request->method == METHOD_ADD)
         sum(store, request, record, reply);
     else if (request->method == METHOD_EXPIRE && record)
@@ -190,9 +190,9 @@ static uint32_t walked_shard(const struct request *request)
 {
     uint8_t next[TREE_KEY_SIZE] = {0};
 
-    if (request->after.size)
-        bytes_put_u64_big(next, bytes_u64_big(request->after.data) +
-                                    (bytes_u64_big(request->after.data + 8) == UINT64_MAX));
+    if (request->list.after.size)
+        bytes_put_u64_big(next, bytes_u64_big(request->list.after.data) +
+                                    (bytes_u64_big(request->list.after.data + 8) == UINT64_MAX));
     return key_tree_shard(next, SHARDS);
 }
 
@@ -201,7 +201,7 @@ static bool is_listed(struct typed_store *store, const struct request *request,
 {
     char kind;
 
-    if (request->after.size && memcmp(record->tree_key, request->after.data, 16) <= 0)
+    if (request->list.after.size && memcmp(record->tree_key, request->list.after.data, 16) <= 0)
         return false;
     if (request->key.size)
         return is_neighbour(store, record, request, &kind);
@@ -214,13 +214,14 @@ static void list(struct typed_store *store, const struct request *request, struc
     static struct scan_item items[PAGE];
     static struct version versions[PAGE];
     static uint8_t end[TREE_KEY_SIZE];
-    uint32_t max = request->items_max && request->items_max < PAGE ? request->items_max : PAGE;
+    uint32_t max =
+        request->list.items_max && request->list.items_max < PAGE ? request->list.items_max : PAGE;
     struct reply single = {0};
 
-    reply->items = items;
+    reply->scan.items = items;
     for (uint32_t i = 0; i < store->count; i++) {
         struct typed_record *record = &store->records[i];
-        uint32_t at = reply->item_count;
+        uint32_t at = reply->scan.item_count;
 
         if (!is_listed(store, request, record))
             continue;
@@ -229,9 +230,9 @@ static void list(struct typed_store *store, const struct request *request, struc
             return;
         show(record, &versions[at], &single);
         items[at] = (struct scan_item){buffer_slice(&record->bucket), buffer_slice(&record->key),
-                                       &versions[at], 1, single.token};
+                                       &versions[at], 1, single.kv.token};
         reply->after = slice_of(record->tree_key, 16);
-        reply->item_count++;
+        reply->scan.item_count++;
     }
     if (request->key.size)
         return;
@@ -254,21 +255,21 @@ static void count(struct typed_store *store, const struct request *request, stru
     for (uint32_t i = 0; i < store->count; i++) {
         if (!is_neighbour(store, &store->records[i], request, &is))
             continue;
-        reply->number += is == kind;
+        reply->scan.count += is == kind;
         others += is != kind;
     }
-    reply->has_count = true;
-    reply->err = others && !reply->number ? ERR_KIND : 0;
+    reply->scan.has_count = true;
+    reply->err = others && !reply->scan.count ? ERR_KIND : 0;
 }
 
 static void log_in(struct typed_store *store, const struct request *request, struct reply *reply)
 {
-    bool is_ada = slice_equal(request->user, slice_of_text("ada"));
+    bool is_ada = slice_equal(request->login.user, slice_of_text("ada"));
 
-    reply->found = is_ada && slice_equal(request->secret, slice_of_text("secret"));
-    if (!reply->found && (is_ada || store->asks_who))
+    reply->login.is_user = is_ada && slice_equal(request->login.password, slice_of_text("secret"));
+    if (!reply->login.is_user && (is_ada || store->asks_who))
         reply->err = ERR_DENIED;
-    store->is_ada |= reply->found;
+    store->is_ada |= reply->login.is_user;
 }
 
 static void answer(struct typed_store *store, uint32_t id, const struct request *request)
@@ -282,12 +283,12 @@ static void answer(struct typed_store *store, uint32_t id, const struct request 
     else if (request->method == METHOD_LOGIN)
         log_in(store, request, &reply);
     else if (request->method == METHOD_TOPOLOGY) {
-        reply.topology = store->topology;
-        reply.members = &self;
-        reply.member_count = 1;
+        reply.cluster.topology = store->topology;
+        reply.cluster.members = &self;
+        reply.cluster.member_count = 1;
     } else if (request->method == METHOD_STATUS || request->method == METHOD_SIZES)
         reply.err = ERR_UNAVAILABLE;
-    else if (request->counts)
+    else if (request->method == METHOD_GROUP && request->list.counts)
         count(store, request, &reply);
     else if (request->method == METHOD_GROUP)
         list(store, request, &reply);
@@ -302,14 +303,8 @@ static void hold(struct typed_store *store, uint32_t id, const struct request *r
 
     store->held = memory_grow(store->held, (store->held_count + 1) * sizeof *store->held);
     held = &store->held[store->held_count++];
-    *held = (struct held_ask){.id = id, .request = *request};
-    held->request.bucket = arena_copy(&held->arena, request->bucket);
-    held->request.key = arena_copy(&held->arena, request->key);
-    held->request.value = arena_copy(&held->arena, request->value);
-    held->request.token = arena_copy(&held->arena, request->token);
-    held->request.after = arena_copy(&held->arena, request->after);
-    held->request.user = arena_copy(&held->arena, request->user);
-    held->request.secret = arena_copy(&held->arena, request->secret);
+    *held = (struct held_ask){.id = id};
+    held->request = request_copy(request, arena_alloc(&held->arena, request_bytes(request)));
 }
 
 // ---- the session --------------------------------------------------------------------------------

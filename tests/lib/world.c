@@ -159,8 +159,8 @@ static void act(void *data, const struct action *action)
     uint32_t index = (uint32_t)(node - node->world->nodes);
 
     if (action->kind == ACTION_REPLY)
-        check(!node_seals(node->turn.node) || !action->reply->token.size ||
-              action->reply->key.size);
+        check(!node_seals(node->turn.node) || !reply_kv(action->reply)->token.size ||
+              action->reply->kv.key.size);
     if (action->kind == ACTION_REPLY)
         keep_reply(node->world, action->ticket, action->reply);
     else if (action->kind == ACTION_SEND)
@@ -478,9 +478,9 @@ int world_init(struct world *world, uint32_t shards, uint32_t replicas)
     struct world_reply reply;
 
     request_init(&request, METHOD_CLUSTER_INIT);
-    request.nodes = world->settings.nodes;
-    request.shards = shards;
-    request.replicas = replicas;
+    request.init.nodes = world->settings.nodes;
+    request.init.shards = shards;
+    request.init.replicas = replicas;
     reply = world_wait(world, world_request(world, 0, &request));
     if (reply.err)
         fprintf(stderr, "cluster init: %s\n", reply.text);

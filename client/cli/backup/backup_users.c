@@ -14,7 +14,7 @@ static int access_ask(struct quorate_client *client, enum access_action action,
 {
     struct ask ask = ask_of(METHOD_ACCESS, 0);
 
-    ask.request.access = action;
+    ask.request.access.action = action;
     ask.is_record = true;
     return ask_wait(client, ask, out);
 }
@@ -29,14 +29,14 @@ int backup_users_fetch(struct quorate_client *client, struct buffer *list, bool 
 {
     int err = access_ask(client, ACCESS_SHOW, out);
 
-    if (err || reply_of(*out)->access_digest == (list->size ? hash_64(buffer_slice(list)) : 0))
+    if (err || reply_of(*out)->access.digest == (list->size ? hash_64(buffer_slice(list)) : 0))
         return err;
     quorate_result_free(*out);
     err = access_ask(client, ACCESS_EXPORT, out);
     if (err)
         return err;
     list->size = 0;
-    buffer_add_slice(list, reply_of(*out)->access_export.list);
+    buffer_add_slice(list, reply_of(*out)->access.export.list);
     *out_changed = true;
     return 0;
 }
@@ -197,18 +197,18 @@ static int entry_add(const struct backup_users *users, const struct access_entry
     bool is_usable = true;
     int code = 0;
 
-    ask.request.access = entry->kind == ACCESS_GRANT ? ACCESS_GIVE : ACCESS_ADD;
-    ask.request.user = entry->user;
-    ask.request.secret = entry->secret;
+    ask.request.access.action = entry->kind == ACCESS_GRANT ? ACCESS_GIVE : ACCESS_ADD;
+    ask.request.access.user = entry->user;
+    ask.request.access.secret = entry->secret;
     ask.request.bucket = entry->bucket;
-    ask.request.prefix = entry->prefix;
-    ask.request.rights = entry->rights;
+    ask.request.access.prefix = entry->prefix;
+    ask.request.access.rights = entry->rights;
     if (access_key_read(entry, &key)) {
         is_usable = key_open(users, &key, &secret);
-        ask.request.access = ACCESS_KEY;
-        ask.request.user = key.user;
-        ask.request.key = key.id;
-        ask.request.secret = buffer_slice(&secret);
+        ask.request.access.action = ACCESS_KEY;
+        ask.request.access.user = key.user;
+        ask.request.access.key_id = key.id;
+        ask.request.access.secret = buffer_slice(&secret);
     }
     if (is_usable && ask_wait(users->client, ask, &result))
         code = complain_result(result);

@@ -240,17 +240,19 @@ static int emptiness_check(struct restoration *restoration)
     uint64_t keys = 0;
     int code = 0;
 
-    for (int i = 0; !code && i < COUNT_POLLS && (!reply || (reply->is_estimate && !keys)); i++) {
+    for (int i = 0; !code && i < COUNT_POLLS && (!reply || (reply->sizes.is_estimate && !keys));
+         i++) {
         quorate_result_free(result);
         cli_pause(i ? COUNT_POLL_MS : 0);
-        ask.request.start = i == 0;
+        ask.request.list.recount = i == 0;
         code = ask_wait(restoration->client, ask, &result) ? complain_result(result) : 0;
         reply = &((const struct result_box *)result)->keys;
-        for (uint32_t at = 0; !code && at < reply->size_count; at++)
-            keys +=
-                slice_is(reply->sizes[at].bucket, BUCKET_PROPERTIES) ? 0 : reply->sizes[at].keys;
+        for (uint32_t at = 0; !code && at < reply->sizes.count; at++)
+            keys += slice_is(reply->sizes.items[at].bucket, BUCKET_PROPERTIES)
+                        ? 0
+                        : reply->sizes.items[at].keys;
     }
-    restoration->supply.is_new = !code && !keys && !reply->is_estimate;
+    restoration->supply.is_new = !code && !keys && !reply->sizes.is_estimate;
     quorate_result_free(result);
     if (code || !keys || options.overwrite)
         return code;

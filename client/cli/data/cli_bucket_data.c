@@ -56,13 +56,14 @@ static int sizes_ask(struct cli *cli, struct quorate_client *client, struct slic
     struct ask ask = ask_of(METHOD_SIZES, cli->timeout_ms);
     uint64_t until_ms = now_ms() + (behind.size ? 0 : options.wait_ms);
 
-    ask.request.prefix = slice_of_text(cli->argument_count ? cli->arguments[0] : "");
-    ask.request.behind = behind;
-    ask.request.start = !behind.size;
-    ask_measure_most(&ask, "a bucket name", ask.request.prefix.size, BUCKET_SIZE_MAX);
-    while (ask_wait(client, ask, out) == 0 && reply_of(*out)->is_estimate && now_ms() < until_ms) {
+    ask.request.list.prefix = slice_of_text(cli->argument_count ? cli->arguments[0] : "");
+    ask.request.list.behind = behind;
+    ask.request.list.recount = !behind.size;
+    ask_measure_most(&ask, "a bucket name", ask.request.list.prefix.size, BUCKET_SIZE_MAX);
+    while (ask_wait(client, ask, out) == 0 && reply_of(*out)->sizes.is_estimate &&
+           now_ms() < until_ms) {
         quorate_result_free(*out);
-        ask.request.start = false;
+        ask.request.list.recount = false;
         cli_pause(POLL_MS);
     }
     return (*out)->err;
@@ -102,15 +103,15 @@ static void size_cells(struct cell_table *table, const struct bucket_size *size,
 
 static void sizes_show(struct cli *cli, struct cell_table *table, const struct reply *page)
 {
-    for (uint32_t i = 0; i < page->size_count; i++) {
-        const struct bucket_size *size = &page->sizes[i];
+    for (uint32_t i = 0; i < page->sizes.count; i++) {
+        const struct bucket_size *size = &page->sizes.items[i];
 
         if (size->bucket.data[0] == BUCKET_SYSTEM_PREFIX && !bucket_is_typed(size->bucket))
             continue;
         if (cli->format == FORMAT_JSON)
-            size_json(&cli->output, size, page->is_estimate);
+            size_json(&cli->output, size, page->sizes.is_estimate);
         else
-            size_cells(table, size, page->is_estimate);
+            size_cells(table, size, page->sizes.is_estimate);
     }
 }
 
@@ -129,10 +130,10 @@ int command_bucket_list(struct cli *cli)
         const struct reply *reply = reply_of(page);
 
         sizes_show(cli, &table, reply);
-        is_estimate |= reply->is_estimate;
-        more = reply->more && reply->size_count;
+        is_estimate |= reply->sizes.is_estimate;
+        more = reply->more && reply->sizes.count;
         if (more)
-            behind = reply->sizes[reply->size_count - 1].bucket;
+            behind = reply->sizes.items[reply->sizes.count - 1].bucket;
         quorate_result_free(last);
         last = page;
     }
@@ -254,9 +255,9 @@ static int pages_drop(struct drop *drop)
 
 static bool is_linked(const struct reply *view, uint64_t id)
 {
-    for (uint32_t i = 0; i < view->member_count; i++) {
-        if (view->members[i].member.id == id)
-            return view->members[i].linked && view->members[i].state != MEMBER_DEAD;
+    for (uint32_t i = 0; i < view->cluster.member_count; i++) {
+        if (view->cluster.members[i].member.id == id)
+            return view->cluster.members[i].linked && view->cluster.members[i].state != MEMBER_DEAD;
     }
     return false;
 }
@@ -265,7 +266,7 @@ static bool is_linked(const struct reply *view, uint64_t id)
 // themselves, or NULL.
 static const char *region_cut_off(const struct reply *view)
 {
-    const struct topology *topology = view->topology;
+    const struct topology *topology = view->cluster.topology;
 
     for (uint32_t shard = 0; topology && topology->regions.count && shard < topology->shards;
          shard++) {

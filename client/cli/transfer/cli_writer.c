@@ -283,7 +283,7 @@ static void delivery_put(struct delivery *delivery)
     put = ask_put(delivery->key, value_of(delivery, delivery->at), &options);
     if (writer->keeps_expiry) {
         put.request.set = PUT_SET_EXPIRES;
-        put.request.expires_ms = expires_ms;
+        put.request.write.expires_ms = expires_ms;
     }
     ask(delivery, is_conditional(delivery) ? ask_if(CONDITION_ABSENT, put) : put, put_answered);
 }

@@ -63,12 +63,8 @@ void about_start(struct node *node, const struct origin *origin, const struct re
     op = op_new(node, &about_form, origin, request->method, request->timeout_ms);
     ((struct about *)op)->member = request->about;
     question = arena_alloc(&node->arena, sizeof *question);
-    *question = *request;
+    *question = request_copy(request, arena_alloc(&node->arena, request_bytes(request)));
     question->about = 0;
-    question->bucket = arena_copy(&node->arena, request->bucket);
-    question->prefix = arena_copy(&node->arena, request->prefix);
-    question->behind = arena_copy(&node->arena, request->behind);
-    question->after = arena_copy(&node->arena, request->after);
     message.op = op->id;
     message.request = question;
     node_send(node, request->about, &message);
@@ -82,9 +78,7 @@ static void about_answered(struct node *node, struct op *op, uint64_t from,
 
     if (!message->reply || from != ((struct about *)op)->member)
         return;
-    reply = reply_new(node, op->method);
-    *reply = *message->reply;
-    reply->method = op->method;
+    reply = reply_relayed(node, op->method, message->reply);
     about_reply(node, &op->origin, reply);
     op_end(node, op);
 }

@@ -15,7 +15,7 @@
 
 static void properties_change(const struct request *request, struct bucket_properties *properties)
 {
-    const struct bucket_properties *wish = &request->properties;
+    const struct bucket_properties *wish = &request->bucket_set.properties;
 
     if (request->set & BUCKET_SET_CONFLICT)
         properties->conflict = wish->conflict;
@@ -64,6 +64,7 @@ static void properties_write(struct node *node, const struct origin *origin,
                              const struct request *request, const struct key *key,
                              struct bucket_properties *properties)
 {
+    struct derived_write derived = {.deletes = request->bucket_set.reset, .properties = properties};
     struct request write = *request;
     struct buffer value = {0};
     const char *why;
@@ -84,17 +85,17 @@ static void properties_write(struct node *node, const struct origin *origin,
         return;
     }
     bucket_properties_encode(properties, &value);
-    write.value = arena_copy(&node->arena, buffer_slice(&value));
+    derived.params.value = arena_copy(&node->arena, buffer_slice(&value));
     buffer_done(&value);
-    write.has_token = true; // of the read just made: nothing set meanwhile is lost
-    write.token = bucket_token(node, key);
+    derived.params.has_token = true; // of the read just made: nothing set meanwhile is lost
+    derived.params.token = bucket_token(node, key);
     // Each region reads them from its own replicas as soon as it hears of the change.
     write.w = cluster_has_regions(node) && levels_each_is_reachable(node, key->shard)
                   ? LEVEL_EACH
                   : LEVEL_QUORUM;
     write.pw = 0;
     write.strict = true; // where the strict reads will find it
-    put_start(node, origin, &write, key, properties);
+    put_start_derived(node, origin, &write, key, &derived);
 }
 
 // A change is made to what there is when it is asked for: with what was known before, a change of
@@ -106,7 +107,7 @@ static void bucket_change(struct node *node, const struct origin *origin,
     uint64_t waits_for;
     int err = bucket_lookup_since(node, request->bucket, origin->since_us, &properties, &waits_for);
 
-    if (!err && request->reset)
+    if (!err && request->bucket_set.reset)
         err = bucket_lookup_unset(node, request->bucket, &properties, &waits_for);
     if (err == ERR_AGAIN)
         park_request(node, origin, request, waits_for);
@@ -132,8 +133,8 @@ static void bucket_show(struct node *node, const struct origin *origin,
                     "cannot read the bucket's properties: try again");
     } else {
         reply = reply_new(node, METHOD_BUCKET_SHOW);
-        reply->properties = properties;
-        reply->source = bucket_source(node, key);
+        reply->rules.properties = properties;
+        reply->rules.source = bucket_source(node, key);
         reply_send(node, origin, reply);
     }
 }
@@ -188,7 +189,7 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
               !bucket_is_typed(request->bucket)))
         reply_error(node, origin, request->method, ERR_INVALID,
                     "a bucket name has 1..255 bytes, and only typed buckets begin with '$'");
-    else if (request->reset && request->set)
+    else if (request->set && request->bucket_set.reset)
         reply_error(node, origin, request->method, ERR_INVALID,
                     "reset restores all defaults and cannot be combined with other properties");
     else if (!request->bucket.size)

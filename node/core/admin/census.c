@@ -97,21 +97,22 @@ void totals_list(const struct totals *totals, const struct request *request, dou
     const struct bucket_size *total;
     uint32_t count = 0;
 
-    out->sizes = arena_alloc(arena, totals->buckets.count * sizeof *out->sizes);
+    out->sizes.items = arena_alloc(arena, totals->buckets.count * sizeof *out->sizes.items);
     for (size_t at = 0; (total = table_next(&totals->buckets, &at));) {
-        if (key_is_listed(total->bucket, request->prefix, request->behind))
-            out->sizes[count++] = (struct bucket_size){.bucket = arena_copy(arena, total->bucket),
-                                                       .keys = scaled(total->keys, factor),
-                                                       .groups = scaled(total->groups, factor),
-                                                       .expiring = scaled(total->expiring, factor),
-                                                       .ttl_s = scaled(total->ttl_s, factor),
-                                                       .bytes = scaled(total->bytes, factor)};
+        if (key_is_listed(total->bucket, request->list.prefix, request->list.behind))
+            out->sizes.items[count++] =
+                (struct bucket_size){.bucket = arena_copy(arena, total->bucket),
+                                     .keys = scaled(total->keys, factor),
+                                     .groups = scaled(total->groups, factor),
+                                     .expiring = scaled(total->expiring, factor),
+                                     .ttl_s = scaled(total->ttl_s, factor),
+                                     .bytes = scaled(total->bytes, factor)};
     }
-    qsort(out->sizes, count, sizeof *out->sizes, by_bucket);
-    out->size_count = count < SCAN_ITEMS_MAX ? count : SCAN_ITEMS_MAX;
+    qsort(out->sizes.items, count, sizeof *out->sizes.items, by_bucket);
+    out->sizes.count = count < SCAN_ITEMS_MAX ? count : SCAN_ITEMS_MAX;
     out->more = count > SCAN_ITEMS_MAX;
-    out->is_estimate = totals->is_estimate;
-    out->share = totals->share;
+    out->sizes.is_estimate = totals->is_estimate;
+    out->sizes.share = totals->share;
 }
 
 // ---- a pass -------------------------------------------------------------------------------------
@@ -256,7 +257,7 @@ static bool pass_is_due(const struct node *node, const struct request *request)
 
     if (!census)
         return true;
-    return !census->is_running && (request->start || !census->has_last ||
+    return !census->is_running && (request->list.recount || !census->has_last ||
                                    node->now_us - census->last.ended_us >= pause_us(census));
 }
 
@@ -294,8 +295,8 @@ static void extrapolate(struct node *node, const struct request *request, struct
     totals_list(&pass->totals, request,
                 records > pass->records ? (double)records / (double)(pass->records + 1) : 1,
                 &node->arena, out);
-    out->share = served * (SHARDS_MAX / shards);
-    out->is_estimate = true;
+    out->sizes.share = served * (SHARDS_MAX / shards);
+    out->sizes.is_estimate = true;
 }
 
 void census_list(struct node *node, const struct request *request, struct reply *out)
@@ -304,7 +305,7 @@ void census_list(struct node *node, const struct request *request, struct reply 
     uint64_t idle_us = node->now_us - census->last.ended_us;
 
     node->admin->census = census;
-    if (request->start || idle_us > 2 * pause_us(census) + STALE_US)
+    if (request->list.recount || idle_us > 2 * pause_us(census) + STALE_US)
         census->has_last = false;
     if (pass_is_due(node, request)) {
         census->is_running = true;
@@ -319,7 +320,7 @@ void census_list(struct node *node, const struct request *request, struct reply 
         totals_list(&census->last.totals, request, 1, &node->arena, out);
     else
         extrapolate(node, request, out);
-    out->age_ms =
+    out->sizes.age_ms =
         (node->now_us - (census->has_last ? census->last : census->running).began_us) / 1000;
 }
 

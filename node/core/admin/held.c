@@ -30,23 +30,23 @@ static void replica_look(const struct node *node, uint32_t shard, struct replica
 void replicas_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct reply *reply = reply_new(node, METHOD_REPLICAS);
-    uint32_t wanted = request->items_max ? request->items_max : SCAN_ITEMS_MAX;
-    uint32_t shard = request->shard;
+    uint32_t wanted = request->list.items_max ? request->list.items_max : SCAN_ITEMS_MAX;
+    uint32_t shard = request->list.shard;
     size_t bytes = 0;
 
     if (shard_refused(node, origin, request))
         return;
-    reply->replicas = arena_alloc(&node->arena, wanted * sizeof *reply->replicas);
+    reply->replicas.items = arena_alloc(&node->arena, wanted * sizeof *reply->replicas.items);
     for (; shard < node->topology->shards; shard++) {
-        struct replica_view *view = &reply->replicas[reply->replica_count];
+        struct replica_view *view = &reply->replicas.items[reply->replicas.count];
 
-        if (reply->replica_count == wanted || bytes > REPLICAS_PAGE_BYTES)
+        if (reply->replicas.count == wanted || bytes > REPLICAS_PAGE_BYTES)
             break;
         replica_look(node, shard, view);
         if (!view->owner && view->clock.count == 0 && view->keys == 0)
             continue;
         bytes += sizeof *view + view->clock.count * sizeof *view->clock.runs;
-        reply->replica_count += 1;
+        reply->replicas.count += 1;
     }
     reply->more = shard < node->topology->shards;
     reply_send(node, origin, reply);
@@ -69,9 +69,10 @@ static void key_look(struct node *node, const struct store_item *from, struct he
 
 void held_request(struct node *node, const struct origin *origin, const struct request *request)
 {
-    struct store_scan scan = {.shard = request->shard,
-                              .after = request->after.size ? request->after.data : NULL,
-                              .items_max = request->items_max ? request->items_max : SCAN_ITEMS_MAX,
+    struct store_scan scan = {.shard = request->list.shard,
+                              .after = request->list.after.size ? request->list.after.data : NULL,
+                              .items_max = request->list.items_max ? request->list.items_max
+                                                                   : SCAN_ITEMS_MAX,
                               .bytes_max = SCAN_BYTES_MAX};
     struct reply *reply = reply_new(node, METHOD_HELD);
     struct store_page page;
@@ -84,12 +85,12 @@ void held_request(struct node *node, const struct origin *origin, const struct r
         reply_error(node, origin, METHOD_HELD, err, err_text(err));
         return;
     }
-    reply->held = arena_alloc(&node->arena, page.count * sizeof *reply->held);
-    reply->held_count = page.count;
+    reply->keys.items = arena_alloc(&node->arena, page.count * sizeof *reply->keys.items);
+    reply->keys.count = page.count;
     for (uint32_t i = 0; i < page.count; i++)
-        key_look(node, &page.items[i], &reply->held[i]);
+        key_look(node, &page.items[i], &reply->keys.items[i]);
     reply->more = page.more;
     if (page.count)
-        reply->after = reply->held[page.count - 1].tree_key;
+        reply->after = reply->keys.items[page.count - 1].tree_key;
     reply_send(node, origin, reply);
 }

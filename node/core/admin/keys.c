@@ -32,18 +32,18 @@ struct search {
 static bool is_wanted(const struct request *request, const struct store_item *item)
 {
     return slice_equal(item->bucket, request->bucket) &&
-           key_is_listed(item->key, request->prefix, request->behind);
+           key_is_listed(item->key, request->list.prefix, request->list.behind);
 }
 
 static void key_add(struct node *node, const struct store_item *item, struct reply *reply)
 {
-    struct held_key *held = &reply->held[reply->held_count];
+    struct held_key *held = &reply->keys.items[reply->keys.count];
     struct object object = item->object;
 
     object_expire(&object, node->expiry_ms);
     if (object.count == 0)
         return;
-    reply->held_count += 1;
+    reply->keys.count += 1;
     *held = (struct held_key){.key = item->key};
     if (item->position > store_durable(node->store))
         return;
@@ -61,9 +61,9 @@ static int search_ordered(struct search *search)
     const struct request *request = search->request;
     struct store_list list = {.seed = search->node->topology->seed,
                               .bucket = request->bucket,
-                              .prefix = request->prefix,
-                              .behind = request->behind,
-                              .after = request->after,
+                              .prefix = request->list.prefix,
+                              .behind = request->list.behind,
+                              .after = request->list.after,
                               .items_max = search->items_max};
     struct node *node = search->node;
     struct store_listed page;
@@ -73,7 +73,7 @@ static int search_ordered(struct search *search)
         return err;
     for (uint32_t i = 0; i < page.count; i++)
         key_add(node, &page.items[i], search->reply);
-    search->reply->ordered = true;
+    search->reply->keys.ordered = true;
     search->reply->more = page.more;
     search->reply->after = page.after;
     return 0;
@@ -96,7 +96,7 @@ static int stretch_look(struct search *search, bool *out_more)
         return err;
     *out_more = page.more;
     for (uint32_t i = 0; i < page.count; i++) {
-        if (search->reply->held_count == search->items_max) {
+        if (search->reply->keys.count == search->items_max) {
             *out_more = true;
             return 0;
         }
@@ -136,7 +136,7 @@ static int search_all(struct search *search)
 
     reply->more = true;
     while (!err && reply->more && search->looks < LOOKS_MAX &&
-           reply->held_count < search->items_max) {
+           reply->keys.count < search->items_max) {
         err = stretch_look(search, &more);
         if (!err && more)
             break; // as many bytes as one request may read
@@ -149,7 +149,7 @@ static int search_all(struct search *search)
 // A place of the index where there is none is one of another life: all is gone through.
 static int search_run(struct search *search)
 {
-    const struct slice after = search->request->after;
+    const struct slice after = search->request->list.after;
     int err = ERR_NOT_SERVING;
 
     if (after.size != TREE_KEY_SIZE)
@@ -172,13 +172,13 @@ static void lacking_list(struct node *node, struct reply *reply)
     uint32_t shards = node->topology->shards;
     struct store_shard replica;
 
-    reply->lacking = arena_alloc(&node->arena, shards * sizeof *reply->lacking);
+    reply->keys.lacking = arena_alloc(&node->arena, shards * sizeof *reply->keys.lacking);
     for (uint32_t shard = 0; shard < shards; shard++) {
         if (!owner_is_self(node, shard))
             continue;
         store_shard(node->store, shard, &replica);
         if (!node_serves(node, shard) || replica.unknown > 0)
-            reply->lacking[reply->lacking_count++] = shard;
+            reply->keys.lacking[reply->keys.lacking_count++] = shard;
     }
 }
 
@@ -189,12 +189,12 @@ static const char *keys_refusal(struct node *node, const struct request *request
                           BUCKET_SIZE_MAX, request->bucket.size);
     if (request->bucket.data[0] == BUCKET_SYSTEM_PREFIX && !bucket_is_typed(request->bucket))
         return "bucket names that begin with '$' are reserved";
-    if (request->prefix.size > KEY_SIZE_MAX || request->behind.size > KEY_SIZE_MAX)
+    if (request->list.prefix.size > KEY_SIZE_MAX || request->list.behind.size > KEY_SIZE_MAX)
         return arena_text(&node->arena,
                           "prefix and behind must not exceed the key size limit of %d bytes",
                           KEY_SIZE_MAX);
-    if ((request->after.size && request->after.size < TREE_KEY_SIZE) ||
-        request->after.size > STORE_PLACE_MAX)
+    if ((request->list.after.size && request->list.after.size < TREE_KEY_SIZE) ||
+        request->list.after.size > STORE_PLACE_MAX)
         return "after must be the cursor from the previous reply";
     return NULL;
 }
@@ -204,7 +204,8 @@ void keys_request(struct node *node, const struct origin *origin, const struct r
     struct search search = {.node = node,
                             .request = request,
                             .reply = reply_new(node, METHOD_KEYS),
-                            .items_max = request->items_max ? request->items_max : SCAN_ITEMS_MAX};
+                            .items_max =
+                                request->list.items_max ? request->list.items_max : SCAN_ITEMS_MAX};
     const char *text = keys_refusal(node, request);
     int err;
 
@@ -213,13 +214,14 @@ void keys_request(struct node *node, const struct origin *origin, const struct r
                     text ? text : reply_no_cluster);
         return;
     }
-    search.reply->held = arena_alloc(&node->arena, search.items_max * sizeof *search.reply->held);
+    search.reply->keys.items =
+        arena_alloc(&node->arena, search.items_max * sizeof *search.reply->keys.items);
     err = search_run(&search);
     if (err) {
         reply_error(node, origin, METHOD_KEYS, err, err_text(err));
         return;
     }
-    search.reply->status.epoch = node->topology->epoch;
+    search.reply->keys.epoch = node->topology->epoch;
     lacking_list(node, search.reply);
     reply_send(node, origin, search.reply);
 }

@@ -28,10 +28,6 @@
 #define PLAN_BUCKET "$cluster"
 #define PLAN_KEY    "plan"
 
-enum {
-    PLAN_REQUEST_READ = 1 << 30
-}; // in request.set, ours alone: it has been read for this request
-
 enum { FETCH_TIMEOUT_MS = 2000, PLAN_VERSION = 1 };
 
 struct planned {
@@ -200,11 +196,11 @@ static void plan_tell(struct node *node, struct reply *reply)
     if (plan_is_staged(node)) {
         struct planned planned = plan_make(node, buffer_slice(&staged->text));
 
-        reply->steps = arena_copy(&node->arena, buffer_slice(&staged->text));
-        reply->shared_hosts = planned.shared_hosts;
+        reply->cluster.steps = arena_copy(&node->arena, buffer_slice(&staged->text));
+        reply->cluster.shared_hosts = planned.shared_hosts;
         staged->preview = planned.next;
     }
-    reply->topology = staged->preview ? staged->preview : node->topology;
+    reply->cluster.topology = staged->preview ? staged->preview : node->topology;
 }
 
 static void refuse(struct node *node, const struct origin *origin, int err, const char *text)
@@ -217,6 +213,8 @@ static void refuse(struct node *node, const struct origin *origin, int err, cons
 static void plan_store(struct node *node, const struct origin *origin,
                        const struct request *request, uint64_t id, struct slice steps)
 {
+    struct derived_write derived = {.properties = &bucket_properties_default,
+                                    .completed = plan_tell};
     struct request write = *request;
     struct buffer value = {0};
     struct key key;
@@ -225,15 +223,15 @@ static void plan_store(struct node *node, const struct origin *origin,
     plan_encode(id, steps, &value);
     write.bucket = slice_of_text(PLAN_BUCKET);
     write.key = slice_of_text(PLAN_KEY);
-    write.value = arena_copy(&node->arena, buffer_slice(&value));
+    derived.params.value = arena_copy(&node->arena, buffer_slice(&value));
     buffer_done(&value);
-    plan_take(node, write.value); // for the reply
-    write.has_token = true;       // of the read just made: nothing staged meanwhile is lost
-    write.token = arena_copy(&node->arena, buffer_slice(&node->admin->staged.token));
+    plan_take(node, derived.params.value); // for the reply
+    derived.params.has_token = true; // of the read just made: nothing staged meanwhile is lost
+    derived.params.token = arena_copy(&node->arena, buffer_slice(&node->admin->staged.token));
     write.w = LEVEL_QUORUM;
     write.pw = 0;
     write.strict = true; // where the strict reads will find it
-    put_start_internal(node, origin, &write, &key, plan_tell);
+    put_start_derived(node, origin, &write, &key, &derived);
 }
 
 static void plan_add(struct node *node, const struct origin *origin, const struct request *request)
@@ -245,7 +243,7 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
 
     if (more)
         buffer_add_slice(&text, buffer_slice(&node->admin->staged.text));
-    buffer_add_slice(&text, request->steps);
+    buffer_add_slice(&text, request->plan.steps);
     buffer_add_u8(&text, '\n');
     steps = arena_copy(&node->arena, buffer_slice(&text));
     buffer_done(&text);
@@ -351,21 +349,21 @@ static void plan_step(struct node *node, const struct origin *origin, const stru
     bool staged = plan_is_staged(node);
     struct reply *reply;
 
-    if (node->admin->staged.versions > 1 && staged && request->plan != PLAN_ABORT) {
+    if (node->admin->staged.versions > 1 && staged && request->plan.action != PLAN_ABORT) {
         refuse(node, origin, ERR_PRECONDITION,
                "two clients staged steps concurrently: abort, then stage them again");
-    } else if (request->plan == PLAN_ADD) {
+    } else if (request->plan.action == PLAN_ADD) {
         plan_add(node, origin, request);
-    } else if (request->plan == PLAN_COMMIT && staged) {
+    } else if (request->plan.action == PLAN_COMMIT && staged) {
         plan_commit(node, origin, request,
                     arena_copy(&node->arena, buffer_slice(&node->admin->staged.text)),
                     node->admin->staged.id);
-    } else if (request->plan == PLAN_COMMIT) {
+    } else if (request->plan.action == PLAN_COMMIT) {
         refuse(node, origin, ERR_PRECONDITION,
                "nothing is staged: see quorate cluster plan --help");
-    } else if (request->plan == PLAN_ABORT && staged) {
+    } else if (request->plan.action == PLAN_ABORT && staged) {
         plan_store(node, origin, request, 0, (struct slice){0});
-    } else if (request->plan == PLAN_ABORT) {
+    } else if (request->plan.action == PLAN_ABORT) {
         moves_abort(node, origin, request);
     } else {
         reply = reply_new(node, METHOD_PLAN);
@@ -376,7 +374,7 @@ static void plan_step(struct node *node, const struct origin *origin, const stru
 
 void plan_request(struct node *node, const struct origin *origin, const struct request *request)
 {
-    struct request again = *request;
+    struct origin again = *origin;
     struct key key;
 
     if (!node->topology) {
@@ -386,17 +384,17 @@ void plan_request(struct node *node, const struct origin *origin, const struct r
     check(plan_key(node, &key) == 0);
     if (!node_holds(node, key.shard)) {
         forward_start(node, origin, request, &key);
-    } else if (request->plan == PLAN_COMMIT && request->steps.size) {
-        plan_commit(node, origin, request, request->steps, rng_u64(&node->rng) | 1);
-    } else if (request->set & PLAN_REQUEST_READ) {
+    } else if (request->plan.action == PLAN_COMMIT && request->plan.steps.size) {
+        plan_commit(node, origin, request, request->plan.steps, rng_u64(&node->rng) | 1);
+    } else if (origin->has_read) {
         plan_step(node, origin, request);
     } else {
-        again.set |= PLAN_REQUEST_READ;
+        again.has_read = true;
         plan_read(node, &key);
         if (node->admin->staged.fetching)
-            park_request(node, origin, &again, node->admin->staged.fetching);
+            park_request(node, &again, request, node->admin->staged.fetching);
         else
-            plan_step(node, origin, &again);
+            plan_step(node, &again, request);
     }
 }
 

@@ -31,12 +31,12 @@ static void sizes_done(struct node *node, struct op *op)
 
 static void sizes_add(struct sizes *sizes, const struct reply *reply)
 {
-    for (uint32_t i = 0; i < reply->size_count; i++)
-        totals_add(&sizes->totals, &reply->sizes[i]);
-    sizes->totals.share += reply->share;
-    sizes->totals.is_estimate |= reply->is_estimate;
+    for (uint32_t i = 0; i < reply->sizes.count; i++)
+        totals_add(&sizes->totals, &reply->sizes.items[i]);
+    sizes->totals.share += reply->sizes.share;
+    sizes->totals.is_estimate |= reply->sizes.is_estimate;
     sizes->more |= reply->more;
-    sizes->age_ms = reply->age_ms > sizes->age_ms ? reply->age_ms : sizes->age_ms;
+    sizes->age_ms = reply->sizes.age_ms > sizes->age_ms ? reply->sizes.age_ms : sizes->age_ms;
 }
 
 static void sizes_end(struct node *node, struct op *op)
@@ -51,9 +51,9 @@ static void sizes_end(struct node *node, struct op *op)
     } else {
         totals_list(&sizes->totals, &(struct request){0}, (double)SHARDS_MAX / share, &node->arena,
                     reply);
-        reply->is_estimate |= share != replicas_count(node) * SHARDS_MAX;
+        reply->sizes.is_estimate |= share != replicas_count(node) * SHARDS_MAX;
         reply->more |= sizes->more;
-        reply->age_ms = sizes->age_ms;
+        reply->sizes.age_ms = sizes->age_ms;
         reply_send(node, &op->origin, reply);
     }
     op_end(node, op);
@@ -72,7 +72,8 @@ static void sizes_answered(struct node *node, struct op *op, uint64_t from,
 {
     struct sizes *sizes = (struct sizes *)op;
 
-    if (table_find(&sizes->asked, from) && message->reply && !message->reply->err)
+    if (table_find(&sizes->asked, from) && message->reply->method == METHOD_SIZES &&
+        !message->reply->err)
         sizes_add(sizes, message->reply);
     sizes_peer_gone(node, op, from);
 }
@@ -84,9 +85,9 @@ static void members_ask(struct node *node, struct sizes *sizes, const struct req
         .kind = MESSAGE_FORWARD, .op = sizes->op.id, .request = question};
 
     request_init(question, METHOD_SIZES);
-    question->prefix = arena_copy(&node->arena, request->prefix);
-    question->behind = arena_copy(&node->arena, request->behind);
-    question->start = request->start;
+    question->list.prefix = arena_copy(&node->arena, request->list.prefix);
+    question->list.behind = arena_copy(&node->arena, request->list.behind);
+    question->list.recount = request->list.recount;
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t member = member_at(node, i);
 
@@ -106,13 +107,14 @@ void sizes_request(struct node *node, const struct origin *origin, const struct 
         reply_error(node, origin, METHOD_SIZES, ERR_NO_CLUSTER, reply_no_cluster);
         return;
     }
-    if (request->prefix.size > BUCKET_SIZE_MAX || request->behind.size > BUCKET_SIZE_MAX) {
+    if (request->list.prefix.size > BUCKET_SIZE_MAX ||
+        request->list.behind.size > BUCKET_SIZE_MAX) {
         reply_error(node, origin, METHOD_SIZES, ERR_INVALID,
                     "sizes: prefix and behind must not be longer than a bucket name (255 bytes)");
         return;
     }
     census_list(node, request, own);
-    if (origin->kind == ORIGIN_PEER || own->share == SHARDS_MAX) {
+    if (origin->kind == ORIGIN_PEER || own->sizes.share == SHARDS_MAX) {
         reply_send(node, origin, own);
         return;
     }

@@ -21,6 +21,7 @@
 #include "node/core/time/api.h"
 #include "node/core/topology/api.h"
 #include "node/data/standing.h"
+#include "node/data/status.h"
 
 static const struct op_form scan_form; // at the end of this file
 
@@ -112,8 +113,9 @@ static void status_round_trips(struct node *node, struct status *status)
 void status_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct reply *reply = reply_new(node, request->method);
-    struct status *status = &reply->status;
+    struct status *status = arena_new(&node->arena, sizeof *status);
 
+    reply->status = status;
     status->id = node->settings.self.id;
     status->name = slice_of_text(node->settings.self.name);
     status->build = slice_of_text(node->settings.build);
@@ -155,12 +157,12 @@ void compact_request(struct node *node, const struct origin *origin, const struc
 {
     struct reply *reply = reply_new(node, METHOD_COMPACT);
 
-    if (request->start && node->draining) {
+    if (request->compact.start && node->draining) {
         reply_error(node, origin, METHOD_COMPACT, ERR_SHUTDOWN,
                     "this node is shutting down: start it, then try again");
         return;
     }
-    if (request->start)
+    if (request->compact.start)
         store_compact(node->store);
     store_compaction(node->store, &reply->compaction);
     reply_send(node, origin, reply);
@@ -193,9 +195,9 @@ static void view_member(const struct node *node, int member, struct member_view 
     view->shards = topology_owned(node->topology, member);
 }
 
-void topology_request(struct node *node, const struct origin *origin)
+void topology_request(struct node *node, const struct origin *origin, const struct request *request)
 {
-    struct reply *reply = reply_new(node, METHOD_TOPOLOGY);
+    struct reply *reply = reply_new(node, request->method);
     const struct topology *topology = node->topology;
     uint32_t recorded = topology ? topology->member_count : 0;
     const struct peer *peer;
@@ -203,25 +205,25 @@ void topology_request(struct node *node, const struct origin *origin)
     uint32_t others;
     size_t at = 0;
 
-    reply->topology = topology;
-    reply->members =
-        arena_new(&node->arena, (recorded + node->peers.count + 1) * sizeof *reply->members);
+    reply->cluster.topology = topology;
+    reply->cluster.members = arena_new(&node->arena, (recorded + node->peers.count + 1) *
+                                                         sizeof *reply->cluster.members);
     while (count < recorded) {
-        view_member(node, (int)count, &reply->members[count]);
+        view_member(node, (int)count, &reply->cluster.members[count]);
         count += 1;
     }
     if (node->self < 0)
-        view_self(node, &reply->members[count++]);
+        view_self(node, &reply->cluster.members[count++]);
     others = count;
     while ((peer = table_next(&node->peers, &at))) {
         if (topology && topology_member(topology, peer->id) >= 0)
             continue;
-        reply->members[count] = peer->view;
-        reply->members[count].linked = peer->linked;
+        reply->cluster.members[count] = peer->view;
+        reply->cluster.members[count].linked = peer->linked;
         count += 1;
     }
-    ids_sort(reply->members + others, count - others, sizeof *reply->members);
-    reply->member_count = count;
+    ids_sort(reply->cluster.members + others, count - others, sizeof *reply->cluster.members);
+    reply->cluster.member_count = count;
     reply_send(node, origin, reply);
 }
 
@@ -282,18 +284,19 @@ static struct reply *page_copy(struct arena *arena, const struct reply *from)
 
     *reply = *from;
     reply->after = arena_copy(arena, from->after);
-    reply->items = arena_alloc(arena, from->item_count * sizeof *reply->items);
-    for (uint32_t i = 0; i < from->item_count; i++) {
-        struct object object = {.versions = from->items[i].versions,
-                                .count = from->items[i].version_count};
+    reply->scan.items = arena_alloc(arena, from->scan.item_count * sizeof *reply->scan.items);
+    for (uint32_t i = 0; i < from->scan.item_count; i++) {
+        struct object object = {.versions = from->scan.items[i].versions,
+                                .count = from->scan.items[i].version_count};
         struct object copy;
 
         object_copy(arena, &object, &copy);
-        reply->items[i] = (struct scan_item){.bucket = arena_copy(arena, from->items[i].bucket),
-                                             .key = arena_copy(arena, from->items[i].key),
-                                             .versions = copy.versions,
-                                             .version_count = copy.count,
-                                             .token = arena_copy(arena, from->items[i].token)};
+        reply->scan.items[i] =
+            (struct scan_item){.bucket = arena_copy(arena, from->scan.items[i].bucket),
+                               .key = arena_copy(arena, from->scan.items[i].key),
+                               .versions = copy.versions,
+                               .version_count = copy.count,
+                               .token = arena_copy(arena, from->scan.items[i].token)};
     }
     return reply;
 }
@@ -346,11 +349,12 @@ static uint32_t scan_shard(const struct node *node, const struct request *reques
     uint8_t last[TREE_KEY_SIZE];
     uint32_t shard;
 
-    if (!request->after.size || key_tree_shard(request->after.data, first) != request->shard)
-        return request->shard;
-    shard = key_tree_shard(request->after.data, shards);
+    if (!request->list.after.size ||
+        key_tree_shard(request->list.after.data, first) != request->list.shard)
+        return request->list.shard;
+    shard = key_tree_shard(request->list.after.data, shards);
     key_shard_last(shard, shards, last);
-    if (memcmp(request->after.data, last, TREE_KEY_SIZE) == 0 && shard_goes_on(node, shard))
+    if (memcmp(request->list.after.data, last, TREE_KEY_SIZE) == 0 && shard_goes_on(node, shard))
         return key_shard_behind(shard, shards);
     return shard;
 }
@@ -360,8 +364,8 @@ static void scan_local(struct node *node, const struct origin *origin,
 {
     struct reply *reply = reply_new(node, METHOD_SCAN);
     struct store_scan scan = {.shard = shard,
-                              .after = request->after.size ? request->after.data : NULL,
-                              .items_max = request->items_max,
+                              .after = request->list.after.size ? request->list.after.data : NULL,
+                              .items_max = request->list.items_max,
                               .bytes_max = SCAN_BYTES_MAX};
     uint8_t last[TREE_KEY_SIZE];
     struct store_page page;
@@ -372,7 +376,7 @@ static void scan_local(struct node *node, const struct origin *origin,
         reply_error(node, origin, METHOD_SCAN, err, err_text(err));
         return;
     }
-    reply->items = items_make(node, shard, request->bucket, &page, &reply->item_count);
+    reply->scan.items = items_make(node, shard, request->bucket, &page, &reply->scan.item_count);
     reply->more = page.more || shard_goes_on(node, shard);
     if (!page.more && reply->more) {
         key_shard_last(shard, node->topology->shards, last);
@@ -394,8 +398,8 @@ void scan_request(struct node *node, const struct origin *origin, const struct r
     struct key key = {0};
     bool first;
 
-    if (request.items_max == 0 || request.items_max > SCAN_ITEMS_MAX)
-        request.items_max = SCAN_ITEMS_MAX;
+    if (request.list.items_max == 0 || request.list.items_max > SCAN_ITEMS_MAX)
+        request.list.items_max = SCAN_ITEMS_MAX;
     if (shard_refused(node, origin, &request))
         return;
     key.shard = scan_shard(node, &request);

@@ -7,7 +7,8 @@
 
 void status_request(struct node *node, const struct origin *origin, const struct request *request);
 void compact_request(struct node *node, const struct origin *origin, const struct request *request);
-void topology_request(struct node *node, const struct origin *origin);
+void topology_request(struct node *node, const struct origin *origin,
+                      const struct request *request);
 void scan_request(struct node *node, const struct origin *origin, const struct request *request);
 
 #endif

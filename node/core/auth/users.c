@@ -21,6 +21,7 @@
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/data/exposure.h"
+#include "node/data/status.h"
 
 #include <stdlib.h>
 
@@ -129,8 +130,8 @@ static void switch_send(struct node *node, uint64_t to)
     if (!entry || !peer_has(node, to, FEATURE_ACCESS))
         return;
     check(access_with(&none, entry, &only) == 0);
-    message.digest = only.digest;
-    message.record = arena_copy(&node->arena, buffer_slice(&only.bytes));
+    message.access_digest = only.digest;
+    message.payload = arena_copy(&node->arena, buffer_slice(&only.bytes));
     access_done(&only);
     node_send(node, to, &message);
 }
@@ -138,12 +139,12 @@ static void switch_send(struct node *node, uint64_t to)
 static void list_send(struct node *node, uint64_t to, uint64_t op, bool whole)
 {
     struct message message = {
-        .kind = MESSAGE_ACCESS, .op = op, .digest = node->auth->access.digest};
+        .kind = MESSAGE_ACCESS, .op = op, .access_digest = node->auth->access.digest};
 
     if (!peer_has(node, to, FEATURE_ACCESS))
         return;
     if (whole && node->auth->access.digest)
-        message.record = arena_copy(&node->arena, buffer_slice(&node->auth->access.bytes));
+        message.payload = arena_copy(&node->arena, buffer_slice(&node->auth->access.bytes));
     node_send(node, to, &message);
 }
 
@@ -257,9 +258,9 @@ void users_told(struct node *node, uint64_t from, const struct message *message)
 
     if (!may_tell(node, from))
         return;
-    if (message->record.size) // else it only says which list it has
-        answer.err = access_decode(message->record, &news);
-    if (message->record.size && !answer.err) {
+    if (message->payload.size) // else it only says which list it has
+        answer.err = access_decode(message->payload, &news);
+    if (message->payload.size && !answer.err) {
         answer.err = users_take(node, &news);
         access_done(&news);
     }
@@ -267,7 +268,7 @@ void users_told(struct node *node, uint64_t from, const struct message *message)
         node_log(node, LOG_INFO, "users: received a change from %s", node_name_of(node, from));
     if (message->op)
         answer_when_durable(node, from, &answer, node->auth->access_position);
-    if (!answer.err && node->auth->access.digest != message->digest && member_is(node, from))
+    if (!answer.err && node->auth->access.digest != message->access_digest && member_is(node, from))
         list_send(node, from, 0, true);
 }
 

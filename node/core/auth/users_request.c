@@ -37,16 +37,16 @@ static struct reply *access_reply(struct node *node)
 {
     struct reply *reply = reply_new(node, METHOD_ACCESS);
 
-    reply->access_on = node->auth->access.is_on;
-    reply->access_seals = node->auth->access.seals;
-    reply->w = members_count(node);
+    reply->access.is_on = node->auth->access.is_on;
+    reply->access.seals = node->auth->access.seals;
+    reply->access.members = members_count(node);
     return reply;
 }
 
 static void row_add(struct reply *reply, const struct access_entry *person,
                     const struct access_entry *grant)
 {
-    struct access_row *row = &reply->access_rows[reply->access_count++];
+    struct access_row *row = &reply->access.rows[reply->access.row_count++];
 
     *row = (struct access_row){.user = person->user, .has_password = person->secret.size};
     if (person->secret.size >= HASH_COST_SIZE)
@@ -64,11 +64,11 @@ static void keys_add(struct node *node, struct reply *reply)
     const struct access *access = &node->auth->access;
     struct access_key key;
 
-    reply->access_keys =
-        arena_alloc(&node->arena, (access->count + 1) * sizeof *reply->access_keys);
+    reply->access.keys =
+        arena_alloc(&node->arena, (access->count + 1) * sizeof *reply->access.keys);
     for (uint32_t i = 0; i < access->count; i++) {
         if (access_key_read(&access->entries[i], &key))
-            reply->access_keys[reply->access_key_count++] =
+            reply->access.keys[reply->access.key_count++] =
                 (struct access_key){.id = key.id, .user = key.user};
     }
 }
@@ -79,13 +79,13 @@ static void access_show(struct node *node, const struct origin *origin)
     const struct access *access = &node->auth->access;
     struct reply *reply = access_reply(node);
 
-    reply->access_digest = access->digest;
+    reply->access.digest = access->digest;
     keys_add(node, reply);
-    reply->access_rows =
-        arena_alloc(&node->arena, (access->count + 1) * sizeof *reply->access_rows);
+    reply->access.rows =
+        arena_alloc(&node->arena, (access->count + 1) * sizeof *reply->access.rows);
     for (uint32_t i = 0; i < access->count; i++) {
         const struct access_entry *person = &access->entries[i];
-        uint32_t before = reply->access_count;
+        uint32_t before = reply->access.row_count;
 
         if (person->kind != ACCESS_PERSON || person->is_gone || access_is_key(person))
             continue;
@@ -93,7 +93,7 @@ static void access_show(struct node *node, const struct origin *origin)
             if (access->entries[i + 1].rights)
                 row_add(reply, person, &access->entries[i + 1]);
         }
-        if (reply->access_count == before)
+        if (reply->access.row_count == before)
             row_add(reply, person, NULL);
     }
     reply_send(node, origin, reply);
@@ -103,8 +103,8 @@ static void access_export(struct node *node, const struct origin *origin)
 {
     struct reply *reply = access_reply(node);
 
-    reply->has_access_export = true;
-    reply->access_export.list = arena_copy(&node->arena, buffer_slice(&node->auth->access.bytes));
+    reply->access.has_export = true;
+    reply->access.export.list = arena_copy(&node->arena, buffer_slice(&node->auth->access.bytes));
     reply_send(node, origin, reply);
 }
 
@@ -130,7 +130,8 @@ static unsigned rights_after(const struct access *access, const struct access_en
     const struct access_entry *old = access_find(access, place);
     unsigned rights = old ? old->rights : 0;
 
-    return request->access == ACCESS_GIVE ? rights | request->rights : rights & ~request->rights;
+    return request->access.action == ACCESS_GIVE ? rights | request->access.rights
+                                                 : rights & ~request->access.rights;
 }
 
 static bool is_switch(enum access_action action)
@@ -151,19 +152,19 @@ static unsigned switch_after(const struct access *access, enum access_action act
 
 static bool is_about_key(const struct request *request)
 {
-    return request->access == ACCESS_KEY || request->access == ACCESS_REMOVE_KEY;
+    return request->access.action == ACCESS_KEY || request->access.action == ACCESS_REMOVE_KEY;
 }
 
 // Later than its user: else it would be one of somebody who had the name before.
 static struct access_entry key_entry_of(struct node *node, const struct request *request,
                                         const struct access_entry *person)
 {
-    struct access_key key = {.id = request->key, .user = request->user};
+    struct access_key key = {.id = request->access.key_id, .user = request->access.user};
     const struct access_entry *old;
     struct access_entry entry;
 
-    if (request->access == ACCESS_KEY)
-        key.secret = request->secret;
+    if (request->access.action == ACCESS_KEY)
+        key.secret = request->access.secret;
     entry = access_key_entry(&node->arena, &key);
     old = access_find(&node->auth->access, &entry);
     entry.stamp = change_stamp(node, &entry, person);
@@ -174,8 +175,8 @@ static struct access_entry key_entry_of(struct node *node, const struct request 
 static struct access_entry entry_of(struct node *node, const struct request *request,
                                     const struct access_entry *person)
 {
-    enum access_action action = request->access;
-    struct access_entry entry = {.user = request->user};
+    enum access_action action = request->access.action;
+    struct access_entry entry = {.user = request->access.user};
 
     if (is_about_key(request))
         return key_entry_of(node, request, person);
@@ -185,11 +186,11 @@ static struct access_entry entry_of(struct node *node, const struct request *req
     } else if (action == ACCESS_GIVE || action == ACCESS_TAKE) {
         entry.kind = ACCESS_GRANT;
         entry.bucket = request->bucket;
-        entry.prefix = request->prefix;
+        entry.prefix = request->access.prefix;
         entry.rights = rights_after(&node->auth->access, &entry, request);
     } else {
         entry.kind = ACCESS_PERSON;
-        entry.secret = request->secret;
+        entry.secret = request->access.secret;
         entry.is_gone = action == ACCESS_REMOVE;
     }
     entry.stamp = change_stamp(node, &entry, person);
@@ -269,20 +270,20 @@ static const char *switch_refusal(struct node *node, enum access_action action)
 // The user is there. What he has already may be sealed anew.
 static int key_refusal(struct node *node, const struct request *request, const char **out_text)
 {
-    struct access_key key = {.id = request->key, .user = request->user};
+    struct access_key key = {.id = request->access.key_id, .user = request->access.user};
     struct access_entry entry;
     bool is_his;
 
     *out_text = "an API key must have an id of 16..32 capital letters and digits, and a secret of "
                 "1..63 bytes";
-    if (!access_key_id_is_good(key.id) || request->secret.size > ACCESS_KEY_SECRET_MAX ||
-        (request->access == ACCESS_KEY) != (request->secret.size > 0))
+    if (!access_key_id_is_good(key.id) || request->access.secret.size > ACCESS_KEY_SECRET_MAX ||
+        (request->access.action == ACCESS_KEY) != (request->access.secret.size > 0))
         return ERR_INVALID;
     entry = access_key_entry(&node->arena, &key);
-    is_his = access_key_find(&node->auth->access, request->key, &key) &&
-             slice_equal(key.user, request->user);
+    is_his = access_key_find(&node->auth->access, request->access.key_id, &key) &&
+             slice_equal(key.user, request->access.user);
     *out_text = "an API key with this id exists or once existed: nothing was changed";
-    if (request->access == ACCESS_KEY)
+    if (request->access.action == ACCESS_KEY)
         return is_his || !access_find(&node->auth->access, &entry) ? 0 : ERR_PRECONDITION;
     *out_text = "this user has no API key with this id";
     return is_his ? 0 : ERR_NOT_FOUND;
@@ -308,8 +309,8 @@ static const char *revoke_refusal(struct node *node, const struct request *reque
 
     text->size = 0;
     for (const struct access_entry *at = person + 1; at < end && at->kind == ACCESS_GRANT; at++) {
-        if (at->rights & request->rights && slice_equal(at->bucket, request->bucket) &&
-            slice_equal(at->prefix, request->prefix))
+        if (at->rights & request->access.rights && slice_equal(at->bucket, request->bucket) &&
+            slice_equal(at->prefix, request->access.prefix))
             return NULL;
         if (!at->rights || ++count > GRANTS_LISTED)
             continue;
@@ -329,23 +330,23 @@ static const char *revoke_refusal(struct node *node, const struct request *reque
 static int wish_refusal(struct node *node, const struct request *request,
                         const struct access_entry *person, const char **out_text)
 {
-    enum access_action action = request->access;
+    enum access_action action = request->access.action;
 
     if (is_switch(action)) {
         *out_text = switch_refusal(node, action);
         return *out_text ? ERR_PRECONDITION : 0;
     }
     *out_text = "a user name must have 1..64 bytes, no ':' and no control characters";
-    if (name_is_bad(request->user))
+    if (name_is_bad(request->access.user))
         return ERR_INVALID;
     *out_text = "this is not a valid password hash: use the quorate user command";
-    if (request->secret.size > ACCESS_SECRET_MAX)
+    if (request->access.secret.size > ACCESS_SECRET_MAX)
         return ERR_INVALID;
     *out_text =
         "a grant must be read, write or admin, on a bucket name of 1..255 bytes or on all buckets";
     if ((action == ACCESS_GIVE || action == ACCESS_TAKE) &&
-        (!request->rights || request->bucket.size > BUCKET_SIZE_MAX ||
-         request->prefix.size > KEY_SIZE_MAX))
+        (!request->access.rights || request->bucket.size > BUCKET_SIZE_MAX ||
+         request->access.prefix.size > KEY_SIZE_MAX))
         return ERR_INVALID;
     *out_text = "a user with this name already exists: nothing was changed";
     if (action == ACCESS_ADD && person)
@@ -375,7 +376,7 @@ static void spread_look(struct node *node, struct spread *spread)
     if (!spread->is_durable || spread->count)
         return;
     reply = access_reply(node);
-    reply->acks = spread->acks;
+    reply->access.acks = spread->acks;
     reply_send(node, &spread->op.origin, reply);
     op_end(node, &spread->op);
 }
@@ -425,7 +426,7 @@ static int change(struct node *node, const struct access_entry *entry, const cha
 
 void users_request(struct node *node, const struct origin *origin, const struct request *request)
 {
-    const struct access_entry *person = access_person(&node->auth->access, request->user);
+    const struct access_entry *person = access_person(&node->auth->access, request->access.user);
     const char *text = reply_no_cluster;
     struct access_entry entry;
     int err = node->topology ? 0 : ERR_NO_CLUSTER;
@@ -434,11 +435,11 @@ void users_request(struct node *node, const struct origin *origin, const struct 
         err = ERR_NOT_SERVING;
         text = users_not_member;
     }
-    if (!err && request->access == ACCESS_SHOW) {
+    if (!err && request->access.action == ACCESS_SHOW) {
         access_show(node, origin);
         return;
     }
-    if (!err && request->access == ACCESS_EXPORT) {
+    if (!err && request->access.action == ACCESS_EXPORT) {
         access_export(node, origin);
         return;
     }

@@ -117,8 +117,8 @@ static void answer(struct node *node, uint64_t from, struct message *message, ui
     if (!message->err && message->kind == MESSAGE_LED) {
         node->scratch.size = 0;
         acceptor_encode(acceptor, &node->scratch);
-        message->encoded = arena_copy(&node->arena, buffer_slice(&node->scratch));
-        message->ballot = shard_name(node, shard);
+        message->payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
+        message->shard = shard_name(node, shard);
     }
     if (position < node->topology_position)
         position = node->topology_position;
@@ -133,7 +133,7 @@ void acceptor_asked(struct node *node, uint64_t from, const struct message *mess
     uint32_t shard;
 
     if (!node->topology || !member_is(node, from) ||
-        lead_decode(message->record, &node->arena, &lead))
+        lead_decode(message->payload, &node->arena, &lead))
         return;
     said.err = shard_find(node, from, &lead, &shard);
     if (!said.err && node->wait_count >= WAITS_MAX)

@@ -113,9 +113,9 @@ static bool is_wanted_still(struct node *node, const struct task *task)
 static void read_ask(struct node *node, struct task *task, uint32_t count)
 {
     struct message message = {.kind = MESSAGE_READ,
-                              .bucket = arena_copy(&node->arena, task->poll.key.bucket),
-                              .key = arena_copy(&node->arena, task->poll.key.key),
-                              .term = task->term};
+                              .replica.bucket = arena_copy(&node->arena, task->poll.key.bucket),
+                              .replica.key = arena_copy(&node->arena, task->poll.key.key),
+                              .replica.term = task->term};
 
     (void)is_wanted_still(node, task); // asks at the same time
     round_ask(node, &task->poll, &message, count);
@@ -180,7 +180,7 @@ static void task_decide(struct node *node, struct task *task, const struct clock
                   "timed out before the condition was evaluated: nothing was done");
         return;
     }
-    if (!term_has_room(node, leading, task_wish(task).value.size)) {
+    if (!term_has_room(node, leading, task_wish(task).write.value.size)) {
         task_fail(node, task, ERR_OVERLOADED,
                   "too many conditional writes are in flight for this shard: nothing was written; "
                   "retry with backoff");
@@ -200,9 +200,9 @@ static void apply_ask(struct node *node, struct task *task)
     struct written written;
 
     task_written(node, task, &written);
-    message.bucket = written.bucket;
-    message.key = written.key;
-    message.delta = written.delta;
+    message.replica.bucket = written.bucket;
+    message.replica.key = written.key;
+    message.replica.delta = written.delta;
     round_ask(node, &task->poll, &message, UINT32_MAX);
 }
 
@@ -377,7 +377,7 @@ static void task_answered(struct node *node, struct op *op, uint64_t from,
     }
     if (message->kind == MESSAGE_OBJECT && !message->err &&
         task->poll.answers[rank].state != ANSWER_OK)
-        answer_keep(node, &task->poll, (uint32_t)rank, message->encoded);
+        answer_keep(node, &task->poll, (uint32_t)rank, message->payload);
     if (round_answered(node, &task->poll, from, message->err))
         task_settle(node, op);
 }

@@ -40,7 +40,8 @@ bool moved_answered(struct node *node, struct task *task, uint64_t from,
     if (message->kind != MESSAGE_FORWARDED || !message->reply ||
         node->now_us >= op->deadline.item.key)
         return false;
-    if (message->reply->err || token_decode(message->reply->token, key->bucket, key->key, &seen)) {
+    if (message->reply->err ||
+        token_decode(reply_kv(message->reply)->token, key->bucket, key->key, &seen)) {
         if (round_answered(node, &task->poll, from, ERR_NOT_SERVING))
             moved_ask(node, task);
         return false;

@@ -54,7 +54,8 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
     uint32_t due = 0;
 
     asks.op = op_asking(&poll->op);
-    asks.generation = poll->generation;
+    if (message_has(&asks, BODY_REPLICA))
+        asks.replica.generation = poll->generation;
     for (uint32_t rank = 0; rank < poll->answer_count; rank++)
         due |= (uint32_t)is_due(node, &poll->answers[rank]) << rank;
     while (due && count > 0) {

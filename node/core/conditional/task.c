@@ -51,14 +51,14 @@ int task_wish_refusal(struct node *node, const struct request *request, uint32_t
                 "w, pr and pw";
     if (wants_more(node, request, shard))
         return ERR_INVALID;
-    if (request->condition != CONDITION_UNCHANGED)
+    if (request->write.condition != CONDITION_UNCHANGED)
         return 0;
     *out_text = "the condition unchanged requires the causal context of an earlier get or write";
-    if (!request->has_token)
+    if (!request->write.has_token)
         return ERR_INVALID;
     *out_text = "the causal context is malformed or belongs to another key: get the key again and "
                 "use the context that it returns";
-    return token_decode(request->token, request->bucket, request->key, &seen);
+    return token_decode(request->write.token, request->bucket, request->key, &seen);
 }
 
 struct task *task_new(struct node *node, const struct op_form *form, const struct origin *origin,
@@ -219,20 +219,20 @@ bool tasks_have_old_write(struct node *node)
 void task_write(struct node *node, struct task *task, const struct clock *context)
 {
     struct request request = task_wish(task);
-    uint64_t ttl_ms = request.ttl_ms ? request.ttl_ms : task->poll.properties.ttl_ms;
+    uint64_t ttl_ms = request.write.ttl_ms ? request.write.ttl_ms : task->poll.properties.ttl_ms;
     bool puts = request.method == METHOD_PUT;
     struct version version = {.stamp = stamp_next(&node->stamp, node->stamp_us),
                               .expires_ms = ttl_ms && puts ? node->begin_ms + ttl_ms : 0,
-                              .value = request.value};
+                              .value = request.write.value};
     struct delta delta = {.versions = &version,
                           .count = puts,
                           .context = clock_in(&node->arena),
                           .dots = clock_in(&node->arena)};
 
-    if (puts && !request.ttl_ms && task->inherits_ms)
+    if (puts && !request.write.ttl_ms && task->inherits_ms)
         version.expires_ms = task->inherits_ms;
     if (request.set & PUT_SET_EXPIRES)
-        version.expires_ms = request.expires_ms;
+        version.expires_ms = request.write.expires_ms;
     // What is void in the end leaves a hole in clocks.
     task->dot = version.dot = store_mint(node->store, task->poll.key.shard);
     store_skip(node->store, task->poll.key.shard, task->dot.counter);
@@ -332,16 +332,16 @@ const char *task_refusal(struct node *node, const struct task *task, const struc
     struct request request = task_wish(task);
     struct clock seen = clock_in(&node->arena);
 
-    if (request.condition == CONDITION_ANY)
+    if (request.write.condition == CONDITION_ANY)
         return is_marked(&task->poll.key, &there) ? "a transaction has marked the item" : NULL;
-    if (request.condition == CONDITION_ABSENT)
+    if (request.write.condition == CONDITION_ABSENT)
         return there.count > 0 ? "the key already has a value" : NULL;
-    if (request.condition == CONDITION_PRESENT)
+    if (request.write.condition == CONDITION_PRESENT)
         return there.count > 0 ? NULL : "the key has no value";
     // The token names what was seen, not what was gone by then: an empty key has changed since.
     if (there.count == 0)
         return "the key no longer has a value";
-    check(token_decode(request.token, request.bucket, request.key, &seen) == 0);
+    check(token_decode(request.write.token, request.bucket, request.key, &seen) == 0);
     for (uint32_t i = 0; i < there.count; i++) {
         if (!clock_contains(&seen, there.versions[i].dot))
             return "the key was written after the causal context was issued";
@@ -367,10 +367,10 @@ static struct reply *reply_shown(struct node *node, struct task *task, const str
     struct poll *poll = &task->poll;
     struct reply *reply = reply_new(node, poll->op.method);
 
-    reply->replies = quorum_count(&poll->quorum);
-    reply->r = poll->quorum.needed;
+    reply->kv.replies = quorum_count(&poll->quorum);
+    reply->kv.r = poll->quorum.needed;
     reply_versions(node, reply, &poll->key, merged, poll->properties.conflict);
-    reply->token = context_token(node, poll->key.bucket, poll->key.key, &merged->rest);
+    reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged->rest);
     return reply;
 }
 
@@ -379,7 +379,7 @@ void task_reply_read(struct node *node, struct task *task, const struct object *
 {
     struct reply *reply = reply_shown(node, task, merged);
 
-    reply->unanimous = unanimous;
+    reply->kv.unanimous = unanimous;
     trace_winner(&task->poll, reply, merged);
     reply_finish(node, task, reply);
 }
@@ -389,7 +389,7 @@ void task_reply_refused(struct node *node, struct task *task, const struct objec
 {
     struct reply *reply = reply_shown(node, task, merged);
 
-    reply->unanimous = unanimous;
+    reply->kv.unanimous = unanimous;
     trace(&task->poll, "the condition does not hold: %s", why);
     reply->err = ERR_PRECONDITION;
     reply->text = slice_of_text(
@@ -404,15 +404,15 @@ void task_reply_written(struct node *node, struct task *task)
     struct written written;
     struct reply *reply = reply_new(node, poll->op.method);
 
-    reply->acks = task->state == TASK_MOVED ? poll->quorum.needed : quorum_count(&poll->quorum);
-    reply->w = poll->quorum.needed;
-    reply->dot = task->dot;
-    reply->found = true;
-    reply->replaced = task->replaces;
-    reply->expires_ms = task->expires_ms;
+    reply->kv.acks = task->state == TASK_MOVED ? poll->quorum.needed : quorum_count(&poll->quorum);
+    reply->kv.w = poll->quorum.needed;
+    reply->kv.dot = task->dot;
+    reply->kv.found = true;
+    reply->kv.replaced = task->replaces;
+    reply->kv.expires_ms = task->expires_ms;
     task_written(node, task, &written);
-    reply->token = context_token(node, poll->key.bucket, poll->key.key, &written.delta.context);
-    trace(poll, "written: %u of %u owners have it", reply->acks, poll->owner_count);
+    reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &written.delta.context);
+    trace(poll, "written: %u of %u owners have it", reply->kv.acks, poll->owner_count);
     reply_finish(node, task, reply);
 }
 
@@ -420,7 +420,7 @@ void task_reply_failed(struct node *node, struct task *task, int err, const char
 {
     struct reply *reply = reply_failure(node, &task->poll, err, text);
 
-    reply->dot = task->dot;
+    reply->kv.dot = task->dot;
     if (task->poll.op.origin.kind != ORIGIN_NONE)
         reply_send(node, &task->poll.op.origin, reply);
 }

@@ -73,7 +73,7 @@ struct message term_message(struct node *node, struct leading *leading,
 
     node->scratch.size = 0;
     lead_encode(&lead, &node->scratch);
-    message.record = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     leading->told_settled = leading->settled;
     return message;
 }
@@ -341,10 +341,10 @@ static void term_answered(struct node *node, struct op *op, uint64_t from,
         return;
     }
     if (led && !message->err) {
-        if (!is_sound(node, message->record))
+        if (!is_sound(node, message->payload))
             return;
         leading->poll.answers[rank].object.size = 0;
-        buffer_add_slice(&leading->poll.answers[rank].object, message->record);
+        buffer_add_slice(&leading->poll.answers[rank].object, message->payload);
     }
     if (round_answered(node, &leading->poll, from, message->err))
         term_settle(node, op);

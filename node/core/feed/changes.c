@@ -68,7 +68,7 @@ struct changes {
 
 static uint32_t keys_left(const struct changes *changes)
 {
-    return changes->request.items_max - changes->events.keys;
+    return changes->request.feed.limit - changes->events.keys;
 }
 
 static bool all_have(const struct cursor *cursor, enum cursor_state least)
@@ -430,7 +430,7 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
     ask->events = arena_copy(&node->arena, buffer_slice(&node->scratch));
     node->scratch.size = 0;
     feed_ask_encode(ask, &node->scratch);
-    message.record = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     node_send(node, member, &message);
 }
 
@@ -446,7 +446,7 @@ static void members_ask(struct node *node, struct changes *changes, enum phase p
         .epoch = asks_for_clocks(phase) ? changes->epoch : cursor->epoch,
         .shards = cursor->shards,
         .bucket = changes->request.bucket,
-        .prefix = changes->request.prefix,
+        .prefix = changes->request.feed.prefix,
         .bytes_max = bytes < SCAN_BYTES_MAX ? (uint32_t)(SCAN_BYTES_MAX - bytes) / left + 1 : 0,
         .list = arena_alloc(&node->arena, cursor->shards * sizeof *ask.list)};
 
@@ -665,7 +665,7 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
     if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
         !table_find(&changes->awaited, from))
         return;
-    if (!message->err && !feed_ask_decode(message->record, &node->arena, &answer) &&
+    if (!message->err && !feed_ask_decode(message->payload, &node->arena, &answer) &&
         answer.shards == changes->cursor.shards &&
         answer.wants_clocks == asks_for_clocks(changes->phase)) {
         if (changes->phase == PHASE_MAJORITY)
@@ -727,10 +727,10 @@ static void changes_begin(struct node *node, const struct origin *origin,
     const char *text;
     int err;
 
-    kept.after = (struct slice){0};
-    if (!kept.items_max || kept.items_max > SCAN_ITEMS_MAX)
-        kept.items_max = SCAN_ITEMS_MAX;
-    if (!request->after.size) // the client must get its first cursor at once
+    kept.feed.cursor = (struct slice){0};
+    if (!kept.feed.limit || kept.feed.limit > SCAN_ITEMS_MAX)
+        kept.feed.limit = SCAN_ITEMS_MAX;
+    if (!request->feed.cursor.size) // the client must get its first cursor at once
         kept.feed.wait_ms = 0;
     changes = (struct changes *)op_new(node, &changes_form, origin, METHOD_CHANGES,
                                        kept.feed.wait_ms + kept.timeout_ms);

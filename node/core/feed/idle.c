@@ -33,7 +33,7 @@ void idle_ask(struct node *node, uint64_t asking, const struct request *request,
               const struct cursor *cursor)
 {
     struct feed_ask ask = {
-        .shards = cursor->shards, .bucket = request->bucket, .prefix = request->prefix};
+        .shards = cursor->shards, .bucket = request->bucket, .prefix = request->feed.prefix};
     struct message message = {.kind = MESSAGE_FEED, .op = asking};
     struct table oldest = {0}; // member -> its place with the lowest position
     struct cursor_place *place;
@@ -46,7 +46,7 @@ void idle_ask(struct node *node, uint64_t asking, const struct request *request,
     }
     node->scratch.size = 0;
     feed_ask_encode(&ask, &node->scratch);
-    message.record = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     for (size_t at = 0; (place = table_next(&oldest, &at));) {
         message.ballot = place->hint;
         node_send(node, place->member, &message);

@@ -205,7 +205,7 @@ static void shard_fetch(struct giving *giving, struct feed_shard *shard, struct 
 static int ask_read(struct node *node, const struct message *message, struct feed_ask *out)
 {
     struct reader reader;
-    int err = feed_ask_decode(message->record, &node->arena, out);
+    int err = feed_ask_decode(message->payload, &node->arena, out);
 
     if (err || !out->events.size)
         return err;
@@ -276,7 +276,7 @@ static void unsynced_look(struct node *node, struct op *op)
         op_look_at(node, op, node->now_us + SYNC_LOOK_US);
         return;
     }
-    answer.encoded = arena_copy(&node->arena, buffer_slice(&op->bytes));
+    answer.payload = arena_copy(&node->arena, buffer_slice(&op->bytes));
     node_send(node, unsynced->to, &answer);
     op_end(node, op);
 }

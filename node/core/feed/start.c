@@ -18,11 +18,11 @@ static const char *options_fault(struct node *node, const struct request *reques
     uint32_t first_shards = topology_first_shards(node->topology);
     struct slice bucket = request->bucket;
 
-    if (bucket.size > BUCKET_SIZE_MAX || request->prefix.size > KEY_SIZE_MAX)
+    if (bucket.size > BUCKET_SIZE_MAX || request->feed.prefix.size > KEY_SIZE_MAX)
         return "changes: a bucket name has at most 255 bytes, and a prefix at most 2048";
     if (bucket.size && bucket.data[0] == BUCKET_SYSTEM_PREFIX && !bucket_is_typed(bucket))
         return "changes: bucket names that begin with '$' are reserved";
-    if (!bucket.size && request->prefix.size)
+    if (!bucket.size && request->feed.prefix.size)
         return "changes: a prefix requires a bucket";
     if (request->feed.part >= parts_of(request))
         return "changes: part must be less than parts, because parts are numbered from 0";
@@ -64,7 +64,7 @@ static uint64_t filter_of(struct node *node, const struct request *request)
     buffer_add_u32(&node->scratch, parts_of(request));
     buffer_add_u8(&node->scratch, (uint8_t)request->bucket.size);
     buffer_add_slice(&node->scratch, request->bucket);
-    buffer_add_slice(&node->scratch, request->prefix);
+    buffer_add_slice(&node->scratch, request->feed.prefix);
     return hash_64(buffer_slice(&node->scratch));
 }
 
@@ -95,7 +95,7 @@ static const char *cursor_fault(struct node *node, const struct request *request
     static const char corrupt[] = "changes: the cursor is corrupt: pass the bytes of an earlier "
                                   "reply, or start again without a cursor";
 
-    if (cursor_decode(request->after, arena, out))
+    if (cursor_decode(request->feed.cursor, arena, out))
         return corrupt;
     if (out->runs * (node->topology->shards / out->shards) >
         cursor_runs_max(node->topology->shards))
@@ -115,7 +115,7 @@ static const char *cursor_fault(struct node *node, const struct request *request
 int start_cursor(struct node *node, const struct request *request, struct arena *arena,
                  struct cursor *out, const char **out_text)
 {
-    if (!request->after.size) {
+    if (!request->feed.cursor.size) {
         cursor_create(node, request, arena, out);
         return 0;
     }

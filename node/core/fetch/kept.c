@@ -3,19 +3,21 @@
 
 #include "base/check.h"
 
-// A page that was received still has its bytes in `encoded`.
+// A page that was received still has its bytes in `payload`.
 void message_keep(const struct message *message, struct kept_message *out)
 {
     *out = (struct kept_message){.message = *message};
     buffer_reserve(&out->bytes, 1);
-    buffer_add_slice(&out->bytes, message->bucket);
-    buffer_add_slice(&out->bytes, message->key);
-    buffer_add_slice(&out->bytes, message->record);
-    buffer_add_slice(&out->bytes, message->encoded);
-    for (uint32_t i = 0; i < message->relay_count; i++)
-        buffer_add_u64(&out->bytes, message->relay_to[i]);
+    buffer_add_slice(&out->bytes, message->payload);
+    if (message_has(message, BODY_REPLICA)) {
+        buffer_add_slice(&out->bytes, message->replica.bucket);
+        buffer_add_slice(&out->bytes, message->replica.key);
+        buffer_add_slice(&out->bytes, message->replica.after);
+        for (uint32_t i = 0; i < message->replica.relay_count; i++)
+            buffer_add_u64(&out->bytes, message->replica.relay_to[i]);
+    }
     if (message->kind == MESSAGE_APPLY)
-        delta_encode(&message->delta, &out->bytes);
+        delta_encode(&message->replica.delta, &out->bytes);
     else if (message->kind == MESSAGE_SYNC)
         need_encode_sync(message->need, &out->bytes);
     else if (message->kind == MESSAGE_FILL)
@@ -44,21 +46,25 @@ const struct message *message_restore(const struct kept_message *kept, struct ar
 {
     struct reader reader = reader_of(arena_copy(arena, buffer_slice(&kept->bytes)));
     struct message *message = arena_alloc(arena, sizeof *message);
-    uint64_t *relay_to = arena_alloc(arena, (kept->message.relay_count + 1) * sizeof *relay_to);
 
     *message = kept->message;
-    message->bucket = reader_slice(&reader, message->bucket.size);
-    message->key = reader_slice(&reader, message->key.size);
-    message->record = reader_slice(&reader, message->record.size);
-    message->encoded = reader_slice(&reader, message->encoded.size);
-    for (uint32_t i = 0; i < message->relay_count; i++)
-        relay_to[i] = reader_u64(&reader);
-    message->relay_to = relay_to;
+    message->payload = reader_slice(&reader, message->payload.size);
+    if (message_has(message, BODY_REPLICA)) {
+        struct replica_params *replica = &message->replica;
+        uint64_t *relay_to = arena_alloc(arena, (replica->relay_count + 1) * sizeof *relay_to);
+
+        replica->bucket = reader_slice(&reader, replica->bucket.size);
+        replica->key = reader_slice(&reader, replica->key.size);
+        replica->after = reader_slice(&reader, replica->after.size);
+        for (uint32_t i = 0; i < replica->relay_count; i++)
+            relay_to[i] = reader_u64(&reader);
+        replica->relay_to = relay_to;
+    }
     if (message->kind == MESSAGE_APPLY)
-        check(delta_decode(&reader, arena, &message->delta) == 0);
-    if (message->need)
+        check(delta_decode(&reader, arena, &message->replica.delta) == 0);
+    if (message_has(message, BODY_NEED))
         message->need = need_restore(message->kind, &reader, arena);
-    if (message->page)
-        message->page = page_restore(message->encoded, arena);
+    if (message_has(message, BODY_PAGE) && message->page)
+        message->page = page_restore(message->payload, arena);
     return message;
 }

@@ -10,8 +10,9 @@
 
 static uint32_t items_max(const struct request *request)
 {
-    return request->items_max && request->items_max < SCAN_ITEMS_MAX ? request->items_max
-                                                                     : SCAN_ITEMS_MAX;
+    return request->list.items_max && request->list.items_max < SCAN_ITEMS_MAX
+               ? request->list.items_max
+               : SCAN_ITEMS_MAX;
 }
 
 // A Redis key without this record may be of another type, which its other records show.
@@ -27,13 +28,14 @@ static uint64_t key_fetch(struct node *node, const struct key *key)
 static uint64_t group_fetch(struct node *node, const struct request *request, const struct key *key)
 {
     struct range range = {.items_max = items_max(request),
-                          .has_after = request->after.size == TREE_KEY_SIZE};
+                          .has_after = request->list.after.size == TREE_KEY_SIZE};
 
     if (request_is_ordered(request))
         return ordered_fetch_request(node, request, key, range.items_max);
     if (range.has_after)
-        memcpy(range.after, request->after.data, TREE_KEY_SIZE);
-    return request->counts ? store_fetch_tally(node->store, key) : range_fetch(node, key, &range);
+        memcpy(range.after, request->list.after.data, TREE_KEY_SIZE);
+    return request->list.counts ? store_fetch_tally(node->store, key)
+                                : range_fetch(node, key, &range);
 }
 
 // A shard begins at the same tree key whichever number of shards the client counts with.
@@ -41,11 +43,11 @@ static uint64_t scan_fetch(struct node *node, const struct request *request)
 {
     uint32_t shards = node->topology->shards;
     struct store_scan scan = {
-        .shard = request->shard, .items_max = items_max(request), .bytes_max = SCAN_BYTES_MAX};
+        .shard = request->list.shard, .items_max = items_max(request), .bytes_max = SCAN_BYTES_MAX};
     uint8_t last[TREE_KEY_SIZE];
 
-    if (request->after.size == TREE_KEY_SIZE) {
-        scan.after = request->after.data;
+    if (request->list.after.size == TREE_KEY_SIZE) {
+        scan.after = request->list.after.data;
         scan.shard = key_tree_shard(scan.after, shards);
         key_shard_last(scan.shard, shards, last);
         if (memcmp(scan.after, last, TREE_KEY_SIZE) == 0)
@@ -60,12 +62,12 @@ static uint64_t keys_fetch(struct node *node, const struct request *request)
 {
     const struct store_list list = {.seed = node->topology->seed,
                                     .bucket = request->bucket,
-                                    .prefix = request->prefix,
-                                    .behind = request->behind,
-                                    .after = request->after,
+                                    .prefix = request->list.prefix,
+                                    .behind = request->list.behind,
+                                    .after = request->list.after,
                                     .items_max = items_max(request)};
 
-    if (request->after.size == TREE_KEY_SIZE) // there is no index
+    if (request->list.after.size == TREE_KEY_SIZE) // there is no index
         return scan_fetch(node, request);
     if (list.bucket.size == 0 || list.bucket.size > BUCKET_SIZE_MAX ||
         list.prefix.size > KEY_SIZE_MAX || list.behind.size > KEY_SIZE_MAX ||
@@ -88,20 +90,21 @@ uint64_t request_fetch(struct node *node, const struct request *request, const s
 
 static uint64_t replica_fetch(struct node *node, const struct message *message)
 {
-    struct range range = {.items_max = message->items_max,
-                          .has_after = message->record.size == TREE_KEY_SIZE,
-                          .question = message->encoded};
+    struct range range = {.items_max = message->replica.items_max,
+                          .has_after = message->replica.after.size == TREE_KEY_SIZE,
+                          .question = message->payload};
     struct key key;
     size_t bytes;
 
-    if (range_locate(node, message->bucket, message->key, message->record, &key))
+    if (range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,
+                     &key))
         return 0;
     if (message->kind == MESSAGE_TALLY)
         return store_fetch_tally(node->store, &key);
     if (message->kind != MESSAGE_RANGE)
         return store_fetch_key(node->store, &key, &bytes);
     if (range.has_after)
-        memcpy(range.after, message->record.data, TREE_KEY_SIZE);
+        memcpy(range.after, message->replica.after.data, TREE_KEY_SIZE);
     return range.question.size ? ordered_fetch(node, &key, &range)
                                : range_fetch(node, &key, &range);
 }

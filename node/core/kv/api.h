@@ -70,9 +70,17 @@ void put_start(struct node *node, const struct origin *origin, const struct requ
 // Adds to the reply to a write that has succeeded.
 typedef void put_completed(struct node *node, struct reply *reply);
 
-// Writes to one of the system's own buckets, which have the built-in properties.
-void put_start_internal(struct node *node, const struct origin *origin,
-                        const struct request *request, const struct key *key,
-                        put_completed *completed);
+// A write that the node derives from a request. If it has to wait, the request begins again.
+struct derived_write {
+    struct write_params params;
+    bool deletes;
+    const struct bucket_properties *properties;
+    struct slice trace;       // of the read before it
+    put_completed *completed; // or NULL
+};
+
+void put_start_derived(struct node *node, const struct origin *origin,
+                       const struct request *request, const struct key *key,
+                       const struct derived_write *derived);
 
 #endif

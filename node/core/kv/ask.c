@@ -147,8 +147,8 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
     struct answer *answer = &poll->answers[rank];
     struct message message = {.kind = MESSAGE_READ,
                               .op = op_asking(&poll->op),
-                              .guest = answer_is_guest(poll, rank),
-                              .generation = poll->generation};
+                              .replica.guest = answer_is_guest(poll, rank),
+                              .replica.generation = poll->generation};
 
     answer->busy = false;
     if (answer->node == node->settings.self.id) {
@@ -160,15 +160,15 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
         return;
     }
     if (poll->range.question.size)
-        message.encoded = ordered_ask(node, poll, answer);
-    message.bucket = arena_copy(&node->arena, poll->key.bucket);
-    message.key = arena_copy(&node->arena, poll->key.key);
+        message.payload = ordered_ask(node, poll, answer);
+    message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);
+    message.replica.key = arena_copy(&node->arena, poll->key.key);
     if (poll->counts) {
         message.kind = MESSAGE_TALLY;
     } else if (poll->range.items_max) {
         message.kind = MESSAGE_RANGE;
-        message.items_max = poll->range.items_max;
-        message.record = arena_copy(
+        message.replica.items_max = poll->range.items_max;
+        message.replica.after = arena_copy(
             &node->arena, slice_of(poll->range.after, poll->range.has_after * TREE_KEY_SIZE));
     }
     answer->state = ANSWER_WAITING;

@@ -109,11 +109,11 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
         struct parked *parked = (struct parked *)queue_first(&line->parked);
 
         queue_remove(&parked->turn);
-        if (parked->request.needs_majority && !has_majority) {
+        if (parked->op.origin.needs_majority && !has_majority) {
             delete_refuse(node, &parked->op);
             continue;
         }
-        parked->request.repair_err = (int16_t)refusal;
+        parked->op.origin.repair_err = (int8_t)refusal;
         op_wake(node, &parked->op, 0, NULL);
     }
     free(line);
@@ -142,13 +142,13 @@ static void write_divert(struct node *node, const struct origin *origin,
                          const struct request *request, const struct key *key,
                          const struct bucket_properties *properties)
 {
-    struct request again = *request;
-    int err = request->repair_err;
+    struct origin again = *origin;
+    int err = origin->repair_err;
 
     again.has_read = false;
     again.repair_err = 0;
     if (!others_suffice(node, request, key, properties) ||
-        !forward_refused(node, origin, &again, key, err))
+        !forward_refused(node, &again, request, key, err))
         reply_error(node, origin, request->method, err,
                     arena_text(&node->arena,
                                "%s has missed writes to this key and cannot apply them now (%s): "
@@ -185,24 +185,24 @@ bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct bucket_properties *properties)
 {
-    struct request parked;
+    struct origin parked;
     struct locality locality;
     struct line *line;
     uint64_t read;
     bool must_read, is_first, is_local;
 
-    if (request->repair_err) {
+    if (origin->repair_err) {
         write_divert(node, origin, request, key, properties);
         return true;
     }
     // A token says itself what was seen.
-    if (!bucket_is_typed(key->bucket) || request->has_token)
+    if (!bucket_is_typed(key->bucket) || request->write.has_token)
         return false;
     locality = locality_of(node, request, key->shard);
     is_local = locality.allowed != RANKS_ALL;
     line = table_find(&node->kv->behind, line_name(key, is_local));
-    must_read = !request->has_read && needs_majority(node, request, properties);
-    if (!line && !must_read && (request->has_read || !wants_read(node, key, properties, locality)))
+    must_read = !origin->has_read && needs_majority(node, request, properties);
+    if (!line && !must_read && (origin->has_read || !wants_read(node, key, properties, locality)))
         return false;
     is_first = !line;
     if (is_first) {
@@ -211,10 +211,10 @@ bool behind_read_first(struct node *node, const struct origin *origin,
         table_set(&node->kv->behind, line_name(key, is_local), line);
     }
     // A read that began before a delete arrived may miss what that delete must remove.
-    parked = *request;
+    parked = *origin;
     parked.has_read = !must_read || origin->since_us <= line->started_us;
     parked.needs_majority = must_read && parked.has_read;
-    park_in(node, origin, &parked, &line->parked);
+    park_in(node, &parked, request, &line->parked);
     if (is_first)
         get_start_internal(
             node, key,

@@ -366,16 +366,16 @@ void bucket_forget(struct node *node, struct slice name)
 void bucket_changed(struct node *node, const struct poll *poll, bool is_set, struct reply *reply)
 {
     struct message message = {.kind = MESSAGE_PROPERTIES,
-                              .bucket = arena_copy(&node->arena, poll->key.key)};
+                              .changed_bucket = arena_copy(&node->arena, poll->key.key)};
     struct bucket *bucket = bucket_find(node, &poll->key);
 
     if (bucket) { // in case the read that follows fails
         bucket->properties = poll->properties;
         bucket->set = is_set;
     }
-    reply->properties = poll->properties;
-    reply->source =
+    reply->rules.properties = poll->properties;
+    reply->rules.source =
         is_set && !is_defaults(&poll->key) ? PROPERTIES_OF_BUCKET : PROPERTIES_OF_CLUSTER;
-    bucket_forget(node, message.bucket);
+    bucket_forget(node, message.changed_bucket);
     members_send(node, &message);
 }

@@ -204,7 +204,7 @@ void confirms_ask(struct node *node)
             continue;
         confirming->asked_us = node->now_us;
         message.op = op_asking(&confirming->op);
-        message.record = buffer_slice(&confirming->question);
+        message.payload = buffer_slice(&confirming->question);
         node_send(node, confirming->owner, &message);
         peer_read_asked(node, confirming->owner);
         op_look_at(node, &confirming->op,
@@ -261,7 +261,7 @@ static bool is_cached(struct node *node, const struct key *key)
 void confirm_asked(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_CONFIRMED, .op = message->op};
-    struct reader question = reader_of(message->record);
+    struct reader question = reader_of(message->payload);
     struct buffer objects = {0};
     struct buffer answers = {0};
     struct named named;
@@ -278,7 +278,7 @@ void confirm_asked(struct node *node, uint64_t from, const struct message *messa
             confirmed_encode(&confirmed, &answers);
         }
     }
-    answer.record = arena_copy(&node->arena, buffer_slice(&answers));
+    answer.payload = arena_copy(&node->arena, buffer_slice(&answers));
     buffer_done(&answers);
     buffer_done(&objects);
     node_send(node, from, &answer);
@@ -312,11 +312,11 @@ static void reply_same(struct node *node, const struct asked *get, const struct 
     struct object object;
 
     check(object_decode(&reader, &node->arena, &object) == 0);
-    reply->unanimous = true;
-    reply->replies = reply->r = 2;
-    reply->token = reader_slice(&reader, get->token_size);
+    reply->kv.unanimous = true;
+    reply->kv.replies = reply->kv.r = 2;
+    reply->kv.token = reader_slice(&reader, get->token_size);
     if (confirmed->state == CONFIRMED_SEEN)
-        reply->token = token_joined(node, key, reply->token, confirmed->bytes, &object.rest);
+        reply->kv.token = token_joined(node, key, reply->kv.token, confirmed->bytes, &object.rest);
     reply_versions(node, reply, key, &object, get->properties.conflict);
     at_hand_measure(node, age_us);
     if (get->origin.kind == ORIGIN_CLIENT && age_us)
@@ -401,7 +401,7 @@ static void confirm_answered(struct node *node, struct op *op, uint64_t from,
         return;
     peer_read_answered(node, from, confirming->asked_us);
     confirming->is_late = false;
-    (void)gets_finish(node, confirming, message->record);
+    (void)gets_finish(node, confirming, message->payload);
     op_end(node, op);
 }
 

@@ -83,7 +83,7 @@ static struct object with_own(struct node *node, const struct key *key, const st
 }
 
 // The one value that is written again; false: there is none, or there are several.
-static bool value_choose(const struct object *shown, struct request *write)
+static bool value_choose(const struct object *shown, struct write_params *write)
 {
     const struct version *version;
 
@@ -97,7 +97,7 @@ static bool value_choose(const struct object *shown, struct request *write)
 
 // In a typed bucket it is all that the versions amount to: a counter becomes a text. That has the
 // stamp of the text before, so that it wins over none that would have won over that one.
-static bool text_choose(struct node *node, const struct object *merged, struct request *write)
+static bool text_choose(struct node *node, const struct object *merged, struct write_params *write)
 {
     struct object left = object_unexpired(node, merged);
     struct buffer value = {0};
@@ -120,7 +120,7 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
 {
     const struct get_first first = {&poll->properties, write_again};
     struct object shown = object_shown(node, merged, poll->properties.conflict);
-    struct request write = *request;
+    struct derived_write write = {.params = request->write, .properties = &poll->properties};
     struct key key = poll->key;
     struct object latest = with_own(node, &key, merged);
 
@@ -128,21 +128,21 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
     key.key = request->key;
     if (bucket_is_typed(key.bucket)) {
         merged = &latest;
-    } else if (request->reads < READS_MAX && !object_same_versions(&latest, merged)) {
-        write.reads += 1;
-        get_start_first(node, &poll->op.origin, &write, &key, &first);
+    } else if (poll->op.origin.rereads < READS_MAX && !object_same_versions(&latest, merged)) {
+        poll->op.origin.rereads += 1;
+        get_start_first(node, &poll->op.origin, request, &key, &first);
         return;
     }
-    if (!(bucket_is_typed(key.bucket) ? text_choose(node, merged, &write)
-                                      : value_choose(&shown, &write))) {
+    if (!(bucket_is_typed(key.bucket) ? text_choose(node, merged, &write.params)
+                                      : value_choose(&shown, &write.params))) {
         refuse(node, poll, merged, shown.count);
         return;
     }
-    write.has_token = true;
-    write.token = context_token(node, key.bucket, key.key, &merged->rest);
+    write.params.has_token = true;
+    write.params.token = context_token(node, key.bucket, key.key, &merged->rest);
     trace(poll, "rewrites the value with its original timestamp and the new expiry");
     write.trace = buffer_slice(&poll->trace);
-    put_start(node, &poll->op.origin, &write, &key, &poll->properties);
+    put_start_derived(node, &poll->op.origin, request, &key, &write);
 }
 
 static int read_level(const struct node *node, const struct request *request,
@@ -163,9 +163,10 @@ void expire_start(struct node *node, const struct origin *origin, const struct r
 {
     struct get_first first = {properties, write_again};
     struct request wish = *request;
+    struct origin reader = *origin;
 
-    if (request->lock.mode == LOCK_EXCLUSIVE) { // the command has read the value under its lock
-        if (request->read_expires_ms && request->read_expires_ms <= node->expiry_ms)
+    if (request->write.follows_read) {
+        if (request->write.read_expires_ms && request->write.read_expires_ms <= node->expiry_ms)
             reply_send(node, origin,
                        reply_new(node, METHOD_EXPIRE)); // others may have seen it gone
         else
@@ -174,8 +175,6 @@ void expire_start(struct node *node, const struct origin *origin, const struct r
     }
     wish.r = read_level(node, request, properties);
     // Where it had to wait with its write it begins anew, and so does its read.
-    wish.value = wish.token = wish.trace = (struct slice){0};
-    wish.has_token = false;
-    wish.reads = 0;
-    get_start_first(node, origin, &wish, key, &first);
+    reader.rereads = 0;
+    get_start_first(node, &reader, &wish, key, &first);
 }

@@ -83,9 +83,7 @@ void request_coordinate(struct node *node, const struct origin *origin,
 static bool may_coordinate(const struct node *node, const struct request *request, uint32_t shard)
 {
     bool expires = request->method == METHOD_EXPIRE;
-    bool data = request->method == METHOD_GET || request->method == METHOD_PUT ||
-                request->method == METHOD_DELETE || request->method == METHOD_ADD ||
-                request->method == METHOD_GROUP;
+    bool data = method_has_key(request->method) && !expires;
 
     if (request_is_led(request))
         return node_serves(node, shard);
@@ -179,7 +177,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
     forward = forward_new(node, origin, request, key);
     if (may_coordinate(node, request, key->shard))
         bucket_remember(node, request->bucket);
-    if (request->set & PUT_SET_EXPIRES && !request->expires_ms)
+    if (request->set & PUT_SET_EXPIRES && !request->write.expires_ms)
         forward->bucket_lacks_ttl = bucket_lacks_ttl(node, request->bucket);
     if (request->lock.mode == LOCK_SHARED)
         op_look_at(node, &forward->poll.op, node->now_us + FORWARD_SILENT_US);
@@ -226,9 +224,7 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         forward_nobody(node, forward);
         return;
     }
-    reply = reply_new(node, op->method);
-    *reply = *message->reply;
-    reply->method = op->method;
+    reply = reply_relayed(node, op->method, message->reply);
     if (node->topology->epoch > 1) // the client may be going by an older one
         reply->epoch = node->topology->epoch;
     reply_outcome(node, op, reply);

@@ -103,8 +103,8 @@ static bool time_await(struct node *node, struct get *get)
 
 static bool items_may_have_expired(const struct node *node, const struct reply *reply)
 {
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        if (clocks_doubt(node, reply->items[i].versions, reply->items[i].version_count))
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        if (clocks_doubt(node, reply->scan.items[i].versions, reply->scan.items[i].version_count))
             return true;
     }
     return false;
@@ -140,15 +140,15 @@ static void get_reply(struct node *node, struct get *get)
         group_reply(node, get);
         return;
     }
-    reply->unanimous = answers_merge(node, poll, &merged);
+    reply->kv.unanimous = answers_merge(node, poll, &merged);
     if (!get->fetched && clocks_doubt(node, merged.versions, merged.count) && time_await(node, get))
         return;
     object_to_arena(node, &merged);
-    reply->replies = quorum_count(&poll->quorum);
-    reply->r = poll->quorum.needed;
+    reply->kv.replies = quorum_count(&poll->quorum);
+    reply->kv.r = poll->quorum.needed;
     trace(poll, "quorum met: %" PRIu32 " of %u answered, %" PRIu32 " version(s) after the merge",
-          reply->replies, poll->quorum.needed, merged.count);
-    if (!reply->unanimous)
+          reply->kv.replies, poll->quorum.needed, merged.count);
+    if (!reply->kv.unanimous)
         answers_repair(node, poll, &merged);
     if (get->fetched) {
         get->fetched(node, poll, 0, &merged);
@@ -157,7 +157,7 @@ static void get_reply(struct node *node, struct get *get)
     } else {
         reply_versions(node, reply, &poll->key, &merged, poll->properties.conflict);
         trace_winner(poll, reply, &merged);
-        reply->token = context_token(node, poll->key.bucket, poll->key.key, &merged.rest);
+        reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged.rest);
         reply_explain(node, poll, reply);
         histogram_add(&node->get_us, op_age_us(node, &poll->op));
         reply_outcome(node, &poll->op, reply);
@@ -290,8 +290,8 @@ static void get_answered(struct node *node, struct op *op, uint64_t from,
             answer_later(node, poll, answer, message->err);
         else
             answer_fail(poll, rank, message->err);
-    } else if (!answer_is_partial(node, poll, answer, message->encoded)) {
-        answer_keep(node, poll, rank, message->encoded);
+    } else if (!answer_is_partial(node, poll, answer, message->payload)) {
+        answer_keep(node, poll, rank, message->payload);
         answer_came(node, poll, rank);
         peer_read_answered(node, from, answer->asked_us);
     }
@@ -539,8 +539,8 @@ static void get_renewed(struct node *node, struct op *op)
 
 static struct range range_of(const struct request *request)
 {
-    struct range range = {.items_max = request->items_max,
-                          .has_after = request->after.size && !request_is_ordered(request)};
+    struct range range = {.items_max = request->list.items_max,
+                          .has_after = request->list.after.size && !request_is_ordered(request)};
 
     // A Redis command that removes: one key under its lock, or all keys in a walk.
     range.lists_gone =
@@ -548,7 +548,7 @@ static struct range range_of(const struct request *request)
     if (range.items_max == 0 || range.items_max > SCAN_ITEMS_MAX)
         range.items_max = SCAN_ITEMS_MAX;
     if (range.has_after)
-        memcpy(range.after, request->after.data, TREE_KEY_SIZE);
+        memcpy(range.after, request->list.after.data, TREE_KEY_SIZE);
     return range;
 }
 
@@ -559,7 +559,8 @@ void get_start(struct node *node, const struct origin *origin, const struct requ
     struct get *get = get_of(node, origin, request, key, properties);
 
     get->poll.sloppy = guests_allowed(node, request->strict || properties->strict);
-    get->poll.counts = request->counts && tally_is_known(node);
+    get->poll.counts =
+        request->method == METHOD_GROUP && request->list.counts && tally_is_known(node);
     if (request->method == METHOD_GROUP && !get->poll.counts)
         get->poll.range = range_of(request);
     if (request_is_ordered(request))
@@ -580,7 +581,7 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
         return;
     }
-    check(!request->value.size && !request->token.size);
+    check(!request->write.value.size && !request->write.token.size);
     get = get_of(node, origin, request, key, first->properties);
     get->follow = first->follow;
     write.bucket = get->poll.key.bucket;

@@ -48,6 +48,9 @@ static void put_stored(struct node *node, struct op *op);
 
 struct write {
     const struct request *request;
+    const struct write_params *params;
+    bool deletes;
+    struct slice trace;
     const struct key *key;
     const struct bucket_properties *properties;
     uint32_t wanted[2];     // w, pw
@@ -56,12 +59,6 @@ struct write {
     struct found found; // typed buckets
     put_completed *completed;
 };
-
-// A bucket that is reset is one of which nothing is said.
-static bool write_deletes(const struct write *write)
-{
-    return write->request->method == METHOD_DELETE || write->request->reset;
-}
 
 static bool write_is_typed(const struct write *write)
 {
@@ -72,9 +69,9 @@ static bool write_is_typed(const struct write *write)
 // delete nothing.
 static bool write_overwrites(const struct write *write)
 {
-    enum blind blind = write->request->blind;
+    enum blind blind = write->params->blind;
 
-    if (write->request->has_token || blind == BLIND_SIBLINGS)
+    if (write->params->has_token || blind == BLIND_SIBLINGS)
         return false;
     return blind == BLIND_OVERWRITE || write->request->method == METHOD_DELETE ||
            write_is_typed(write) || write->properties->conflict == CONFLICT_LWW;
@@ -125,8 +122,8 @@ static int context_make(struct node *node, struct write *write, const struct obj
     int err;
 
     *context = clock_in(&node->arena);
-    if (write->request->has_token) {
-        err = token_decode(write->request->token, write->key->bucket, write->key->key, context);
+    if (write->params->has_token) {
+        err = token_decode(write->params->token, write->key->bucket, write->key->key, context);
         return err ? err : token_plausible(node, write) ? 0 : ERR_TOKEN;
     }
     if (write_overwrites(write)) {
@@ -166,7 +163,7 @@ static const char *siblings_refusal(struct node *node, const struct write *write
     uint64_t bytes_max = SIBLINGS_VALUES * (uint64_t)node->settings.value_size_max;
     struct siblings left = siblings_left(node, write, stored);
 
-    if (left.count == 0 || write_deletes(write))
+    if (left.count == 0 || write->deletes)
         return NULL;
     if (left.count == SIBLINGS_WARN)
         node_log(
@@ -178,12 +175,12 @@ static const char *siblings_refusal(struct node *node, const struct write *write
                           "the key has %" PRIu32 " siblings, the limit is %" PRIu32
                           ": get the key and write with the causal context that it returns",
                           left.count, node->settings.siblings_max);
-    if (left.bytes + write->request->value.size > bytes_max)
+    if (left.bytes + write->params->value.size > bytes_max)
         return arena_text(&node->arena,
                           "this value and the %" PRIu32 " siblings of the key would have %" PRIu64
                           " bytes together, the limit is %" PRIu64
                           ": get the key and write with the causal context that it returns",
-                          left.count, left.bytes + write->request->value.size, bytes_max);
+                          left.count, left.bytes + write->params->value.size, bytes_max);
     if (!write_is_typed(write))
         observe_siblings(node, left.count + 1);
     return NULL;
@@ -192,21 +189,21 @@ static const char *siblings_refusal(struct node *node, const struct write *write
 static void delta_make(struct node *node, struct write *write)
 {
     struct dot dot = store_mint(node->store, write->key->shard);
-    uint64_t ttl_ms = write->request->ttl_ms;
+    uint64_t ttl_ms = write->params->ttl_ms;
 
     if (!ttl_ms && write->request->method == METHOD_PUT)
         ttl_ms = write->properties->ttl_ms;
     write->version = (struct version){.dot = dot,
-                                      .stamp = write->request->stamp,
+                                      .stamp = write->params->stamp,
                                       .expires_ms = ttl_ms ? node->begin_ms + ttl_ms : 0,
-                                      .value = write->request->value};
+                                      .value = write->params->value};
     if (write->request->method == METHOD_ADD)
         write->version.value = write->found.value;
-    if (!write->request->ttl_ms && write->request->method != METHOD_EXPIRE &&
+    if (!write->params->ttl_ms && write->request->method != METHOD_EXPIRE &&
         write->found.expires_ms)
         write->version.expires_ms = write->found.expires_ms;
     if (write->request->set & PUT_SET_EXPIRES)
-        write->version.expires_ms = write->request->expires_ms;
+        write->version.expires_ms = write->params->expires_ms;
     if (write->found.keeps_expiry)
         write->version.expires_ms = write->found.expires_ms;
     if (!write->version.stamp)
@@ -218,7 +215,7 @@ static void delta_make(struct node *node, struct write *write)
     clock_add(&write->delta.dots, dot);
     if (write->request->method == METHOD_ADD) {
         addition_join(node, &write->found, &write->version, &write->delta);
-    } else if (!write_deletes(write)) {
+    } else if (!write->deletes) {
         write->delta.versions = &write->version;
         write->delta.count = 1;
     }
@@ -249,7 +246,7 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
     struct put *put = (struct put *)op;
     struct poll *poll = &put->poll;
 
-    put->deletes = write_deletes(write);
+    put->deletes = write->deletes;
     put->completed = write->completed;
     poll->explain = request->explain;
     poll->levels[0] = request->w;
@@ -261,11 +258,11 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
     if (poll_rank(poll, node->settings.self.id) < 0)
         stand_in_self(node, poll);
     if (poll->explain)
-        buffer_add_slice(&poll->trace, request->trace);
+        buffer_add_slice(&poll->trace, write->trace);
     trace(poll, "%s in shard %" PRIu32 ": w %u, pw %u of %" PRIu32 " replicas%s",
           method_title(op->method), poll->key.shard, poll->quorum.needed,
           poll->quorum.needed_owners, poll->owner_count, poll->sloppy ? "" : ", owners only");
-    if (op->started_us < node->now_us && !request->stamp)
+    if (op->started_us < node->now_us && !write->params->stamp)
         trace(poll, "waited for memtable space or bucket properties: starts after %" PRIu64 " us",
               op_age_us(node, op));
     return put;
@@ -275,8 +272,10 @@ static void put_fail(struct node *node, struct put *put, int err, const char *te
 {
     struct reply *reply = reply_failure(node, &put->poll, err, text);
 
-    reply->dot = put->dot;
-    reply->token = arena_copy(&node->arena, buffer_slice(&put->token));
+    if (method_rows[reply->method].result == RESULT_KV) {
+        reply->kv.dot = put->dot;
+        reply->kv.token = arena_copy(&node->arena, buffer_slice(&put->token));
+    }
     reply_of_key(node, reply, &put->poll.key);
     reply_send(node, &put->poll.op.origin, reply);
     poll_end(node, &put->poll);
@@ -444,19 +443,26 @@ static void write_admit(struct node *node, const struct origin *origin, struct w
 void put_start(struct node *node, const struct origin *origin, const struct request *request,
                const struct key *key, const struct bucket_properties *properties)
 {
-    struct write write = {.request = request, .key = key, .properties = properties};
+    struct write write = {.request = request,
+                          .params = &request->write,
+                          .deletes = request->method == METHOD_DELETE,
+                          .key = key,
+                          .properties = properties};
 
     write_admit(node, origin, &write);
 }
 
-void put_start_internal(struct node *node, const struct origin *origin,
-                        const struct request *request, const struct key *key,
-                        put_completed *completed)
+void put_start_derived(struct node *node, const struct origin *origin,
+                       const struct request *request, const struct key *key,
+                       const struct derived_write *derived)
 {
     struct write write = {.request = request,
+                          .params = &derived->params,
+                          .deletes = derived->deletes,
+                          .trace = derived->trace,
                           .key = key,
-                          .properties = &bucket_properties_default,
-                          .completed = completed};
+                          .properties = derived->properties,
+                          .completed = derived->completed};
 
     write_admit(node, origin, &write);
 }
@@ -466,15 +472,17 @@ static void put_reply(struct node *node, struct put *put)
     struct reply *reply = reply_new(node, put->poll.op.method);
 
     check(put->dot.actor && put->dot.counter);
-    reply->acks = quorum_count(&put->poll.quorum);
-    reply->w = put->poll.quorum.needed;
-    reply->dot = put->dot;
-    reply->found = true; // expire: there was a value
-    reply->replaced = put->replaced;
-    reply->number = put->total;
-    reply->expires_ms = put->expires_ms;
-    reply->token = arena_copy(&node->arena, buffer_slice(&put->token));
-    trace(&put->poll, "quorum met: %" PRIu32 " of %u acknowledged", reply->acks,
+    if (method_rows[reply->method].result == RESULT_KV) {
+        reply->kv.acks = quorum_count(&put->poll.quorum);
+        reply->kv.w = put->poll.quorum.needed;
+        reply->kv.dot = put->dot;
+        reply->kv.found = true; // expire: there was a value
+        reply->kv.replaced = put->replaced;
+        reply->kv.number = put->total;
+        reply->kv.expires_ms = put->expires_ms;
+        reply->kv.token = arena_copy(&node->arena, buffer_slice(&put->token));
+    }
+    trace(&put->poll, "quorum met: %" PRIu32 " of %u acknowledged", quorum_count(&put->poll.quorum),
           put->poll.quorum.needed);
     reply_explain(node, &put->poll, reply);
     histogram_add(&node->put_us, op_age_us(node, &put->poll.op));

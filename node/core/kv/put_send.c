@@ -46,11 +46,11 @@ static void delta_again(struct node *node, const struct put *put, struct message
         return;
     *delta = (struct message){.kind = MESSAGE_APPLY,
                               .op = op_asking(&put->poll.op),
-                              .generation = put->poll.generation,
-                              .bucket = arena_copy(&node->arena, put->poll.key.bucket),
-                              .key = arena_copy(&node->arena, put->poll.key.key)};
+                              .replica.generation = put->poll.generation,
+                              .replica.bucket = arena_copy(&node->arena, put->poll.key.bucket),
+                              .replica.key = arena_copy(&node->arena, put->poll.key.key)};
     reader = reader_of(arena_copy(&node->arena, buffer_slice(&put->delta)));
-    check(delta_decode(&reader, &node->arena, &delta->delta) == 0);
+    check(delta_decode(&reader, &node->arena, &delta->replica.delta) == 0);
 }
 
 static void delta_send_to(struct node *node, struct put *put, uint32_t rank, struct message *delta)
@@ -58,9 +58,9 @@ static void delta_send_to(struct node *node, struct put *put, uint32_t rank, str
     struct answer *answer = &put->poll.answers[rank];
 
     delta_again(node, put, delta);
-    delta->guest = answer_is_guest(&put->poll, rank);
+    delta->replica.guest = answer_is_guest(&put->poll, rank);
     trace(&put->poll, "sends to %s%s%s", node_name_of(node, answer->node),
-          delta->guest ? " (fallback node)" : "", answer->busy ? " again" : "");
+          delta->replica.guest ? " (fallback node)" : "", answer->busy ? " again" : "");
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
     answer->busy = false;
@@ -98,21 +98,22 @@ static void region_send(struct node *node, struct put *put, uint32_t ranks, stru
 
     delta_again(node, put, delta);
     message = *delta;
-    message.guest = false;
+    message.replica.guest = false;
     message.op = counts ? message.op : 0;
-    message.relay_to = others;
+    message.replica.relay_to = others;
     for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
         if (!(ranks >> rank & 1))
             continue;
         if (rank != relay)
-            others[message.relay_count++] = poll->answers[rank].node;
+            others[message.replica.relay_count++] = poll->answers[rank].node;
         poll->answers[rank].state = counts ? ANSWER_WAITING : ANSWER_UNASKED;
         poll->answers[rank].asked_us = node->now_us;
     }
     trace(poll, "sends to %s in another region%s%s", node_name_of(node, to),
-          message.relay_count ? ", which relays it there" : "", counts ? "" : "; does not wait");
+          message.replica.relay_count ? ", which relays it there" : "",
+          counts ? "" : "; does not wait");
     node_send(node, to, &message);
-    if (!counts || !message.relay_count)
+    if (!counts || !message.replica.relay_count)
         return;
     put->relayed |= ranks & ~(1U << relay);
     put->direct_us = direct_us > put->direct_us ? direct_us : put->direct_us;
@@ -201,16 +202,17 @@ void put_send(struct node *node, struct put *put, const struct key *key, const s
 {
     struct message message = {.kind = MESSAGE_APPLY,
                               .op = op_asking(&put->poll.op),
-                              .generation = put->poll.generation,
-                              .bucket = key->bucket,
-                              .key = key->key,
-                              .delta = *delta};
+                              .replica.generation = put->poll.generation,
+                              .replica.bucket = key->bucket,
+                              .replica.key = key->key,
+                              .replica.delta = *delta};
     size_t bytes = delta->count * sizeof *delta->versions;
     uint32_t remote;
 
     // The action outlives this function: what the delta points to must as well.
     if (delta->count)
-        message.delta.versions = memcpy(arena_alloc(&node->arena, bytes), delta->versions, bytes);
+        message.replica.delta.versions =
+            memcpy(arena_alloc(&node->arena, bytes), delta->versions, bytes);
     remote = regions_send(node, put, &message);
     for (uint32_t rank = 0; rank < put->poll.answer_count; rank++) {
         const struct answer *answer = &put->poll.answers[rank];

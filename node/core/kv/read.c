@@ -48,11 +48,11 @@ static bool get_at_once(struct node *node, const struct origin *origin, const st
     if (!at_hand_read(node, key, &found))
         return false;
     reply = reply_new(node, METHOD_GET);
-    reply->unanimous = true;
-    reply->replies = 1;
-    reply->r = 1;
+    reply->kv.unanimous = true;
+    reply->kv.replies = 1;
+    reply->kv.r = 1;
     reply_versions(node, reply, key, &found.object, properties->conflict);
-    reply->token = found.token;
+    reply->kv.token = found.token;
     at_hand_measure(node, 0);
     reply_of_key(node, reply, key);
     reply_send(node, origin, reply);

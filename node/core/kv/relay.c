@@ -46,7 +46,8 @@ static bool forward_is_understood(const struct node *node, const struct request 
         return false;
     if (request_is_ordered(request) && !peer_has(node, to, FEATURE_0_3))
         return false;
-    if ((bucket_is_typed(request->bucket) || scans_bucket || request->condition == CONDITION_ANY) &&
+    if ((bucket_is_typed(request->bucket) || scans_bucket ||
+         request_write(request)->condition == CONDITION_ANY) &&
         !peer_has(node, to, FEATURE_TYPES))
         return false;
     return request->method != METHOD_EXPIRE || peer_has(node, to, FEATURE_EXPIRE);
@@ -218,10 +219,11 @@ bool forward_next(struct node *node, struct forward *forward)
     request = arena_alloc(&node->arena, sizeof *request);
     *request = forward->request; // its slices stay where the operation keeps them
     request->timeout_ms = forward_timeout_ms(node, forward);
-    request->counts &= peer_has(node, answer->node, FEATURE_TALLY); // else it sends the records
+    if (request->method == METHOD_GROUP && !peer_has(node, answer->node, FEATURE_TALLY))
+        request->list.counts = false; // the owner sends the records instead
     if (request->set & PUT_SET_EXPIRES && !peer_has(node, answer->node, FEATURE_0_3)) {
-        request->ttl_ms = ttl_for_old_owner(node, forward);
-        request->set = request->method == METHOD_EXPIRE ? BUCKET_SET_TTL : 0;
+        request->write.ttl_ms = ttl_for_old_owner(node, forward);
+        request->set = request->method == METHOD_EXPIRE ? EXPIRE_SET_TTL : 0;
     }
     if (request->lock.mode && !peer_has(node, answer->node, FEATURE_0_3))
         request->lock = (struct lock_use){0};

@@ -28,15 +28,16 @@
 static int key_accept(struct node *node, uint64_t from, const struct message *message,
                       struct key *out, bool *out_guest)
 {
-    uint64_t theirs = message->generation ? message->generation : 1;
+    uint64_t theirs = message->replica.generation ? message->replica.generation : 1;
     uint64_t ours;
     int err;
 
     if (!node->topology)
         return ERR_NO_CLUSTER;
-    if (bucket_is_typed(message->bucket))
+    if (bucket_is_typed(message->replica.bucket))
         typed_met(node, from);
-    err = range_locate(node, message->bucket, message->key, message->record, out);
+    err = range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,
+                       out);
     if (err)
         return err;
     ours = owners_generation(node, out->shard);
@@ -45,7 +46,7 @@ static int key_accept(struct node *node, uint64_t from, const struct message *me
     if (node->self < 0 || theirs != ours)
         return ERR_STALE;
     *out_guest = !owner_is_self(node, out->shard);
-    return *out_guest && !message->guest ? ERR_STALE : 0;
+    return *out_guest && !message->replica.guest ? ERR_STALE : 0;
 }
 
 // What is answered now says that we have entered the epoch: a crash must not take that back.
@@ -59,26 +60,26 @@ static void relay_on(struct node *node, uint64_t from, const struct message *mes
 {
     struct message relayed = *message;
 
-    relayed.coordinator = from;
-    relayed.relay_count = 0;
-    for (uint32_t i = 0; i < message->relay_count; i++) {
-        if (node_reachable(node, message->relay_to[i]))
-            node_send(node, message->relay_to[i], &relayed);
+    relayed.replica.coordinator = from;
+    relayed.replica.relay_count = 0;
+    for (uint32_t i = 0; i < message->replica.relay_count; i++) {
+        if (node_reachable(node, message->replica.relay_to[i]))
+            node_send(node, message->replica.relay_to[i], &relayed);
     }
 }
 
 void replica_apply(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
-    const struct delta *delta = &message->delta;
+    const struct delta *delta = &message->replica.delta;
     struct key key;
     uint64_t position = 0;
     bool guest;
 
-    if (message->relay_count)
+    if (message->replica.relay_count)
         relay_on(node, from, message);
-    else if (message->coordinator)
-        from = message->coordinator;
+    else if (message->replica.coordinator)
+        from = message->replica.coordinator;
     answer.err = key_accept(node, from, message, &key, &guest);
     if (!answer.err && guest)
         answer.err = guest_refusal(node);
@@ -106,25 +107,25 @@ static void group_read(struct node *node, uint64_t from, const struct message *m
 {
     bool counts = message->kind == MESSAGE_TALLY;
     struct message answer = {.kind = counts ? MESSAGE_TALLIED : MESSAGE_RANGED, .op = message->op};
-    struct range range = {.items_max = message->items_max,
-                          .has_after = message->record.size,
-                          .question = message->encoded};
+    struct range range = {.items_max = message->replica.items_max,
+                          .has_after = message->replica.after.size,
+                          .question = message->payload};
     uint64_t position = 0;
     struct key key;
     bool guest;
 
     if (range.has_after)
-        memcpy(range.after, message->record.data, TREE_KEY_SIZE);
+        memcpy(range.after, message->replica.after.data, TREE_KEY_SIZE);
     answer.err = key_accept(node, from, message, &key, &guest);
-    if (!answer.err && !message->guest)
+    if (!answer.err && !message->replica.guest)
         answer.err = takeover_refusal(node, key.shard);
     if (!answer.err && (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max))
         answer.err = ERR_OVERLOADED;
     if (!answer.err)
-        answer.err = counts ? tally_read(node, &key, &answer.encoded, &position)
+        answer.err = counts ? tally_read(node, &key, &answer.payload, &position)
                      : range.question.size
-                         ? ordered_read(node, &key, &range, &answer.encoded, &position)
-                         : range_read(node, &key, &range, &answer.encoded, &position);
+                         ? ordered_read(node, &key, &range, &answer.payload, &position)
+                         : range_read(node, &key, &range, &answer.payload, &position);
     answer_when_durable(node, from, &answer, position_entered(node, position));
 }
 
@@ -137,10 +138,10 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
 
     answer.err = key_accept(node, from, message, &key, &guest);
     // Whoever rebuilds a record takes what there is, complete or not.
-    if (!answer.err && !message->guest)
+    if (!answer.err && !message->replica.guest)
         answer.err = takeover_refusal(node, key.shard);
-    if (!answer.err && message->term.number) {
-        answer.err = acceptor_refusal(node, key.shard, message->term);
+    if (!answer.err && message->replica.term.number) {
+        answer.err = acceptor_refusal(node, key.shard, message->replica.term);
         answer.ballot = answer.err ? acceptor_promised(node, key.shard) : 0;
     }
     if (!answer.err)

@@ -6,6 +6,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/data/standing.h"
+#include "node/data/status.h"
 
 #include <stdlib.h>
 
@@ -67,7 +68,7 @@ void observe_request(struct node *node, const struct origin *origin, const struc
         traffic_report(&observe->traffic, node->now_us, &node->arena, &reply->load);
         trend_report(&observe->trend, &node->arena, &reply->load);
     } else {
-        if (request->reset)
+        if (request->slow.reset)
             slow_log_reset(&observe->slow);
         slow_log_report(&observe->slow, &node->arena, &reply->slow);
         reply->slow.threshold_us = node->settings.slow_us;

@@ -32,10 +32,10 @@ static void relays_send(struct node *node, uint32_t shard, uint32_t remote, stru
             continue;
         relay = relay_choose(node, shard, ranks);
         others = arena_alloc(&node->arena, REPLICAS_MAX * sizeof *others);
-        message.relay_to = others;
-        message.relay_count = 0;
+        message.replica.relay_to = others;
+        message.replica.relay_count = 0;
         for (uint32_t rest = ranks & ~(1U << relay); rest; rest &= rest - 1)
-            others[message.relay_count++] = owners[ranks_first(rest)];
+            others[message.replica.relay_count++] = owners[ranks_first(rest)];
         node_send(node, owners[relay], &message);
     }
 }
@@ -45,15 +45,16 @@ static void owners_send(struct node *node, const struct key *key, const struct d
 {
     struct object object = {delta->versions, delta->count, delta->context}, copy;
     struct message message = {.kind = MESSAGE_APPLY,
-                              .generation = owners_generation(node, key->shard),
-                              .bucket = arena_copy(&node->arena, key->bucket),
-                              .key = arena_copy(&node->arena, key->key)};
+                              .replica.generation = owners_generation(node, key->shard),
+                              .replica.bucket = arena_copy(&node->arena, key->bucket),
+                              .replica.key = arena_copy(&node->arena, key->key)};
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = key_is_named(key) ? owners_list(node, key->shard, owners) : 0;
     uint32_t remote = 0;
 
     object_copy(&node->arena, &object, &copy); // the values may belong to an operation
-    message.delta = (struct delta){copy.versions, copy.count, copy.rest, .dots = delta->dots};
+    message.replica.delta =
+        (struct delta){copy.versions, copy.count, copy.rest, .dots = delta->dots};
     for (uint32_t i = 0; i < count; i++) {
         if (owners[i] == node->settings.self.id || !node_reachable(node, owners[i]))
             continue;

@@ -22,7 +22,7 @@ static bool is_coordinated(const struct op *op)
 
 void reply_outcome(struct node *node, const struct op *op, struct reply *reply)
 {
-    if (reply->token.size) // then the operation is for a key
+    if (reply_kv(reply)->token.size) // then the operation is for a key
         reply_of_key(node, reply, &((const struct poll *)op)->key);
     if (is_coordinated(op) && !reply->err)
         latencies_add(&node->latencies, op->method, op_age_us(node, op));
@@ -229,11 +229,11 @@ static void explain_trace(struct node *node, struct poll *poll, struct explain *
 
 void reply_explain(struct node *node, struct poll *poll, struct reply *reply)
 {
-    struct explain *explain = &reply->explain;
+    struct explain *explain = &reply->kv.explain;
 
-    if (!poll->explain)
+    if (!poll->explain || method_rows[reply->method].result != RESULT_KV)
         return;
-    reply->has_explain = true;
+    reply->kv.has_explain = true;
     explain->shard = poll->key.shard;
     explain->epoch = node->topology->epoch;
     explain->coordinator = slice_of_text(node->settings.self.name);
@@ -262,12 +262,14 @@ struct reply *reply_failure(struct node *node, struct poll *poll, int err, const
 
     reply->err = err;
     reply->text = slice_of_text(text);
+    if (method_rows[reply->method].result != RESULT_KV)
+        return reply;
     if (poll_reads(poll)) {
-        reply->r = poll->quorum.needed;
-        reply->replies = quorum_count(&poll->quorum);
+        reply->kv.r = poll->quorum.needed;
+        reply->kv.replies = quorum_count(&poll->quorum);
     } else {
-        reply->w = poll->quorum.needed;
-        reply->acks = quorum_count(&poll->quorum);
+        reply->kv.w = poll->quorum.needed;
+        reply->kv.acks = quorum_count(&poll->quorum);
     }
     reply_explain(node, poll, reply);
     return reply;

@@ -45,16 +45,16 @@ static void repair_send(struct node *node, struct poll *poll, struct answer *ans
                         const struct object *merged)
 {
     struct message message = {.kind = MESSAGE_APPLY,
-                              .generation = poll->generation,
-                              .bucket = arena_copy(&node->arena, poll->key.bucket),
-                              .key = arena_copy(&node->arena, poll->key.key),
-                              .delta = repair_delta(node, merged)};
+                              .replica.generation = poll->generation,
+                              .replica.bucket = arena_copy(&node->arena, poll->key.bucket),
+                              .replica.key = arena_copy(&node->arena, poll->key.key),
+                              .replica.delta = repair_delta(node, merged)};
 
     answer->repaired = true;
     node->counts.repairs += 1;
     trace(poll, "%s is stale: read repair sent", node_name_of(node, answer->node));
     if (answer->node == node->settings.self.id)
-        (void)minted_repair(node, &poll->key, &message.delta);
+        (void)minted_repair(node, &poll->key, &message.replica.delta);
     else
         node_send(node, answer->node, &message);
 }

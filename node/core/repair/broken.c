@@ -400,7 +400,7 @@ bool broken_answered(struct node *node, uint64_t from, const struct message *mes
         owner_failed(node, message->err);
         return true;
     }
-    budget_spend(&node->replicas->budget, message->encoded.size, message->page->count);
+    budget_spend(&node->replicas->budget, message->payload.size, message->page->count);
     page_taken(node, message->page);
     return true;
 }

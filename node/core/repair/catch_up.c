@@ -369,10 +369,10 @@ static void page_arrived(struct node *node, struct pull *pull, const struct mess
     uint64_t backlog = remote ? 0 : wan_backlog(node, page->shard);
 
     pull->refusals = 0;
-    page_charge(&node->replicas->budget, pull, message->encoded.size, page->count);
+    page_charge(&node->replicas->budget, pull, message->payload.size, page->count);
     if (remote)
-        page_charge(wan_budget(node), pull, message->encoded.size, 0);
-    repair->pulled_bytes += message->encoded.size;
+        page_charge(wan_budget(node), pull, message->payload.size, 0);
+    repair->pulled_bytes += message->payload.size;
     repair->pulled_items += page->count;
     if (pull->kind == PULL_SYNC)
         sync_taken(node, pull, page);

@@ -30,7 +30,7 @@ static void name_ask(struct node *node, const struct damaged *damaged)
     const struct own_copy *own = own_copy_find(node, damaged->shard);
     struct message message = {
         .kind = MESSAGE_NAME,
-        .record = arena_copy(&node->arena, slice_of(damaged->tree_key, TREE_KEY_SIZE))};
+        .name.tree_key = arena_copy(&node->arena, slice_of(damaged->tree_key, TREE_KEY_SIZE))};
 
     for (uint32_t i = 0; i < own->other_count; i++) {
         const struct peer_copy *other = own->others[i];
@@ -118,26 +118,26 @@ static int name_find(struct node *node, const struct key *key, const uint8_t *tr
 
 void damaged_asked(struct node *node, uint64_t from, const struct message *message)
 {
-    struct message answer = {.kind = MESSAGE_NAMED, .record = message->record};
+    struct message answer = {.kind = MESSAGE_NAMED, .name.tree_key = message->name.tree_key};
     struct store_item item;
     struct store_view view;
     struct key key;
 
-    if (!repair_ready(node) || message->record.size != TREE_KEY_SIZE)
+    if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
-    key = key_locate_tree(node, message->record.data);
+    key = key_locate_tree(node, message->name.tree_key.data);
     if (!owner_is_self(node, key.shard))
         return; // (a copy that is not complete tells exactly what it has seen, little as it may be)
     answer.err = store_read(node->store, &key, &node->arena, &view); // damaged here as well?
     if (!answer.err)
-        answer.err = name_find(node, &key, message->record.data, &item);
+        answer.err = name_find(node, &key, message->name.tree_key.data, &item);
     if (answer.err == ERR_NOT_FOUND) {
-        answer.object.rest = clock_in(&node->arena);
-        clock_copy(&answer.object.rest, store_clock(node->store, key.shard));
+        answer.name.seen = clock_in(&node->arena);
+        clock_copy(&answer.name.seen, store_clock(node->store, key.shard));
     }
     if (!answer.err) {
-        answer.bucket = item.bucket;
-        answer.key = item.key;
+        answer.name.bucket = item.bucket;
+        answer.name.key = item.key;
     }
     node_send(node, from, &answer);
 }
@@ -205,15 +205,15 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
     struct damaged *damaged;
     struct key key;
 
-    if (!repair_ready(node) || !(damaged = damaged_find(node->repair, message->record)))
+    if (!repair_ready(node) || !(damaged = damaged_find(node->repair, message->name.tree_key)))
         return;
     key = key_locate_tree(node, damaged->tree_key);
     if (store_read(node->store, &key, &node->arena, &view) != ERR_DAMAGED)
         return; // it has been rebuilt meanwhile
     if (message->err == ERR_NOT_FOUND || message->err == ERR_DAMAGED)
         nothing_reported(node, from, damaged,
-                         message->err == ERR_NOT_FOUND ? &message->object.rest : NULL);
-    if (message->err || key_locate(node, message->bucket, message->key, &key))
+                         message->err == ERR_NOT_FOUND ? &message->name.seen : NULL);
+    if (message->err || key_locate(node, message->name.bucket, message->name.key, &key))
         return;
     key_tree(&key, tree_key);
     if (memcmp(tree_key, damaged->tree_key, TREE_KEY_SIZE) == 0)

@@ -49,7 +49,7 @@ static uint64_t page_fetch(struct node *node, const struct page *page)
 
 uint64_t repair_fetch(struct node *node, uint64_t from, const struct message *message)
 {
-    if (message->need)
+    if (message_has(message, BODY_NEED))
         return need_fetch(node, from, message);
     return message->page && node->topology ? page_fetch(node, message->page) : 0;
 }

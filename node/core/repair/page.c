@@ -55,7 +55,7 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
     page_encode(&named, &bytes);
     if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (catch_up.c)
         budget_spend(&node->replicas->budget, bytes.size, page->count);
-    message.encoded = arena_copy(&node->arena, buffer_slice(&bytes));
+    message.payload = arena_copy(&node->arena, buffer_slice(&bytes));
     answer_when_durable(node, to, &message, position);
     buffer_done(&bytes);
 }

@@ -101,7 +101,7 @@ static void rebuild_ask_guests(struct node *node, struct poll *poll, struct mess
 {
     int rank;
 
-    message->guest = true;
+    message->replica.guest = true;
     while ((rank = guest_take(node, poll)) >= 0) {
         poll->answers[rank].state = ANSWER_WAITING;
         poll->answers[rank].asked_us = node->now_us;
@@ -116,9 +116,9 @@ static void rebuild_ask(struct node *node, struct poll *poll)
     uint64_t self = node->settings.self.id;
     struct message message = {.kind = MESSAGE_READ,
                               .op = poll->op.id,
-                              .generation = poll->generation,
-                              .bucket = arena_copy(&node->arena, poll->key.bucket),
-                              .key = arena_copy(&node->arena, poll->key.key)};
+                              .replica.generation = poll->generation,
+                              .replica.bucket = arena_copy(&node->arena, poll->key.bucket),
+                              .replica.key = arena_copy(&node->arena, poll->key.key)};
 
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         struct answer *answer = &poll->answers[rank];
@@ -129,7 +129,7 @@ static void rebuild_ask(struct node *node, struct poll *poll)
             continue;
         answer->state = ANSWER_WAITING;
         answer->asked_us = node->now_us;
-        message.guest = !owner_serves(node, poll->key.shard, answer->node);
+        message.replica.guest = !owner_serves(node, poll->key.shard, answer->node);
         node_send(node, answer->node, &message);
     }
     rebuild_ask_guests(node, poll, &message);
@@ -370,7 +370,7 @@ static void rebuild_answered(struct node *node, struct op *op, uint64_t from,
     if (message->err) {
         answer_fail(poll, (uint32_t)rank, message->err);
     } else {
-        answer_keep(node, poll, (uint32_t)rank, message->encoded);
+        answer_keep(node, poll, (uint32_t)rank, message->payload);
         answer_ok(node, poll, (uint32_t)rank);
     }
     rebuild_settle(node, op);

@@ -169,14 +169,14 @@ static struct message shard_found(struct node *node, const struct message *messa
 {
     struct message found = *message;
 
-    if (message->need) {
+    if (message_has(message, BODY_NEED)) {
         struct need *need = arena_new(&node->arena, sizeof *need);
 
         *need = *message->need;
         need->shard = shard_named(node, need->shard);
         found.need = need;
     }
-    if (message->page) {
+    if (message_has(message, BODY_PAGE) && message->page) {
         struct page *page = arena_new(&node->arena, sizeof *page);
 
         *page = *message->page;

@@ -71,11 +71,16 @@ struct peer {
 
 // Who gets the reply: a client of ours by ticket, or a peer that forwarded its client's request.
 enum { ORIGIN_NONE, ORIGIN_CLIENT, ORIGIN_PEER };
+// Who gets the reply, and the core's own state of a request. It survives waits and restarts.
 struct origin {
     uint8_t kind;
-    bool may_not_read; // the client is not told what is there when his condition does not hold
-    bool is_applied;   // with `claim`: the local replica has applied the write
-    bool is_past_gate; // the request does not wait for uncached pages again (fetch/)
+    bool may_not_read : 1; // the client is not told what is there when his condition does not hold
+    bool is_applied : 1;   // with `claim`: the local replica has applied the write
+    bool is_past_gate : 1; // the request does not wait for uncached pages again (fetch/)
+    bool has_read : 1;     // the record that the request changes has been read for it
+    bool needs_majority : 1; // the request fails unless a majority answers that read (kv/behind.c)
+    int8_t repair_err;       // why the local replica could not apply what was read, or 0
+    uint8_t rereads;         // how often an expire has had to read again
     uint32_t op;       // the low bits of the id of the last operation that had it, for the slow log
     uint64_t claim;    // the OP_LOCK under which the request runs or waits; 0: none
     uint64_t id;       // ticket, or the peer's op
@@ -153,6 +158,7 @@ struct pending {
     enum message_kind kind;
     uint64_t op;
     uint64_t ballot;
+    uint32_t shard; // of BODY_SHARD
     int err;
     struct buffer bytes; // of the object or the page
 };

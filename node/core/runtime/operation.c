@@ -35,22 +35,12 @@ static struct slice copy_slice(struct op *op, struct slice slice)
 
 struct request op_copy_request(struct node *node, struct op *op, const struct request *request)
 {
-    struct request copy = *request;
-    size_t bytes = request->bucket.size + request->key.size + request->value.size +
-                   request->token.size + request->after.size + request->prefix.size +
-                   request->behind.size + request->steps.size;
+    size_t bytes = request_bytes(request);
+    uint8_t *memory = buffer_reserve(&op->bytes, bytes + 1);
 
-    buffer_reserve(&op->bytes, bytes + 1);
-    copy.bucket = copy_slice(op, request->bucket);
-    copy.key = copy_slice(op, request->key);
-    copy.value = copy_slice(op, request->value);
-    copy.token = copy_slice(op, request->token);
-    copy.after = copy_slice(op, request->after);
-    copy.prefix = copy_slice(op, request->prefix);
-    copy.behind = copy_slice(op, request->behind);
-    copy.steps = copy_slice(op, request->steps);
+    op->bytes.size += bytes;
     op_account(node, op, bytes);
-    return copy;
+    return request_copy(request, memory);
 }
 
 struct key op_copy_key(struct node *node, struct op *op, const struct key *key)
@@ -230,17 +220,9 @@ uint64_t op_left_us(const struct node *node, const struct op *op)
 
 struct request request_again(struct node *node, const struct op *op, const struct request *kept)
 {
-    struct request request = *kept;
+    struct request request = request_copy(kept, arena_alloc(&node->arena, request_bytes(kept)));
     uint64_t left_us = op_left_us(node, op);
 
-    request.bucket = arena_copy(&node->arena, request.bucket);
-    request.key = arena_copy(&node->arena, request.key);
-    request.value = arena_copy(&node->arena, request.value);
-    request.token = arena_copy(&node->arena, request.token);
-    request.after = arena_copy(&node->arena, request.after);
-    request.from = arena_copy(&node->arena, request.from);
-    request.to = arena_copy(&node->arena, request.to);
-    request.steps = arena_copy(&node->arena, request.steps);
     node->detached = (struct detached){op->origin, request.bucket, request.key, 0, 0};
     request.timeout_ms = left_us < 1000 ? 1 : (uint32_t)(left_us / 1000);
     return request;

@@ -17,12 +17,27 @@ struct reply *reply_new(struct node *node, enum method method)
     return reply;
 }
 
+struct reply *reply_relayed(struct node *node, enum method method, const struct reply *received)
+{
+    struct reply *reply = reply_new(node, method);
+
+    if (method_rows[received->method].result == method_rows[method].result) {
+        *reply = *received;
+        reply->method = method;
+    } else {
+        reply->err = ERR_PROTOCOL;
+        reply->text = slice_of_text("a peer replied with the result of another method");
+    }
+    return reply;
+}
+
 void reply_of_key(struct node *node, struct reply *reply, const struct key *key)
 {
-    if (!reply->token.size || !node->seals)
+    if (!node->seals || !reply_kv(reply)->token.size)
         return;
-    reply->bucket = arena_copy(&node->arena, key->bucket); // the operation may end with this step
-    reply->key = arena_copy(&node->arena, key->key);
+    reply->kv.bucket =
+        arena_copy(&node->arena, key->bucket); // the operation may end with this step
+    reply->kv.key = arena_copy(&node->arena, key->key);
 }
 
 // The error and its sentence, without the values and the context that came with them.
@@ -85,7 +100,7 @@ bool shard_refused(struct node *node, const struct origin *origin, const struct 
         return true;
     }
     first = topology_first_shards(node->topology);
-    counted = request->shards ? request->shards : first;
+    counted = request->list.shards ? request->list.shards : first;
     if (request->method != METHOD_SCAN && counted != node->topology->shards) {
         reply_error(node, origin, request->method, ERR_STALE,
                     arena_text(&node->arena,
@@ -94,9 +109,9 @@ bool shard_refused(struct node *node, const struct origin *origin, const struct 
                                node->topology->shards, counted));
         return true;
     }
-    if (request->shard >= counted)
+    if (request->list.shard >= counted)
         text = arena_text(&node->arena, "shards are numbered 0..%" PRIu32, counted - 1);
-    else if (request->after.size && request->after.size != TREE_KEY_SIZE)
+    else if (request->list.after.size && request->list.after.size != TREE_KEY_SIZE)
         text = arena_text(&node->arena, "after must be the cursor from the previous %s",
                           request->method == METHOD_SCAN ? "scan" : "reply");
     if (text)

@@ -24,6 +24,9 @@ static inline bool origin_is_slow(const struct node *node, const struct origin *
 
 struct reply *reply_new(struct node *node, enum method method);
 
+// A shallow copy of a peer's reply, or ERR_PROTOCOL if its result does not suit the method.
+struct reply *reply_relayed(struct node *node, enum method method, const struct reply *received);
+
 // What to do when a request was not answered in time: as the end of a sentence.
 const char *reply_advice(enum method method);
 

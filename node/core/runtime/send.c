@@ -35,11 +35,12 @@ void pending_store(struct node *node, uint64_t to, const struct message *message
     out->kind = message->kind;
     out->op = message->op;
     out->ballot = message->ballot;
+    out->shard = message_has(message, BODY_SHARD) ? message->shard : 0;
     out->err = message->err;
     if (message->kind == MESSAGE_OBJECT && !message->err)
         object_encode(&message->object, &out->bytes);
     else
-        buffer_add_slice(&out->bytes, message->encoded);
+        buffer_add_slice(&out->bytes, message->payload);
     node->memory += out->bytes.size;
 }
 
@@ -51,9 +52,11 @@ void pending_send(struct node *node, const struct pending *pending)
                               .op = pending->op,
                               .ballot = pending->ballot,
                               .err = pending->err,
-                              .encoded = bytes};
+                              .payload = bytes};
     struct reader reader = reader_of(bytes);
 
+    if (pending->shard)
+        message.shard = pending->shard;
     if (message.kind == MESSAGE_OBJECT && !message.err)
         check(object_decode(&reader, &node->arena, &message.object) == 0);
     node_send(node, pending->to, &message);

@@ -201,17 +201,17 @@ static void terms_ask(struct node *node, const struct own_copy *own)
             continue;
         node->scratch.size = 0;
         lead_encode(&lead, &node->scratch);
-        message.record = arena_copy(&node->arena, buffer_slice(&node->scratch));
+        message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
         node_send(node, own->words[i].node, &message);
     }
 }
 
 bool takeover_told(struct node *node, uint64_t from, const struct message *message)
 {
-    uint32_t shard = message->err ? UINT32_MAX : shard_named(node, (uint32_t)message->ballot);
+    uint32_t shard = message->err ? UINT32_MAX : shard_named(node, message->shard);
     struct own_copy *own = shard == UINT32_MAX ? NULL : own_copy_find(node, shard);
     struct word *word = own ? word_find(own, from) : NULL;
-    struct reader reader = reader_of(message->record);
+    struct reader reader = reader_of(message->payload);
     struct acceptor both[2], joined;
     uint64_t position;
 

@@ -313,13 +313,13 @@ static void on_prepare(struct node *node, uint64_t from, const struct message *m
     struct topology *topology = NULL;
     uint64_t position = 0;
 
-    answer.err = record_check(node, message->record, &topology);
+    answer.err = record_check(node, message->payload, &topology);
     if (!answer.err && node->topology && node->topology_digest != topology_digest(topology))
         answer.err = ERR_CLUSTER_EXISTS;
     else if (!answer.err && node->topology)
         position = node->topology_position;
     else if (!answer.err)
-        answer.err = cluster_accept(node, message->ballot, message->record, &position);
+        answer.err = cluster_accept(node, message->ballot, message->payload, &position);
     if (answer.err == ERR_STALE)
         answer.ballot = node->cluster->ballot;
     topology_free(topology);
@@ -331,13 +331,13 @@ static void on_commit(struct node *node, uint64_t from, const struct message *me
     struct message answer = {.kind = MESSAGE_COMMITTED, .op = message->op};
     struct topology *topology = NULL;
 
-    answer.err = record_check(node, message->record, &topology);
+    answer.err = record_check(node, message->payload, &topology);
     if (!answer.err && node->topology) {
         if (node->topology_digest != topology_digest(topology))
             answer.err = ERR_CLUSTER_EXISTS;
         topology_free(topology);
     } else if (!answer.err) {
-        answer.err = cluster_adopt(node, topology, message->record);
+        answer.err = cluster_adopt(node, topology, message->payload);
     }
     answer_when_durable(node, from, &answer, node->topology_position);
 }
@@ -345,10 +345,10 @@ static void on_commit(struct node *node, uint64_t from, const struct message *me
 // The record travels with the oldest release that its members run.
 static void record_send(struct node *node, uint64_t to, uint64_t op, struct slice record)
 {
-    struct message message = {.kind = MESSAGE_TOPOLOGY, .op = op, .record = record};
+    struct message message = {.kind = MESSAGE_TOPOLOGY, .op = op, .payload = record};
 
     if (peer_has(node, to, FEATURE_0_3))
-        message.ballot = node->release;
+        message.release = node->release;
     node_send(node, to, &message);
 }
 
@@ -386,19 +386,19 @@ static bool on_topology(struct node *node, const struct message *message)
     uint64_t digest;
     int err = 0;
 
-    if (!message->record.size || topology_decode(message->record, &topology))
-        return !message->record.size;
+    if (!message->payload.size || topology_decode(message->payload, &topology))
+        return !message->payload.size;
     digest = topology_digest(topology);
     if (node->topology &&
         (topology->cluster != node->topology->cluster || topology->epoch <= node->topology->epoch))
         topology_free(topology);
     else
-        err = cluster_adopt(node, topology, message->record);
+        err = cluster_adopt(node, topology, message->payload);
     // OVERLOADED passes with the next checkpoint, and cluster_upkeep asks for the record again.
     if (err && err != ERR_OVERLOADED)
         node_log(node, LOG_ALARM, "a newer topology cannot be stored: %s", err_text(err));
     if (!err && digest == node->topology_digest)
-        release_update(node, message->ballot);
+        release_update(node, message->release);
     return !err;
 }
 

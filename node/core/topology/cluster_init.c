@@ -158,20 +158,20 @@ static const char *members_refusal(struct node *node, const struct member *membe
 
 static const char *request_wrong(struct node *node, const struct request *request)
 {
-    if (request->shards < 1 || request->shards > SHARDS_MAX ||
-        (request->shards & (request->shards - 1)))
+    if (request->init.shards < 1 || request->init.shards > SHARDS_MAX ||
+        (request->init.shards & (request->init.shards - 1)))
         return arena_text(&node->arena, "cluster init: shards must be a power of two up to %d",
                           SHARDS_MAX);
-    if (request->steps.size) // the counts by region are checked with the members
-        return request->nodes > MEMBERS_MAX ? "cluster init: too many nodes" : NULL;
-    if (request->replicas < 1 || request->replicas > REPLICAS_MAX)
+    if (request->init.regions.size) // the counts by region are checked with the members
+        return request->init.nodes > MEMBERS_MAX ? "cluster init: too many nodes" : NULL;
+    if (request->init.replicas < 1 || request->init.replicas > REPLICAS_MAX)
         return arena_text(&node->arena, "cluster init: replicas must be 1..%d", REPLICAS_MAX);
-    if (request->nodes < request->replicas)
+    if (request->init.nodes < request->init.replicas)
         return arena_text(&node->arena,
                           "cluster init: a replication factor of %" PRIu32
                           " requires that many nodes: use --replicas %" PRIu32,
-                          request->replicas, request->nodes);
-    if (request->nodes > MEMBERS_MAX)
+                          request->init.replicas, request->init.nodes);
+    if (request->init.nodes > MEMBERS_MAX)
         return arena_text(&node->arena, "cluster init: at most %d nodes", MEMBERS_MAX);
     return NULL;
 }
@@ -185,14 +185,14 @@ static const char *record_make(struct node *node, struct init *init, const struc
     struct topology topology = {.epoch = 1,
                                 .cluster = cluster | 1,
                                 .seed = init->is_bootstrap ? rng_mix(~disk) : rng_u64(&node->rng),
-                                .shards = request->shards,
-                                .replicas = request->replicas,
-                                .member_count = request->nodes};
+                                .shards = request->init.shards,
+                                .replicas = request->init.replicas,
+                                .member_count = request->init.nodes};
     const char *why;
 
-    topology.members = arena_alloc(&node->arena, request->nodes * sizeof *members);
-    memcpy(topology.members, members, request->nodes * sizeof *members);
-    why = regions_found(&topology, request->steps, &node->arena);
+    topology.members = arena_alloc(&node->arena, request->init.nodes * sizeof *members);
+    memcpy(topology.members, members, request->init.nodes * sizeof *members);
+    why = regions_found(&topology, request->init.regions, &node->arena);
     if (why)
         return why;
     topology.owners = arena_new(&node->arena, (size_t)topology.shards * topology.replicas *
@@ -232,7 +232,7 @@ static void init_send(struct node *node, struct init *init, enum message_kind ki
     struct message message = {.kind = kind,
                               .op = init->op.id,
                               .ballot = init->ballot,
-                              .record = arena_copy(&node->arena, buffer_slice(&init->record))};
+                              .payload = arena_copy(&node->arena, buffer_slice(&init->record))};
 
     for (uint32_t i = 0; i < init->count; i++) {
         if (init->nodes[i] && init->nodes[i] != node->settings.self.id)
@@ -285,7 +285,7 @@ static void init_start(struct node *node, const struct origin *origin,
         init_fail(node, init, ERR_INVALID, arena_text(&node->arena, "cluster init: %s", why));
         return;
     }
-    init_expect_all(init, members, request->nodes);
+    init_expect_all(init, members, request->init.nodes);
     init_propose(node, init, record);
 }
 
@@ -298,8 +298,8 @@ void cluster_init_request(struct node *node, const struct origin *origin,
     uint32_t count;
     int err = ERR_PRECONDITION;
 
-    request.shards = request.shards ? request.shards : SHARDS_DEFAULT;
-    request.replicas = request.replicas ? request.replicas : REPLICAS_DEFAULT;
+    request.init.shards = request.init.shards ? request.init.shards : SHARDS_DEFAULT;
+    request.init.replicas = request.init.replicas ? request.init.replicas : REPLICAS_DEFAULT;
     members = members_seen(node, &count);
     if (node->topology) {
         err = ERR_CLUSTER_EXISTS;
@@ -312,9 +312,9 @@ void cluster_init_request(struct node *node, const struct origin *origin,
     } else if ((text = request_wrong(node, &request))) {
         err = ERR_INVALID;
     } else {
-        text = members_refusal(node, members, count, request.nodes);
+        text = members_refusal(node, members, count, request.init.nodes);
     }
-    request.nodes = count; // from here on, every process counts
+    request.init.nodes = count; // from here on, every process counts
     if (text)
         reply_error(node, origin, METHOD_CLUSTER_INIT, err, text);
     else
@@ -329,10 +329,10 @@ static void bootstrap_try(struct node *node)
 
     if (founders)
         init_start(node, &(struct origin){.since_us = node->now_us},
-                   &(struct request){.nodes = count,
-                                     .shards = bootstrap->shards,
-                                     .replicas = bootstrap->replicas,
-                                     .steps = bootstrap->regions},
+                   &(struct request){.init.nodes = count,
+                                     .init.shards = bootstrap->shards,
+                                     .init.replicas = bootstrap->replicas,
+                                     .init.regions = bootstrap->regions},
                    founders);
 }
 
@@ -375,8 +375,8 @@ static void init_reply(struct node *node, struct init *init)
 {
     struct reply *reply = reply_new(node, METHOD_CLUSTER_INIT);
 
-    reply->topology = node->topology;
-    reply->shared_hosts = init->shared_hosts;
+    reply->cluster.topology = node->topology;
+    reply->cluster.shared_hosts = init->shared_hosts;
     if (init->is_bootstrap)
         node_log(node, LOG_INFO,
                  "bootstrap: the cluster has formed; remove the bootstrap setting from all nodes");

@@ -138,7 +138,7 @@ static void on_promise(struct node *node, uint64_t from, const struct message *m
     struct message answer = {.kind = MESSAGE_PROMISED, .op = message->op};
     uint64_t position = 0;
 
-    if (asker_differs(node, from, message->epoch, message->digest))
+    if (asker_differs(node, from, message->base.epoch, message->base.digest))
         return; // it asks again
     vote_renew(node);
     if (!may_vote(node)) {
@@ -150,7 +150,7 @@ static void on_promise(struct node *node, uint64_t from, const struct message *m
         node->cluster->vote.promised = message->ballot;
         answer.err = vote_store(node, &position);
         answer.ballot = node->cluster->vote.accepted;
-        answer.encoded = arena_copy(&node->arena, buffer_slice(&node->cluster->vote.record));
+        answer.payload = arena_copy(&node->arena, buffer_slice(&node->cluster->vote.record));
     }
     answer_when_durable(node, from, &answer, position);
 }
@@ -161,7 +161,7 @@ static void on_accept(struct node *node, uint64_t from, const struct message *me
     struct topology *topology = NULL;
     uint64_t position = 0;
 
-    if (topology_decode(message->record, &topology))
+    if (topology_decode(message->payload, &topology))
         return;
     if (asker_differs(node, from, topology->epoch - 1, topology->parent_digest)) {
         topology_free(topology);
@@ -176,7 +176,7 @@ static void on_accept(struct node *node, uint64_t from, const struct message *me
     } else {
         node->cluster->vote.promised = node->cluster->vote.accepted = message->ballot;
         node->cluster->vote.record.size = 0;
-        buffer_add_slice(&node->cluster->vote.record, message->record);
+        buffer_add_slice(&node->cluster->vote.record, message->payload);
         node->cluster->vote.since_us = node->now_us;
         answer.err = vote_store(node, &position);
     }
@@ -225,11 +225,11 @@ static void proposal_ask(struct node *node, struct proposal *proposal)
     struct message message = {.kind = proposal->accepting ? MESSAGE_ACCEPT : MESSAGE_PROMISE,
                               .op = op_asking(&proposal->op),
                               .ballot = proposal->ballot,
-                              .epoch = proposal->epoch,
-                              .digest = proposal->digest};
+                              .base.epoch = proposal->epoch,
+                              .base.digest = proposal->digest};
 
     if (proposal->accepting)
-        message.record = arena_copy(&node->arena, buffer_slice(&proposal->record));
+        message.payload = arena_copy(&node->arena, buffer_slice(&proposal->record));
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
 
@@ -311,7 +311,7 @@ static void proposal_end(struct node *node, struct proposal *proposal)
 
     if (proposal->has_request && node->topology_digest == proposal->wish) {
         reply = reply_new(node, op->method);
-        reply->topology = node->topology;
+        reply->cluster.topology = node->topology;
         reply_send(node, &origin, reply);
     } else if (proposal->has_request) {
         request = request_again(node, op, &proposal->request);
@@ -410,10 +410,10 @@ static void register_answered(struct node *node, struct op *op, uint64_t from,
         proposal->forgotten += 1;
     else if (message->err)
         return;
-    if (!proposal->accepting && message->ballot > proposal->best && message->record.size) {
+    if (!proposal->accepting && message->ballot > proposal->best && message->payload.size) {
         proposal->best = message->ballot;
         proposal->record.size = 0;
-        buffer_add_slice(&proposal->record, message->record);
+        buffer_add_slice(&proposal->record, message->payload);
     }
     proposal_count(node, proposal, (uint32_t)member);
 }

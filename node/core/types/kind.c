@@ -103,7 +103,7 @@ void kind_tell(struct node *node, const struct key *key, const struct object *me
     if (bucket_is_redis(key->bucket) &&
         !clock_covers(store_clock(node->store, key->shard), &merged->rest) &&
         first_owner_is_another(node, key->shard, RANKS_ALL))
-        reply->doubted_key = arena_copy(&node->arena, key->key);
+        reply->kv.doubted_key = arena_copy(&node->arena, key->key);
     if (!neighbour.found || neighbour.kind == group_kind_of(key->key))
         return;
     reply->err = ERR_KIND;

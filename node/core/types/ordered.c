@@ -16,9 +16,9 @@
 
 static struct key_span span_of(const struct request *request)
 {
-    struct key_span span = {request->from, request->to, request->reverse};
+    struct key_span span = {request->list.from, request->list.to, request->list.reverse};
 
-    span_resume(&span, request->after);
+    span_resume(&span, request->list.after);
     return span;
 }
 
@@ -41,7 +41,7 @@ int request_locate(const struct node *node, const struct request *request, struc
     if (request_is_ordered(request))
         return ordered_locate(node, request, out);
     if (request->method == METHOD_GROUP)
-        return range_locate(node, request->bucket, request->key, request->after, out);
+        return range_locate(node, request->bucket, request->key, request->list.after, out);
     return key_locate(node, request->bucket, request->key, out);
 }
 
@@ -185,7 +185,7 @@ static void item_add(struct merge *merge, const struct side *first, struct reply
     object_expire(&merged, node->expiry_ms);
     typed_view(merged.versions, merged.count, &view);
     if (view.kind != TYPED_NOTHING && !merge->is_disputed)
-        reply->items[reply->item_count++] =
+        reply->scan.items[reply->scan.item_count++] =
             (struct scan_item){.bucket = item->bucket,
                                .key = item->key,
                                .versions = merged.versions,
@@ -206,7 +206,7 @@ static void sides_merge(struct merge *merge, struct reply *reply)
         merge->sides[merge->count].page = page_of(node, &poll->answers[rank]);
         side_settle(merge, &merge->sides[merge->count++]);
     }
-    reply->items = arena_alloc(&node->arena, items_max * sizeof *reply->items);
+    reply->scan.items = arena_alloc(&node->arena, items_max * sizeof *reply->scan.items);
     merge->names.items = arena_alloc(&node->arena, items_max * sizeof *merge->names.items);
     while ((first = side_first(merge)) && merge->names.count < items_max)
         item_add(merge, first, reply);

@@ -273,13 +273,14 @@ void range_merge(struct node *node, const struct poll *poll, struct reply *reply
     const struct side *first;
 
     sides_begin(node, &merge);
-    reply->items = arena_alloc(&node->arena, poll->range.items_max * sizeof *reply->items);
+    reply->scan.items =
+        arena_alloc(&node->arena, poll->range.items_max * sizeof *reply->scan.items);
     reply->more = merge.more;
     while ((first = side_first(&merge))) {
-        struct scan_item *item = &reply->items[reply->item_count];
+        struct scan_item *item = &reply->scan.items[reply->scan.item_count];
         struct typed_view view;
 
-        if (reply->item_count == poll->range.items_max) {
+        if (reply->scan.item_count == poll->range.items_max) {
             reply->more = true;
             memcpy(merge.upto, last, TREE_KEY_SIZE);
             break;
@@ -287,7 +288,7 @@ void range_merge(struct node *node, const struct poll *poll, struct reply *reply
         memcpy(last, first->tree_key, TREE_KEY_SIZE);
         item_merge(node, &merge, first, item);
         typed_view(item->versions, item->version_count, &view);
-        reply->item_count += view.kind != TYPED_NOTHING || poll->range.lists_gone;
+        reply->scan.item_count += view.kind != TYPED_NOTHING || poll->range.lists_gone;
     }
     if (!reply->more)
         reply->more = walk_goes_on(node, &poll->key, merge.upto);

@@ -40,17 +40,17 @@ void reply_versions(struct node *node, struct reply *reply, const struct key *ke
 
     if (typed && !shown.count)
         kind_tell(node, key, merged, reply);
-    reply->found = shown.count > 0;
-    reply->versions = shown.versions;
-    reply->version_count = shown.count;
+    reply->kv.found = shown.count > 0;
+    reply->kv.versions = shown.versions;
+    reply->kv.version_count = shown.count;
 }
 
 void trace_winner(struct poll *poll, const struct reply *reply, const struct object *merged)
 {
-    if (!reply->found)
+    if (!reply->kv.found)
         trace(poll, "no live version remains");
     else if (poll->properties.conflict == CONFLICT_LWW && merged->count > 1 &&
              !bucket_is_typed(poll->key.bucket))
         trace(poll, "lww: of %" PRIu32 " versions, the one with stamp %" PRIu64 " wins",
-              merged->count, reply->versions[0].stamp);
+              merged->count, reply->kv.versions[0].stamp);
 }

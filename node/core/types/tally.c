@@ -72,9 +72,9 @@ static void tally_tell(struct node *node, const struct poll *poll, const struct 
 {
     int other = other_kind(tally);
 
-    reply->has_count = true;
-    reply->number = (int64_t)tally_of(tally, group_kind_of(poll->key.key));
-    if (reply->number || other < 0)
+    reply->scan.has_count = true;
+    reply->scan.count = (int64_t)tally_of(tally, group_kind_of(poll->key.key));
+    if (reply->scan.count || other < 0)
         return;
     reply->err = ERR_KIND;
     reply->text = slice_of_text(kind_text(node, (enum group_kind)other));

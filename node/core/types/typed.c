@@ -72,13 +72,13 @@ void typed_linked(struct node *node, const struct peer *peer)
 
 static const char *order_wrong(const struct request *request)
 {
-    if (request->from.size > SPAN_BOUND_MAX || request->to.size > SPAN_BOUND_MAX)
+    if (request->list.from.size > SPAN_BOUND_MAX || request->list.to.size > SPAN_BOUND_MAX)
         return "from and to must not be longer than a key can be";
-    if (request->after.size > SPAN_BOUND_MAX)
+    if (request->list.after.size > SPAN_BOUND_MAX)
         return "after must be the cursor from the previous reply";
-    if (request->counts)
+    if (request->list.counts)
         return "count cannot be combined with ordered, from, to or reverse";
-    if (!request->key.size && (request->reverse || !bucket_is_table(request->bucket)))
+    if (!request->key.size && (request->list.reverse || !bucket_is_table(request->bucket)))
         return "an ordered read needs a key, unless it reads a bucket $table.NAME or $index.NAME "
                "forwards";
     return NULL;
@@ -104,22 +104,22 @@ static const char *record_wrong(const struct request *request)
 
     if (request_is_ordered(request) && order_wrong(request))
         return order_wrong(request);
-    if (request->method == METHOD_GROUP && !request_is_ordered(request) && request->after.size &&
-        request->after.size != TREE_KEY_SIZE)
+    if (request->method == METHOD_GROUP && !request_is_ordered(request) &&
+        request->list.after.size && request->list.after.size != TREE_KEY_SIZE)
         return "after must be the cursor from the previous reply";
-    if (request->method == METHOD_GROUP && !request->key.size && !request->counts)
+    if (request->method == METHOD_GROUP && !request->key.size && !request->list.counts)
         return NULL;
     if (group_decode(request->key, &group, &rest))
         return "a key in a typed bucket must consist of the length of the group name, the group "
                "name and a suffix";
     if (redis && rest.size && rest.data[0] != GROUP_HASH && rest.data[0] != GROUP_SET)
         return "the suffix of a key must begin with h for a hash field or s for a set member";
-    if (request->counts && (!redis || rest.size != 1))
+    if (request->method == METHOD_GROUP && request->list.counts && (!redis || rest.size != 1))
         return "count: requires a key in a bucket $redis.NAME with the suffix h for fields or s "
                "for members";
     if (request->method == METHOD_ADD && redis && rest.size && rest.data[0] == GROUP_SET)
         return "add: a set member cannot be incremented";
-    if (request->method == METHOD_PUT && !typed_is_text(request->value))
+    if (request->method == METHOD_PUT && !typed_is_text(request->write.value))
         return "a value in a typed bucket must be a zero byte followed by a string";
     return NULL;
 }

@@ -12,17 +12,18 @@
 #include "node/core/types/kind.h"
 #include "node/core/types/settled.h"
 
-// The add of a script to a string holds only for the value that the script has read. It changes the
-// expiry only if the new sum is all that remains, because every version expires by itself.
+// An add that follows a read holds only for the string that was read. It changes the expiry only if
+// the new sum is all that remains, because every version expires by itself.
 static bool is_as_read(const struct request *request, const struct typed_addition *addition,
                        const struct object *left)
 {
     int64_t read;
 
     if (addition->fresh)
-        return request->value.size == 0;
-    return typed_integer(request->value, &read) && read == addition->total - request->amount &&
-           (left->count == 0 || !(request->ttl_ms || request->set & PUT_SET_EXPIRES));
+        return request->write.value.size == 0;
+    return typed_integer(request->write.value, &read) &&
+           read == addition->total - request->write.amount &&
+           (left->count == 0 || !(request->write.ttl_ms || request->set & PUT_SET_EXPIRES));
 }
 
 static int add_look(struct node *node, const struct request *request, const struct key *key,
@@ -32,15 +33,16 @@ static int add_look(struct node *node, const struct request *request, const stru
                                 .actor = store_life(node->store),
                                 .from = store_minted_from(node->store, key->shard),
                                 .settled = lives_settled(node, key->shard)};
-    bool is_of_script = request->lock.mode == LOCK_EXCLUSIVE;
     bool is_text = group_kind_of(key->key) == GROUP_TEXT;
     struct typed_addition addition;
     struct buffer value = {0};
     int err;
 
     found->left = object_unexpired(node, stored);
-    err = typed_add(found->left.versions, &found->left.count, &adder, request->amount, &addition);
-    if (is_of_script && is_text && (err || !is_as_read(request, &addition, &found->left))) {
+    err = typed_add(found->left.versions, &found->left.count, &adder, request->write.amount,
+                    &addition);
+    if (request->write.follows_read && is_text &&
+        (err || !is_as_read(request, &addition, &found->left))) {
         found->refusal = "the counter is not as it was read: nothing was written";
         return ERR_CONFLICT;
     }
@@ -54,7 +56,7 @@ static int add_look(struct node *node, const struct request *request, const stru
     found->total = addition.total;
     if (!addition.fresh)
         found->expires_ms = addition.expires_ms;
-    found->keeps_expiry = is_of_script && !is_text && !addition.fresh;
+    found->keeps_expiry = request->write.follows_read && !is_text && !addition.fresh;
     typed_write_sum(&addition.sum, &value);
     found->value = arena_copy(&node->arena, buffer_slice(&value));
     buffer_done(&value);
@@ -66,7 +68,7 @@ static int add_look(struct node *node, const struct request *request, const stru
 static bool asks_kind(const struct request *request, const struct key *key, bool replaced)
 {
     if (request->method == METHOD_EXPIRE ||
-        (request->method == METHOD_DELETE && request->has_token))
+        (request->method == METHOD_DELETE && request->write.has_token))
         return false;
     return !replaced || (request->method == METHOD_DELETE && group_kind_of(key->key) == GROUP_TEXT);
 }

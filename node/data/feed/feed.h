@@ -22,10 +22,13 @@ extern const char *const feed_start_names[]; // "now", "snapshot", then NULL
 // The other parameters are in struct request: `bucket` (empty: all buckets), `prefix`, `after`
 // (the cursor) and `items_max` (the limit).
 struct feed_options {
-    uint32_t wait_ms; // how long the node waits for an event, in addition to the timeout
-    uint32_t mark_ms; // the interval between marks; 0: no marks
-    uint32_t part;    // 0..parts - 1
-    uint32_t parts;   // 0: 1
+    struct slice cursor; // from the previous reply; empty: a new feed
+    struct slice prefix; // of the keys
+    uint32_t limit;      // of keys in a page; 0: SCAN_ITEMS_MAX
+    uint32_t wait_ms;    // how long the node waits for an event, in addition to the timeout
+    uint32_t mark_ms;    // the interval between marks; 0: no marks
+    uint32_t part;       // 0..parts - 1
+    uint32_t parts;      // 0: 1
     enum feed_start start;
     bool resync; // sends shards again instead of failing with ERR_GAP
     bool raw;    // records as they are stored; implied for all buckets

@@ -141,12 +141,12 @@ static void seal_anew(struct access_keys *keys, struct slice user, const struct 
     struct buffer name = {0}, sealed = {0};
 
     request_init(&request, METHOD_ACCESS);
-    request.access = ACCESS_KEY;
-    request.key = slice_of_text(keys->after);
+    request.access.action = ACCESS_KEY;
+    request.access.key_id = slice_of_text(keys->after);
     buffer_add_slice(&name, user);
-    request.user = buffer_slice(&name);
-    access_keys_seal(keys, request.key, buffer_slice(secret), &sealed);
-    request.secret = buffer_slice(&sealed);
+    request.access.user = buffer_slice(&name);
+    access_keys_seal(keys, request.access.key_id, buffer_slice(secret), &sealed);
+    request.access.secret = buffer_slice(&sealed);
     keys->asked.answer = sealed_anew;
     event.ticket = tickets_add(keys->tickets, &keys->asked, keys, 0);
     if (event.ticket)

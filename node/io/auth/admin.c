@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "net/secret.h"
+#include "node/data/status.h"
 
 enum { RETRY_MS = 2000, FOUNDERS_RELEASE = 3 }; // founders run release 0.3 or later
 enum { LOGIN_FILE_MAX = 1 << 20 };
@@ -24,7 +25,7 @@ static void admin_answered(void *holder, struct ticket *ticket, const struct rep
         log_warning("--admin: failed, will retry: %.*s", (int)reply->text.size,
                     (char *)reply->text.data);
     } else if (admin->step == STEP_HASH) { // blocks the loop, once
-        secret_make(buffer_slice(&admin->password), reply->status.oldest_release, &admin->secret);
+        secret_make(buffer_slice(&admin->password), reply->status->oldest_release, &admin->secret);
         secret_forget(&admin->password);
         admin->step = STEP_ADD;
     } else {
@@ -107,13 +108,13 @@ void admin_sweep(struct admin *admin)
         admin->loop->hub.now_ms < admin->retry_ms || !node_topology(admin->loop->turn.node))
         return;
     request_init(&request, admin->step == STEP_HASH ? METHOD_STATUS : METHOD_ACCESS);
-    request.user = buffer_slice(&admin->name);
+    request.access.user = buffer_slice(&admin->name);
     if (admin->step == STEP_GRANT) {
-        request.access = ACCESS_GIVE;
-        request.rights = ACCESS_ADMIN;
+        request.access.action = ACCESS_GIVE;
+        request.access.rights = ACCESS_ADMIN;
     } else {
-        request.access = admin->step == STEP_ADD ? ACCESS_ADD : ACCESS_PASSWORD;
-        request.secret = buffer_slice(&admin->secret);
+        request.access.action = admin->step == STEP_ADD ? ACCESS_ADD : ACCESS_PASSWORD;
+        request.access.secret = buffer_slice(&admin->secret);
     }
     event.ticket = tickets_add(admin->tickets, &admin->asked, admin, 0);
     if (event.ticket)

@@ -114,8 +114,9 @@ static void start_key(struct conn *conn, struct wire_request *wire)
     struct request *request = &wire->request;
     struct buffer sealed = {0};
 
-    access_keys_seal(&conn->base.port->logins->keys, request->key, request->secret, &sealed);
-    request->secret = buffer_slice(&sealed);
+    access_keys_seal(&conn->base.port->logins->keys, request->access.key_id, request->access.secret,
+                     &sealed);
+    request->access.secret = buffer_slice(&sealed);
     start_request(conn, wire);
     buffer_done(&sealed);
 }
@@ -126,7 +127,7 @@ static void start_key(struct conn *conn, struct wire_request *wire)
 static void login_answer(struct conn *conn, uint32_t id, const struct login_user *user)
 {
     struct reply reply = {.method = METHOD_LOGIN,
-                          .access_on = node_asks_who(conn->base.port->loop->turn.node)};
+                          .login.is_required = node_asks_who(conn->base.port->loop->turn.node)};
 
     if (user->size) {
         conn->base.user = *user;
@@ -155,7 +156,8 @@ static void start_login(struct conn *conn, const struct wire_request *wire)
     if (wire->notification) // nobody would hear whether it was right
         return;
     conn->login_id = wire->id;
-    state = port_conn_login(&conn->base, wire->request.user, wire->request.secret, &user);
+    state =
+        port_conn_login(&conn->base, wire->request.login.user, wire->request.login.password, &user);
     if (state == LOGIN_KNOWN)
         login_answer(conn, wire->id, &user);
     else if (state == LOGIN_UNCHECKED)
@@ -214,7 +216,7 @@ static int take_frame(struct conn *conn, struct slice frame)
     if (!wire.refused && wire.request.method == METHOD_LOGIN)
         start_login(conn, &wire);
     else if (!wire.refused && wire.request.method == METHOD_ACCESS &&
-             wire.request.access == ACCESS_KEY && wire.request.secret.size)
+             wire.request.access.action == ACCESS_KEY && wire.request.access.secret.size)
         start_key(conn, &wire);
     else if (!wire.refused)
         start_request(conn, &wire);

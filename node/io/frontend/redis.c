@@ -39,9 +39,9 @@ static void go_on(struct redis_conn *conn);
 // Who was somebody stays him when he fails to be somebody else.
 static void answer_login(struct redis_conn *conn, const struct login_user *user)
 {
-    struct reply reply = {.method = METHOD_LOGIN, .found = user->size > 0};
+    struct reply reply = {.method = METHOD_LOGIN, .login.is_user = user->size > 0};
 
-    if (reply.found)
+    if (reply.login.is_user)
         conn->base.user = *user;
     else
         reply.err = ERR_DENIED;
@@ -64,7 +64,7 @@ static void start_login(struct redis_conn *conn, const struct request *request)
     struct login_user user;
     const char *why;
 
-    switch (port_conn_login(&conn->base, request->user, request->secret, &user)) {
+    switch (port_conn_login(&conn->base, request->login.user, request->login.password, &user)) {
     case LOGIN_KNOWN:
         answer_login(conn, &user);
         break;
@@ -85,7 +85,7 @@ static void ask_login(struct redis_conn *conn, uint32_t id, const struct request
     const struct node *node = conn->base.port->loop->turn.node;
 
     conn->login_id = id;
-    if (node_asks_who(node) || node_secret_of(node, request->user).size)
+    if (node_asks_who(node) || node_secret_of(node, request->login.user).size)
         start_login(conn, request);
     else
         session_reply(&conn->session, id, &nobody);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/report/top_json.h"
 
 #include <stdlib.h>
@@ -34,9 +35,9 @@ static void report_begin(struct survey *survey, const struct reply *reply)
 {
     arena_reset(&survey->arena);
     topology_free(survey->topology);
-    survey->topology = reply->topology ? topology_clone(reply->topology) : NULL;
-    survey->report =
-        cluster_report_begin(survey->topology, reply->members, reply->member_count, &survey->arena);
+    survey->topology = reply->cluster.topology ? topology_clone(reply->cluster.topology) : NULL;
+    survey->report = cluster_report_begin(survey->topology, reply->cluster.members,
+                                          reply->cluster.member_count, &survey->arena);
     survey->loads = arena_new(&survey->arena, survey->report.count * sizeof *survey->loads);
 }
 
@@ -52,7 +53,7 @@ static void member_fill(struct survey *survey, uint32_t index, const struct repl
         survey->loads[index].load = load_report_copy(&survey->arena, &reply->load);
         return;
     }
-    member->status = reply->status;
+    member->status = *reply->status;
     for (int i = 0; i < STATUS_ROWS; i++) {
         struct slice *text = (void *)((char *)&member->status + status_rows[i].place);
 

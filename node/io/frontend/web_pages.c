@@ -97,10 +97,10 @@ static bool lacks_a_process(const struct board *board)
 // node fills, the others answer through it.
 static void ready_finish(struct web_conn *conn, const struct reply *reply)
 {
-    if (!reply->topology)
+    if (!reply->cluster.topology)
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NO_CLUSTER),
                    "this node belongs to no cluster yet");
-    else if (awaits_membership(conn->web->port.loop, reply->topology))
+    else if (awaits_membership(conn->web->port.loop, reply->cluster.topology))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NOT_SERVING),
                    "this node is not a member of the cluster");
     else if (lacks_a_process(conn->web->port.loop->settings->processes.board))
@@ -270,7 +270,7 @@ static void publish_answered(void *holder, struct ticket *ticket, const struct r
 
     tickets_remove(web->port.tickets, &web->publishing, ticket);
     if (!reply->err)
-        metrics_post(web, &reply->status);
+        metrics_post(web, reply->status);
 }
 
 void web_metrics_publish(struct web *web)
@@ -309,11 +309,16 @@ static void metrics_finish(struct web_conn *conn, const struct reply *reply)
     const struct board *board = conn->base.port->loop->settings->processes.board;
     struct buffer body = {0};
 
+    if (reply->err) { // access control changed after the page was opened
+        web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(reply->err),
+                   err_text(reply->err));
+        return;
+    }
     if (board) {
-        metrics_post(conn->web, &reply->status);
+        metrics_post(conn->web, reply->status);
         metrics_all(board, conn->sees_buckets, &body);
     } else {
-        metrics_own(conn->web, &reply->status, conn->sees_buckets, &body);
+        metrics_own(conn->web, reply->status, conn->sees_buckets, &body);
     }
     response.body = buffer_slice(&body);
     web_respond(conn, &response);

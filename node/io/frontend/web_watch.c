@@ -153,7 +153,7 @@ static void page_ask(struct web_watch *watch)
         (uint32_t)(passed_ms >= interval_ms ? IDLE_MS : interval_ms - passed_ms);
     if (watch->has_failed)
         watch->request.feed.wait_ms = 0;
-    watch->request.after = buffer_slice(&watch->cursor);
+    watch->request.feed.cursor = buffer_slice(&watch->cursor);
     if (!port_conn_ask(base, &event, 0, false))
         port_conn_cool(base);
 }

@@ -56,30 +56,30 @@ static void line_write(struct slice who, const char *result, const struct buffer
 static void add_grant(struct buffer *out, const struct request *request)
 {
     buffer_add_format(out, " rights=");
-    access_add_rights(out, request->rights);
+    access_add_rights(out, request->access.rights);
     if (request->bucket.size)
         add_text(out, "bucket", request->bucket);
     else
         buffer_add_format(out, " buckets=all");
-    if (request->prefix.size)
-        add_text(out, "prefix", request->prefix);
+    if (request->access.prefix.size)
+        add_text(out, "prefix", request->access.prefix);
 }
 
 static void add_access(struct buffer *out, const struct request *request)
 {
-    enum access_action action = request->access;
+    enum access_action action = request->access.action;
     bool is_switch = action < ACCESS_ADD || action > ACCESS_REMOVE_KEY;
 
     buffer_add_format(out, " action=\"%s %s\"", is_switch ? "access" : "user",
                       access_action_names[action]);
     if (!is_switch)
-        add_text(out, "name", request->user);
+        add_text(out, "name", request->access.user);
     if (action == ACCESS_GIVE || action == ACCESS_TAKE)
         add_grant(out, request);
     // A malformed id may be a whole token that was pasted by mistake.
     if ((action == ACCESS_KEY || action == ACCESS_REMOVE_KEY) &&
-        access_key_id_is_good(request->key))
-        add_text(out, "id", request->key);
+        access_key_id_is_good(request->access.key_id))
+        add_text(out, "id", request->access.key_id);
 }
 
 static void add_level(struct buffer *out, const char *name, int level)
@@ -92,9 +92,9 @@ static void add_level(struct buffer *out, const char *name, int level)
 
 static void add_properties(struct buffer *out, const struct request *request)
 {
-    const struct bucket_properties *properties = &request->properties;
+    const struct bucket_properties *properties = &request->bucket_set.properties;
 
-    buffer_add_format(out, " action=\"bucket %s\"", request->reset ? "reset" : "set");
+    buffer_add_format(out, " action=\"bucket %s\"", request->bucket_set.reset ? "reset" : "set");
     if (request->bucket.size)
         add_text(out, "bucket", request->bucket);
     else
@@ -118,8 +118,8 @@ static void add_properties(struct buffer *out, const struct request *request)
 static bool is_change(const struct request *request)
 {
     return request->method == METHOD_BUCKET_SET || request->method == METHOD_CLUSTER_INIT ||
-           (request->method == METHOD_ACCESS && request->access != ACCESS_SHOW) ||
-           (request->method == METHOD_PLAN && request->plan != PLAN_SHOW);
+           (request->method == METHOD_ACCESS && request->access.action != ACCESS_SHOW) ||
+           (request->method == METHOD_PLAN && request->plan.action != PLAN_SHOW);
 }
 
 static void add_change(struct buffer *out, const struct request *request)
@@ -129,15 +129,16 @@ static void add_change(struct buffer *out, const struct request *request)
     else if (request->method == METHOD_BUCKET_SET)
         add_properties(out, request);
     else if (request->method == METHOD_PLAN)
-        buffer_add_format(out, " action=\"cluster plan %s\"", plan_action_names[request->plan]);
+        buffer_add_format(out, " action=\"cluster plan %s\"",
+                          plan_action_names[request->plan.action]);
     else
         buffer_add_format(
             out, " action=\"cluster init\" nodes=%" PRIu32 " shards=%" PRIu32 " replicas=%" PRIu32,
-            request->nodes, request->shards, request->replicas);
-    if (request->method == METHOD_PLAN && request->steps.size)
-        add_text(out, "steps", request->steps);
-    if (request->method == METHOD_CLUSTER_INIT && request->steps.size)
-        add_text(out, "regions", request->steps);
+            request->init.nodes, request->init.shards, request->init.replicas);
+    if (request->method == METHOD_PLAN && request->plan.steps.size)
+        add_text(out, "steps", request->plan.steps);
+    if (request->method == METHOD_CLUSTER_INIT && request->init.regions.size)
+        add_text(out, "regions", request->init.regions);
 }
 
 // ---- changes ------------------------------------------------------------------------------------

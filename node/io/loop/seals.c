@@ -101,10 +101,10 @@ static bool seal_holds(const struct seals *seals, const struct sealed *what, con
 void seals_open(struct seals *seals, struct event *event)
 {
     const struct request *request = event->request;
-    struct slice token = request->token;
+    struct slice token = request_write(request)->token;
     struct sealed what = {request->bucket, request->key, {0}};
 
-    if (!request->has_token || token.size <= HEAD_SIZE || token.data[0] != SEALED)
+    if (token.size <= HEAD_SIZE || !request->write.has_token || token.data[0] != SEALED)
         return;
     what.rest = slice_of(token.data + HEAD_SIZE, token.size - HEAD_SIZE);
     event->seal = seal_holds(seals, &what, token.data + 1) ? SEAL_HOLDS : SEAL_BROKEN;
@@ -112,7 +112,7 @@ void seals_open(struct seals *seals, struct event *event)
     buffer_add_u8(&seals->token, PLAIN);
     buffer_add_slice(&seals->token, what.rest);
     seals->opened = *request;
-    seals->opened.token = buffer_slice(&seals->token);
+    seals->opened.write.token = buffer_slice(&seals->token);
     event->request = &seals->opened;
 }
 
@@ -137,10 +137,10 @@ static struct slice token_seal(struct seals *seals, struct slice bucket, struct 
 
 static struct scan_item *items_seal(struct seals *seals, const struct reply *reply)
 {
-    struct scan_item *items = arena_alloc(&seals->arena, reply->item_count * sizeof *items);
+    struct scan_item *items = arena_alloc(&seals->arena, reply->scan.item_count * sizeof *items);
 
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        items[i] = reply->items[i];
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        items[i] = reply->scan.items[i];
         items[i].token = token_seal(seals, items[i].bucket, items[i].key, items[i].token);
     }
     return items;
@@ -159,14 +159,18 @@ static struct feed_event *events_seal(struct seals *seals, const struct feed_pag
 
 const struct reply *seals_close(struct seals *seals, const struct reply *reply)
 {
-    if (!seals->count || (!reply->token.size && !reply->item_count && !reply->feed.count))
+    enum method_result result = method_rows[reply->method].result;
+
+    if (!seals->count)
         return reply;
     arena_reset(&seals->arena);
     seals->sealed = *reply;
-    seals->sealed.token = token_seal(seals, reply->bucket, reply->key, reply->token);
-    if (reply->item_count)
-        seals->sealed.items = items_seal(seals, reply);
-    if (reply->feed.count)
+    if (result == RESULT_KV)
+        seals->sealed.kv.token =
+            token_seal(seals, reply->kv.bucket, reply->kv.key, reply->kv.token);
+    else if (result == RESULT_SCAN)
+        seals->sealed.scan.items = items_seal(seals, reply);
+    else if (result == RESULT_FEED)
         seals->sealed.feed.events = events_seal(seals, &reply->feed);
     return &seals->sealed;
 }

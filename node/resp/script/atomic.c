@@ -61,12 +61,12 @@ static void learn(struct atomic *atomic, const struct scan_item *item)
 
 static void learn_reply(struct atomic *atomic, struct slice key, const struct reply *reply)
 {
-    learn(atomic,
-          &(struct scan_item){.key = key,
-                              .versions = reply->versions,
-                              .version_count = reply->version_count,
-                              .token = reply->found || !reply->unanimous ? reply->token
-                                                                         : (struct slice){0}});
+    learn(atomic, &(struct scan_item){.key = key,
+                                      .versions = reply->kv.versions,
+                                      .version_count = reply->kv.version_count,
+                                      .token = reply->kv.found || !reply->kv.unanimous
+                                                   ? reply->kv.token
+                                                   : (struct slice){0}});
 }
 
 static void page_make(struct task *task, uint32_t part, struct request *out)
@@ -76,8 +76,8 @@ static void page_make(struct task *task, uint32_t part, struct request *out)
     (void)part;
     task_request(task, METHOD_GROUP, atomic->draft.key, out);
     read_levels(out);
-    out->after = atomic->after;
-    out->items_max = atomic->wants_whole ? 0 : FIRST_PAGE;
+    out->list.after = atomic->after;
+    out->list.items_max = atomic->wants_whole ? 0 : FIRST_PAGE;
 }
 
 static void page_take(struct task *task, uint32_t part, const struct reply *reply)
@@ -85,9 +85,9 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     struct atomic *atomic = task->state;
 
     (void)part;
-    for (uint32_t i = 0; i < reply->item_count; i++) {
-        if (reply->items[i].version_count || atomic->gone++ < GONE_MAX)
-            learn(atomic, &reply->items[i]);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        if (reply->scan.items[i].version_count || atomic->gone++ < GONE_MAX)
+            learn(atomic, &reply->scan.items[i]);
     }
     atomic->draft.is_whole = !reply->more;
     atomic->after = arena_copy(&task->arena, reply->after);

@@ -89,11 +89,11 @@ static void expiry_make(const struct commit *commit, const struct draft_record *
     const struct draft_expiry *expiry = &record->is.expiry;
 
     if (expiry->ttl_ms) {
-        out->ttl_ms = expiry->ttl_ms;
-        out->set = out->method == METHOD_EXPIRE ? BUCKET_SET_TTL : 0;
+        out->write.ttl_ms = expiry->ttl_ms;
+        out->set = out->method == METHOD_EXPIRE ? EXPIRE_SET_TTL : 0;
     } else if (expiry->at_ms || expiry->is_set ||
                (record->kind != GROUP_TEXT && commit->had_expiry)) {
-        out->expires_ms = expiry->at_ms;
+        out->write.expires_ms = expiry->at_ms;
         out->set = PUT_SET_EXPIRES;
     }
 }
@@ -103,11 +103,11 @@ static void add_make(const struct commit *commit, const struct draft_record *rec
 {
     struct slice was = record->was.bytes;
 
-    out->amount = record->amount;
+    out->write.amount = record->amount;
     if (record->kind != GROUP_TEXT || !was.size || changes_expiry(record))
         expiry_make(commit, record, out);
     if (record->kind == GROUP_TEXT && was.size)
-        out->value = slice_of(was.data + 1, was.size - 1);
+        out->write.value = slice_of(was.data + 1, was.size - 1);
 }
 
 static void write_make(struct task *task, uint32_t part, struct request *out)
@@ -119,26 +119,27 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     task_database(task, method, out);
     out->key = record->key;
     out->pw = out->pw == LEVEL_ALL ? LEVEL_ALL : LEVEL_QUORUM;
+    out->write.follows_read = method == METHOD_ADD || method == METHOD_EXPIRE;
     if (method == METHOD_ADD) {
         add_make(commit, record, out);
         return;
     }
     if (method != METHOD_DELETE)
         expiry_make(commit, record, out);
-    out->value = record->is.bytes;
+    out->write.value = record->is.bytes;
     if (method == METHOD_EXPIRE) {
-        out->value = record->was.bytes;
-        out->stamp = record->was.stamp;
-        out->read_expires_ms = record->was.expiry.at_ms;
+        out->write.value = record->was.bytes;
+        out->write.stamp = record->was.stamp;
+        out->write.read_expires_ms = record->was.expiry.at_ms;
     }
     if (commit->phase == PHASE_CONDITIONAL ||
         (record->kind == GROUP_TEXT && method == METHOD_PUT)) {
-        out->condition = record->was.bytes.size ? CONDITION_UNCHANGED : CONDITION_ABSENT;
+        out->write.condition = record->was.bytes.size ? CONDITION_UNCHANGED : CONDITION_ABSENT;
         out->w = out->pw = LEVEL_DEFAULT;
     }
-    out->has_token = method != METHOD_PUT || out->condition == CONDITION_UNCHANGED;
-    if (out->has_token)
-        out->token = record->token;
+    out->write.has_token = method != METHOD_PUT || out->write.condition == CONDITION_UNCHANGED;
+    if (out->write.has_token)
+        out->write.token = record->token;
 }
 
 // An expire finds nothing if the key has expired since it was read.
@@ -152,7 +153,7 @@ static void write_take(struct task *task, uint32_t part, const struct reply *rep
     else if (reply->err)
         task_fail(task, reply->err, reply->text);
     else if (commit->phase != PHASE_GONE)
-        commit->has_written |= commit->phase != PHASE_EXPIRY || reply->found;
+        commit->has_written |= commit->phase != PHASE_EXPIRY || reply->kv.found;
     task->has_written = commit->has_written;
 }
 

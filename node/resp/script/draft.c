@@ -61,7 +61,7 @@ static struct slice bytes_of(struct draft *draft, struct arena *arena,
     struct request request;
 
     task_value(draft->task, view_text(view, memory), &request);
-    return arena_copy(arena, request.value);
+    return arena_copy(arena, request.write.value);
 }
 
 void draft_learn(struct draft *draft, const struct scan_item *item)
@@ -103,12 +103,13 @@ static bool is_other_kind(struct draft *draft, enum group_kind kind)
 static void expiry_take(struct draft *draft, const struct request *request,
                         struct draft_expiry *expiry)
 {
-    if (request->set & PUT_SET_EXPIRES && request->expires_ms == expiry->at_ms)
+    if (request->set & PUT_SET_EXPIRES && request->write.expires_ms == expiry->at_ms)
         return; // KEEPTTL
     if (request->set & PUT_SET_EXPIRES)
-        *expiry = (struct draft_expiry){request->expires_ms, 0, true};
-    else if (request->ttl_ms)
-        *expiry = (struct draft_expiry){draft->all.now_ms + request->ttl_ms, request->ttl_ms, true};
+        *expiry = (struct draft_expiry){request->write.expires_ms, 0, true};
+    else if (request->write.ttl_ms)
+        *expiry = (struct draft_expiry){draft->all.now_ms + request->write.ttl_ms,
+                                        request->write.ttl_ms, true};
     else
         *expiry = (struct draft_expiry){.is_set = request->method == METHOD_EXPIRE};
 }
@@ -127,7 +128,7 @@ static void record_write(struct draft *draft, struct draft_record *record, struc
 static void record_put(struct draft *draft, struct draft_record *record,
                        const struct request *request)
 {
-    record_write(draft, record, arena_copy(&draft->task->pages, request->value));
+    record_write(draft, record, arena_copy(&draft->task->pages, request->write.value));
     if (record->kind == GROUP_TEXT)
         expiry_take(draft, request, &record->is.expiry);
     record->is_replaced = true;
@@ -152,7 +153,7 @@ static void record_add(struct draft *draft, struct draft_record *record, int64_t
     record_write(draft, record, bytes_of(draft, &draft->task->pages, &view));
     record->is_replaced |= __builtin_add_overflow(record->amount, amount, &record->amount);
     record->is_added = true;
-    reply->number = view.number;
+    reply->kv.number = view.number;
 }
 
 static struct scan_item item_of(struct draft *draft, struct draft_record *record)
@@ -175,22 +176,22 @@ static void record_serve(struct draft *draft, const struct request *request, str
     bool exists = record->is.bytes.size;
 
     draft->misses += !record->is_known && !draft->is_whole;
-    reply->found = reply->replaced = exists;
-    reply->token = slice_of_text("draft");
+    reply->kv.found = reply->kv.replaced = exists;
+    reply->kv.token = slice_of_text("draft");
     if (!exists && is_other_kind(draft, record->kind))
         reply->err = ERR_KIND;
-    else if (request->condition == (exists ? CONDITION_ABSENT : CONDITION_PRESENT))
+    else if (request->write.condition == (exists ? CONDITION_ABSENT : CONDITION_PRESENT))
         reply->err = ERR_PRECONDITION;
     else if (request->method == METHOD_PUT)
         record_put(draft, record, request);
     else if (request->method == METHOD_ADD)
-        record_add(draft, record, request->amount, reply);
-    record->is_conditional |= request->condition && !reply->err;
+        record_add(draft, record, request->write.amount, reply);
+    record->is_conditional |= request->write.condition && !reply->err;
     if (!exists || reply->err)
         return;
     if (request->method == METHOD_GET) {
-        reply->versions = item_of(draft, record).versions;
-        reply->version_count = 1;
+        reply->kv.versions = item_of(draft, record).versions;
+        reply->kv.version_count = 1;
     } else if (request->method == METHOD_EXPIRE) {
         expiry_take(draft, request, &record->is.expiry);
         draft->expiry = record->is.expiry;
@@ -208,8 +209,8 @@ static void group_count(struct draft *draft, const struct request *request, stru
     enum group_kind kind = group_kind_of(request->key);
 
     draft->wants_whole |= !draft->is_whole;
-    reply->has_count = true;
-    reply->number = *present_of(draft, kind);
+    reply->scan.has_count = true;
+    reply->scan.count = *present_of(draft, kind);
     reply->err = is_other_kind(draft, kind) ? ERR_KIND : 0;
 }
 
@@ -219,19 +220,19 @@ static bool is_after(const struct draft *draft, const struct draft_record *recor
     uint8_t place[TREE_KEY_SIZE];
     struct key key;
 
-    if (request->after.size != TREE_KEY_SIZE)
+    if (request->list.after.size != TREE_KEY_SIZE)
         return true;
     draft->budget->steps += ITEM_STEPS + record->key.size / BUDGET_STEP_BYTES;
     check(key_make(draft->all.seed, 1, request->bucket, record->key, &key) == 0);
     key_tree(&key, place);
-    return memcmp(place, request->after.data, TREE_KEY_SIZE) > 0;
+    return memcmp(place, request->list.after.data, TREE_KEY_SIZE) > 0;
 }
 
 // All records make one page, in no order. A command that asks for one record only
 // wants the key's type or expiry, which any record has.
 static void group_list(struct draft *draft, const struct request *request, struct reply *reply)
 {
-    bool wants_any = request->items_max == 1 && !request->after.size;
+    bool wants_any = request->list.items_max == 1 && !request->list.after.size;
 
     draft->wants_whole |= !draft->is_whole && !wants_any;
     draft->items.size = 0;
@@ -243,11 +244,11 @@ static void group_list(struct draft *draft, const struct request *request, struc
             continue;
         item = item_of(draft, record);
         buffer_add(&draft->items, &item, sizeof item);
-        reply->item_count += 1;
+        reply->scan.item_count += 1;
         if (wants_any)
             break;
     }
-    reply->items = (void *)draft->items.data;
+    reply->scan.items = (void *)draft->items.data;
 }
 
 // ---- the session --------------------------------------------------------------------------------
@@ -282,7 +283,7 @@ static int admit(struct draft *draft, const struct request *request, const char 
     if (err)
         return err;
     *out_why = "the value is larger than value-max";
-    if (request->value.size > draft->all.value_max)
+    if (request_write(request)->value.size > draft->all.value_max)
         return ERR_TOO_LARGE;
     *out_why = "a key and a field may have at most 2040 bytes together";
     if (group_decode(request->key, &group, &rest) == 0 && group.size + rest.size > GROUP_SIZE_MAX)
@@ -290,8 +291,9 @@ static int admit(struct draft *draft, const struct request *request, const char 
     *out_why = "the command cannot run here";
     draft->has_other_key |= !is_own_key(draft, request);
     if (draft->has_other_key ||
-        !budget_spend(draft->budget, REQUEST_STEPS + (request->key.size + request->value.size) /
-                                                         BUDGET_STEP_BYTES))
+        !budget_spend(draft->budget,
+                      REQUEST_STEPS + (request->key.size + request_write(request)->value.size) /
+                                          BUDGET_STEP_BYTES))
         return ERR_INVALID;
     return 0;
 }
@@ -309,7 +311,7 @@ static void ask(void *client, uint32_t id, const struct request *request)
     draft->wants_whole |= !reply.err && !draft->is_whole && !present_all(draft);
     if (reply.err)
         reply.text = slice_of_text(why);
-    else if (request->counts)
+    else if (request->method == METHOD_GROUP && request->list.counts)
         group_count(draft, request, &reply);
     else if (request->method == METHOD_GROUP)
         group_list(draft, request, &reply);

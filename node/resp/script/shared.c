@@ -30,7 +30,7 @@ static void slot_request(struct task *task, enum method method, const struct dig
 
 static bool holds(const struct reply *reply, const struct digest *digest)
 {
-    return !reply->err && reply->found &&
+    return !reply->err && reply->kv.found &&
            memcmp(digest_of(view_of(reply).text).hex, digest->hex, DIGEST_SIZE) == 0;
 }
 
@@ -84,7 +84,7 @@ static void look_make(struct task *task, uint32_t part, struct request *out)
 static void look_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     (void)part;
-    task->number = reply->found && !holds(reply, task->state);
+    task->number = reply->kv.found && !holds(reply, task->state);
 }
 
 static void store_make(struct task *task, uint32_t part, struct request *out)
@@ -92,7 +92,7 @@ static void store_make(struct task *task, uint32_t part, struct request *out)
     (void)part;
     slot_request(task, METHOD_PUT, task->state, (uint32_t)task->number, out);
     task_value(task, task->args[task->count - 1], out);
-    out->ttl_ms = KEEP_MS;
+    out->write.ttl_ms = KEEP_MS;
 }
 
 static void store_end(struct task *task)

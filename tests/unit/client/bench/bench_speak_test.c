@@ -27,7 +27,7 @@ static int begin(void **state)
     phrases.get.bucket = phrases.put.bucket = slice_of_text("bench");
     phrases.get.r = 1;
     phrases.put.w = 2;
-    phrases.put.blind = BLIND_OVERWRITE;
+    phrases.put.write.blind = BLIND_OVERWRITE;
     floor_measure(&phrases);
     return 0;
 }
@@ -88,19 +88,19 @@ static void quorate_asks(void **state)
     assert_int_equal(request_decode(buffer_slice(&out), &decoder, &request), 0);
     assert_int_equal(request.request.method, METHOD_PUT);
     assert_int_equal(request.request.w, 2);
-    assert_int_equal(request.request.blind, BLIND_OVERWRITE);
-    assert_true(slice_is(request.request.value, "value"));
+    assert_int_equal(request.request.write.blind, BLIND_OVERWRITE);
+    assert_true(slice_is(request.request.write.value, "value"));
     out.size = 0;
     ask.token = slice_of_text("token");
     speaker_quorate.ask(&speech, &ask, &out);
     assert_int_equal(request_decode(buffer_slice(&out), &decoder, &request), 0);
-    assert_true(request.request.has_token && slice_is(request.request.token, "token"));
-    assert_int_equal(request.request.condition, CONDITION_NONE);
+    assert_true(request.request.write.has_token && slice_is(request.request.write.token, "token"));
+    assert_int_equal(request.request.write.condition, CONDITION_NONE);
     out.size = 0;
-    phrases.put.condition = CONDITION_PRESENT; // what was read is what must still be there
+    phrases.put.write.condition = CONDITION_PRESENT; // what was read is what must still be there
     speaker_quorate.ask(&speech, &ask, &out);
     assert_int_equal(request_decode(buffer_slice(&out), &decoder, &request), 0);
-    assert_int_equal(request.request.condition, CONDITION_UNCHANGED);
+    assert_int_equal(request.request.write.condition, CONDITION_UNCHANGED);
     buffer_done(&out);
 }
 
@@ -116,8 +116,8 @@ static void logins(void **state)
     speaker_quorate.login(&login, &out);
     assert_int_equal(request_decode(buffer_slice(&out), &decoder, &request), 0);
     assert_int_equal(request.request.method, METHOD_LOGIN);
-    assert_true(slice_equal(request.request.user, login.user));
-    assert_true(slice_equal(request.request.secret, login.password));
+    assert_true(slice_equal(request.request.login.user, login.user));
+    assert_true(slice_equal(request.request.login.password, login.password));
     out.size = 0;
     reply_encode(0, &reply, &out);
     next_whole(&speaker_quorate, buffer_slice(&out), false, &answer);
@@ -143,12 +143,12 @@ static void quorate_answers(void **state)
                                   {.dot = {2, 2}, .value = slice_of_text("blue")}};
     struct version many[ANSWER_VALUES_MAX + 1] = {{.dot = {1, 1}}};
     struct reply reply = {.method = METHOD_GET,
-                          .found = true,
-                          .versions = versions,
-                          .version_count = 2,
-                          .token = slice_of_text("\1token"),
-                          .r = 2,
-                          .replies = 2};
+                          .kv.found = true,
+                          .kv.versions = versions,
+                          .kv.version_count = 2,
+                          .kv.token = slice_of_text("\1token"),
+                          .kv.r = 2,
+                          .kv.replies = 2};
     struct speech speech = speech_of();
     struct answer answer;
     struct buffer out = {0};
@@ -165,21 +165,21 @@ static void quorate_answers(void **state)
     assert_true(slice_is(answer.token, "\1token"));
     assert_false(answer.has_more);
     out.size = 0;
-    reply.versions = many;
-    reply.version_count = ANSWER_VALUES_MAX + 1;
+    reply.kv.versions = many;
+    reply.kv.version_count = ANSWER_VALUES_MAX + 1;
     reply_encode(9, &reply, &out);
     next_whole(&speaker_quorate, buffer_slice(&out), false, &answer);
     assert_int_equal(speaker_quorate.read(&speech, &answer), 0);
     assert_int_equal(answer.value_count, ANSWER_VALUES_MAX);
     assert_true(answer.has_more);
     out.size = 0;
-    reply = (struct reply){.method = METHOD_GET, .r = 2};
+    reply = (struct reply){.method = METHOD_GET, .kv.r = 2};
     reply_encode(300, &reply, &out);
     next_whole(&speaker_quorate, buffer_slice(&out), false, &answer);
     assert_int_equal(answer.id, 300);
     assert_false(answer.found);
     out.size = 0;
-    reply = (struct reply){.method = METHOD_PUT, .dot = {1, 1}, .acks = 2, .w = 2};
+    reply = (struct reply){.method = METHOD_PUT, .kv.dot = {1, 1}, .kv.acks = 2, .kv.w = 2};
     reply_encode(1, &reply, &out);
     next_whole(&speaker_quorate, buffer_slice(&out), true, &answer);
     assert_int_equal(answer.err, 0);
@@ -202,9 +202,9 @@ static void quorate_failures(void **state)
     for (unsigned i = 0; i < 3; i++) {
         struct reply reply = {.method = METHOD_PUT,
                               .err = ERR_TIMEOUT,
-                              .acks = 1,
-                              .w = 2,
-                              .dot = {1, 1},
+                              .kv.acks = 1,
+                              .kv.w = 2,
+                              .kv.dot = {1, 1},
                               .text = slice_of_text(texts[i])};
 
         out.size = 0;
@@ -265,20 +265,23 @@ static void floor_sizes(void **state)
         struct version version = {
             .dot = {UINT64_MAX, 1000}, .stamp = UINT64_MAX, .value = slice_of(bytes, sizes[i])};
         struct reply got = {.method = METHOD_GET,
-                            .found = true,
-                            .versions = &version,
-                            .version_count = 1,
-                            .r = 2,
-                            .replies = 2,
-                            .token = slice_of(token, sizeof token)};
-        struct reply done = {
-            .method = METHOD_PUT, .dot = version.dot, .acks = 2, .w = 2, .token = got.token};
+                            .kv.found = true,
+                            .kv.versions = &version,
+                            .kv.version_count = 1,
+                            .kv.r = 2,
+                            .kv.replies = 2,
+                            .kv.token = slice_of(token, sizeof token)};
+        struct reply done = {.method = METHOD_PUT,
+                             .kv.dot = version.dot,
+                             .kv.acks = 2,
+                             .kv.w = 2,
+                             .kv.token = got.kv.token};
         struct request put = phrases.put;
         struct buffer out = {0};
         uint32_t size, reply;
 
         put.key = slice_of_text("user000000000005");
-        put.value = version.value;
+        put.write.value = version.value;
         request_encode(7, &put, &out);
         floor_frame(true, sizes[i], &size, &reply);
         assert_int_equal(size, out.size);

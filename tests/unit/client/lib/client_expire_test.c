@@ -32,17 +32,18 @@ static void ask(struct asker *asker, uint64_t ttl_ms, const struct quorate_expir
 static void answer_as_asked(struct guest *guest, const struct wire_request *request)
 {
     const struct request *asked = &request->request;
-    struct reply reply = {.method = METHOD_EXPIRE, .found = true, .dot = {1, 2}, .acks = 2};
+    struct reply reply = {
+        .method = METHOD_EXPIRE, .kv.found = true, .kv.dot = {1, 2}, .kv.acks = 2};
 
     if (asked->method != METHOD_EXPIRE) { // the client learns the cluster
         answer_well(guest, request);
         return;
     }
-    assert_true(asked->set & BUCKET_SET_TTL);
+    assert_true(asked->set & EXPIRE_SET_TTL);
     assert_true(slice_is(asked->bucket, "users") && slice_is(asked->key, "ada"));
-    reply.expires_ms = asked->ttl_ms ? 1000000 + asked->ttl_ms : 0;
-    reply.w = (uint32_t)(asked->r == LEVEL_ALL) + 2 * (uint32_t)(asked->w == LEVEL_ONE) +
-              4 * (uint32_t)(asked->pw == 1) + 8 * (uint32_t)asked->strict;
+    reply.kv.expires_ms = asked->write.ttl_ms ? 1000000 + asked->write.ttl_ms : 0;
+    reply.kv.w = (uint32_t)(asked->r == LEVEL_ALL) + 2 * (uint32_t)(asked->w == LEVEL_ONE) +
+                 4 * (uint32_t)(asked->pw == 1) + 8 * (uint32_t)asked->strict;
     guest_reply(guest, request->id, &reply);
 }
 
@@ -145,7 +146,7 @@ static void answer_only_durations(struct guest *guest, const struct wire_request
         reply.err = ERR_INVALID;
         reply.text = slice_of_text("put: no option expires_ms");
     }
-    written_ttl_ms = request->request.ttl_ms;
+    written_ttl_ms = request->request.write.ttl_ms;
     guest_reply(guest, request->id, &reply);
 }
 

@@ -29,15 +29,15 @@ static void done(void *data, const struct quorate_result *result)
 static void answer_done(struct guest *guest, const struct wire_request *request)
 {
     const struct request *it = &request->request;
-    struct reply reply = {.method = it->method, .dot = {1, 2}, .acks = 2, .w = 2};
+    struct reply reply = {.method = it->method, .kv.dot = {1, 2}, .kv.acks = 2, .kv.w = 2};
 
     if (it->method == METHOD_TOPOLOGY) {
         answer_well(guest, request);
         return;
     }
     (void)snprintf(asked, sizeof asked, "%s %s token=%.*s latest=%d", method_name(it->method),
-                   condition_names[it->condition], (int)it->token.size,
-                   it->token.size ? (const char *)it->token.data : "", it->latest);
+                   condition_names[it->write.condition], (int)it->write.token.size,
+                   it->write.token.size ? (const char *)it->write.token.data : "", it->latest);
     guest_reply(guest, request->id, &reply);
 }
 
@@ -87,10 +87,10 @@ static void answer_taken(struct guest *guest, const struct wire_request *request
     struct reply reply = {.method = request->request.method,
                           .err = ERR_PRECONDITION,
                           .text = slice_of_text("put x: it has a value"),
-                          .found = true,
-                          .versions = &version,
-                          .version_count = 1,
-                          .token = slice_of_text("now")};
+                          .kv.found = true,
+                          .kv.versions = &version,
+                          .kv.version_count = 1,
+                          .kv.token = slice_of_text("now")};
 
     guest_reply(guest, request->id, &reply);
 }

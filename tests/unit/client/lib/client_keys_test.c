@@ -53,8 +53,10 @@ static void topology_answer(struct guest *guest, uint32_t id)
                                 .member_count = NODES,
                                 .owners = owners};
     struct member_view views[NODES] = {{.state = MEMBER_ALIVE}};
-    struct reply reply = {
-        .method = METHOD_TOPOLOGY, .topology = &topology, .members = views, .member_count = NODES};
+    struct reply reply = {.method = METHOD_TOPOLOGY,
+                          .cluster.topology = &topology,
+                          .cluster.members = views,
+                          .cluster.member_count = NODES};
 
     for (int i = 0; i < NODES; i++)
         views[i] = (struct member_view){.member = stage.members[i], .state = MEMBER_ALIVE};
@@ -64,7 +66,7 @@ static void topology_answer(struct guest *guest, uint32_t id)
 static void keys_answer(struct guest *guest, const struct wire_request *request)
 {
     const struct told *told = &stage.told[guest->fake - stage.fakes];
-    uint32_t items = told->page ? told->page : request->request.items_max;
+    uint32_t items = told->page ? told->page : request->request.list.items_max;
     struct held_key held[KEYS_MAX];
     struct dot dots[KEYS_MAX];
     uint8_t after[TREE_KEY_SIZE] = {0};
@@ -72,23 +74,23 @@ static void keys_answer(struct guest *guest, const struct wire_request *request)
     struct reply reply = {.method = METHOD_KEYS,
                           .err = told->err,
                           .text = slice_of_text("no method keys"),
-                          .held = held,
-                          .ordered = told->ordered,
-                          .status.epoch = told->epoch ? told->epoch : 1,
-                          .lacking = &lacking,
-                          .lacking_count = told->lacking,
+                          .keys.items = held,
+                          .keys.ordered = told->ordered,
+                          .keys.epoch = told->epoch ? told->epoch : 1,
+                          .keys.lacking = &lacking,
+                          .keys.lacking_count = told->lacking,
                           .after = slice_of(after, sizeof after)};
     const char *word = told->words;
 
-    if (request->request.after.size)
-        word += request->request.after.data[0];
-    for (; *word && reply.held_count < items; word += 2) {
-        if (slice_compare(slice_of(word, 1), request->request.behind) <= 0)
+    if (request->request.list.after.size)
+        word += request->request.list.after.data[0];
+    for (; *word && reply.keys.count < items; word += 2) {
+        if (slice_compare(slice_of(word, 1), request->request.list.behind) <= 0)
             continue;
-        dots[reply.held_count] = (struct dot){1, (uint64_t)(word[1] - '0')};
-        held[reply.held_count] = (struct held_key){
-            .key = slice_of(word, 1), .dots = &dots[reply.held_count], .dot_count = 1};
-        reply.held_count++;
+        dots[reply.keys.count] = (struct dot){1, (uint64_t)(word[1] - '0')};
+        held[reply.keys.count] = (struct held_key){
+            .key = slice_of(word, 1), .dots = &dots[reply.keys.count], .dot_count = 1};
+        reply.keys.count++;
     }
     reply.more = *word != 0;
     after[0] = (uint8_t)(word - told->words);
@@ -98,7 +100,7 @@ static void keys_answer(struct guest *guest, const struct wire_request *request)
 static void answer(struct guest *guest, const struct wire_request *request)
 {
     struct version version = {.dot = {1, 1}};
-    struct reply reply = {.method = request->request.method, .versions = &version};
+    struct reply reply = {.method = request->request.method, .kv.versions = &version};
 
     if (request->request.method == METHOD_TOPOLOGY) {
         topology_answer(guest, request->id);
@@ -106,9 +108,9 @@ static void answer(struct guest *guest, const struct wire_request *request)
         keys_answer(guest, request);
     } else {
         stage.gets += request->request.method == METHOD_GET;
-        reply.found = request->request.key.size == 1 &&
-                      strchr(stage.alive, request->request.key.data[0]) != NULL;
-        reply.version_count = reply.found;
+        reply.kv.found = request->request.key.size == 1 &&
+                         strchr(stage.alive, request->request.key.data[0]) != NULL;
+        reply.kv.version_count = reply.kv.found;
         guest_reply(guest, request->id, &reply);
     }
 }

@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "client/lib/api.h"
 #include "client/lib/client.h"
+#include "node/data/status.h"
 #include "tests/lib/asker.h"
 
 #include <setjmp.h>
@@ -306,7 +307,7 @@ static void answer_relaying(struct guest *guest, const struct wire_request *requ
     uint64_t named = request->request.about;
     struct reply reply = {
         .method = METHOD_STATUS,
-        .status = {.id = named ? named : guest->fake->id, .requests = named != 0}};
+        .status = &(struct status){.id = named ? named : guest->fake->id, .requests = named != 0}};
 
     guest_reply(guest, request->id, &reply);
 }

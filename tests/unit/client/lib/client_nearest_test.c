@@ -3,6 +3,7 @@
 // finished starting. Puts are not timed, so nothing here depends on the speed of the machine.
 #include "client/lib/client.h"
 #include "client/quorate_location.h"
+#include "node/data/status.h"
 #include "tests/lib/asker.h"
 
 #include <setjmp.h>
@@ -92,8 +93,9 @@ static void the_own_zone_is_preferred_unless_it_is_slow(void **state)
 
 static void answer_starting(struct guest *guest, const struct wire_request *request)
 {
-    struct reply reply = {
-        .method = METHOD_PING, .status.id = guest->fake->id, .status.starting = is_starting};
+    struct reply reply = {.method = METHOD_PING,
+                          .status =
+                              &(struct status){.id = guest->fake->id, .starting = is_starting}};
 
     if (request->request.method == METHOD_PING)
         guest_reply(guest, request->id, &reply);

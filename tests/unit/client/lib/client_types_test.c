@@ -41,7 +41,7 @@ static void done(void *data, const struct quorate_result *result)
 // Notes "put visits [] 0 'one'": method, key, rest, amount, value.
 static void note(const struct request *it)
 {
-    struct slice group = {0}, rest = {0}, value = it->value;
+    struct slice group = {0}, rest = {0}, value = request_write(it)->value;
 
     (void)group_decode(it->key, &group, &rest);
     if (it->method == METHOD_PUT)
@@ -49,21 +49,21 @@ static void note(const struct request *it)
     value = slice_of(value.data + (value.size > 0), value.size - (value.size > 0));
     (void)snprintf(asked, sizeof asked, "%s %.*s [%.*s] %d '%.*s'", method_name(it->method),
                    (int)group.size, (const char *)group.data, (int)rest.size,
-                   rest.size ? (const char *)rest.data : "", (int)it->amount, (int)value.size,
-                   value.size ? (const char *)value.data : "");
+                   rest.size ? (const char *)rest.data : "", (int)request_write(it)->amount,
+                   (int)value.size, value.size ? (const char *)value.data : "");
 }
 
 static void answer_done(struct guest *guest, const struct wire_request *request)
 {
     struct reply reply = {
-        .method = request->request.method, .dot = {1, 2}, .acks = 2, .number = -7};
+        .method = request->request.method, .kv.dot = {1, 2}, .kv.acks = 2, .kv.number = -7};
 
     if (request->request.method == METHOD_TOPOLOGY) {
         answer_well(guest, request);
         return;
     }
     note(&request->request);
-    reply.replaced = true;
+    reply.kv.replaced = true;
     guest_reply(guest, request->id, &reply);
 }
 
@@ -119,8 +119,10 @@ static void answer_counter(struct guest *guest, const struct wire_request *reque
                                                      "3",
                                                      2)}};
     struct buffer bytes[3] = {{0}};
-    struct reply reply = {
-        .method = request->request.method, .found = true, .versions = versions, .version_count = 4};
+    struct reply reply = {.method = request->request.method,
+                          .kv.found = true,
+                          .kv.versions = versions,
+                          .kv.version_count = 4};
 
     for (uint32_t i = 0; i < 3; i++) {
         typed_write_sum(&sums[i], &bytes[i]);
@@ -152,7 +154,8 @@ static void answer_group(struct guest *guest, const struct wire_request *request
     struct scan_item items[] = {{.key = slice_of_text("\1khone")},
                                 {.key = slice_of_text("\1ksmember")},
                                 {.key = slice_of_text("\1khtwo")}};
-    struct reply reply = {.method = request->request.method, .items = items, .item_count = 3};
+    struct reply reply = {
+        .method = request->request.method, .scan.items = items, .scan.item_count = 3};
 
     for (uint32_t i = 0; i < 3; i++) {
         items[i].bucket = request->request.bucket;

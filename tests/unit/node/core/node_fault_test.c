@@ -2,6 +2,7 @@
 // The machine under faults, in virtual time: how a cluster comes to be and does not twice, lost and
 // damaged disks, crashes between the write and the sync, and random histories.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/store/engine.h"
 #include "node/store/tree/tree_memory.h"
 #include "node/store/wal/disk_memory.h"
@@ -27,9 +28,9 @@ static struct request init_of(uint32_t nodes)
     struct request request;
 
     request_init(&request, METHOD_CLUSTER_INIT);
-    request.nodes = nodes;
-    request.shards = 16;
-    request.replicas = 3;
+    request.init.nodes = nodes;
+    request.init.shards = 16;
+    request.init.replicas = 3;
     return request;
 }
 
@@ -42,14 +43,14 @@ static void a_cluster_is_made_once(void **state)
 
     (void)state;
     assert_int_equal(query(world, 0, &put).err, ERR_NO_CLUSTER);
-    init.nodes = 4;
+    init.init.nodes = 4;
     reply = query(world, 0, &init);
     assert_int_equal(reply.err, ERR_PRECONDITION);
     assert_non_null(strstr(reply.text, "gossip sees 3 of 4 nodes (n1, n2, n3)"));
-    init.nodes = 3;
-    init.shards = 12;
+    init.init.nodes = 3;
+    init.init.shards = 12;
     assert_int_equal(query(world, 0, &init).err, ERR_INVALID);
-    init.shards = 16;
+    init.init.shards = 16;
     assert_int_equal(query(world, 0, &init).err, 0);
     for (uint32_t node = 0; node < 3; node++) {
         reply = query(world, node, &init);
@@ -69,7 +70,7 @@ static void assert_all_born(struct world *world, uint32_t nodes)
         struct world_reply reply = query(world, node, &status);
 
         if (node_topology(world_node(world, node)->turn.node))
-            assert_int_equal(reply.reply->status.shards_born, reply.reply->status.shards_owned);
+            assert_int_equal(reply.reply->status->shards_born, reply.reply->status->shards_owned);
     }
 }
 
@@ -224,23 +225,23 @@ static void an_emptied_disk_does_not_serve_before_it_is_filled(void **state)
     assert_non_null(node_topology(world_node(world, 2)->turn.node));
     request_init(&status, METHOD_STATUS);
     reply = query(world, 2, &status);
-    assert_int_equal(reply.reply->status.shards_owned, 16);
-    assert_int_equal(reply.reply->status.shards_born, 0);
+    assert_int_equal(reply.reply->status->shards_owned, 16);
+    assert_int_equal(reply.reply->status->shards_born, 0);
     query_expect(world, 2, "k", "value"); // by another owner
     get.r = 1;
     reply = query(world, 2, &get);
     assert_int_equal(reply.err, 0);
-    assert_true(reply.reply->found);
+    assert_true(reply.reply->kv.found);
     get.r = LEVEL_ALL;
     reply = query(world, 0, &get);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
     assert_non_null(strstr(reply.text, "n3 NOT_SERVING"));
     world_set_mute(world, MESSAGE_FILL, false);
     world_run(world, 10000000);
-    assert_int_equal(query(world, 2, &status).reply->status.shards_born, 16);
+    assert_int_equal(query(world, 2, &status).reply->status->shards_born, 16);
     reply = query(world, 0, &get);
     assert_int_equal(reply.err, 0);
-    assert_true(reply.reply->unanimous);
+    assert_true(reply.reply->kv.unanimous);
     world_free(world);
 }
 
@@ -331,7 +332,7 @@ static void a_damaged_record_is_rebuilt(void **state)
     get.r = 1;
     reply = query(world, 1, &get);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->version_count, 1);
+    assert_int_equal(reply.reply->kv.version_count, 1);
     world_run(world, 100000);
     assert_int_equal(world_read(world, 1, "k", &arena, &view), 0);
     assert_int_equal(view.object.count, 1);

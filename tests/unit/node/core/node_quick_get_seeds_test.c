@@ -64,10 +64,10 @@ static void access_do(struct storm *storm, enum access_action action, const char
     struct request request;
 
     request_init(&request, METHOD_ACCESS);
-    request.access = action;
-    request.user = slice_of_text(user);
-    request.secret = slice_of_text(action == ACCESS_ADD ? "hash" : "");
-    request.rights = rights;
+    request.access.action = action;
+    request.access.user = slice_of_text(user);
+    request.access.secret = slice_of_text(action == ACCESS_ADD ? "hash" : "");
+    request.access.rights = rights;
     request.bucket = slice_of_text(rights == ACCESS_READ ? "b" : "");
     root_asks(storm, &request);
 }
@@ -84,11 +84,11 @@ static void begin(struct storm *storm, uint64_t seed)
     request_init(&set, METHOD_BUCKET_SET);
     set.bucket = slice_of_text("latest");
     set.set = BUCKET_SET_CONFLICT;
-    set.properties.conflict = CONFLICT_LWW;
+    set.bucket_set.properties.conflict = CONFLICT_LWW;
     root_asks(storm, &set);
     set.bucket = slice_of_text("one");
     set.set = BUCKET_SET_R;
-    set.properties.r = 1;
+    set.bucket_set.properties.r = 1;
     root_asks(storm, &set);
     access_do(storm, ACCESS_ADD, "root", 0);
     access_do(storm, ACCESS_GIVE, "root", ACCESS_ADMIN | ACCESS_READ | ACCESS_WRITE);
@@ -105,7 +105,7 @@ static void write_something(struct storm *storm, uint32_t node)
     if (below(storm, 4) == 0)
         request = query_delete(ANY(storm, keys));
     else if (below(storm, 4) == 0)
-        request.ttl_ms = 1 + below(storm, 20);
+        request.write.ttl_ms = 1 + below(storm, 20);
     if (slice_is(request.key, "never written"))
         return;
     request.bucket = slice_of_text(ANY(storm, buckets));

@@ -80,7 +80,7 @@ static void answers_are_those_of_requests(void **state)
     query_put_ok(world, 0, "one", "1");
     query_put_ok(world, 0, "siblings", "1");
     query_put_ok(world, 0, "siblings", "2");
-    request.ttl_ms = 1000;
+    request.write.ttl_ms = 1000;
     assert_int_equal(query(world, 0, &request).err, 0);
     world_run(world, 5000000);
     expect_same_reply(world, "one");
@@ -169,10 +169,10 @@ static void access_do(struct world *world, enum access_action action)
     struct request request;
 
     request_init(&request, METHOD_ACCESS);
-    request.access = action;
-    request.user = slice_of_text("ada");
-    request.secret = slice_of_text(action == ACCESS_ADD ? "hash" : "");
-    request.rights = action == ACCESS_GIVE ? ACCESS_ADMIN | ACCESS_READ : 0;
+    request.access.action = action;
+    request.access.user = slice_of_text("ada");
+    request.access.secret = slice_of_text(action == ACCESS_ADD ? "hash" : "");
+    request.access.rights = action == ACCESS_GIVE ? ACCESS_ADMIN | ACCESS_READ : 0;
     assert_int_equal(world_wait(world, world_request_as(world, 0, &request, ada())).err, 0);
 }
 

@@ -20,8 +20,8 @@ static struct world *world_of(uint32_t nodes, uint64_t seed)
 
 static void with_token(struct request *request, const struct world_reply *reply)
 {
-    request->has_token = true;
-    request->token = reply->reply->token;
+    request->write.has_token = true;
+    request->write.token = reply->reply->kv.token;
 }
 
 static void a_put_is_read_through_every_node(void **state)
@@ -116,17 +116,17 @@ static void lww_shows_the_latest_and_keeps_all(void **state)
     request_init(&set, METHOD_BUCKET_SET);
     set.bucket = slice_of_text("b");
     set.set = BUCKET_SET_CONFLICT;
-    set.properties = bucket_properties_default;
-    set.properties.conflict = CONFLICT_LWW;
+    set.bucket_set.properties = bucket_properties_default;
+    set.bucket_set.properties.conflict = CONFLICT_LWW;
     assert_int_equal(query(world, 0, &set).err, 0);
     world_run(world, 100000);
     query_put_ok(world, 0, "k", "earlier");
     world_run(world, 100000);
-    blind.blind = BLIND_SIBLINGS;
+    blind.write.blind = BLIND_SIBLINGS;
     assert_int_equal(query(world, 1, &blind).err, 0);
     query_expect(world, 2, "k", "later");
     set.set = BUCKET_SET_CONFLICT;
-    set.properties.conflict = CONFLICT_SIBLINGS;
+    set.bucket_set.properties.conflict = CONFLICT_SIBLINGS;
     assert_int_equal(query(world, 2, &set).err, 0);
     world_run(world, 100000);
     query_expect(world, 2, "k", "earlier,later");
@@ -172,7 +172,7 @@ static void two_nodes_down_is_unavailable_at_once(void **state)
     assert_int_equal(world_now_us(world), before);
     get.r = 1;
     reply = query(world, 0, &get);
-    assert_false(reply.reply->found);
+    assert_false(reply.reply->kv.found);
     world_free(world);
 }
 
@@ -211,7 +211,7 @@ static void a_read_is_hedged_past_a_silent_owner(void **state)
         get.explain = true;
         reply = query(world, 0, &get);
         assert_int_equal(reply.err, 0);
-        assert_true(reply.reply->found);
+        assert_true(reply.reply->kv.found);
         assert_true(world_now_us(world) - before < 100000);
         world_heal(world);
     }
@@ -253,7 +253,7 @@ static void a_version_expires(void **state)
     struct request put = query_put("k", "short-lived");
 
     (void)state;
-    put.ttl_ms = 60000;
+    put.write.ttl_ms = 60000;
     assert_int_equal(query(world, 0, &put).err, 0);
     query_expect(world, 1, "k", "short-lived");
     world_set_wall_ahead(world, 61000);
@@ -276,8 +276,8 @@ static void explain_tells_who_did_what(void **state)
     world_run(world, 100000);
     get.explain = true;
     reply = query(world, 0, &get);
-    explain = &reply.reply->explain;
-    assert_true(reply.reply->has_explain);
+    explain = &reply.reply->kv.explain;
+    assert_true(reply.reply->kv.has_explain);
     assert_int_equal(explain->epoch, 1);
     assert_int_equal(explain->replica_count, 3);
     assert_true(slice_is(explain->coordinator, "n1"));
@@ -338,7 +338,7 @@ static void siblings_have_a_limit_of_bytes(void **state)
     (void)state;
     assert_int_equal(world_init(world, 16, 3), 0);
     memset(big, 'x', sizeof big);
-    request.value = slice_of(big, sizeof big);
+    request.write.value = slice_of(big, sizeof big);
     for (int i = 0; i < 3; i++)
         assert_int_equal(query(world, 0, &request).err, 0);
     reply = query(world, 0, &request);
@@ -346,7 +346,7 @@ static void siblings_have_a_limit_of_bytes(void **state)
     assert_non_null(strstr(reply.text, "20000 bytes together, the limit is 16000"));
     request = query_get("k");
     reply = query(world, 0, &request);
-    assert_int_equal(reply.reply->version_count, 3);
+    assert_int_equal(reply.reply->kv.version_count, 3);
     request = query_put("k", "one");
     with_token(&request, &reply);
     assert_int_equal(query(world, 0, &request).err, 0);
@@ -369,7 +369,7 @@ static void siblings_are_refused_at_the_limit(void **state)
     assert_int_equal(reply.err, ERR_SIBLINGS);
     request = query_get("k");
     reply = query(world, 0, &request);
-    assert_int_equal(reply.reply->version_count, 100);
+    assert_int_equal(reply.reply->kv.version_count, 100);
     request = query_put("k", "one");
     with_token(&request, &reply);
     assert_int_equal(query(world, 0, &request).err, 0);

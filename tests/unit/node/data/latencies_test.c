@@ -90,8 +90,8 @@ static void a_failure_counts_once_where_the_client_is(void **state)
     uint64_t failed = 0;
 
     (void)state;
-    put.has_token = true;
-    put.token = slice_of_text("nonsense");
+    put.write.has_token = true;
+    put.write.token = slice_of_text("nonsense");
     assert_int_equal(query(world, stranger, &put).err, ERR_TOKEN);
     assert_int_equal(failed_at(world, stranger, METHOD_PUT, ERR_TOKEN), 1);
     for (uint32_t node = 0; node < NODES; node++)

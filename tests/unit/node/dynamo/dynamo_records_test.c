@@ -121,8 +121,8 @@ static void expiry_ignores_the_local_clock(void **state)
         put.ttl_ms = exact ? 0 : 700;
         records.store.ask(&records.store, &put);
         records_work(&records);
-        assert_int_equal(last.ttl_ms, exact ? 0 : 700);
-        assert_int_equal(last.set & PUT_SET_EXPIRES ? last.expires_ms : 0, exact ? 5000 : 0);
+        assert_int_equal(last.write.ttl_ms, exact ? 0 : 700);
+        assert_int_equal(last.set & PUT_SET_EXPIRES ? last.write.expires_ms : 0, exact ? 5000 : 0);
     }
 }
 

@@ -48,20 +48,20 @@ static void test_requests(void **state)
     assert_int_equal(request.r, LEVEL_ALL);
     assert_int_equal(request.pr, 1);
     assert_int_equal(request.timeout_ms, 500);
-    assert_int_equal(request.value.size, 0);
+    assert_int_equal(request.write.value.size, 0);
     assert_int_equal(ask(HTTP_PUT, "/kv/a/b", "w=quorum&pw=one&ttl=2m&blind=siblings&strict=true&",
                          &arena, &request),
                      0);
     assert_int_equal(request.method, METHOD_PUT);
     assert_int_equal(request.w, LEVEL_QUORUM);
     assert_int_equal(request.pw, LEVEL_ONE);
-    assert_int_equal(request.ttl_ms, 120000);
-    assert_int_equal(request.blind, BLIND_SIBLINGS);
+    assert_int_equal(request.write.ttl_ms, 120000);
+    assert_int_equal(request.write.blind, BLIND_SIBLINGS);
     assert_true(request.strict);
-    assert_slice(request.value, "body");
+    assert_slice(request.write.value, "body");
     assert_int_equal(ask(HTTP_DELETE, "/kv/a/b", "", &arena, &request), 0);
     assert_int_equal(request.method, METHOD_DELETE);
-    assert_int_equal(request.value.size, 0);
+    assert_int_equal(request.write.value.size, 0);
     arena_done(&arena);
 }
 
@@ -108,8 +108,8 @@ static void test_headers(void **state)
     (void)state;
     http.headers[HEADER_CONTEXT] = slice_of_text("YWJj");
     assert_int_equal(kv_request(&http, &arena, &request, &why), 0);
-    assert_true(request.has_token);
-    assert_slice(request.token, "abc");
+    assert_true(request.write.has_token);
+    assert_slice(request.write.token, "abc");
     http.headers[HEADER_CONTEXT] = slice_of_text("!");
     assert_int_equal(kv_request(&http, &arena, &request, &why), 400);
     http.headers[HEADER_CONTEXT] = (struct slice){0};
@@ -155,10 +155,11 @@ static void test_conditions(void **state)
             fail_msg("row %zu: %s", i, why ? why : "taken");
         if (rows[i].status)
             continue;
-        assert_int_equal(request.condition, rows[i].condition);
-        assert_int_equal(request.has_token, request.condition == CONDITION_UNCHANGED || i == 0);
-        if (request.has_token)
-            assert_slice(request.token, "abc");
+        assert_int_equal(request.write.condition, rows[i].condition);
+        assert_int_equal(request.write.has_token,
+                         request.write.condition == CONDITION_UNCHANGED || i == 0);
+        if (request.write.has_token)
+            assert_slice(request.write.token, "abc");
     }
     assert_int_equal(ask(HTTP_GET, "/kv/a/b", "latest=true", &arena, &request), 0);
     assert_true(request.latest);
@@ -185,27 +186,27 @@ static void test_responses(void **state)
         {.dot = {1, 2}, .stamp = 7 << 16, .value = slice_of_text("x")},
         {.dot = {3, 4}, .stamp = 8 << 16, .expires_ms = 9, .value = slice_of("\xff", 1)}};
     struct reply reply = {.method = METHOD_GET,
-                          .versions = versions,
-                          .version_count = 1,
-                          .token = slice_of_text("abc"),
-                          .replies = 2,
-                          .r = 2};
+                          .kv.versions = versions,
+                          .kv.version_count = 1,
+                          .kv.token = slice_of_text("abc"),
+                          .kv.replies = 2,
+                          .kv.r = 2};
 
     (void)state;
     assert_response(&reply, 0, 200, "Quorate-Context: YWJj\r\n", "x");
-    reply.version_count = 2;
+    reply.kv.version_count = 2;
     assert_response(&reply, 0, 300, "Quorate-Context: YWJj\r\n",
                     "{\"found\":true,\"values\":[{\"value\":\"x\",\"encoding\":\"utf8\","
                     "\"stamp_ms\":7,\"dot\":\"0000000000000001:2\",\"expires_ms\":null},"
                     "{\"value\":\"/w==\",\"encoding\":\"base64\",\"stamp_ms\":8,"
                     "\"dot\":\"0000000000000003:4\",\"expires_ms\":9}],\"context\":\"YWJj\","
                     "\"replies\":2,\"r\":2}\n");
-    reply.version_count = 0;
-    reply.token = (struct slice){0};
+    reply.kv.version_count = 0;
+    reply.kv.token = (struct slice){0};
     assert_response(&reply, 0, 404, "", "NOT_FOUND there is no value\n");
     assert_response(&reply, KV_JSON, 404, "",
                     "{\"found\":false,\"values\":[],\"context\":null,\"replies\":2,\"r\":2}\n");
-    reply = (struct reply){.method = METHOD_PUT, .token = slice_of_text("abc")};
+    reply = (struct reply){.method = METHOD_PUT, .kv.token = slice_of_text("abc")};
     assert_response(&reply, KV_JSON, 204, "Quorate-Context: YWJj\r\n", "");
     reply = (struct reply){
         .method = METHOD_PUT, .err = ERR_UNAVAILABLE, .text = slice_of_text("put k: 1 of 2")};
@@ -215,7 +216,7 @@ static void test_responses(void **state)
     reply = (struct reply){.method = METHOD_PUT,
                            .err = ERR_PRECONDITION,
                            .text = slice_of_text("put k: there is a value"),
-                           .token = slice_of_text("abc")};
+                           .kv.token = slice_of_text("abc")};
     assert_response(&reply, 0, 412, "Quorate-Context: YWJj\r\n",
                     "PRECONDITION put k: there is a value\n");
 }
@@ -229,15 +230,15 @@ static void test_typed_requests(void **state)
     (void)state;
     assert_int_equal(ask(HTTP_PUT, "/kv/$redis.0/hits", "", &arena, &request), 0);
     assert_slice(request.key, "\4hits");
-    assert_int_equal(request.value.size, 5);
-    assert_memory_equal(request.value.data, "\0body", 5);
+    assert_int_equal(request.write.value.size, 5);
+    assert_memory_equal(request.write.value.data, "\0body", 5);
     assert_int_equal(ask(HTTP_POST, "/kv/$redis.0/hits", "add=-5&w=all", &arena, &request), 0);
     assert_int_equal(request.method, METHOD_ADD);
     assert_slice(request.key, "\4hits");
-    assert_int_equal(request.amount, -5);
+    assert_int_equal(request.write.amount, -5);
     assert_int_equal(request.w, LEVEL_ALL);
     assert_int_equal(ask(HTTP_POST, "/kv/$redis.0/hits", "", &arena, &request), 0);
-    assert_int_equal(request.amount, 1);
+    assert_int_equal(request.write.amount, 1);
     assert_int_equal(ask(HTTP_POST, "/kv/$redis.0/hits", "add=1.5", &arena, &request), 400);
     assert_int_equal(ask(HTTP_POST, "/kv/users/hits", "", &arena, &request), 405);
     arena_done(&arena);
@@ -246,7 +247,7 @@ static void test_typed_requests(void **state)
 static void test_typed_responses(void **state)
 {
     struct version version = {.dot = {1, 2}, .value = slice_of("\0ada", 4)};
-    struct reply reply = {.method = METHOD_GET, .versions = &version, .version_count = 1};
+    struct reply reply = {.method = METHOD_GET, .kv.versions = &version, .kv.version_count = 1};
     struct typed_sum sum = {.node = 7, .amount = -42};
     struct buffer bytes = {0};
 
@@ -261,7 +262,7 @@ static void test_typed_responses(void **state)
     version.value = buffer_slice(&bytes);
     assert_response(&reply, KV_TYPED, 404, "", "NOT_FOUND there is no value\n");
     buffer_done(&bytes);
-    reply = (struct reply){.method = METHOD_ADD, .number = -7};
+    reply = (struct reply){.method = METHOD_ADD, .kv.number = -7};
     assert_response(&reply, KV_TYPED, 200, "", "-7\n");
     reply.err = ERR_KIND;
     assert_response(&reply, KV_TYPED, 409, "", "KIND \n");

@@ -3,6 +3,7 @@
 // forgotten; and that docs/reference/metrics.md lists it.
 //
 //      QUORATE_REWRITE=1 build/asan/tests/unit/node/http/http_metrics_test
+#include "node/data/status.h"
 #include "node/http/metrics.h"
 #include "tests/lib/page.h"
 

@@ -37,7 +37,7 @@ static int resume(const struct watch_ids *ids, const char *id, const char *body)
 
     http.headers[HEADER_LAST_EVENT_ID] = slice_of_text(id);
     result = watch_request(&http, ids, &arena, &request, &why);
-    result = result ? result : request.after.data[0];
+    result = result ? result : request.feed.cursor.data[0];
     arena_done(&arena);
     return result;
 }

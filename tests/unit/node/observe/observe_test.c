@@ -3,6 +3,7 @@
 // the accuracy of the sketch.
 #include "base/check.h"
 #include "node/data/group.h"
+#include "node/data/status.h"
 #include "node/observe/slow_log.h"
 #include "node/observe/traffic.h"
 #include "node/observe/trend.h"

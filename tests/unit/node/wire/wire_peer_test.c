@@ -152,8 +152,8 @@ static void keys_are_seen_beforehand(void **state)
         saying_message(&saying, kind, &message);
         body = body_of(&message, &bytes);
         assert_int_equal(peer_message_key(buffer_slice(&bytes), &key), has_key);
-        assert_true(!has_key ||
-                    (slice_equal(key.bucket, message.bucket) && slice_equal(key.key, message.key)));
+        assert_true(!has_key || (slice_equal(key.bucket, message.replica.bucket) &&
+                                 slice_equal(key.key, message.replica.key)));
         for (size_t cut = 0; cut < body.size; cut += 1 + cut / 10) {
             peer_frame(&frame, message_name(kind), slice_of(body.data, cut));
             (void)peer_message_key(buffer_slice(&frame), &key);

@@ -188,17 +188,17 @@ static void replies_are_the_same_bytes(void **state)
             written += 1;
             same_as_long_way(id, &reply, &quick);
         }
-        get.versions = reply.versions;
-        get.version_count = reply.version_count;
+        get.versions = reply.kv.versions;
+        get.version_count = reply.kv.version_count;
         get.token = saying_bytes(&saying, rng_below(&saying.rng, 9) ? 60 : 70000);
         reply = (struct reply){.method = METHOD_GET,
-                               .found = get.version_count > 0,
-                               .versions = get.versions,
-                               .version_count = get.version_count,
-                               .token = get.token,
-                               .replies = 1,
-                               .r = 1,
-                               .unanimous = true};
+                               .kv.found = get.version_count > 0,
+                               .kv.versions = get.versions,
+                               .kv.version_count = get.version_count,
+                               .kv.token = get.token,
+                               .kv.replies = 1,
+                               .kv.r = 1,
+                               .kv.unanimous = true};
         quick_get_answer(&get, &quick);
         same_as_long_way(id, &reply, &quick);
     }

@@ -37,8 +37,8 @@ static void some_put(struct saying *saying, struct request *out)
     out->pw = kept == 2 ? out->pw : LEVEL_DEFAULT;
     out->strict &= kept == 3;
     out->explain &= kept == 4;
-    out->condition = kept == 5 ? out->condition : 0;
-    out->ttl_ms = kept == 6 ? out->ttl_ms : 0;
+    out->write.condition = kept == 5 ? out->write.condition : 0;
+    out->write.ttl_ms = kept == 6 ? out->write.ttl_ms : 0;
 }
 
 // By the table of options.
@@ -51,7 +51,7 @@ static void ask_long_way(uint32_t id, const struct request *request, struct buff
     pack_array(out, 4);
     write_bin(out, request->bucket);
     write_bin(out, request->key);
-    write_bin(out, request->value);
+    write_bin(out, request->write.value);
     if (!options_write(request, out))
         out->data[params]--;
 }

@@ -5,6 +5,7 @@
 //
 // An example is a block that begins with ```hex NAME; behind a # stands what the bytes mean.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/wire/acks.h"
 #include "node/wire/client.h"
 #include "node/wire/hello.h"
@@ -112,14 +113,14 @@ static void get(void **state)
     struct request request = keyed(METHOD_GET);
     struct version version = {dot, 0x0192a1b2c3d40000, 0, slice_of_text("1815")};
     struct reply reply = {.method = METHOD_GET,
-                          .found = true,
-                          .versions = &version,
-                          .version_count = 1,
-                          .token = token,
-                          .replies = 2,
-                          .r = 2,
-                          .unanimous = true};
-    struct reply none = {.method = METHOD_GET, .replies = 2, .r = 2, .unanimous = true};
+                          .kv.found = true,
+                          .kv.versions = &version,
+                          .kv.version_count = 1,
+                          .kv.token = token,
+                          .kv.replies = 2,
+                          .kv.r = 2,
+                          .kv.unanimous = true};
+    struct reply none = {.method = METHOD_GET, .kv.replies = 2, .kv.r = 2, .kv.unanimous = true};
 
     (void)state;
     expect_request("get", 1, &request);
@@ -133,21 +134,22 @@ static void get(void **state)
 static void put(void **state)
 {
     struct request request = keyed(METHOD_PUT);
-    struct reply reply = {.method = METHOD_PUT, .dot = dot, .token = token, .acks = 2, .w = 2};
+    struct reply reply = {
+        .method = METHOD_PUT, .kv.dot = dot, .kv.token = token, .kv.acks = 2, .kv.w = 2};
     struct reply late = {.method = METHOD_PUT,
                          .err = ERR_TIMEOUT,
                          .text = slice_of_text("put ada: 1 of 2 acknowledgements in 2000 ms"),
-                         .dot = dot,
-                         .acks = 1,
-                         .w = 2};
+                         .kv.dot = dot,
+                         .kv.acks = 1,
+                         .kv.w = 2};
 
     (void)state;
-    request.value = slice_of_text("1815");
+    request.write.value = slice_of_text("1815");
     expect_request("put", 2, &request);
     expect_reply("put done", 2, &reply);
     expect_reply("put timeout", 2, &late);
-    request.has_token = true;
-    request.token = token;
+    request.write.has_token = true;
+    request.write.token = token;
     expect_request("put with context", 2, &request);
     expect_request("put with context as text", 2, &request);
 }
@@ -159,17 +161,17 @@ static void conditions(void **state)
     struct reply taken = {.method = METHOD_PUT,
                           .err = ERR_PRECONDITION,
                           .text = slice_of_text("put ada: there is a value"),
-                          .found = true,
-                          .versions = &version,
-                          .version_count = 1,
-                          .token = token,
-                          .replies = 2,
-                          .r = 2,
-                          .unanimous = true};
+                          .kv.found = true,
+                          .kv.versions = &version,
+                          .kv.version_count = 1,
+                          .kv.token = token,
+                          .kv.replies = 2,
+                          .kv.r = 2,
+                          .kv.unanimous = true};
 
     (void)state;
-    request.value = slice_of_text("1815");
-    request.condition = CONDITION_ABSENT;
+    request.write.value = slice_of_text("1815");
+    request.write.condition = CONDITION_ABSENT;
     expect_request("put if absent", 12, &request);
     expect_reply("put if absent refused", 12, &taken);
 }
@@ -179,8 +181,8 @@ static void remove_key(void **state)
     struct request request = keyed(METHOD_DELETE);
 
     (void)state;
-    request.has_token = true;
-    request.token = token;
+    request.write.has_token = true;
+    request.write.token = token;
     expect_request("delete", 3, &request);
 }
 
@@ -188,17 +190,17 @@ static void expire(void **state)
 {
     struct request request = keyed(METHOD_EXPIRE);
     struct reply reply = {.method = METHOD_EXPIRE,
-                          .found = true,
-                          .dot = dot,
-                          .token = token,
-                          .acks = 2,
-                          .w = 2,
-                          .expires_ms = 1729291500308};
+                          .kv.found = true,
+                          .kv.dot = dot,
+                          .kv.token = token,
+                          .kv.acks = 2,
+                          .kv.w = 2,
+                          .kv.expires_ms = 1729291500308};
     struct reply none = {.method = METHOD_EXPIRE};
 
     (void)state;
-    request.set = BUCKET_SET_TTL;
-    request.ttl_ms = 1800000;
+    request.set = EXPIRE_SET_TTL;
+    request.write.ttl_ms = 1800000;
     expect_request("expire", 11, &request);
     expect_reply("expire done", 11, &reply);
     expect_reply("expire not found", 11, &none);
@@ -206,14 +208,18 @@ static void expire(void **state)
 
 static void add(void **state)
 {
-    struct reply reply = {
-        .method = METHOD_ADD, .number = 42, .dot = dot, .token = token, .acks = 2, .w = 2};
+    struct reply reply = {.method = METHOD_ADD,
+                          .kv.number = 42,
+                          .kv.dot = dot,
+                          .kv.token = token,
+                          .kv.acks = 2,
+                          .kv.w = 2};
     struct request request = keyed(METHOD_ADD);
 
     (void)state;
     request.bucket = slice_of_text("$redis.0");
     request.key = slice_of_text("\6visits");
-    request.amount = -5;
+    request.write.amount = -5;
     expect_request("add", 13, &request);
     expect_reply("add done", 13, &reply);
 }
@@ -223,36 +229,37 @@ static void scan(void **state)
     struct version version = {dot, 0x0192a1b2c3d40000, 0, slice_of_text("1815")};
     struct scan_item item = {slice_of_text("users"), slice_of_text("ada"), &version, 1, token};
     struct reply reply = {.method = METHOD_SCAN,
-                          .items = &item,
-                          .item_count = 1,
+                          .scan.items = &item,
+                          .scan.item_count = 1,
                           .more = true,
                           .after = slice_of_text("0123456789abcdef")};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_SCAN);
-    request.shard = 17;
-    request.items_max = 1;
+    request.list.shard = 17;
+    request.list.items_max = 1;
     expect_request("scan", 4, &request);
     expect_reply("scan done", 4, &reply);
     item.bucket = slice_of_text("$redis.0");
     item.key = slice_of_text("\4tagssred");
     version.value = slice_of("", 1);
-    expect_reply("group done", 14, &(struct reply){METHOD_GROUP, .items = &item, .item_count = 1});
+    expect_reply("group done", 14,
+                 &(struct reply){METHOD_GROUP, .scan.items = &item, .scan.item_count = 1});
 }
 
 static void replicas(void **state)
 {
     struct clock clock = {0};
     struct replica_view view = {17, true, true, 2, 40, 0x7777, 1, 0, clock};
-    struct reply reply = {.method = METHOD_REPLICAS, .replicas = &view, .replica_count = 1};
+    struct reply reply = {.method = METHOD_REPLICAS, .replicas.items = &view, .replicas.count = 1};
     struct request request;
 
     (void)state;
     clock_add_run(&view.clock, (struct run){0x0123456789abcdef, 1, 3});
     request_init(&request, METHOD_REPLICAS);
-    request.shard = 17;
-    request.items_max = 1;
+    request.list.shard = 17;
+    request.list.items_max = 1;
     expect_request("replicas", 8, &request);
     expect_reply("replicas done", 8, &reply);
     clock_done(&view.clock);
@@ -264,14 +271,14 @@ static void held(void **state)
     struct held_key key = {slice_of_text("0123456789abcdef"), slice_of_text("users"),
                            slice_of_text("ada"), dots, 1};
     struct reply reply = {.method = METHOD_HELD,
-                          .held = &key,
-                          .held_count = 1,
+                          .keys.items = &key,
+                          .keys.count = 1,
                           .after = slice_of_text("0123456789abcdef")};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_HELD);
-    request.shard = 17;
+    request.list.shard = 17;
     expect_request("held", 9, &request);
     expect_reply("held done", 9, &reply);
 }
@@ -282,19 +289,19 @@ static void keys(void **state)
     struct held_key key = {.key = slice_of_text("ada"), .dots = dots, .dot_count = 1};
     uint32_t lacking[1] = {17};
     struct reply reply = {.method = METHOD_KEYS,
-                          .held = &key,
-                          .held_count = 1,
+                          .keys.items = &key,
+                          .keys.count = 1,
                           .more = true,
                           .after = slice_of_text("0123456789abcdef"),
-                          .status = {.epoch = 1},
-                          .lacking = lacking,
-                          .lacking_count = 1};
+                          .keys.epoch = 1,
+                          .keys.lacking = lacking,
+                          .keys.lacking_count = 1};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_KEYS);
     request.bucket = slice_of_text("users");
-    request.prefix = slice_of_text("a");
+    request.list.prefix = slice_of_text("a");
     expect_request("keys", 12, &request);
     expect_reply("keys done", 12, &reply);
 }
@@ -309,7 +316,7 @@ static void compact(void **state)
 
     (void)state;
     request_init(&request, METHOD_COMPACT);
-    request.start = true;
+    request.compact.start = true;
     expect_request("compact", 10, &request);
     expect_reply("compact done", 10, &reply);
     reply.compaction = (struct compaction){
@@ -323,51 +330,51 @@ static void access_requests(void **state)
                              slice_of_text("people"),    slice_of_text("a:"),
                              ACCESS_READ | ACCESS_WRITE, slice_of_text("\x01\x0e\x08\x05")};
     struct access_key key = {.id = slice_of_text("QABCDEFGHIJKLMNO"), .user = row.user};
-    struct reply reply = {.method = METHOD_LOGIN, .access_on = true};
+    struct reply reply = {.method = METHOD_LOGIN, .login.is_required = true};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_LOGIN);
-    request.user = slice_of_text("ada");
-    request.secret = slice_of_text("countess");
+    request.login.user = slice_of_text("ada");
+    request.login.password = slice_of_text("countess");
     expect_request("login", 18, &request);
     expect_reply("login done", 18, &reply);
     request_init(&request, METHOD_ACCESS);
-    request.access = ACCESS_GIVE;
-    request.user = row.user;
+    request.access.action = ACCESS_GIVE;
+    request.access.user = row.user;
     request.bucket = row.bucket;
-    request.prefix = row.prefix;
-    request.rights = row.rights;
+    request.access.prefix = row.prefix;
+    request.access.rights = row.rights;
     expect_request("access", 19, &request);
     reply = (struct reply){.method = METHOD_ACCESS,
-                           .access_on = true,
-                           .access_rows = &row,
-                           .access_count = 1,
-                           .access_keys = &key,
-                           .access_key_count = 1,
-                           .w = 3};
+                           .access.is_on = true,
+                           .access.rows = &row,
+                           .access.row_count = 1,
+                           .access.keys = &key,
+                           .access.key_count = 1,
+                           .access.members = 3};
     expect_reply("access shown", 19, &reply);
 }
 
 static void buckets(void **state)
 {
     struct reply reply = {.method = METHOD_BUCKET_SHOW,
-                          .properties = bucket_properties_default,
-                          .source = PROPERTIES_OF_BUCKET};
+                          .rules.properties = bucket_properties_default,
+                          .rules.source = PROPERTIES_OF_BUCKET};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_BUCKET_SET);
     request.bucket = slice_of_text("users");
     request.set = BUCKET_SET_CONFLICT | BUCKET_SET_W;
-    request.properties.conflict = CONFLICT_LWW;
-    request.properties.w = LEVEL_ALL;
+    request.bucket_set.properties.conflict = CONFLICT_LWW;
+    request.bucket_set.properties.w = LEVEL_ALL;
     expect_request("bucket_set", 5, &request);
     request_init(&request, METHOD_BUCKET_SHOW);
     request.bucket = slice_of_text("users");
     expect_request("bucket_show", 5, &request);
-    reply.properties.conflict = CONFLICT_LWW;
-    reply.properties.w = LEVEL_ALL;
+    reply.rules.properties.conflict = CONFLICT_LWW;
+    reply.rules.properties.w = LEVEL_ALL;
     expect_reply("bucket properties", 5, &reply);
     request.bucket = slice_of_text("");
     expect_request("bucket_show of the defaults", 5, &request);
@@ -392,13 +399,15 @@ static void cluster(void **state)
                                 .member_count = 1,
                                 .owners = owners};
     struct member_view view = {member, MEMBER_ALIVE, true, true, 2, 1, 0x7777, 0};
-    struct reply reply = {
-        .method = METHOD_TOPOLOGY, .topology = &topology, .members = &view, .member_count = 1};
+    struct reply reply = {.method = METHOD_TOPOLOGY,
+                          .cluster.topology = &topology,
+                          .cluster.members = &view,
+                          .cluster.member_count = 1};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_CLUSTER_INIT);
-    request.nodes = 3;
+    request.init.nodes = 3;
     expect_request("cluster_init", 6, &request);
     request_init(&request, METHOD_TOPOLOGY);
     expect_request("topology", 7, &request);
@@ -425,14 +434,15 @@ static void plan(void **state)
                                 .since = since,
                                 .handovers = &handover,
                                 .handover_count = 1};
-    struct reply reply = {
-        .method = METHOD_PLAN, .topology = &topology, .steps = slice_of_text("join n2\n")};
+    struct reply reply = {.method = METHOD_PLAN,
+                          .cluster.topology = &topology,
+                          .cluster.steps = slice_of_text("join n2\n")};
     struct request request;
 
     (void)state;
     request_init(&request, METHOD_PLAN);
-    request.plan = PLAN_ADD;
-    request.steps = slice_of_text("join n2");
+    request.plan.action = PLAN_ADD;
+    request.plan.steps = slice_of_text("join n2");
     expect_request("plan", 11, &request);
     expect_reply("plan answer", 11, &reply);
 }
@@ -440,11 +450,11 @@ static void plan(void **state)
 static void ping_and_status(void **state)
 {
     struct reply reply = {.method = METHOD_PING,
-                          .status = {.id = 0xa1,
-                                     .name = slice_of_text("n1"),
-                                     .cluster = 0xc1,
-                                     .epoch = 1,
-                                     .build = slice_of_text("0.1.0")}};
+                          .status = &(struct status){.id = 0xa1,
+                                                     .name = slice_of_text("n1"),
+                                                     .cluster = 0xc1,
+                                                     .epoch = 1,
+                                                     .build = slice_of_text("0.1.0")}};
     struct request request;
 
     (void)state;

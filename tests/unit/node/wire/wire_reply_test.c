@@ -221,13 +221,13 @@ static void errors_are_utf8(void **state)
 static void counts_beside_an_error(void **state)
 {
     struct reply replies[] = {
-        {.method = METHOD_PUT, .err = ERR_TIMEOUT, .acks = 1},
-        {.method = METHOD_PUT, .err = ERR_TIMEOUT, .w = 1},
-        {.method = METHOD_DELETE, .err = ERR_TIMEOUT, .dot = {1, 1}},
-        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .replies = 1},
-        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .r = 1},
-        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .has_explain = true},
-        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .token = slice_of_text("t")},
+        {.method = METHOD_PUT, .err = ERR_TIMEOUT, .kv.acks = 1},
+        {.method = METHOD_PUT, .err = ERR_TIMEOUT, .kv.w = 1},
+        {.method = METHOD_DELETE, .err = ERR_TIMEOUT, .kv.dot = {1, 1}},
+        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .kv.replies = 1},
+        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .kv.r = 1},
+        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .kv.has_explain = true},
+        {.method = METHOD_GET, .err = ERR_UNAVAILABLE, .kv.token = slice_of_text("t")},
     };
     struct buffer bytes = {0};
     struct reply back;
@@ -258,10 +258,10 @@ static void sizes_of_bytes_and_texts(void **state)
         struct version version = {.dot = {1, 1}, .value = all};
         struct slice trace[] = {all};
         struct reply reply = {.method = METHOD_GET,
-                              .versions = &version,
-                              .version_count = 1,
-                              .has_explain = true,
-                              .explain = {.trace = trace, .trace_count = 1}};
+                              .kv.versions = &version,
+                              .kv.version_count = 1,
+                              .kv.has_explain = true,
+                              .kv.explain = {.trace = trace, .trace_count = 1}};
         size_t size = 0;
 
         bytes.size = 0;
@@ -291,9 +291,9 @@ static void unknown_and_missing_fields(void **state)
     pack_key_raw(&bytes, "weather", slice_of_text("fine"));
     pack_key_u64(&bytes, "acks", 3);
     assert_int_equal(reply_decode(buffer_slice(&bytes), METHOD_PUT, &decoder, &back), 0);
-    assert_int_equal(back.acks, 3);
-    assert_int_equal(back.w, 2);
-    assert_true(back.dot.counter == 0);
+    assert_int_equal(back.kv.acks, 3);
+    assert_int_equal(back.kv.w, 2);
+    assert_true(back.kv.dot.counter == 0);
     buffer_done(&bytes);
 }
 
@@ -324,7 +324,7 @@ static void dots_are_canonical(void **state)
         assert_int_equal(reply_decode(buffer_slice(&bytes), METHOD_PUT, &decoder, &back),
                          right ? 0 : ERR_PROTOCOL);
     }
-    assert_true(back.dot.actor == 255 && back.dot.counter == UINT64_MAX);
+    assert_true(back.kv.dot.actor == 255 && back.kv.dot.counter == UINT64_MAX);
     buffer_done(&bytes);
 }
 
@@ -343,9 +343,9 @@ static void topology_with_a_damaged_record(void **state)
     do {
         saying_reset(&saying);
         saying_reply(&saying, METHOD_TOPOLOGY, &reply);
-    } while (reply.err || reply.topology->epoch != 1);
+    } while (reply.err || reply.cluster.topology->epoch != 1);
     reply_encode(1, &reply, &bytes);
-    topology_encode(reply.topology, &record);
+    topology_encode(reply.cluster.topology, &record);
     place = memmem(bytes.data, bytes.size, record.data, record.size);
     assert_non_null(place);
     memset(place + record.size - 2, 0xee, 2); // the last shard's last owner is nobody

@@ -370,7 +370,7 @@ static void whole_numbers_as_floats(void **state)
         begin_put(&bytes, 1);
         pack_text(&bytes, "ttl_ms");
         add_float(&bytes, good[i].given);
-        assert_int_equal(expect_request(&bytes).ttl_ms, good[i].taken);
+        assert_int_equal(expect_request(&bytes).write.ttl_ms, good[i].taken);
     }
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         begin_put(&bytes, 1);
@@ -431,20 +431,20 @@ static void tokens_binary_and_text(void **state)
         pack_text(&bytes, "context");
         pack_text(&bytes, padded ? "Afv//gAH" : "Afv__gAH");
         request = expect_request(&bytes);
-        assert_true(request.has_token);
-        assert_true(slice_equal(request.token, slice_of(token, sizeof token)));
+        assert_true(request.write.has_token);
+        assert_true(slice_equal(request.write.token, slice_of(token, sizeof token)));
     }
     begin_put(&bytes, 1);
     pack_text(&bytes, "context");
     buffer_add(&bytes, (const uint8_t[]){0xc4, sizeof token}, 2);
     buffer_add(&bytes, token, sizeof token);
     request = expect_request(&bytes);
-    assert_true(request.has_token);
-    assert_true(slice_equal(request.token, slice_of(token, sizeof token)));
+    assert_true(request.write.has_token);
+    assert_true(slice_equal(request.write.token, slice_of(token, sizeof token)));
     begin_put(&bytes, 1);
     pack_text(&bytes, "context");
     pack_nil(&bytes);
-    assert_false(expect_request(&bytes).has_token);
+    assert_false(expect_request(&bytes).write.has_token);
     buffer_done(&bytes);
 }
 
@@ -483,12 +483,12 @@ static void decoder_memory_is_reused(void **state)
         const void *value;
 
         assert_int_equal(request_decode(buffer_slice(&bytes), &fresh, &back), 0);
-        value = back.request.token.data;
+        value = back.request.write.token.data;
         assert_true(i == 0 || value == zone);
         zone = value;
         // key and value point into the frame
         assert_true(back.request.key.data > bytes.data &&
-                    back.request.value.data < bytes.data + bytes.size);
+                    back.request.write.value.data < bytes.data + bytes.size);
     }
     wire_decoder_done(&fresh);
     wire_decoder_done(&fresh);

@@ -2,6 +2,7 @@
 // The tables of docs/reference/protocol.md and docs/internals/peer-protocol.md lack no error,
 // counter or message.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/wire/client.h"
 #include "tests/lib/files.h"
 #include "tests/lib/page.h"

@@ -28,7 +28,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     struct seen *seen = data;
 
     seen->errs[ticket >> SIM_TICKET_METHOD_BITS] = reply->err;
-    seen->found[ticket >> SIM_TICKET_METHOD_BITS] = reply->found;
+    seen->found[ticket >> SIM_TICKET_METHOD_BITS] = reply->kv.found;
 }
 
 static void on_refused(void *data, uint64_t ticket)
@@ -71,7 +71,7 @@ static void ask(struct seen *seen, uint32_t node, uint64_t number, enum method m
     request_init(&request, method);
     request.bucket = slice_of_text("b");
     request.key = slice_of_text("k");
-    request.value = slice_of_text("v");
+    request.write.value = slice_of_text("v");
     request.r = request.w = level;
     sim_ask(seen->sim, node, sim_ticket(number, method), &request);
 }

@@ -28,14 +28,14 @@ static void put(const struct request *request)
     size_t size = strlen(node.puts);
 
     (void)snprintf(node.puts + size, sizeof node.puts - size, "%.*s=%.*s ",
-                   (int)request->token.size, (const char *)request->token.data,
-                   (int)request->value.size, (const char *)request->value.data);
+                   (int)request->write.token.size, (const char *)request->write.token.data,
+                   (int)request->write.value.size, (const char *)request->write.value.data);
 }
 
 static void answer(struct guest *guest, const struct wire_request *request)
 {
     struct version versions[2] = {0};
-    struct reply reply = {.method = request->request.method, .acks = 2, .w = 2};
+    struct reply reply = {.method = request->request.method, .kv.acks = 2, .kv.w = 2};
 
     if (reply.method != METHOD_GET && reply.method != METHOD_PUT) {
         answer_well(guest, request);
@@ -47,9 +47,9 @@ static void answer(struct guest *guest, const struct wire_request *request)
             (void)strcpy(node.values[0], node.values[0][0] ? "" : "new");
         if (node.lost == 0 || node.lost_count)
             (void)snprintf(node.values[1], sizeof node.values[1], "%.*s",
-                           (int)request->request.value.size,
-                           (const char *)request->request.value.data);
-        reply.token = slice_of_text("written");
+                           (int)request->request.write.value.size,
+                           (const char *)request->request.write.value.data);
+        reply.kv.token = slice_of_text("written");
         if (node.lost > 0) {
             node.lost--;
             guest_close(guest);
@@ -58,13 +58,13 @@ static void answer(struct guest *guest, const struct wire_request *request)
     }
     for (uint32_t i = 0; i < 2 && reply.method == METHOD_GET; i++) {
         if (node.values[i][0])
-            versions[reply.version_count++] = (struct version){
+            versions[reply.kv.version_count++] = (struct version){
                 .dot = {1, i + 1}, .stamp = 77 << 16, .value = slice_of_text(node.values[i])};
     }
-    reply.found = reply.version_count > 0;
-    reply.versions = versions;
+    reply.kv.found = reply.kv.version_count > 0;
+    reply.kv.versions = versions;
     if (reply.method == METHOD_GET)
-        reply.token = slice_of_text(node.token);
+        reply.kv.token = slice_of_text(node.token);
     guest_reply(guest, request->id, &reply);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a node finds out about other members: tests/scenario/admin/about.txt tells the rest.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
@@ -41,7 +42,7 @@ static void each_member_answers_for_itself(void **state)
         struct world_reply reply = ask(world, METHOD_STATUS, id_of(world, node));
 
         assert_int_equal(reply.err, 0);
-        assert_true(reply.reply->status.id == id_of(world, node));
+        assert_true(reply.reply->status->id == id_of(world, node));
     }
     assert_int_equal(ask(world, METHOD_STATUS, 12345).err, ERR_CLOSED);
     world_free(world);
@@ -57,14 +58,14 @@ static void listings_are_relayed(void **state)
     (void)state;
     assert_int_equal(world_init(world, 16, 1), 0);
     request_init(&request, METHOD_PUT);
-    request.bucket = request.key = request.value = slice_of_text("b");
+    request.bucket = request.key = request.write.value = slice_of_text("b");
     assert_int_equal(query(world, 0, &request).err, 0);
     request_init(&request, METHOD_KEYS);
     request.bucket = slice_of_text("b");
     for (uint32_t node = 0; node < 3; node++) {
         request.about = id_of(world, node);
-        keys += query(world, 0, &request).reply->held_count;
-        shards += ask(world, METHOD_REPLICAS, request.about).reply->replica_count;
+        keys += query(world, 0, &request).reply->keys.count;
+        shards += ask(world, METHOD_REPLICAS, request.about).reply->replicas.count;
     }
     assert_int_equal(keys, 1);
     assert_int_equal(shards, 16);
@@ -81,7 +82,7 @@ static void looking_on_is_no_load(void **state)
     (void)state;
     for (uint32_t round = 0; round < 3; round++) {
         for (uint32_t node = 0; node < 3; node++) {
-            struct status status = ask(world, METHOD_STATUS, id_of(world, node)).reply->status;
+            struct status status = *ask(world, METHOD_STATUS, id_of(world, node)).reply->status;
 
             if (round == 0) {
                 requests[node] = status.requests;

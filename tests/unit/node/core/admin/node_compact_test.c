@@ -18,7 +18,7 @@ static struct compaction ask(struct world *world, uint32_t node, bool start)
     struct world_reply answer;
 
     request_init(&request, METHOD_COMPACT);
-    request.start = start;
+    request.compact.start = start;
     answer = query(world, node, &request);
     assert_int_equal(answer.err, 0);
     return answer.reply->compaction;

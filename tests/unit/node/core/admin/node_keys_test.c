@@ -18,8 +18,8 @@ static struct request keys_of(const char *prefix, const char *behind)
 
     request_init(&request, METHOD_KEYS);
     request.bucket = slice_of_text("b");
-    request.prefix = slice_of_text(prefix);
-    request.behind = slice_of_text(behind);
+    request.list.prefix = slice_of_text(prefix);
+    request.list.behind = slice_of_text(behind);
     return request;
 }
 
@@ -46,17 +46,17 @@ static uint32_t count(struct world *world, struct request request, uint32_t item
     struct world_reply reply;
     uint32_t seen = 0;
 
-    request.items_max = items;
+    request.list.items_max = items;
     do {
         reply = query(world, 1, &request);
         assert_int_equal(reply.err, 0);
-        assert_true(!items || reply.reply->held_count <= items);
-        assert_int_equal(reply.reply->status.epoch, 1);
-        assert_int_equal(reply.reply->lacking_count, 0);
-        for (uint32_t i = 0; i < reply.reply->held_count; i++)
-            assert_int_equal(reply.reply->held[i].dot_count, 1);
-        seen += reply.reply->held_count;
-        request.after = reply.reply->after;
+        assert_true(!items || reply.reply->keys.count <= items);
+        assert_int_equal(reply.reply->keys.epoch, 1);
+        assert_int_equal(reply.reply->keys.lacking_count, 0);
+        for (uint32_t i = 0; i < reply.reply->keys.count; i++)
+            assert_int_equal(reply.reply->keys.items[i].dot_count, 1);
+        seen += reply.reply->keys.count;
+        request.list.after = reply.reply->after;
     } while (reply.reply->more);
     return seen;
 }
@@ -66,7 +66,7 @@ static void pages_compare(bool indexed)
     struct world *world = world_of(41, 16, indexed);
     struct request other = keys_of("", "");
 
-    assert_int_equal(query(world, 1, &other).reply->ordered, indexed);
+    assert_int_equal(query(world, 1, &other).reply->keys.ordered, indexed);
     for (uint32_t items = 0; items < 8; items++)
         assert_int_equal(count(world, keys_of("", ""), items), 200);
     assert_int_equal(count(world, keys_of("k01", ""), 3), 10);
@@ -114,7 +114,7 @@ static void a_copy_that_is_not_complete_is_named(void **state)
     reply = query(world, 1, &request);
     if (reply.err != ERR_NO_CLUSTER) {
         assert_int_equal(reply.err, 0);
-        assert_int_equal(reply.reply->lacking_count, 4);
+        assert_int_equal(reply.reply->keys.lacking_count, 4);
     }
     world_heal(world);
     world_run(world, 60000000);
@@ -138,10 +138,10 @@ static void nonsense_is_refused(void **state)
     struct request request = keys_of("", "");
 
     (void)state;
-    request.after = slice_of_text("a place");
+    request.list.after = slice_of_text("a place");
     refused(world, request, "after must be");
     request = keys_of("", "");
-    request.prefix = slice_of(long_key, sizeof long_key);
+    request.list.prefix = slice_of(long_key, sizeof long_key);
     refused(world, request, "must not exceed");
     request = keys_of("", "");
     request.bucket = slice_of_text("");

@@ -39,9 +39,9 @@ static const struct reply *ask(struct world *world, uint32_t node, struct reques
     struct world_reply reply;
 
     request_init(&request, METHOD_SIZES);
-    request.prefix = wish.prefix;
-    request.behind = wish.behind;
-    request.start = wish.start;
+    request.list.prefix = wish.list.prefix;
+    request.list.behind = wish.list.behind;
+    request.list.recount = wish.list.recount;
     reply = query(world, node, &request);
     assert_int_equal(reply.err, 0);
     return reply.reply;
@@ -57,15 +57,16 @@ static void every_node_reports_the_whole_cluster(void **state)
     for (uint32_t node = 0; node < 5; node++) {
         const struct reply *reply = ask(world, node, (struct request){0});
 
-        assert_false(reply->is_estimate);
-        assert_int_equal(reply->size_count, 2);
-        assert_true(slice_is(reply->sizes[0].bucket, "few"));
-        assert_int_equal(reply->sizes[0].keys, 1);
-        assert_int_equal(reply->sizes[1].keys, 200);
-        assert_int_equal(reply->sizes[1].groups, 200);
-        assert_int_equal(reply->sizes[1].bytes, 200 * 8);
+        assert_false(reply->sizes.is_estimate);
+        assert_int_equal(reply->sizes.count, 2);
+        assert_true(slice_is(reply->sizes.items[0].bucket, "few"));
+        assert_int_equal(reply->sizes.items[0].keys, 1);
+        assert_int_equal(reply->sizes.items[1].keys, 200);
+        assert_int_equal(reply->sizes.items[1].groups, 200);
+        assert_int_equal(reply->sizes.items[1].bytes, 200 * 8);
     }
-    assert_int_equal(ask(world, 0, (struct request){.prefix = slice_of_text("m")})->size_count, 1);
+    assert_int_equal(
+        ask(world, 0, (struct request){.list.prefix = slice_of_text("m")})->sizes.count, 1);
     world_free(world);
 }
 
@@ -78,8 +79,8 @@ static void a_missing_member_makes_an_estimate(void **state)
     fill(world, "b", 0, 500);
     world_cut(world, 0, 4, false);
     reply = ask(world, 0, (struct request){0});
-    assert_true(reply->is_estimate);
-    assert_in_range(reply->sizes[0].keys, 450, 550);
+    assert_true(reply->sizes.is_estimate);
+    assert_in_range(reply->sizes.items[0].keys, 450, 550);
     world_free(world);
 }
 
@@ -93,14 +94,14 @@ static void a_hash_is_one_group_and_expired_keys_do_not_count(void **state)
     for (int i = 0; i < 4; i++) {
         struct request request = typed_put(records[i][0], records[i][1], "v");
 
-        request.ttl_ms = i == 3 ? 10000 : 0;
+        request.write.ttl_ms = i == 3 ? 10000 : 0;
         request.w = LEVEL_ALL;
         assert_int_equal(query(world, 0, &request).err, 0);
     }
-    size = ask(world, 1, (struct request){0})->sizes;
+    size = ask(world, 1, (struct request){0})->sizes.items;
     assert_true(size->keys == 4 && size->groups == 2 && size->expiring == 1 && size->ttl_s == 10);
     world_run(world, 11000000);
-    size = ask(world, 1, (struct request){0})->sizes;
+    size = ask(world, 1, (struct request){0})->sizes.items;
     assert_true(size->keys == 3 && size->groups == 1 && size->expiring == 0);
     world_free(world);
 }
@@ -113,17 +114,17 @@ static void a_large_node_counts_in_the_background(void **state)
     (void)state;
     fill(world, "b", 0, 12000);
     reply = ask(world, 0, (struct request){0});
-    assert_true(reply->is_estimate);
-    assert_in_range(reply->sizes[0].keys, 11900, 12100);
+    assert_true(reply->sizes.is_estimate);
+    assert_in_range(reply->sizes.items[0].keys, 11900, 12100);
     world_run(world, 100000);
     fill(world, "b", 12000, 12001);
     reply = ask(world, 0, (struct request){0}); // during the pause
-    assert_false(reply->is_estimate);
-    assert_int_equal(reply->sizes[0].keys, 12000);
-    assert_true(reply->age_ms >= 100);
-    assert_true(ask(world, 0, (struct request){.start = true})->is_estimate);
+    assert_false(reply->sizes.is_estimate);
+    assert_int_equal(reply->sizes.items[0].keys, 12000);
+    assert_true(reply->sizes.age_ms >= 100);
+    assert_true(ask(world, 0, (struct request){.list.recount = true})->sizes.is_estimate);
     world_run(world, 100000);
-    assert_int_equal(ask(world, 0, (struct request){0})->sizes[0].keys, 12001);
+    assert_int_equal(ask(world, 0, (struct request){0})->sizes.items[0].keys, 12001);
     world_free(world);
 }
 
@@ -135,10 +136,11 @@ static void many_buckets_come_in_pages(void **state)
     (void)state;
     fill(world, "", 0, SCAN_ITEMS_MAX + 5);
     reply = ask(world, 0, (struct request){0});
-    assert_true(reply->more && reply->size_count == SCAN_ITEMS_MAX);
-    reply = ask(world, 1, (struct request){.behind = reply->sizes[SCAN_ITEMS_MAX - 1].bucket});
-    assert_true(!reply->more && reply->size_count == 5);
-    assert_true(slice_is(reply->sizes[0].bucket, "001024"));
+    assert_true(reply->more && reply->sizes.count == SCAN_ITEMS_MAX);
+    reply = ask(world, 1,
+                (struct request){.list.behind = reply->sizes.items[SCAN_ITEMS_MAX - 1].bucket});
+    assert_true(!reply->more && reply->sizes.count == 5);
+    assert_true(slice_is(reply->sizes.items[0].bucket, "001024"));
     world_free(world);
 }
 

@@ -53,8 +53,10 @@ static struct request request_of(enum method method, int variant)
         return request;
     }
     request.key = slice_of_text("k");
-    request.start = variant;
-    request.plan = variant ? PLAN_ABORT : PLAN_SHOW;
+    if (method == METHOD_COMPACT)
+        request.compact.start = variant;
+    if (method == METHOD_PLAN)
+        request.plan.action = variant ? PLAN_ABORT : PLAN_SHOW;
     return request;
 }
 
@@ -103,8 +105,9 @@ static void each_action_asks_for_its_right(void **state)
 
     (void)state;
     people_add(world);
-    for (request.plan = PLAN_ADD; plan_action_names[request.plan]; request.plan++)
-        expect_may(world, &request, "-----y", plan_action_names[request.plan]);
+    for (request.plan.action = PLAN_ADD; plan_action_names[request.plan.action];
+         request.plan.action++)
+        expect_may(world, &request, "-----y", plan_action_names[request.plan.action]);
     for (enum access_action action = 0; access_action_names[action]; action++) {
         request = people_wish(action, "someone");
         request.bucket = slice_of_text("b"); // its admin gives no rights in it
@@ -115,24 +118,31 @@ static void each_action_asks_for_its_right(void **state)
 
 static void no_flag_changes_who_may(void **state)
 {
-    static const size_t flags[] = {
-        offsetof(struct request, has_token), offsetof(struct request, latest),
-        offsetof(struct request, strict),    offsetof(struct request, explain),
-        offsetof(struct request, counts),    offsetof(struct request, reset)};
+    static const struct {
+        enum method_params params; // PARAMS_NONE: every method has the flag
+        size_t place;
+    } flags[] = {{PARAMS_NONE, offsetof(struct request, latest)},
+                 {PARAMS_NONE, offsetof(struct request, strict)},
+                 {PARAMS_NONE, offsetof(struct request, explain)},
+                 {PARAMS_WRITE, offsetof(struct request, write.has_token)},
+                 {PARAMS_LIST, offsetof(struct request, list.counts)},
+                 {PARAMS_BUCKET_SET, offsetof(struct request, bucket_set.reset)}};
     struct world *world = people_world(1);
 
     (void)state;
     people_add(world);
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+        enum method_params params = method_rows[table[i].method].params;
         struct request request;
 
         for (size_t flag = 0; flag < sizeof flags / sizeof *flags; flag++) {
             request = request_of(table[i].method, table[i].variant);
-            *((bool *)&request + flags[flag]) = true;
+            if (!flags[flag].params || flags[flag].params == params)
+                *((bool *)&request + flags[flag].place) = true;
             expect_may(world, &request, table[i].may, "with a flag");
         }
         request = request_of(table[i].method, table[i].variant);
-        while (request.condition++ < CONDITION_ANY)
+        while (params == PARAMS_WRITE && request.write.condition++ < CONDITION_ANY)
             expect_may(world, &request, table[i].may, "with a condition");
     }
     world_free(world);
@@ -145,18 +155,18 @@ static void a_refused_condition_shows_values_to_readers_only(void **state)
     struct request put = query_put("k", "secret");
 
     (void)state;
-    put.condition = CONDITION_ABSENT;
+    put.write.condition = CONDITION_ABSENT;
     people_add(world);
     assert_int_equal(people_ask(world, 0, &put, people_user("writer")).err, 0);
     for (uint32_t node = 0; node < 3; node++) {
         struct world_reply reply = people_ask(world, node, &put, people_user("writer"));
 
         assert_int_equal(reply.err, ERR_PRECONDITION);
-        assert_int_equal(reply.reply->version_count, 0);
-        assert_int_equal(reply.reply->token.size, 0);
+        assert_int_equal(reply.reply->kv.version_count, 0);
+        assert_int_equal(reply.reply->kv.token.size, 0);
         reply = people_ask(world, node, &put, people_user("keeper"));
         assert_int_equal(reply.err, ERR_PRECONDITION);
-        assert_int_equal(reply.reply->version_count, 1);
+        assert_int_equal(reply.reply->kv.version_count, 1);
     }
     world_free(world);
 }
@@ -195,15 +205,15 @@ static void a_prefix_of_names_is_not_one_of_records(void **state)
 
     (void)state;
     people_add(world);
-    grant.rights = ACCESS_READ;
+    grant.access.rights = ACCESS_READ;
     grant.bucket = slice_of_text("$redis.0");
-    grant.prefix = slice_of_text("user:");
+    grant.access.prefix = slice_of_text("user:");
     assert_int_equal(people_ask(world, 0, &grant, people_user("root")).err, 0);
     request_init(&keys, METHOD_KEYS);
     keys.bucket = grant.bucket;
-    keys.prefix = slice_of_text("user:"); // names of 117 bytes that begin with "ser:"
+    keys.list.prefix = slice_of_text("user:"); // names of 117 bytes that begin with "ser:"
     assert_int_equal(people_refusal(world, 0, "eve", &keys), ERR_DENIED);
-    keys.prefix = slice_of_text("\x06user:1");
+    keys.list.prefix = slice_of_text("\x06user:1");
     assert_int_equal(people_refusal(world, 0, "eve", &keys), 0);
     world_free(world);
 }

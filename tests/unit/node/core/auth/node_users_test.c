@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How all nodes come to know who may ask what; keys of users, seals of contexts.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "tests/lib/people.h"
 #include "tests/lib/query.h"
 
@@ -100,7 +101,7 @@ static void who_joins_never_serves_everybody(void **state)
 static void a_digest_switches_nothing_off(void **state)
 {
     struct world *world = people_world(9);
-    struct message digest = {.kind = MESSAGE_ACCESS, .digest = 77};
+    struct message digest = {.kind = MESSAGE_ACCESS, .access_digest = 77};
     struct event event = {.kind = EVENT_MESSAGE, .message = &digest};
     struct request get = query_get("k");
     uint64_t position;
@@ -132,8 +133,8 @@ static void plan_run(struct world *world, const char *steps)
     struct request request;
 
     request_init(&request, METHOD_PLAN);
-    request.plan = PLAN_COMMIT;
-    request.steps = slice_of_text(steps);
+    request.plan.action = PLAN_COMMIT;
+    request.plan.steps = slice_of_text(steps);
     assert_int_equal(people_ask(world, 0, &request, people_user("root")).err, 0);
 }
 
@@ -167,7 +168,7 @@ static void a_non_member_gets_neither_secrets_nor_permissions(void **state)
 
     (void)state;
     request_init(&status, METHOD_STATUS);
-    assert_false(people_ask(world, 3, &status, nobody).reply->status.vote_lost);
+    assert_false(people_ask(world, 3, &status, nobody).reply->status->vote_lost);
     assert_int_equal(people_ask(world, 3, &put, nobody).err, 0);
     people_add(world);
     world_crash(world, 3);
@@ -182,7 +183,7 @@ static void a_non_member_gets_neither_secrets_nor_permissions(void **state)
     put = query_put("other", "v");
     assert_int_not_equal(people_ask(world, 3, &put, itself).err, 0);
     get = query_get("other");
-    assert_false(people_ask(world, 0, &get, people_user("root")).reply->found);
+    assert_false(people_ask(world, 0, &get, people_user("root")).reply->kv.found);
     world_free(world);
 }
 
@@ -194,8 +195,8 @@ static void a_new_member_gets_the_users_with_the_topology(void **state)
     (void)state;
     people_add(world);
     request_init(&join, METHOD_PLAN);
-    join.plan = PLAN_COMMIT;
-    join.steps = slice_of_text("join n4");
+    join.plan.action = PLAN_COMMIT;
+    join.plan.steps = slice_of_text("join n4");
     (void)world_request_as(world, 0, &join, people_user("root"));
     for (int i = 0; i < 100000 && !is_member(world, 3); i++)
         world_run(world, 50);
@@ -212,8 +213,8 @@ static int put_with(struct world *world, enum seal seal)
     struct request get = query_get("k"), put = query_put("k", "v");
     int err;
 
-    put.has_token = true;
-    put.token = people_ask(world, 0, &get, people_user("reader")).reply->token;
+    put.write.has_token = true;
+    put.write.token = people_ask(world, 0, &get, people_user("reader")).reply->kv.token;
     world_set_seal(world, seal);
     err = people_ask(world, 1, &put, people_user("writer")).err;
     world_set_seal(world, SEAL_NONE);
@@ -264,8 +265,8 @@ static void replies_name_the_key_of_their_context(void **state)
     asked[1].r = 1;
     asked[2].latest = true;
     asked[4].method = METHOD_EXPIRE;
-    asked[4].set = BUCKET_SET_TTL;
-    asked[5].condition = CONDITION_PRESENT;
+    asked[4].set = EXPIRE_SET_TTL;
+    asked[5].write.condition = CONDITION_PRESENT;
     asked[6].explain = true;
     people_add(world);
     assert_int_equal(people_change(world, 0, ACCESS_SEAL, ""), 0);
@@ -274,7 +275,7 @@ static void replies_name_the_key_of_their_context(void **state)
             struct world_reply reply = people_ask(world, node, &asked[i], people_user("root"));
 
             assert_int_equal(reply.err, 0);
-            assert_true(reply.reply->token.size);
+            assert_true(reply.reply->kv.token.size);
         }
     }
     world_free(world);
@@ -286,9 +287,9 @@ static int key(struct world *world, enum access_action action, const char *user,
 {
     struct request request = people_wish(action, user);
 
-    request.key = slice_of_text(id);
+    request.access.key_id = slice_of_text(id);
     if (action == ACCESS_KEY)
-        request.secret = slice_of_text("secret");
+        request.access.secret = slice_of_text("secret");
     return people_ask(world, 0, &request, people_user("root")).err;
 }
 
@@ -366,7 +367,7 @@ static void somebody_can_always_change_it(void **state)
     struct request take = people_wish(ACCESS_TAKE, "root");
 
     (void)state;
-    take.rights = ACCESS_ADMIN;
+    take.access.rights = ACCESS_ADMIN;
     assert_int_equal(people_change(world, 0, ACCESS_ON, ""), ERR_PRECONDITION);
     assert_int_equal(people_change(world, 0, ACCESS_PASSWORD, "ada"), ERR_NOT_FOUND);
     assert_int_equal(people_change(world, 0, ACCESS_ADD, "a:b"), ERR_INVALID);
@@ -389,24 +390,24 @@ static void a_revoke_that_matches_nothing_lists_the_grants(void **state)
 
     (void)state;
     people_add(world);
-    grant.rights = ACCESS_READ | ACCESS_WRITE;
+    grant.access.rights = ACCESS_READ | ACCESS_WRITE;
     grant.bucket = slice_of_text("people");
-    grant.prefix = slice_of_text("a:");
+    grant.access.prefix = slice_of_text("a:");
     assert_int_equal(people_ask(world, 0, &grant, people_user("root")).err, 0);
     take = grant;
-    take.access = ACCESS_TAKE;
-    take.prefix.size = 0;
+    take.access.action = ACCESS_TAKE;
+    take.access.prefix.size = 0;
     reply = people_ask(world, 0, &take, people_user("root"));
     assert_int_equal(reply.err, ERR_NOT_FOUND);
     assert_non_null(
         strstr(reply.text, "reader has read on b; read,write on people with prefix a:"));
-    take.prefix = grant.prefix;
-    take.rights = ACCESS_ADMIN;
+    take.access.prefix = grant.access.prefix;
+    take.access.rights = ACCESS_ADMIN;
     assert_int_equal(people_ask(world, 0, &take, people_user("root")).err, ERR_NOT_FOUND);
-    take.rights = ACCESS_ALL;
+    take.access.rights = ACCESS_ALL;
     assert_int_equal(people_ask(world, 0, &take, people_user("root")).err, 0);
     assert_int_equal(people_ask(world, 0, &take, people_user("root")).err, ERR_NOT_FOUND);
-    take.user = slice_of_text("eve");
+    take.access.user = slice_of_text("eve");
     assert_non_null(strstr(people_ask(world, 0, &take, people_user("root")).text, "has no grants"));
     world_free(world);
 }

@@ -19,15 +19,15 @@ static void a_cursor_is_bound_to_its_feed(void **state)
 
     (void)state;
     assert_non_null(consumer_get(consumer, 0));
-    consumer->request.prefix = slice_of_text("p");
+    consumer->request.feed.prefix = slice_of_text("p");
     consumer_expect_error(consumer, 0, ERR_INVALID, "another bucket, prefix or part");
-    consumer->request.prefix.size = 0;
-    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    consumer->request.feed.prefix.size = 0;
+    assert_int_equal(cursor_decode(consumer->request.feed.cursor, &arena, &cursor), 0);
     cursor.cluster += 1;
     cursor_encode(&cursor, &bytes);
-    consumer->request.after = buffer_slice(&bytes);
+    consumer->request.feed.cursor = buffer_slice(&bytes);
     consumer_expect_error(consumer, 0, ERR_INVALID, "another cluster");
-    consumer->request.after.size -= 1;
+    consumer->request.feed.cursor.size -= 1;
     consumer_expect_error(consumer, 0, ERR_INVALID, "corrupt");
     consumer->request.feed.parts = 5;
     consumer_expect_error(consumer, 0, ERR_INVALID, "at most 4");
@@ -45,14 +45,14 @@ static void cursor_inflate(struct consumer *consumer, uint32_t runs, struct buff
     struct clock clock = {arena_alloc(&arena, runs * sizeof(struct run)), runs, runs, &arena};
     struct cursor cursor;
 
-    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    assert_int_equal(cursor_decode(consumer->request.feed.cursor, &arena, &cursor), 0);
     for (uint32_t i = 0; i < runs; i++) // clock_add validates the whole clock in sanitizer builds
         clock.runs[i] = (struct run){7, 2 * i + 2, 2 * i + 2};
     for (struct cursor_place *at = cursor.places; at < cursor.places + cursor.shards; at++)
         at->done = at->shown = clock;
     bytes->size = 0;
     cursor_encode(&cursor, bytes);
-    consumer->request.after = buffer_slice(bytes);
+    consumer->request.feed.cursor = buffer_slice(bytes);
     arena_done(&arena);
 }
 
@@ -81,18 +81,18 @@ static void altered_cursors_get_a_reply(void **state)
     struct slice good;
 
     (void)state;
-    consumer->request.items_max = 3;
+    consumer->request.feed.limit = 3;
     consumer->request.feed = (struct feed_options){.mark_ms = 1, .resync = true};
     assert_non_null(consumer_get(consumer, 0));
     consumer_write(consumer, 0, 0, 30, "v");
     assert_non_null(consumer_get(consumer, 0));
-    good = consumer->request.after;
+    good = consumer->request.feed.cursor;
     for (size_t i = 0; i < 3 * (good.size - 8); i++) {
         bytes.size = 0;
         buffer_add(&bytes, good.data, good.size - 8);
         bytes.data[i / 3] ^= (uint8_t[]){1, 0x10, 0xfe}[i % 3];
         buffer_add_u64(&bytes, hash_64(buffer_slice(&bytes)));
-        consumer->request.after = buffer_slice(&bytes);
+        consumer->request.feed.cursor = buffer_slice(&bytes);
         served += consumer_get(consumer, 0) != NULL;
         assert_true(consumer->last.came);
     }

@@ -218,7 +218,7 @@ static void a_new_disk_is_noticed_although_its_owner_is_passed_over(void **state
         struct cursor cursor;
 
         assert_int_equal(consumer_take(consumer, 0), 0);
-        assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+        assert_int_equal(cursor_decode(consumer->request.feed.cursor, &arena, &cursor), 0);
         cursor.goal_ms = !is_tried;
         for (uint32_t shard = 0; shard < cursor.shards; shard++) {
             struct cursor_place *place = &cursor.places[shard];
@@ -229,7 +229,7 @@ static void a_new_disk_is_noticed_although_its_owner_is_passed_over(void **state
                 clock_add(&place->goal, (struct dot){7, 1});
         }
         cursor_encode(&cursor, &bytes);
-        consumer->request.after = buffer_slice(&bytes);
+        consumer->request.feed.cursor = buffer_slice(&bytes);
         world_crash(consumer->world, 0);
         world_empty_disk(consumer->world, 0);
         world_restart(consumer->world, 0);
@@ -251,12 +251,12 @@ static void cursor_set_ahead(struct consumer *consumer, struct buffer *bytes)
 
     while (topology_rank(topology, 0, former) >= 0)
         former++;
-    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    assert_int_equal(cursor_decode(consumer->request.feed.cursor, &arena, &cursor), 0);
     cursor.places[0].member = topology->members[former].id;
     cursor.places[0].disk = topology->members[former].disk;
     clock_add(&cursor.places[0].shown, (struct dot){7, 1});
     cursor_encode(&cursor, bytes);
-    consumer->request.after = buffer_slice(bytes);
+    consumer->request.feed.cursor = buffer_slice(bytes);
     arena_done(&arena);
 }
 
@@ -380,14 +380,14 @@ static void a_cursor_asks_again_for_a_record_that_was_corrupt(void **state)
     assert_int_equal(consumer_take(consumer, 0), 0);
     consumer_write(consumer, 0, 0, 20, "v");
     world_run(consumer->world, 11 * SECOND_US);
-    assert_int_equal(cursor_decode(consumer->request.after, &arena, &cursor), 0);
+    assert_int_equal(cursor_decode(consumer->request.feed.cursor, &arena, &cursor), 0);
     clock_copy(&cursor.places[0].due, store_clock(world_node(consumer->world, 0)->turn.store, 0));
     cursor.places[0].tried = 1;
     cursor.places[0].generation = owners_generation(world_node(consumer->world, 0)->turn.node, 0);
     cursor.places[0].is_damaged = true;
     cursor.places[0].stalled_ms = 1;
     cursor_encode(&cursor, &bytes);
-    consumer->request.after = buffer_slice(&bytes);
+    consumer->request.feed.cursor = buffer_slice(&bytes);
     consumer_expect_mirror(consumer, 0);
     arena_done(&arena);
     buffer_done(&bytes);
@@ -510,13 +510,13 @@ static void a_delete_by_read_repair_has_an_event(void **state)
     consumer_expect_mirror(consumer, 0);
     world_set_mute(consumer->world, MESSAGE_OFFER, true);
     world_set_mute(consumer->world, MESSAGE_APPLY, true);
-    delete.blind = BLIND_OVERWRITE;
+    delete.write.blind = BLIND_OVERWRITE;
     delete.w = 1;
     assert_int_equal(query(consumer->world, 1, &delete).err, 0);
     world_run(consumer->world, 10000);
     world_set_mute(consumer->world, MESSAGE_APPLY, false);
     get.r = LEVEL_ALL;
-    assert_false(query(consumer->world, 1, &get).reply->found);
+    assert_false(query(consumer->world, 1, &get).reply->kv.found);
     world_run(consumer->world, 10000);
     consumer->truth[7][0] = 0;
     consumer_expect_mirror(consumer, 0);
@@ -572,7 +572,7 @@ static struct consumer *fill_source_lose(void)
 
         snprintf(key, sizeof key, "%d", i);
         delete = query_delete(key);
-        delete.blind = BLIND_OVERWRITE;
+        delete.write.blind = BLIND_OVERWRITE;
         delete.w = 1;
         assert_int_equal(query(world, 0, &delete).err, 0);
     }

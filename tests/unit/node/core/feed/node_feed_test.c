@@ -39,7 +39,7 @@ static void a_snapshot_keeps_to_the_limit_while_keys_change(void **state)
     (void)state;
     consumer_write(consumer, 0, 0, KEYS, "old");
     consumer->request.feed.start = FEED_FROM_SNAPSHOT;
-    consumer->request.items_max = 7;
+    consumer->request.feed.limit = 7;
     for (int i = 0; i < 20; i++) {
         uint32_t before = consumer->counts[FEED_PUT] + consumer->counts[FEED_DELETE];
 
@@ -59,7 +59,7 @@ static void a_backlog_costs_an_event_for_each_key(void **state)
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
 
     (void)state;
-    consumer->request.items_max = 2;
+    consumer->request.feed.limit = 2;
     assert_int_equal(consumer_take(consumer, 0), 0);
     for (int i = 0; i < 30; i++)
         consumer_write(consumer, 0, 0, 20, i % 2 ? "odd" : "even");
@@ -76,10 +76,10 @@ static void parts_and_prefixes_divide_the_keys(void **state)
     consumer_write(consumer, 0, 0, KEYS, "v");
     consumer->request.feed.start = FEED_FROM_SNAPSHOT;
     consumer->request.feed.parts = 3;
-    consumer->request.prefix = slice_of_text("1");
+    consumer->request.feed.prefix = slice_of_text("1");
     for (uint32_t part = 0; part < 3; part++) {
         consumer->request.feed.part = part;
-        consumer->request.after = (struct slice){0};
+        consumer->request.feed.cursor = (struct slice){0};
         assert_int_equal(consumer_drain(consumer, part), 0);
     }
     assert_int_equal(consumer->counts[FEED_PUT], 111);
@@ -126,14 +126,14 @@ static void a_waiting_request_ends_when_permissions_change(void **state)
     ticket = world_request_as(world, 1, &consumer->request, reader);
     world_run(world, 5 * SECOND_US);
     assert_false(world_reply(world, ticket).came);
-    revoke.rights = ACCESS_READ;
+    revoke.access.rights = ACCESS_READ;
     revoke.bucket = put.bucket;
     assert_int_equal(people_ask(world, 0, &revoke, root).err, 0);
     assert_int_equal(people_ask(world, 0, &put, root).err, 0);
     reply = world_wait(world, ticket);
     assert_int_equal(reply.err, 0);
     assert_int_equal(reply.reply->feed.count, 0);
-    consumer->request.after = reply.reply->after;
+    consumer->request.feed.cursor = reply.reply->after;
     assert_int_equal(people_ask(world, 1, &consumer->request, reader).err, ERR_DENIED);
     assert_int_equal(people_ask(world, 1, &consumer->request, root).reply->feed.count, 1);
     consumer_free(consumer);
@@ -174,15 +174,15 @@ static void siblings_follow_the_bucket_rule(void **state)
     request_init(&set, METHOD_BUCKET_SET);
     set.bucket = slice_of_text("b");
     set.set = BUCKET_SET_CONFLICT;
-    set.properties.conflict = CONFLICT_LWW;
+    set.bucket_set.properties.conflict = CONFLICT_LWW;
     assert_int_equal(query(consumer->world, 0, &set).err, 0);
     assert_int_equal(consumer_drain(consumer, 0), 0);
     assert_string_equal(consumer->mirror[1], "b");
-    consumer->request.after = (struct slice){0};
+    consumer->request.feed.cursor = (struct slice){0};
     consumer->request.feed.raw = true;
     assert_int_equal(consumer_drain(consumer, 0), 0);
     assert_string_equal(consumer->mirror[1], "a,b");
-    consumer->request.after = consumer->request.bucket = (struct slice){0};
+    consumer->request.feed.cursor = consumer->request.bucket = (struct slice){0};
     assert_int_equal(consumer_get(consumer, 0)->count, 2 * 4 + 2); // with the bucket's properties
     consumer_free(consumer);
 }
@@ -199,13 +199,13 @@ static void losers_that_outlive_the_winner_are_later_values(void **state)
     for (int i = 0; i < 4; i++) {
         struct request put = query_put("1", values[i]);
 
-        put.ttl_ms = ttls_ms[i];
+        put.write.ttl_ms = ttls_ms[i];
         assert_int_equal(query(consumer->world, 0, &put).err, 0);
     }
     request_init(&set, METHOD_BUCKET_SET);
     set.bucket = slice_of_text("b");
     set.set = BUCKET_SET_CONFLICT;
-    set.properties.conflict = CONFLICT_LWW;
+    set.bucket_set.properties.conflict = CONFLICT_LWW;
     assert_int_equal(query(consumer->world, 0, &set).err, 0);
     consumer->request.feed.start = FEED_FROM_SNAPSHOT;
     event = consumer_get(consumer, 0)->events;
@@ -229,7 +229,7 @@ static void a_redis_bucket_shows_keys_fields_and_totals(void **state)
 
     (void)state;
     consumer->request.bucket = put.bucket;
-    consumer->request.prefix = slice_of_text("u");
+    consumer->request.feed.prefix = slice_of_text("u");
     assert_non_null(consumer_get(consumer, 0));
     assert_int_equal(query(consumer->world, 0, &put).err, 0);
     assert_int_equal(query(consumer->world, 0, &other).err, 0);
@@ -259,7 +259,7 @@ static void a_marked_item_shows_its_old_image(void **state)
     item_mark_write(&mark, &text);
     typed_write_text(buffer_slice(&text), &value);
     put.bucket = consumer->request.bucket = slice_of_text("$table.t");
-    put.value = buffer_slice(&value);
+    put.write.value = buffer_slice(&value);
     assert_non_null(consumer_get(consumer, 0));
     assert_int_equal(query(consumer->world, 0, &put).err, 0);
     world_run(consumer->world, 10000);

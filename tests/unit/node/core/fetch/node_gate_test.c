@@ -67,7 +67,7 @@ static uint64_t put(uint32_t node, const char *key, const char *value, int w)
 {
     struct request request = query_put(key, value);
 
-    request.blind = BLIND_OVERWRITE;
+    request.write.blind = BLIND_OVERWRITE;
     request.w = w;
     return world_request(world, node, &request);
 }
@@ -184,7 +184,7 @@ static void a_cancelled_conditional_write_is_dropped(void **state)
     (void)state;
     query_owners(world, "k", owners);
     evict(owners[1]);
-    request.condition = CONDITION_ABSENT;
+    request.write.condition = CONDITION_ABSENT;
     event.from = world_node(world, owners[2])->member.id;
     turn_step(&world_node(world, owners[1])->turn, &event);
     event.message = &cancel;
@@ -249,8 +249,10 @@ static void anti_entropy_waits_for_pages(void **state)
 
 static void a_full_gate_lets_messages_through(void **state)
 {
-    struct message read = {
-        .kind = MESSAGE_READ, .op = 1, .bucket = slice_of_text("b"), .key = slice_of_text("k")};
+    struct message read = {.kind = MESSAGE_READ,
+                           .op = 1,
+                           .replica.bucket = slice_of_text("b"),
+                           .replica.key = slice_of_text("k")};
     struct event event = {
         .kind = EVENT_MESSAGE, .from = world_node(world, 1)->member.id, .message = &read};
     uint64_t answers = world_sent(world, MESSAGE_OBJECT);
@@ -400,15 +402,15 @@ static void a_small_node_loads_its_pages_and_counts_exactly(void **state)
     world_run(world, MOMENT_US);
     evict(0);
     request_init(&request, METHOD_SIZES);
-    request.prefix = slice_of_text("b");
+    request.list.prefix = slice_of_text("b");
     ticket = world_request(world, 0, &request);
     world_run(world, MOMENT_US);
     assert_false(world_reply(world, ticket).came);
     disk_complete(0);
     reply = world_reply(world, ticket);
     assert_true(reply.came && !reply.err);
-    assert_false(reply.reply->is_estimate);
-    assert_int_equal(reply.reply->sizes[0].keys, KEYS);
+    assert_false(reply.reply->sizes.is_estimate);
+    assert_int_equal(reply.reply->sizes.items[0].keys, KEYS);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

@@ -37,9 +37,9 @@ static void the_same_is_not_sent(void **state)
     for (uint32_t i = 0; i < GETS; i++) {
         struct world_reply reply = query_expect(world, i % 3, "k", "value");
 
-        assert_int_equal(reply.reply->replies, 2);
-        assert_int_equal(reply.reply->r, 2);
-        assert_true(reply.reply->unanimous);
+        assert_int_equal(reply.reply->kv.replies, 2);
+        assert_int_equal(reply.reply->kv.r, 2);
+        assert_true(reply.reply->kv.unanimous);
     }
     query_expect(world, 0, "nothing", "");
     assert_int_equal(world_sent(world, MESSAGE_OBJECT), objects);
@@ -73,7 +73,7 @@ static void gets_of_a_turn_share_a_question(void **state)
         struct world_reply reply = world_wait(world, tickets[i]);
 
         assert_int_equal(reply.err, 0);
-        assert_int_equal(reply.reply->version_count, 1);
+        assert_int_equal(reply.reply->kv.version_count, 1);
     }
     world_free(world);
 }
@@ -91,13 +91,13 @@ static void what_differs_is_merged(void **state)
 
         world_cut(world, behind, (behind + 1) % 3, false);
         world_cut(world, behind, (behind + 2) % 3, false);
-        put.blind = BLIND_OVERWRITE;
+        put.write.blind = BLIND_OVERWRITE;
         put.strict = true;
         assert_int_equal(query(world, (behind + 1) % 3, &put).err, 0);
         world_heal(world);
         for (uint32_t node = 0; node < 3; node++)
             query_expect(world, node, "k", "new");
-        put.value = slice_of_text("old");
+        put.write.value = slice_of_text("old");
         assert_int_equal(query(world, behind, &put).err, 0);
         query_expect(world, behind, "k", "old");
     }
@@ -119,7 +119,7 @@ static void silence_is_asked_past(void **state)
         world_run(world, 100000);
         began_us = world_now_us(world);
         reply = query_expect(world, 0, "k", "value");
-        assert_int_equal(reply.reply->replies, 2);
+        assert_int_equal(reply.reply->kv.replies, 2);
         assert_true(world_now_us(world) - began_us < 100000);
         world_heal(world);
     }

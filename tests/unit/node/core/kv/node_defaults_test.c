@@ -21,7 +21,7 @@ static struct world_reply ask_bucket(struct world *world, uint32_t node, const c
     request.bucket = slice_of_text(bucket);
     request.set = set;
     if (set)
-        request.properties = *to;
+        request.bucket_set.properties = *to;
     return query(world, node, &request);
 }
 
@@ -41,8 +41,8 @@ static void expect(struct world *world, const char *bucket, enum conflict_rule c
         struct world_reply reply = ask_bucket(world, node, bucket, 0, NULL);
 
         assert_int_equal(reply.err, 0);
-        assert_int_equal(reply.reply->properties.conflict, conflict);
-        assert_int_equal(reply.reply->source, source);
+        assert_int_equal(reply.reply->rules.properties.conflict, conflict);
+        assert_int_equal(reply.reply->rules.source, source);
     }
 }
 
@@ -53,7 +53,7 @@ static void count_reads(void *data, uint32_t from, uint32_t to, const struct mes
 
     (void)from;
     (void)to;
-    *reads += message->kind == MESSAGE_READ && slice_is(message->bucket, BUCKET_PROPERTIES);
+    *reads += message->kind == MESSAGE_READ && slice_is(message->replica.bucket, BUCKET_PROPERTIES);
 }
 
 static struct world *world_of(uint64_t seed, uint32_t *reads)
@@ -108,9 +108,9 @@ static void a_bucket_begins_from_them_and_then_stands_by_itself(void **state)
 
         reply = ask_bucket(world, node, bucket, BUCKET_SET_TTL, &to);
         assert_int_equal(reply.err, 0);
-        assert_int_equal(reply.reply->properties.conflict, CONFLICT_LWW);
-        assert_int_equal(reply.reply->properties.ttl_ms, 60000);
-        assert_int_equal(reply.reply->source, PROPERTIES_OF_BUCKET);
+        assert_int_equal(reply.reply->rules.properties.conflict, CONFLICT_LWW);
+        assert_int_equal(reply.reply->rules.properties.ttl_ms, 60000);
+        assert_int_equal(reply.reply->rules.source, PROPERTIES_OF_BUCKET);
     }
     world_set_mute(world, MESSAGE_PROPERTIES, false);
     set_conflict(world, 0, "", CONFLICT_SIBLINGS);
@@ -126,11 +126,11 @@ static void reset(struct world *world, uint32_t node, const char *bucket, enum c
 
     request_init(&request, METHOD_BUCKET_SET);
     request.bucket = slice_of_text(bucket);
-    request.reset = true;
+    request.bucket_set.reset = true;
     reply = query(world, node, &request);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->properties.conflict, then);
-    assert_int_equal(reply.reply->source, PROPERTIES_OF_CLUSTER);
+    assert_int_equal(reply.reply->rules.properties.conflict, then);
+    assert_int_equal(reply.reply->rules.source, PROPERTIES_OF_CLUSTER);
     world_run(world, MOMENT_US);
 }
 
@@ -220,7 +220,7 @@ static enum conflict_rule shown(struct world *world, uint32_t node)
     struct world_reply reply = ask_bucket(world, node, "", 0, NULL);
 
     assert_int_equal(reply.err, 0);
-    return reply.reply->properties.conflict;
+    return reply.reply->rules.properties.conflict;
 }
 
 // The first node that is, or is not, an owner of the defaults.
@@ -245,7 +245,7 @@ static uint32_t change_and_lose_reads(struct world *world)
     expect(world, "", CONFLICT_SIBLINGS, PROPERTIES_OF_CLUSTER);
     request_init(&request, METHOD_BUCKET_SET);
     request.set = BUCKET_SET_CONFLICT;
-    request.properties.conflict = CONFLICT_LWW;
+    request.bucket_set.properties.conflict = CONFLICT_LWW;
     ticket = world_request(world, writer, &request);
     while (world_sent(world, MESSAGE_APPLY) == applies)
         world_run(world, 1);

@@ -25,8 +25,8 @@ static struct request expire(const char *key, uint64_t ttl_ms)
     struct request request = query_get(key);
 
     request.method = METHOD_EXPIRE;
-    request.set = BUCKET_SET_TTL;
-    request.ttl_ms = ttl_ms;
+    request.set = EXPIRE_SET_TTL;
+    request.write.ttl_ms = ttl_ms;
     return request;
 }
 
@@ -44,8 +44,8 @@ static const struct version *version_of(struct world *world, const char *key, co
 {
     const struct reply *reply = query_expect(world, 0, key, value).reply;
 
-    assert_int_equal(reply->version_count, 1);
-    return reply->versions;
+    assert_int_equal(reply->kv.version_count, 1);
+    return reply->kv.versions;
 }
 
 static void all_but_the_expiry_stays(void **state)
@@ -58,22 +58,23 @@ static void all_but_the_expiry_stays(void **state)
     struct world_reply reply;
 
     (void)state;
-    request.ttl_ms = HOUR_MS;
+    request.write.ttl_ms = HOUR_MS;
     assert_int_equal(query(world, 0, &request).err, 0);
     before = version_of(world, "k", "value");
     for (uint32_t node = 0; node < 5; node++) {
         reply = query(world, node, &longer);
         assert_int_equal(reply.err, 0);
-        assert_true(reply.reply->found && reply.reply->acks >= 2 && reply.reply->token.size);
+        assert_true(reply.reply->kv.found && reply.reply->kv.acks >= 2 &&
+                    reply.reply->kv.token.size);
         after = version_of(world, "k", "value");
-        assert_int_equal(dot_compare(after->dot, reply.reply->dot), 0);
+        assert_int_equal(dot_compare(after->dot, reply.reply->kv.dot), 0);
         assert_true(after->stamp == before->stamp);
-        assert_true(after->expires_ms == reply.reply->expires_ms);
+        assert_true(after->expires_ms == reply.reply->kv.expires_ms);
         assert_in_range(after->expires_ms, before->expires_ms + HOUR_MS,
                         before->expires_ms + HOUR_MS + 60000);
     }
     reply = query(world, 1, &for_ever);
-    assert_true(!reply.err && reply.reply->found && !reply.reply->expires_ms);
+    assert_true(!reply.err && reply.reply->kv.found && !reply.reply->kv.expires_ms);
     assert_true(version_of(world, "k", "value")->expires_ms == 0);
     world_free(world);
 }
@@ -86,7 +87,7 @@ static void the_buckets_time_plays_no_part(void **state)
     struct request for_ever = expire("k", 0);
 
     (void)state;
-    set.properties.ttl_ms = HOUR_MS;
+    set.bucket_set.properties.ttl_ms = HOUR_MS;
     assert_int_equal(query(world, 0, &set).err, 0);
     world_run(world, 100000);
     query_put_ok(world, 0, "k", "value");
@@ -128,11 +129,11 @@ static void the_value_that_lww_shows_is_the_one_that_stays(void **state)
     world_run(world, 100000);
     query_put_ok(world, 1, "k", "later");
     assert_int_equal(query(world, 2, &request).err, ERR_CONFLICT);
-    set.properties.conflict = CONFLICT_LWW;
+    set.bucket_set.properties.conflict = CONFLICT_LWW;
     assert_int_equal(query(world, 0, &set).err, 0);
     world_run(world, 100000);
     assert_int_equal(query(world, 2, &request).err, 0);
-    set.properties.conflict = CONFLICT_SIBLINGS;
+    set.bucket_set.properties.conflict = CONFLICT_SIBLINGS;
     assert_int_equal(query(world, 0, &set).err, 0);
     world_run(world, 100000);
     query_expect(world, 2, "k", "later");
@@ -151,7 +152,7 @@ static void a_lagging_owner_brings_nothing_back(void **state)
     struct world_reply reply;
 
     (void)state;
-    set.properties.r = 1;
+    set.bucket_set.properties.r = 1;
     assert_int_equal(query(world, 0, &set).err, 0);
     query_owners(world, "k", owners);
     for (uint32_t node = 0; node < 5; node++)

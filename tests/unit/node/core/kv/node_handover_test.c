@@ -119,8 +119,8 @@ static void a_delete_by_guests_is_one(void **state)
     seen = query_expect(stage.world, stage.guests[0], "k", "seen");
     stage_cut(&stage, 0, 2, true);
     query_put_ok(stage.world, stage.owners[1], "k", "unseen");
-    delete.has_token = true;
-    delete.token = seen.reply->token;
+    delete.write.has_token = true;
+    delete.write.token = seen.reply->kv.token;
     assert_int_equal(query(stage.world, stage.guests[1], &delete).err, 0);
     whole_again(&stage);
     for (uint32_t node = 0; node < 5; node++)
@@ -139,7 +139,7 @@ static void the_same_guests_again_and_again(void **state)
     stage_set(&stage, 5, 45, 500);
     for (int round = 0; round < 5; round++) {
         (void)snprintf(value, sizeof value, "round %d", round);
-        put.value = slice_of_text(value);
+        put.write.value = slice_of_text(value);
         stage_cut(&stage, 0, 2, round % 2);
         world_run(stage.world, 3 * SECOND);
         stage_cut(&stage, 0, 2, true); // by then all have noticed
@@ -166,8 +166,8 @@ static void siblings_of_both_sides_are_resolved(void **state)
         query_put_ok(stage.world, stage.guests[guest], "k", "guests");
     whole_again(&stage);
     seen = query_expect(stage.world, 3, "k", "guests,guests,guests,guests,owners");
-    put.has_token = true;
-    put.token = seen.reply->token;
+    put.write.has_token = true;
+    put.write.token = seen.reply->kv.token;
     assert_int_equal(query(stage.world, stage.guests[3], &put).err, 0);
     level_wait(stage.world, 60 * SECOND);
     for (uint32_t node = 0; node < 7; node++)

@@ -4,6 +4,7 @@
 // the step that replied, and under its own key.
 
 #include "base/err.h"
+#include "node/data/status.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
@@ -80,7 +81,7 @@ static void late_answers_are_repaired_under_their_own_key(void **state)
     uint32_t found = keys_found(world);
     assert_true(found > KEYS / 2);
     request_init(&request, METHOD_STATUS);
-    assert_int_equal(query(world, 0, &request).reply->status.repairs, found);
+    assert_int_equal(query(world, 0, &request).reply->status->repairs, found);
     store_totals(world_node(world, BEHIND)->turn.store, &totals);
     assert_int_equal(totals.keys, found);
     world_free(world);

@@ -55,8 +55,8 @@ static uint64_t expiry_of(struct world *world, const char *group, const char *re
 {
     const struct reply *reply = ask_ok(world, 0, typed_request(METHOD_GET, group, rest));
 
-    assert_int_equal(reply->version_count, 1);
-    return reply->versions[0].expires_ms;
+    assert_int_equal(reply->kv.version_count, 1);
+    return reply->kv.versions[0].expires_ms;
 }
 
 static void test_holder_keeps_others_out(void **state)
@@ -78,7 +78,7 @@ static void test_holder_keeps_others_out(void **state)
     world_run(world, MOMENT_US);
     assert_true(world_reply(world, write_ticket).came);
     assert_true(world_reply(world, read_ticket).came);
-    assert_in_range(world_reply(world, read_ticket).reply->item_count, 2, 3);
+    assert_in_range(world_reply(world, read_ticket).reply->scan.item_count, 2, 3);
 }
 
 static void test_same_id_of_another_node_waits(void **state)
@@ -151,7 +151,7 @@ static void test_one_deadline_for_a_command(void **state)
     struct request a = locked(typed_put("h", "ha", "1"), 7, false);
     struct request b = locked(typed_put("h", "hb", "2"), 7, true);
 
-    a.ttl_ms = b.ttl_ms = HOUR_MS;
+    a.write.ttl_ms = b.write.ttl_ms = HOUR_MS;
     ask_ok(world, 1, a);
     world_run(world, MOMENT_US);
     ask_ok(world, 1, b);
@@ -165,17 +165,17 @@ static void test_expired_value_is_not_revived(void **state)
     struct request put = typed_put("k", "", "x"), expire;
     const struct reply *read;
 
-    put.ttl_ms = 50;
+    put.write.ttl_ms = 50;
     ask_ok(world, 0, put);
     read = ask_ok(world, owner(world, 1), locked(typed_request(METHOD_GET, "k", ""), 7, false));
     expire = locked(typed_request(METHOD_EXPIRE, "k", ""), 7, true);
-    expire.set = BUCKET_SET_TTL;
-    expire.value = read->versions[0].value;
-    expire.has_token = true;
-    expire.token = read->token;
-    expire.read_expires_ms = read->versions[0].expires_ms;
+    expire.set = EXPIRE_SET_TTL;
+    expire.write.value = read->kv.versions[0].value;
+    expire.write.has_token = expire.write.follows_read = true;
+    expire.write.token = read->kv.token;
+    expire.write.read_expires_ms = read->kv.versions[0].expires_ms;
     world_run(world, MOMENT_US);
-    assert_false(ask_ok(world, owner(world, 1), expire)->found);
+    assert_false(ask_ok(world, owner(world, 1), expire)->kv.found);
     assert_string_equal(typed_shown(world, 0, "k", ""), "");
 }
 
@@ -186,16 +186,16 @@ static void test_sweep_waits_for_a_command(void **state)
     struct request a = typed_put("s", "sa", ""), b = typed_put("s", "sb", "");
     struct request lease = locked(typed_request(METHOD_GET, "s", ""), 7, false);
 
-    a.ttl_ms = 100;
+    a.write.ttl_ms = 100;
     ask_ok(world, 0, a);
     ask_ok(world, 0, b);
     lease.lock.is_bare = true;
     lease.timeout_ms = 60000;
     ask_ok(world, 1, lease);
-    assert_true(ask_ok(world, 1, locked(typed_put("s", "sa", ""), 7, false))->replaced);
+    assert_true(ask_ok(world, 1, locked(typed_put("s", "sa", ""), 7, false))->kv.replaced);
     world_run(world, 5000000);
-    assert_true(ask_ok(world, 1, locked(b, 7, true))->replaced);
-    assert_int_equal(ask_ok(world, 0, typed_request(METHOD_GET, "s", "sb"))->version_count, 0);
+    assert_true(ask_ok(world, 1, locked(b, 7, true))->kv.replaced);
+    assert_int_equal(ask_ok(world, 0, typed_request(METHOD_GET, "s", "sb"))->kv.version_count, 0);
 }
 
 static uint64_t versions_stored(struct world *world, uint32_t node, const char *rest)
@@ -219,7 +219,7 @@ static void test_replicas_keep_expired_members_for_a_while(void **state)
     struct world *world = *state;
     struct request put = typed_put("s", "sa", "");
 
-    put.ttl_ms = 100;
+    put.write.ttl_ms = 100;
     ask_ok(world, 0, put);
     world_run(world, 1000000);
     assert_int_equal(versions_stored(world, owner(world, 1), "sa"), 1);
@@ -234,8 +234,8 @@ static void test_expire_loses_no_increment(void **state)
     struct request add = typed_request(METHOD_ADD, "n", "");
     struct request expire = typed_request(METHOD_EXPIRE, "n", "");
 
-    expire.set = BUCKET_SET_TTL;
-    expire.ttl_ms = HOUR_MS;
+    expire.set = EXPIRE_SET_TTL;
+    expire.write.ttl_ms = HOUR_MS;
     for (uint32_t i = 0; i < ROUNDS; i++) {
         world_request(world, i % NODES, &add);
         if (i % 10 == 0)
@@ -265,7 +265,7 @@ static void test_delete_that_cannot_read_fails(void **state)
     assert_int_equal(world_wait(world, ticket).err, ERR_UNAVAILABLE);
     remove.w = LEVEL_ONE;
     remove.key = typed_key("admins", "sada");
-    assert_true(ask_ok(world, first, remove)->replaced);
+    assert_true(ask_ok(world, first, remove)->kv.replaced);
 }
 
 static void test_member_inherits_expiry_past_expired_ones(void **state)
@@ -278,11 +278,11 @@ static void test_member_inherits_expiry_past_expired_ones(void **state)
         snprintf(name, sizeof name, "s%d", i);
         put = typed_put("s", name, "");
         put.set = PUT_SET_EXPIRES;
-        put.expires_ms = 1;
+        put.write.expires_ms = 1;
         world_request(world, owner(world, 0), &put);
     }
     put = typed_put("s", "slive", "");
-    put.ttl_ms = HOUR_MS;
+    put.write.ttl_ms = HOUR_MS;
     world_request(world, owner(world, 0), &put);
     ask_ok(world, owner(world, 0), typed_put("s", "snew", ""));
     assert_int_equal(expiry_of(world, "s", "snew"), expiry_of(world, "s", "slive"));
@@ -307,16 +307,16 @@ static void test_lock_holder_sees_a_delete_of_a_minority(void **state)
     uint32_t first = owner(world, 0), other = owner(world, 1);
     const struct reply *reply;
 
-    remove.has_token = true;
-    remove.token = ask_ok(world, first, typed_put("k", "", "x"))->token;
+    remove.write.has_token = true;
+    remove.write.token = ask_ok(world, first, typed_put("k", "", "x"))->kv.token;
     world_run(world, MOMENT_US);
     world_set_mute(world, MESSAGE_APPLY, true);
     world_set_mute(world, MESSAGE_OFFER, true);
     assert_int_equal(query(world, first, &remove).err, ERR_TIMEOUT);
-    assert_int_equal(ask_ok(world, first, read)->item_count, 0);
+    assert_int_equal(ask_ok(world, first, read)->scan.item_count, 0);
     reply = ask_ok(world, other, locked(read, 8, true));
-    assert_int_equal(reply->item_count, 1);
-    assert_int_equal(reply->items[0].version_count, 0);
+    assert_int_equal(reply->scan.item_count, 1);
+    assert_int_equal(reply->scan.items[0].version_count, 0);
 }
 
 // The walk of FLUSHDB. Returns how often it lists the key "h".
@@ -329,16 +329,16 @@ static uint32_t walk_count(struct world *world, uint32_t items_max, uint32_t *ou
 
     walk.key = (struct slice){0};
     walk.lock.mode = LOCK_SHARED;
-    walk.items_max = items_max;
+    walk.list.items_max = items_max;
     *out_total = 0;
     do {
         reply = ask_ok(world, owner(world, 2), walk);
-        for (uint32_t i = 0; i < reply->item_count; i++)
-            count += slice_equal(reply->items[i].key, typed_key("h", "ha"));
-        *out_total += reply->item_count;
+        for (uint32_t i = 0; i < reply->scan.item_count; i++)
+            count += slice_equal(reply->scan.items[i].key, typed_key("h", "ha"));
+        *out_total += reply->scan.item_count;
         if (reply->more)
             memcpy(after, reply->after.data, sizeof after);
-        walk.after = slice_of(after, sizeof after);
+        walk.list.after = slice_of(after, sizeof after);
     } while (reply->more);
     return count;
 }
@@ -356,8 +356,8 @@ static void test_flush_finds_a_key_that_is_being_replaced(void **state)
         snprintf(name, sizeof name, "k%d", i);
         ask_ok(world, owner(world, 0), typed_put(name, "", "x"));
     }
-    remove.has_token = true;
-    remove.token = ask_ok(world, 1, typed_put("h", "ha", "1"))->token;
+    remove.write.has_token = true;
+    remove.write.token = ask_ok(world, 1, typed_put("h", "ha", "1"))->kv.token;
     lease.lock.is_bare = true;
     lease.timeout_ms = 60000;
     ask_ok(world, 1, lease);

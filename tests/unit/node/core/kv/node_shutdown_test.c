@@ -25,7 +25,7 @@ static void client_ask(void *data, uint64_t client)
     static const struct request kinds[CLIENTS / ENTRIES] = {
         {.method = METHOD_PUT},
         {.method = METHOD_GET},
-        {.method = METHOD_PUT, .condition = CONDITION_ABSENT},
+        {.method = METHOD_PUT, .write.condition = CONDITION_ABSENT},
         {.method = METHOD_GET, .latest = true},
         {.method = METHOD_DELETE},
         {.method = METHOD_ADD}};
@@ -35,7 +35,7 @@ static void client_ask(void *data, uint64_t client)
     struct request request;
 
     request_init(&request, kind->method);
-    request.condition = kind->condition;
+    request.write.condition = kind->write.condition;
     request.latest = kind->latest;
     buffer_add_format(&name, "k%u", (unsigned)++play->requests);
     group_encode(buffer_slice(&name), (struct slice){0}, &record);

@@ -89,8 +89,8 @@ static void every_request_is_counted_once(void **state)
     for (uint32_t i = 0; i < 100; i++) {
         struct request request = i % 4 ? query_get(i % 4 == 1 ? "cold" : "k") : query_put("k", "v");
 
-        request.condition = i % 8 ? CONDITION_NONE : CONDITION_ANY;
-        request.blind = i % 8 == 4 ? BLIND_OVERWRITE : BLIND_DEFAULT;
+        request.write.condition = i % 8 ? CONDITION_NONE : CONDITION_ANY;
+        request.write.blind = i % 8 == 4 ? BLIND_OVERWRITE : BLIND_DEFAULT;
         assert_int_equal(query(world, i % NODES, &request).err, 0);
     }
     for (uint32_t node = 0; node < NODES; node++) {

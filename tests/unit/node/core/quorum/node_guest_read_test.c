@@ -26,19 +26,19 @@ static void reads_see_it_while_the_network_is_cut(void **state)
     assert_int_equal(stage_put(&stage, stage.owners[0], 2, 0).err, 0);
     world_run(stage.world, 10000);
     for (uint32_t guest = 0; guest < stage.guest_count; guest++) {
-        assert_true(stage_get(&stage, stage.guests[guest], 3, 1).reply->found);
-        assert_true(stage_get(&stage, stage.guests[guest], 1, 0).reply->found);
+        assert_true(stage_get(&stage, stage.guests[guest], 3, 1).reply->kv.found);
+        assert_true(stage_get(&stage, stage.guests[guest], 1, 0).reply->kv.found);
     }
     stage_cut(&stage, 0, 2, true); // the owner that has it goes too
     for (uint32_t guest = 0; guest < stage.guest_count; guest++)
-        assert_true(stage_get(&stage, stage.guests[guest], 2, 0).reply->found);
+        assert_true(stage_get(&stage, stage.guests[guest], 2, 0).reply->kv.found);
     reply =
         stage_get(&stage, stage.owners[1], 2, 0); // on the other side: two owners, which lack it
     assert_int_equal(reply.err, 0);
-    assert_false(reply.reply->found);
+    assert_false(reply.reply->kv.found);
     world_heal(stage.world);
     world_run(stage.world, 1000000);
-    assert_true(stage_get(&stage, stage.owners[1], 3, 0).reply->found); // and repairs those two
+    assert_true(stage_get(&stage, stage.owners[1], 3, 0).reply->kv.found); // and repairs those two
     world_run(stage.world, 10000);
     assert_true(stage_holds(&stage, stage.owners[1]) && stage_holds(&stage, stage.owners[2]));
     assert_int_equal(stage.repairs, 1); // the other one is the coordinator itself
@@ -58,7 +58,7 @@ static void a_read_of_silent_owners_asks_guests_in_time(void **state)
     before_us = world_now_us(stage.world);
     reply = stage_get(&stage, stage.owners[0], 3, 0);
     assert_int_equal(reply.err, 0);
-    assert_true(reply.reply->found);
+    assert_true(reply.reply->kv.found);
     assert_in_range(world_now_us(stage.world) - before_us, 500000, 600000);
     world_free(stage.world);
 }
@@ -83,7 +83,7 @@ static void requests_go_to_owners_that_speak(void **state)
     }
     before_us = world_now_us(stage.world);
     assert_int_equal(stage_put(&stage, stage.guests[0], 2, 0).err, 0);
-    assert_true(stage_get(&stage, stage.guests[1], 2, 0).reply->found);
+    assert_true(stage_get(&stage, stage.guests[1], 2, 0).reply->kv.found);
     assert_in_range(world_now_us(stage.world) - before_us, 1, 20000);
     world_free(stage.world);
 }
@@ -103,11 +103,11 @@ static void a_guest_that_holds_nothing_says_so(void **state)
     request.explain = true;
     reply = query(stage.world, stage.owners[0], &request);
     assert_int_equal(reply.err, 0);
-    assert_true(reply.reply->found);
-    assert_false(reply.reply->unanimous);
-    assert_int_equal(reply.reply->explain.replica_count, 5);
+    assert_true(reply.reply->kv.found);
+    assert_false(reply.reply->kv.unanimous);
+    assert_int_equal(reply.reply->kv.explain.replica_count, 5);
     for (uint32_t rank = 0; rank < 5; rank++) {
-        const struct explain_replica *replica = &reply.reply->explain.replicas[rank];
+        const struct explain_replica *replica = &reply.reply->kv.explain.replicas[rank];
 
         assert_true(slice_is(replica->role, rank < 3 ? "owner" : "guest"));
         assert_int_equal(replica->answered_us >= 0, rank == 0 || rank > 2);
@@ -120,7 +120,7 @@ static void a_guest_that_holds_nothing_says_so(void **state)
     request.r = 2;
     reply = query(stage.world, stage.guests[0], &request);
     assert_int_equal(reply.err, 0);
-    assert_false(reply.reply->found); // availability has its price, and pr refuses to pay it
+    assert_false(reply.reply->kv.found); // availability has its price, and pr refuses to pay it
     world_free(stage.world);
 }
 
@@ -143,8 +143,8 @@ static void sentences_name_guests(void **state)
     assert_int_equal(reply.err, ERR_TIMEOUT);
     (void)snprintf(name, sizeof name, "fallback n%u slow", stage.guests[0] + 1);
     assert_non_null(strstr(reply.text, name));
-    assert_true(slice_is(reply.reply->explain.replicas[3].role, "guest"));
-    assert_true(slice_is(reply.reply->explain.replicas[4].outcome, "ok"));
+    assert_true(slice_is(reply.reply->kv.explain.replicas[3].role, "guest"));
+    assert_true(slice_is(reply.reply->kv.explain.replicas[4].outcome, "ok"));
     world_free(stage.world);
 }
 
@@ -212,7 +212,7 @@ static void a_busy_cluster_does_not_spray_guests(void **state)
     (void)state;
     stage_set(&stage, 6, 16, 60000); // slower than the first guess at a hedge delay
     request.w = 3;
-    request.blind = BLIND_OVERWRITE;
+    request.write.blind = BLIND_OVERWRITE;
     for (int i = 0; i < WRITES; i++) {
         ticket = world_request(stage.world, stage.owners[i % 3], &request);
         world_run(stage.world, 5000);

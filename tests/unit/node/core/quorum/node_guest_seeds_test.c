@@ -84,13 +84,13 @@ static void watch(void *data, uint32_t from, uint32_t to, const struct message *
     if (message->kind == MESSAGE_APPLIED && message->err == ERR_AGAIN)
         table_remove(&storm->sent, hash_64(slice_of(answer, sizeof answer)));
 
-    if (message->kind != MESSAGE_APPLY || !slice_is(message->bucket, "b"))
+    if (message->kind != MESSAGE_APPLY || !slice_is(message->replica.bucket, "b"))
         return;
-    assert_int_equal(message->guest, !owns(storm, to, message->key));
-    write = write_of(storm, message->key);
-    assert_false(message->guest && write && write->request.strict);
+    assert_int_equal(message->replica.guest, !owns(storm, to, message->replica.key));
+    write = write_of(storm, message->replica.key);
+    assert_false(message->replica.guest && write && write->request.strict);
     if (!message->op) {
-        assert_false(message->guest); // a repair
+        assert_false(message->replica.guest); // a repair
         return;
     }
     if (table_find(&storm->sent, hash))
@@ -123,7 +123,7 @@ static void acknowledged_judge(struct storm *storm, const struct write *write,
 
     for (uint32_t node = 0; node < storm->nodes; node++) {
         bool down = storm->down >> node & 1;
-        bool kept = has(storm, node, write->key, reply->dot);
+        bool kept = has(storm, node, write->key, reply->kv.dot);
         bool owner = owns(storm, node, slice_of_text(write->key));
 
         all += kept || down;
@@ -137,7 +137,7 @@ static void acknowledged_judge(struct storm *storm, const struct write *write,
                  write->request.pw, all, owners);
     if (write->request.strict)
         assert_int_equal(guests, 0);
-    assert_true(reply->acks >= (uint32_t)write->request.w);
+    assert_true(reply->kv.acks >= (uint32_t)write->request.w);
 }
 
 static void replies_judge(struct storm *storm)

@@ -23,7 +23,7 @@ static void one_owner_and_one_guest_are_two(void **state)
     stage_cut(&stage, 1, 2, true);
     reply = stage_put(&stage, stage.owners[0], 2, 0);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->acks, 2);
+    assert_int_equal(reply.reply->kv.acks, 2);
     world_run(stage.world, 10000);
     assert_int_equal(stage.guest_applies, 2); // one for each owner that is away
     assert_true(stage_holds(&stage, stage.owners[0]) && stage_holds(&stage, stage.guests[0]) &&
@@ -130,7 +130,7 @@ static void a_silent_owner_gets_a_stand_in_after_a_while(void **state)
     before_us = world_now_us(stage.world);
     reply = stage_put(&stage, stage.owners[0], 3, 0);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->acks, 3);
+    assert_int_equal(reply.reply->kv.acks, 3);
     assert_in_range(world_now_us(stage.world) - before_us, 20000, 200000);
     assert_int_equal(stage.guest_applies, 2);
     assert_int_equal(stage_copies(&stage), 3);
@@ -154,11 +154,11 @@ static void a_guest_that_dies_is_replaced(void **state)
     world_crash(stage.world, stage.guests[1]); // gone, and that is noticed
     reply = world_wait(stage.world, ticket);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->acks, 3);
+    assert_int_equal(reply.reply->kv.acks, 3);
     assert_true(stage_holds(&stage, stage.owners[0]));
     assert_true(stage_holds(&stage, stage.guests[2]));
     assert_true(stage_holds(&stage, stage.guests[3]));
-    assert_int_equal(reply.reply->explain.replica_count, 7);
+    assert_int_equal(reply.reply->kv.explain.replica_count, 7);
     assert_int_equal(stage.guest_applies, 4);
     world_free(stage.world);
 }
@@ -182,7 +182,7 @@ static void nobody_counts_twice(void **state)
     world_cut(stage.world, stage.owners[0], stage.owners[2], false);
     reply = stage_put(&stage, stage.owners[0], 3, 0); // two are silent, and there is one guest
     assert_int_equal(reply.err, ERR_TIMEOUT);
-    assert_int_equal(reply.reply->acks, 2);
+    assert_int_equal(reply.reply->kv.acks, 2);
     assert_non_null(strstr(reply.text, "put k: 2 of 3 acknowledgements in 2000 ms"));
     assert_int_equal(stage.guest_applies, 2);
     world_free(stage.world);
@@ -219,11 +219,11 @@ static void guests_keep_it_when_all_owners_are_gone(void **state)
     stage_cut(&stage, 0, 2, true);
     reply = stage_put(&stage, stage.guests[1], 2, 0);
     assert_int_equal(reply.err, 0);
-    assert_int_equal(reply.reply->acks, 2);
+    assert_int_equal(reply.reply->kv.acks, 2);
     assert_true(stage_holds(&stage, stage.guests[0]) && stage_holds(&stage, stage.guests[1]));
     for (int guest = 0; guest < 2; guest++) {
         for (int r = 1; r <= 2; r++)
-            assert_true(stage_get(&stage, stage.guests[guest], r, 0).reply->found);
+            assert_true(stage_get(&stage, stage.guests[guest], r, 0).reply->kv.found);
     }
     assert_int_equal(stage_get(&stage, stage.guests[0], 2, 1).err, ERR_UNAVAILABLE);
     assert_int_equal(stage_put(&stage, stage.guests[0], 2, 1).err, ERR_UNAVAILABLE);
@@ -252,7 +252,7 @@ static void a_guest_coordinates_for_three(void **state)
     assert_true(stage_holds(&stage, stage.guests[0]) && stage_holds(&stage, stage.guests[1]) &&
                 stage_holds(&stage, stage.guests[4]));
     for (uint32_t guest = 0; guest < stage.guest_count; guest++)
-        assert_true(stage_get(&stage, stage.guests[guest], 1, 0).reply->found);
+        assert_true(stage_get(&stage, stage.guests[guest], 1, 0).reply->kv.found);
     world_free(stage.world);
 }
 
@@ -317,7 +317,7 @@ static void owners_that_do_not_serve_take_writes_all_the_same(void **state)
     world_run(stage.world, 10000);
     for (uint32_t rank = 0; rank < 3; rank++)
         assert_true(stage_holds(&stage, stage.owners[rank]));
-    assert_true(stage_get(&stage, stage.guests[2], 2, 0).reply->found);
+    assert_true(stage_get(&stage, stage.guests[2], 2, 0).reply->kv.found);
     assert_int_equal(stage_get(&stage, stage.guests[2], 2, 1).err, ERR_UNAVAILABLE);
     world_free(stage.world);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which replicas a coordinator reads. Distances are tested in sim_nearest_test.sh.
+#include "node/data/status.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
@@ -15,7 +16,7 @@ static const struct status *status_of(struct world *world, uint32_t node, enum m
     struct request request;
 
     request_init(&request, method);
-    return &query(world, node, &request).reply->status;
+    return query(world, node, &request).reply->status;
 }
 
 // One hot key, read through its first owner. `r` of 2 is confirmed, and a larger one is merged.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Guests give back what they hold and forget it, when all owners have it and not before.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "tests/lib/level.h"
 #include "tests/lib/query.h"
 
@@ -38,7 +39,7 @@ static struct status status_of(struct world *world, uint32_t node)
     struct request request;
 
     request_init(&request, METHOD_STATUS);
-    return query(world, node, &request).reply->status;
+    return *query(world, node, &request).reply->status;
 }
 
 static uint64_t guest_shards(struct world *world)
@@ -79,7 +80,7 @@ static void a_guest_keeps_what_an_owner_lacks_and_no_longer(void **state)
         struct request get = query_get("key0001");
 
         get.r = LEVEL_ALL;
-        assert_true(query(world, node, &get).reply->unanimous);
+        assert_true(query(world, node, &get).reply->kv.unanimous);
     }
     world_free(world);
 }

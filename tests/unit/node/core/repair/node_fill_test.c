@@ -2,6 +2,7 @@
 // Owners that lack more than the others' dot logs can tell, or everything, are filled; and copies
 // that differ under one clock are found out and made equal.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/store/engine.h"
 #include "node/store/tree/tree_memory.h"
 #include "tests/lib/level.h"
@@ -57,7 +58,7 @@ static struct status status_of(struct world *world, uint32_t node)
     struct request request;
 
     request_init(&request, METHOD_STATUS);
-    return query(world, node, &request).reply->status;
+    return *query(world, node, &request).reply->status;
 }
 
 static void replace(struct world *world, uint32_t node)
@@ -100,7 +101,7 @@ static void an_emptied_disk_is_filled(void **state)
     get.r = 1;
     world_cut(world, 0, 2, true);
     world_cut(world, 1, 2, true);
-    assert_true(query(world, 2, &get).reply->found); // by itself
+    assert_true(query(world, 2, &get).reply->kv.found); // by itself
     world_free(world);
 }
 
@@ -233,7 +234,7 @@ static void who_fills_answers_for_nothing(void **state)
     for (uint32_t i = 0; i < COUNT; i += 5) {
         get = query_get(key_of(i, key));
         get.r = 1;
-        assert_true(query(world, 2, &get).reply->found); // by others, who have it all
+        assert_true(query(world, 2, &get).reply->kv.found); // by others, who have it all
     }
     world_crash(world, 2);
     world_restart(world, 2);
@@ -263,7 +264,7 @@ static void an_older_source_brings_nothing_back(void **state)
     world_crash(world, 2);
     for (uint32_t i = 0; i < 60; i++) {
         put = query_put(key_of(i, key), "by n1 alone");
-        put.blind = BLIND_OVERWRITE;
+        put.write.blind = BLIND_OVERWRITE;
         put.w = 1;
         assert_int_equal(query(world, 0, &put).err, 0);
     }
@@ -290,7 +291,7 @@ static void an_older_source_brings_nothing_back(void **state)
     serving_wait(world, 2);
     for (uint32_t i = 0; i < 60; i++) {
         get = query_get(key_of(i, key));
-        assert_int_equal(query(world, 2, &get).reply->version_count, 1);
+        assert_int_equal(query(world, 2, &get).reply->kv.version_count, 1);
     }
     world_free(world);
 }
@@ -381,7 +382,7 @@ static void two_below_each_others_floor_fill_and_serve(void **state)
         for (uint32_t i = 0; i < 2500; i++) {
             request = query_put(key_of(i % 50, key), i % 2 ? "left" : "right");
             request.w = 1;
-            request.blind = BLIND_OVERWRITE;
+            request.write.blind = BLIND_OVERWRITE;
             assert_int_equal(query(world, i % 2, &request).err, 0);
         }
         world_crash(world, 2); // nobody else could help
@@ -496,7 +497,7 @@ static void a_comparison_brings_nothing_back(void **state)
         world_run(world, 1000);
     for (uint32_t i = 0; i < 50; i++) {
         put = query_put(key_of(i, key), "new");
-        put.blind = BLIND_OVERWRITE;
+        put.write.blind = BLIND_OVERWRITE;
         (void)world_request(world, i % 3, &put);
     }
     world_run(world, 20 * (uint64_t)SECOND);
@@ -504,7 +505,7 @@ static void a_comparison_brings_nothing_back(void **state)
     for (uint32_t i = 0; i < 50; i++) {
         struct request get = query_get(key_of(i, key));
 
-        assert_int_equal(query(world, 0, &get).reply->version_count, 1);
+        assert_int_equal(query(world, 0, &get).reply->kv.version_count, 1);
     }
     world_free(world);
 }

@@ -101,15 +101,15 @@ static void write_something(struct play *play)
     *wrote = (struct wrote){.key = key, .put = below(play, 3) > 0};
     if (!wrote->put)
         request = query_delete(key_of(key));
-    request.blind = BLIND_SIBLINGS;
+    request.write.blind = BLIND_SIBLINGS;
     if (play->has_read[key] && below(play, 4)) {
         struct world_reply read = world_reply(play->world, play->reads[key]);
 
         if (read.came && !read.err) {
-            request.has_token = true;
-            request.token = read.reply->token;
+            request.write.has_token = true;
+            request.write.token = read.reply->kv.token;
             assert_int_equal(
-                token_decode(request.token, request.bucket, request.key, &wrote->context), 0);
+                token_decode(request.write.token, request.bucket, request.key, &wrote->context), 0);
         }
     }
     play->count += 1;
@@ -155,7 +155,7 @@ static void replies_take(struct play *play)
 
         wrote->acked = reply.came && !reply.err;
         if (wrote->acked)
-            wrote->dot = reply.reply->dot;
+            wrote->dot = reply.reply->kv.dot;
     }
 }
 

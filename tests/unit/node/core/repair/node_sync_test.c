@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Owners become equal again without anybody reading: what was missed is sent, and no more.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "node/store/memory/state.h"
 #include "node/store/tree/tree_memory.h"
 #include "tests/lib/level.h"
@@ -56,7 +57,7 @@ static struct status status_of(struct world *world, uint32_t node)
     struct request request;
 
     request_init(&request, METHOD_STATUS);
-    return query(world, node, &request).reply->status;
+    return *query(world, node, &request).reply->status;
 }
 
 static const char *const hundred_bytes =
@@ -314,8 +315,8 @@ static void what_a_dead_life_left_in_rests_is_forgotten(void **state)
     token_encode(slice_of_text("b"), slice_of_text("k"), &context, &token);
     world_crash(world, 0);
     put = query_put("k", "later");
-    put.has_token = true;
-    put.token = buffer_slice(&token);
+    put.write.has_token = true;
+    put.write.token = buffer_slice(&token);
     reply = query(world, 1, &put);
     assert_int_equal(reply.err, 0);
     clock_done(&context);
@@ -359,7 +360,7 @@ static void stamps_far_ahead_are_kept_and_not_followed(void **state)
     for (uint32_t node = 0; node < 3; node++) {
         query_put_ok(world, node, keys[node], "value");
         reply = query_expect(world, node, keys[node], "value");
-        assert_true(reply.reply->versions[0].stamp >> 16 < 1700000000 + 3600000);
+        assert_true(reply.reply->kv.versions[0].stamp >> 16 < 1700000000 + 3600000);
     }
     world_run(world, 60 * (uint64_t)SECOND);
     write_ahead(world, "again");

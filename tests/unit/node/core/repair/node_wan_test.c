@@ -37,8 +37,8 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     if ((from < US) == (to < US) ||
         (message->kind != MESSAGE_SYNCED && message->kind != MESSAGE_FILLED))
         return;
-    world->crossed += message->encoded.size;
-    world->received[to] += message->encoded.size;
+    world->crossed += message->payload.size;
+    world->received[to] += message->payload.size;
 }
 
 static void pass(struct world *world, uint64_t us)
@@ -62,7 +62,7 @@ static void keys_write(struct world *world)
 
     request_init(&request, METHOD_PUT);
     request.bucket = slice_of_text("b");
-    request.value = slice_of(value, sizeof value);
+    request.write.value = slice_of(value, sizeof value);
     request.w = LEVEL_LOCAL;
     for (uint32_t i = 1; i <= KEYS; i++) {
         (void)snprintf(key, sizeof key, "k%u", i);

@@ -34,8 +34,8 @@ static int put_forged(struct world *world, const char *name, uint64_t actor, uin
     for (uint32_t i = 0; i < runs; i++)
         clock_add(&context, (struct dot){actor, 1 + 2 * (uint64_t)i});
     token_encode(request.bucket, request.key, &context, &token);
-    request.has_token = true;
-    request.token = buffer_slice(&token);
+    request.write.has_token = true;
+    request.write.token = buffer_slice(&token);
     err = query(world, 0, &request).err;
     clock_done(&context);
     buffer_done(&token);
@@ -79,8 +79,8 @@ static void a_refused_put_leaves_no_hole(void **state)
 
     (void)state;
     disk_memory_limit(world_node(world, 0)->disk, 3);
-    put.value = slice_of(big, 60000);
-    put.blind = BLIND_OVERWRITE;
+    put.write.value = slice_of(big, 60000);
+    put.write.blind = BLIND_OVERWRITE;
     for (int i = 0; i < 60; i++) {
         refused += query(world, 0, &put).err != 0;
         world_run(world, 1000);
@@ -105,19 +105,19 @@ static void properties_set_through_two_nodes_are_both_kept(void **state)
     query_put_ok(world, 1, "k", "value"); // n2 remembers the defaults
     world_cut(world, 0, 1, false);        // and hears nothing of the change
     set.set = BUCKET_SET_CONFLICT;
-    set.properties.conflict = CONFLICT_LWW;
+    set.bucket_set.properties.conflict = CONFLICT_LWW;
     assert_int_equal(query(world, 0, &set).err, 0);
     world_heal(world);
     set.set = BUCKET_SET_TTL;
-    set.properties = (struct bucket_properties){.ttl_ms = 5000};
+    set.bucket_set.properties = (struct bucket_properties){.ttl_ms = 5000};
     assert_int_equal(query(world, 1, &set).err, 0);
     world_run(world, 100000);
     for (uint32_t node = 0; node < 3; node++) {
         reply = query(world, node, &show);
         assert_int_equal(reply.err, 0);
-        assert_int_equal(reply.reply->properties.conflict, CONFLICT_LWW);
-        assert_int_equal(reply.reply->properties.ttl_ms, 5000);
-        assert_int_equal(reply.reply->properties.r, LEVEL_DEFAULT);
+        assert_int_equal(reply.reply->rules.properties.conflict, CONFLICT_LWW);
+        assert_int_equal(reply.reply->rules.properties.ttl_ms, 5000);
+        assert_int_equal(reply.reply->rules.properties.r, LEVEL_DEFAULT);
     }
     world_free(world);
 }
@@ -175,7 +175,7 @@ static void a_forwarded_write_times_out_honestly(void **state)
     assert_int_equal(reply.err, ERR_TIMEOUT);
     assert_non_null(strstr(reply.text, "1 of 2 acknowledgements"));
     assert_non_null(strstr(reply.text, "may still take effect"));
-    assert_int_equal(reply.reply->acks, 1);
+    assert_int_equal(reply.reply->kv.acks, 1);
     world_free(world);
 }
 
@@ -196,17 +196,17 @@ static void a_scan_shows_all_and_waits_for_the_log(void **state)
         query_put_ok(world, 0, key, "value");
     }
     request_init(&scan, METHOD_SCAN);
-    for (scan.shard = 0; scan.shard < 16; scan.shard++) {
+    for (scan.list.shard = 0; scan.list.shard < 16; scan.list.shard++) {
         struct world_reply reply = {.reply = NULL};
 
-        scan.after = slice_of(NULL, 0);
-        scan.items_max = 3;
+        scan.list.after = slice_of(NULL, 0);
+        scan.list.items_max = 3;
         do {
             reply = query(world, 1, &scan);
             assert_int_equal(reply.err, 0);
-            assert_true(reply.reply->item_count <= 3);
-            seen += reply.reply->item_count;
-            scan.after = reply.reply->after;
+            assert_true(reply.reply->scan.item_count <= 3);
+            seen += reply.reply->scan.item_count;
+            scan.list.after = reply.reply->after;
         } while (reply.reply->more);
     }
     assert_int_equal(seen, 100);

@@ -2,6 +2,7 @@
 // Hedged reads: what they may cost where all peers are slow, and that a peer that says nothing is
 // asked past however few may be hedged.
 #include "base/err.h"
+#include "node/data/status.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
@@ -17,7 +18,7 @@ static uint64_t hedges_of(struct world *world, uint32_t node)
     struct request request;
 
     request_init(&request, METHOD_STATUS);
-    return query(world, node, &request).reply->status.hedges;
+    return query(world, node, &request).reply->status->hedges;
 }
 
 static uint64_t reads_run(struct world *world)

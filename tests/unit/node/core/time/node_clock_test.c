@@ -65,7 +65,7 @@ static void a_write_waits_for_the_first_answers(void **state)
     world_set_mute(world, MESSAGE_CLOCK, true);
     world_run(world, SECOND / 100); // an answer may be under way
     world_restart(world, 0);
-    put.ttl_ms = 10000;
+    put.write.ttl_ms = 10000;
     ticket = world_request(world, 0, &put);
     world_run(world, SECOND / 2);
     assert_false(world_reply(world, ticket).came);
@@ -74,7 +74,7 @@ static void a_write_waits_for_the_first_answers(void **state)
     world_restart(world, 2);
     assert_int_equal(world_wait(world, ticket).err, 0);
     reply = query_expect(world, 1, "k", "value");
-    assert_in_range(reply.reply->versions[0].expires_ms, machine(world, 1)->wall_ms + 9000,
+    assert_in_range(reply.reply->kv.versions[0].expires_ms, machine(world, 1)->wall_ms + 9000,
                     machine(world, 1)->wall_ms + 11000);
     world_free(world);
 }
@@ -150,7 +150,7 @@ static void timestamps_do_not_lag_on_a_slow_network(void **state)
 
         assert_int_equal(world_wait(world, ticket).err, 0);
         reply = query_expect(world, node, key, "value");
-        assert_int_equal(reply.reply->versions[0].stamp >> STAMP_LOGICAL_BITS, clock_ms);
+        assert_int_equal(reply.reply->kv.versions[0].stamp >> STAMP_LOGICAL_BITS, clock_ms);
     }
     world_free(world);
 }

@@ -37,12 +37,12 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     play->err = reply->err;
     snprintf(play->text, sizeof play->text, "%.*s", (int)reply->text.size,
              (const char *)reply->text.data);
-    play->versions = reply->version_count;
+    play->versions = reply->kv.version_count;
     play->token.size = 0;
-    buffer_add_slice(&play->token, reply->token);
-    if (reply->version_count)
-        snprintf(play->value, sizeof play->value, "%.*s", (int)reply->versions[0].value.size,
-                 (const char *)reply->versions[0].value.data);
+    buffer_add_slice(&play->token, reply->kv.token);
+    if (reply->kv.version_count)
+        snprintf(play->value, sizeof play->value, "%.*s", (int)reply->kv.versions[0].value.size,
+                 (const char *)reply->kv.versions[0].value.data);
 }
 
 static void on_line(void *data, uint64_t now_us, int node, const char *text)
@@ -108,9 +108,9 @@ static void put(struct play *play, uint32_t node, uint32_t key, uint32_t value)
     snprintf(text, sizeof text, "v%u", value);
     request.bucket = slice_of_text("b");
     request.key = slice_of_text(name);
-    request.value = slice_of_text(text);
-    request.has_token = play->tokens[key].size;
-    request.token = buffer_slice(&play->tokens[key]);
+    request.write.value = slice_of_text(text);
+    request.write.has_token = play->tokens[key].size;
+    request.write.token = buffer_slice(&play->tokens[key]);
     if (ask(play, node, &request))
         fail_msg("put %s: %s %s", name, err_code(play->err), play->text);
     play->tokens[key].size = 0;
@@ -138,8 +138,8 @@ static void commit(struct play *play, uint32_t node, const char *steps)
     struct request request;
 
     request_init(&request, METHOD_PLAN);
-    request.plan = PLAN_COMMIT;
-    request.steps = slice_of_text(steps);
+    request.plan.action = PLAN_COMMIT;
+    request.plan.steps = slice_of_text(steps);
     request.timeout_ms = 10000;
     if (ask(play, node, &request))
         fail_msg("%s: %s %s", steps, err_code(play->err), play->text);
@@ -222,7 +222,7 @@ static uint64_t all_copies_us(struct play *play, uint32_t key)
 
         request_init(&request, writes ? METHOD_PUT : METHOD_GET);
         request.bucket = slice_of_text("b");
-        request.key = request.value = slice_of_text(name);
+        request.key = request.write.value = slice_of_text(name);
         request.r = request.w = request.pr = request.pw = LEVEL_ALL;
         if (ask(play, key % 3, &request))
             fail_msg("%s: %s %s", name, err_code(play->err), play->text);
@@ -266,7 +266,7 @@ static void taking_over_leaves_no_debt(void **state)
 
         request_init(&request, METHOD_PUT);
         request.bucket = slice_of_text("b");
-        request.key = request.value = (struct slice){(const uint8_t *)&key, sizeof key};
+        request.key = request.write.value = (struct slice){(const uint8_t *)&key, sizeof key};
         assert_int_equal(ask(&play, 0, &request), 0);
     }
     assert_int_equal(host_start(play.sim, 1), 0);

@@ -24,7 +24,7 @@ static void test_proposal_of_another_cluster_is_forgotten(void **state)
     other = topology_clone(node_topology(turn->node));
     other->cluster += 2;
     topology_encode(other, &record);
-    prepare.record = buffer_slice(&record);
+    prepare.payload = buffer_slice(&record);
 
     world_crash(world, 2);
     world_empty_disk(world, 2);

@@ -38,10 +38,10 @@ static struct request range_of(const char *group, const char *from, const char *
 
     request.bucket = slice_of_text("$table.t");
     request.key.size *= group[0] != 0;
-    request.ordered = true;
-    request.from = slice_of_text(from);
-    request.to = slice_of_text(to);
-    request.items_max = items;
+    request.list.ordered = true;
+    request.list.from = slice_of_text(from);
+    request.list.to = slice_of_text(to);
+    request.list.items_max = items;
     return request;
 }
 
@@ -56,14 +56,14 @@ static const char *pages(struct world *world, uint32_t node, struct request requ
     do {
         reply = query(world, node, &request).reply;
         assert_int_equal(reply->err, 0);
-        assert_true(reply->item_count <= request.items_max);
-        for (uint32_t i = 0; i < reply->item_count; i++) {
-            const char *key = (const char *)reply->items[i].key.data;
+        assert_true(reply->scan.item_count <= request.list.items_max);
+        for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+            const char *key = (const char *)reply->scan.items[i].key.data;
 
             size += (size_t)snprintf(text + size, sizeof text - size, "%c%.4s ", key[1], key + 3);
             assert_true(size < sizeof text);
         }
-        request.after = reply->after;
+        request.list.after = reply->after;
     } while (reply->more);
     return text;
 }
@@ -91,10 +91,10 @@ static void a_stale_replica_changes_nothing(void **state)
 
             request.r = round < 4 ? LEVEL_QUORUM : LEVEL_ALL;
             assert_string_equal(pages(world, stale, request), "g0001 g0005 g0008 g0010 ");
-            request.reverse = true;
+            request.list.reverse = true;
             assert_string_equal(pages(world, stale, request), "g0010 g0008 g0005 g0001 ");
-            request.from = slice_of_text("s0005");
-            request.to = slice_of_text("s0010");
+            request.list.from = slice_of_text("s0005");
+            request.list.to = slice_of_text("s0010");
             assert_string_equal(pages(world, stale, request), "g0008 g0005 ");
         }
         world_free(world);
@@ -118,7 +118,7 @@ static void a_large_group(void **state)
         assert_int_equal(world_sent(world, MESSAGE_RANGE) - before <= 2, indexed);
         assert_true(world_sent_bytes(world, MESSAGE_RANGED) < 2000);
         request = range_of("g", "s4197", "", 2);
-        request.reverse = true;
+        request.list.reverse = true;
         assert_string_equal(pages(world, 1, request), "g4199 g4198 g4197 ");
         world_free(world);
     }
@@ -136,7 +136,7 @@ static void a_table(void **state)
 
         for (int i = 0; i < 60; i++)
             change(world, (char[]){(char)('a' + i % 20), 0}, i / 20, true);
-        request.ordered = false;
+        request.list.ordered = false;
         size = (size_t)snprintf(wanted, sizeof wanted, "%s", pages(world, 0, request));
         assert_int_equal(size, 60 * 6);
         for (size_t i = 0; i < 60; i++)
@@ -162,8 +162,8 @@ static void refusals(void **state)
     (void)state;
     for (int i = 0; i < 5; i++)
         requests[i] = range_of(i < 3 ? "g" : "", "", "", 1);
-    requests[0].from = requests[1].after = slice_of(bytes, sizeof bytes);
-    requests[2].counts = requests[3].reverse = true;
+    requests[0].list.from = requests[1].list.after = slice_of(bytes, sizeof bytes);
+    requests[2].list.counts = requests[3].list.reverse = true;
     requests[4].bucket = slice_of_text("$redis.0");
     for (int i = 0; i < 5; i++)
         assert_int_equal(query(world, 0, &requests[i]).err, ERR_INVALID);

@@ -41,14 +41,14 @@ static void texts(void **state)
     struct request del = typed_request(METHOD_DELETE, "k", "");
 
     (void)state;
-    assert_false(ask_ok(world, 0, &put).reply->replaced);
+    assert_false(ask_ok(world, 0, &put).reply->kv.replaced);
     put = typed_put("k", "", "two");
-    assert_true(ask_ok(world, 1, &put).reply->replaced);
+    assert_true(ask_ok(world, 1, &put).reply->kv.replaced);
     for (uint32_t node = 0; node < 5; node++)
         assert_string_equal(typed_shown(world, node, "k", ""), "two");
-    assert_true(ask_ok(world, 2, &del).reply->replaced);
+    assert_true(ask_ok(world, 2, &del).reply->kv.replaced);
     assert_string_equal(typed_shown(world, 3, "k", ""), "");
-    assert_false(ask_ok(world, 3, &del).reply->replaced);
+    assert_false(ask_ok(world, 3, &del).reply->kv.replaced);
     world_free(world);
 }
 
@@ -96,9 +96,9 @@ static void records_are_checked(void **state)
     struct request put = typed_put("k", "", "x");
 
     (void)state;
-    put.value = slice_of("\x01sum", 4);
+    put.write.value = slice_of("\x01sum", 4);
     assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
-    put.value = (struct slice){0};
+    put.write.value = (struct slice){0};
     assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
     put = typed_put("k", "zset", "x");
     assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
@@ -133,9 +133,9 @@ static void another_kind(void **state)
     ask_ok(world, 2, &field);
     assert_string_equal(typed_shown(world, 3, "h", "hother"), "y");
     token_encode(del.bucket, del.key, &nothing, &token); // he deletes all that he has read
-    del.has_token = true;
-    del.token = buffer_slice(&token);
-    assert_false(ask_ok(world, 1, &del).reply->replaced);
+    del.write.has_token = true;
+    del.write.token = buffer_slice(&token);
+    assert_false(ask_ok(world, 1, &del).reply->kv.replaced);
     buffer_done(&token);
     world_free(world);
 }
@@ -146,7 +146,7 @@ static uint64_t expiry_of(struct world *world, const char *group, const char *re
     struct world_reply reply = ask_ok(world, 0, &get);
     struct typed_view view;
 
-    typed_view(reply.reply->versions, reply.reply->version_count, &view);
+    typed_view(reply.reply->kv.versions, reply.reply->kv.version_count, &view);
     return view.expires_ms;
 }
 
@@ -158,7 +158,7 @@ static void expiry(void **state)
     uint64_t expires_ms;
 
     (void)state;
-    put.ttl_ms = HOUR_MS;
+    put.write.ttl_ms = HOUR_MS;
     ask_ok(world, 0, &put);
     expires_ms = expiry_of(world, "h", "ha");
     assert_true(expires_ms != 0);
@@ -169,9 +169,9 @@ static void expiry(void **state)
     ask_ok(world, 1, &put);
     assert_true(expiry_of(world, "h", "ha") == expires_ms);
     typed_add_ok(world, 0, "n", 5, 5);
-    expire.set = BUCKET_SET_TTL;
-    expire.ttl_ms = HOUR_MS;
-    assert_true(ask_ok(world, 2, &expire).reply->found);
+    expire.set = EXPIRE_SET_TTL;
+    expire.write.ttl_ms = HOUR_MS;
+    assert_true(ask_ok(world, 2, &expire).reply->kv.found);
     expires_ms = expiry_of(world, "n", "");
     assert_true(expires_ms != 0);
     typed_add_ok(world, 1, "n", 5, 10);
@@ -209,12 +209,12 @@ static uint32_t group_count(struct world *world, uint32_t node, const char *grou
 
     if (!group)
         request.key = (struct slice){0};
-    request.items_max = items_max;
+    request.list.items_max = items_max;
     do {
         reply = ask_ok(world, node, &request);
-        assert_true(!items_max || reply.reply->item_count <= items_max);
-        count += reply.reply->item_count;
-        request.after = reply.reply->after;
+        assert_true(!items_max || reply.reply->scan.item_count <= items_max);
+        count += reply.reply->scan.item_count;
+        request.list.after = reply.reply->after;
     } while (reply.reply->more);
     return count;
 }
@@ -236,7 +236,7 @@ static void groups(void **state)
     for (int i = 0; i < 10; i++) {
         snprintf(rest, sizeof rest, "s%d", i);
         request = typed_request(METHOD_DELETE, "set", rest);
-        assert_true(ask_ok(world, (uint32_t)i % 5, &request).reply->replaced);
+        assert_true(ask_ok(world, (uint32_t)i % 5, &request).reply->kv.replaced);
     }
     for (uint32_t node = 0; node < 5; node++) {
         assert_int_equal(group_count(world, node, "set", 0), 30);
@@ -252,12 +252,12 @@ static int64_t members_count_at(struct world *world, uint32_t node, const char *
     struct request request = typed_request(METHOD_GROUP, group, "s");
     struct world_reply reply;
 
-    request.counts = true;
+    request.list.counts = true;
     do
         reply = ask_ok(world, node, &request);
     while (reply.reply->more);
-    assert_int_equal(reply.reply->item_count, 0);
-    return reply.reply->has_count ? reply.reply->number : -1;
+    assert_int_equal(reply.reply->scan.item_count, 0);
+    return reply.reply->scan.has_count ? reply.reply->scan.count : -1;
 }
 
 // No record is sent, also while some owners lack what others have.
@@ -284,10 +284,10 @@ static void owners_count_by_themselves(void **state)
     assert_int_equal(members_count_at(world, 0, "nothing"), 0);
     assert_int_equal(world_sent(world, MESSAGE_RANGE), 0);
     request = typed_request(METHOD_GROUP, "set", "h");
-    request.counts = true;
+    request.list.counts = true;
     assert_int_equal(query(world, 0, &request).err, ERR_KIND);
     request = typed_request(METHOD_GROUP, "set", "");
-    request.counts = true;
+    request.list.counts = true;
     assert_int_equal(query(world, 0, &request).err, ERR_INVALID);
     world_free(world);
 }
@@ -327,11 +327,11 @@ static bool crowd_count(struct world *world, uint32_t node, const uint8_t crowd[
         there += crowd[i] == PRESENT;
         unknown += crowd[i] == UNKNOWN;
     }
-    request.counts = request.strict = true;
+    request.list.counts = request.strict = true;
     reply = query(world, node, &request);
-    if (reply.err || !reply.reply->has_count)
+    if (reply.err || !reply.reply->scan.has_count)
         return false;
-    assert_true(reply.reply->number >= there && reply.reply->number <= there + unknown);
+    assert_true(reply.reply->scan.count >= there && reply.reply->scan.count <= there + unknown);
     return true;
 }
 
@@ -404,17 +404,17 @@ static uint32_t walk_across_doubling(uint32_t records, uint32_t skipped)
         ask_ok(world, 0, &request);
     }
     walk.key = (struct slice){0};
-    walk.items_max = skipped;
+    walk.list.items_max = skipped;
     walk.timeout_ms = 30000;
     page = ask_ok(world, 0, &walk).reply;
-    count = page->item_count;
-    walk.after = page->after;
-    walk.items_max = 0;
+    count = page->scan.item_count;
+    walk.list.after = page->after;
+    walk.list.items_max = 0;
     world_set_mute(world, MESSAGE_RANGED, true);
     ticket = world_request(world, 0, &walk);
     request_init(&request, METHOD_PLAN);
-    request.plan = PLAN_COMMIT;
-    request.steps = slice_of_text("double");
+    request.plan.action = PLAN_COMMIT;
+    request.plan.steps = slice_of_text("double");
     world_request(world, 1, &request);
     while (node_topology(world_node(world, 1)->turn.node)->shards == 1) {
         assert_false(world_reply(world, ticket).came);
@@ -423,8 +423,8 @@ static uint32_t walk_across_doubling(uint32_t records, uint32_t skipped)
     world_set_mute(world, MESSAGE_RANGED, false);
     for (page = world_wait(world, ticket).reply;; page = ask_ok(world, 0, &walk).reply) {
         assert_int_equal(page->err, 0);
-        count += page->item_count;
-        walk.after = page->after;
+        count += page->scan.item_count;
+        walk.list.after = page->after;
         if (!page->more)
             break;
     }
@@ -459,8 +459,8 @@ static void a_scan_shows_what_was_just_written(void **state)
         put = typed_put(name, "", "x");
         put.w = 1;
         ask_ok(world, i % 3, &put);
-        for (scan.shard = 0; scan.shard < 16; scan.shard++)
-            found += ask_ok(world, (i + 1) % 3, &scan).reply->item_count;
+        for (scan.list.shard = 0; scan.list.shard < 16; scan.list.shard++)
+            found += ask_ok(world, (i + 1) % 3, &scan).reply->scan.item_count;
         assert_int_equal(found, i + 1);
     }
     world_free(world);

@@ -38,9 +38,10 @@ static void token_make(struct buffer *out)
 
 static struct slice sealed_of(struct seals *seals, struct slice token)
 {
-    const struct reply reply = {.method = METHOD_GET, .token = token, .bucket = bucket, .key = key};
+    const struct reply reply = {
+        .method = METHOD_GET, .kv.token = token, .kv.bucket = bucket, .kv.key = key};
 
-    return seals_close(seals, &reply)->token;
+    return seals_close(seals, &reply)->kv.token;
 }
 
 static enum seal judge(struct seals *seals, struct slice at_bucket, struct slice at_key,
@@ -49,13 +50,13 @@ static enum seal judge(struct seals *seals, struct slice at_bucket, struct slice
     struct request request = {.method = METHOD_PUT,
                               .bucket = at_bucket,
                               .key = at_key,
-                              .has_token = true,
-                              .token = token};
+                              .write.has_token = true,
+                              .write.token = token};
     struct event event = {.kind = EVENT_REQUEST, .request = &request};
 
     seals_open(seals, &event);
     if (out)
-        *out = event.request->token;
+        *out = event.request->write.token;
     return event.seal;
 }
 
@@ -155,7 +156,7 @@ static void another_key_comes_in(void **state)
 static void each_item_of_a_page_is_sealed(void **state)
 {
     struct scan_item items[2] = {{.bucket = bucket, .key = key}, {.bucket = bucket, .key = key}};
-    struct reply reply = {.method = METHOD_SCAN, .items = items, .item_count = 2};
+    struct reply reply = {.method = METHOD_SCAN, .scan.items = items, .scan.item_count = 2};
     struct seals seals = {0};
     struct buffer token = {0};
     const struct reply *sealed;
@@ -165,8 +166,8 @@ static void each_item_of_a_page_is_sealed(void **state)
     token_make(&token);
     items[1].token = buffer_slice(&token);
     sealed = seals_close(&seals, &reply);
-    assert_int_equal(sealed->items[0].token.size, 0);
-    assert_int_equal(judge(&seals, bucket, key, sealed->items[1].token, NULL), SEAL_HOLDS);
+    assert_int_equal(sealed->scan.items[0].token.size, 0);
+    assert_int_equal(judge(&seals, bucket, key, sealed->scan.items[1].token, NULL), SEAL_HOLDS);
     assert_true(slice_equal(items[1].token, buffer_slice(&token)));
     buffer_done(&token);
     seals_done(&seals);

@@ -230,17 +230,18 @@ static void a_string_is_committed_by_one_write(void **state)
 
     (void)state;
     write = commit_of("MULTI\r\nINCR k\r\nINCRBY k 4\r\nEXPIRE k 9\r\nEXEC\r\n");
-    assert_true(write->method == METHOD_ADD && write->amount == 5 && write->ttl_ms == 9000);
+    assert_true(write->method == METHOD_ADD && write->write.amount == 5 &&
+                write->write.ttl_ms == 9000);
     assert_int_equal(write->pw, LEVEL_QUORUM);
     release_all();
     write = commit_of("MULTI\r\nDEL k\r\nSET k a\r\nAPPEND k b\r\nEXEC\r\n");
-    assert_true(write->method == METHOD_PUT && write->condition == CONDITION_UNCHANGED);
+    assert_true(write->method == METHOD_PUT && write->write.condition == CONDITION_UNCHANGED);
     release_all();
     write = commit_of("EVAL \"redis.call('pexpire', 'k', 9)\" 1 k\r\n");
-    assert_true(write->method == METHOD_PUT && write->condition == CONDITION_UNCHANGED);
+    assert_true(write->method == METHOD_PUT && write->write.condition == CONDITION_UNCHANGED);
     release_all();
     write = commit_of("EVAL \"redis.call('del', 'k')\" 1 k\r\n");
-    assert_true(write->method == METHOD_DELETE && write->condition == CONDITION_UNCHANGED);
+    assert_true(write->method == METHOD_DELETE && write->write.condition == CONDITION_UNCHANGED);
     release_all();
 }
 
@@ -278,7 +279,7 @@ static void a_failed_commit_reports_its_outcome(void **state)
 static void leftover_serve(void)
 {
     struct scan_item gone = {.key = slice_of_text("\1k"), .token = slice_of_text("seen")};
-    const struct reply page = {.method = METHOD_GROUP, .items = &gone, .item_count = 1};
+    const struct reply page = {.method = METHOD_GROUP, .scan.items = &gone, .scan.item_count = 1};
 
     arena_done(&store.held[--store.held_count].arena);
     session_reply(&store.session, store.held[0].id, &page);
@@ -311,7 +312,7 @@ static void a_record_that_was_found_absent_is_deleted_everywhere(void **state)
     leftover_serve();
     assert_int_equal(store.held_count, 1);
     assert_int_equal(store.held[0].request.method, METHOD_DELETE);
-    assert_true(slice_is(store.held[0].request.token, "seen"));
+    assert_true(slice_is(store.held[0].request.write.token, "seen"));
     release_all();
     assert_string_equal(say("%s", ""), ":0\r\n");
 }
