@@ -181,7 +181,9 @@ static void scan_begin(struct http_scan *scan)
         .body_max = body_max, .body_max_api = body_max_api, .body_limit = body_max};
     llhttp_init(&scan->parser, HTTP_REQUEST, &scanning);
 #if LLHTTP_VERSION_MAJOR >= 9
-    llhttp_set_lenient_optional_cr_before_lf(&scan->parser, 1); // framing.c checks the line ends
+    // Version 9.2 needs both to accept a bare LF after the request line. framing.c refuses bare CR.
+    llhttp_set_lenient_optional_cr_before_lf(&scan->parser, 1);
+    llhttp_set_lenient_optional_lf_after_cr(&scan->parser, 1);
 #endif
     scan->parser.data = scan;
 }
