@@ -501,7 +501,7 @@ void tables_write(const struct view *view, const struct table_setup *setup, stru
 static void write_view(const struct view *view, const struct table_setup *setup, struct buffer *out)
 {
     const char *caption = view_caption(view);
-    const char *words = words_of(view);
+    const char *words = words_headline(view, setup, out) ? "" : words_of(view);
     const char *form = strcmp(view->question, "growth") ? ", mean [p5-p95]" : ", mean";
 
     sheet_paragraph(out,

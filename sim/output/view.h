@@ -97,6 +97,10 @@ const char *view_caption(const struct view *view);
 // In the view's arena; "" when there is nothing to say.
 const char *words_of(const struct view *view);
 
+// If the view compares static sharding with a ring under uniform and under Zipfian load, appends
+// the four results and the conclusion. False: it compares something else.
+bool words_headline(const struct view *view, const struct table_setup *setup, struct buffer *out);
+
 // The sheets of one question, without caption and words: for the terminal, and as text in the
 // report.
 

@@ -431,3 +431,88 @@ const char *words_of(const struct view *view)
     buffer_done(&told.text);
     return text;
 }
+
+// ---- the headline ---------------------------------------------------------------------------
+
+// The busiest node's load with both schemes under one workload.
+struct comparison {
+    const struct row *sharding, *ring;
+};
+
+static bool comparisons_find(const struct view *view, struct comparison *uniform,
+                             struct comparison *skewed)
+{
+    const struct spot spot = {.subject = "load", .copies = "1", .metric = "peak/average"};
+
+    if (strcmp(view->question, "balance") != 0 || view->count != 4 || view->repetitions < 2)
+        return false;
+    for (size_t i = 0; i < view->count; i++) {
+        const struct view_case *one = &view->cases[i];
+        const char *const *labels = one->rows[0]->labels;
+        struct comparison *into = strcmp(labels[LABEL_THETA], "0") == 0 ? uniform : skewed;
+
+        if (strcmp(labels[LABEL_WORKLOAD], "zipf") != 0 || *labels[LABEL_BOOST])
+            return false;
+        if (is_static(one))
+            into->sharding = view_find(one, &spot);
+        else if (strcmp(labels[LABEL_SCHEME], "ring") == 0)
+            into->ring = view_find(one, &spot);
+    }
+    return uniform->sharding && uniform->ring && skewed->sharding && skewed->ring;
+}
+
+static void comparison_write(const char *load, struct comparison pair, struct buffer *out)
+{
+    struct buffer number = {0};
+
+    buffer_add_format(out, "  %-26s", load);
+    for (size_t i = 0; i < 2; i++, number.size = 0) {
+        digits_write_fixed(&number, (i ? pair.ring : pair.sharding)->value.mean, 2);
+        buffer_add_format(out, "%21.*s", (int)number.size, (const char *)number.data);
+    }
+    buffer_add_u8(out, '\n');
+    buffer_done(&number);
+}
+
+static bool is_higher(const struct row *row, const struct row *other)
+{
+    return row->value.mean > other->value.mean && is_sure(&other->value, &row->value);
+}
+
+static const char *comparison_verdict(struct comparison pair)
+{
+    if (is_higher(pair.ring, pair.sharding))
+        return "static sharding is more even than consistent hashing";
+    if (is_higher(pair.sharding, pair.ring))
+        return "consistent hashing is more even than static sharding";
+    return "the difference between the schemes is not statistically significant";
+}
+
+bool words_headline(const struct view *view, const struct table_setup *setup, struct buffer *out)
+{
+    struct comparison uniform = {0}, skewed = {0};
+    bool hurts_both;
+
+    if (!comparisons_find(view, &uniform, &skewed))
+        return false;
+    hurts_both =
+        is_higher(skewed.sharding, uniform.sharding) && is_higher(skewed.ring, uniform.ring);
+    buffer_add_format(out,
+                      "Load of the busiest node over the average, counting first replicas (1 is "
+                      "perfectly even):\n"
+                      "  %26s%21s%21s\n",
+                      "", "static sharding", "consistent hashing");
+    comparison_write("uniform load", uniform, out);
+    comparison_write(
+        arena_text(view->arena, "Zipfian load (theta %s)", skewed.ring->labels[LABEL_THETA]),
+        skewed, out);
+    buffer_add_u8(out, '\n');
+    sheet_paragraph(out,
+                    arena_text(view->arena, "Under uniform load, %s. Under Zipfian load, %s%s.",
+                               comparison_verdict(uniform),
+                               hurts_both ? "hot keys unbalance both, and " : "",
+                               comparison_verdict(skewed)),
+                    setup->columns, 0);
+    buffer_add_u8(out, '\n');
+    return true;
+}

@@ -23,6 +23,13 @@ cmp one.csv five.csv || fail 'threads change the result'
 cmp -s first.csv other.csv && fail 'another seed gives the same'
 [ "$(wc -l <one.csv)" -gt 500 ] || fail 'few rows'
 
+# ---- the default comparison begins with its answer, which follows the figures
+said=$("$sim" placement --keys 10k --repetitions 8 | head -n 7 | tr -s ' \n' ' ')
+[[ $said = *'uniform load 1.0'?' 1.1'?' Zipfian'*'uniform load, static sharding is more even'*'not statistically'* ]] ||
+    fail "the answer: $said"
+said=$("$sim" placement --keys 10k --repetitions 8 --nodes 12 --shards 16 | head -n 7)
+[[ $said = *'uniform load, consistent hashing is more even'* ]] || fail "with few shards: $said"
+
 # ---- staleness names its coordinator model and shows the other one
 stale=(staleness --r 1 --w 1 --trials 20000 --repetitions 1)
 said=$("$sim" placement "${stale[@]}" | tr '\n' ' ')
