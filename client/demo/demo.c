@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { COPIES = 3, FORM_MS = 30000, WELL_MS = 30000 };
+enum { NODES_DEFAULT = 5, COPIES = 3, FORM_MS = 30000, WELL_MS = 30000 };
 
 struct demo_options {
     uint32_t nodes;
@@ -25,7 +25,8 @@ static struct demo_options options;
 #define AT(field) OPTION_AT(struct demo_options, field)
 
 static const struct option_row rows[] = {
-    {"nodes", "COUNT", "Number of nodes", option_number, AT(nodes), "5", 1, NODES_MAX},
+    {"nodes", "COUNT", "Number of nodes (5, or as many as were kept)", option_number, AT(nodes),
+     NULL, 1, NODES_MAX},
     {"keep", "DIR", "Keep data and logs in this directory; a later demo resumes from it",
      option_text, AT(keep)},
     {0},
@@ -46,6 +47,18 @@ static struct demo {
 
 // ---- beginning ----------------------------------------------------------------------------------
 
+static uint32_t nodes_kept(void)
+{
+    char path[PATH_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t number = 1; number <= NODES_MAX; number++) {
+        (void)snprintf(path, sizeof path, "%.4000s/n%u", demo.folder, number);
+        count = access(path, F_OK) == 0 ? number : count;
+    }
+    return count;
+}
+
 static int folder_make(struct buffer *why)
 {
     const char *temporary = getenv("TMPDIR");
@@ -58,8 +71,9 @@ static int folder_make(struct buffer *why)
     if ((options.keep ? mkdir(path, 0700) && errno != EEXIST : !mkdtemp(path)) ||
         !realpath(path, demo.folder) || access(demo.folder, W_OK | X_OK))
         return buffer_add_format(why, "%s: %s", path, strerror(errno)), ERR_IO;
-    (void)snprintf(path, sizeof path, "%.4000s/n1", demo.folder);
-    demo.is_old = access(path, F_OK) == 0;
+    demo.is_old = nodes_kept() > 0;
+    if (!options.nodes)
+        options.nodes = demo.is_old ? nodes_kept() : NODES_DEFAULT;
     return 0;
 }
 
@@ -133,10 +147,14 @@ static void greet(void)
 {
     struct buffer page = {0};
 
-    (void)printf("%u node%s, %u replica%s of each key%s%s\n", options.nodes,
-                 options.nodes == 1 ? "" : "s", options.nodes < COPIES ? options.nodes : COPIES,
-                 options.nodes == 1 ? "" : "s", options.keep ? "; data is kept in " : "",
-                 options.keep ? demo.folder : "");
+    if (demo.is_old)
+        (void)printf("resumed the cluster in %s; %u node%s running\n", demo.folder, options.nodes,
+                     options.nodes == 1 ? " is" : "s are");
+    else
+        (void)printf("%u node%s, %u replica%s of each key%s%s\n", options.nodes,
+                     options.nodes == 1 ? "" : "s", options.nodes < COPIES ? options.nodes : COPIES,
+                     options.nodes == 1 ? "" : "s", options.keep ? "; data is kept in " : "",
+                     options.keep ? demo.folder : "");
     if (nodes_address(&demo.nodes, 0, "http", &page))
         (void)printf("page     http://%.*s/\n", (int)page.size, (const char *)page.data);
     if (demo.prompt.console.terminal)

@@ -90,7 +90,8 @@ mkfifo words
 "$QUORATE_BIN/quorate" demo --nodes 1 <words >said 2>&1 &
 beside=$!
 exec 9>words
-plays 0 --nodes 1 --keep kept <<<'get colour'
+plays 0 --keep kept <<<'get colour'
+has '1 node is running'
 has 'value    red'
 echo 'get colour' >&9
 exec 9>&-
