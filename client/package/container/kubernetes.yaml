@@ -45,6 +45,8 @@ spec:
     matchLabels: {app.kubernetes.io/name: quorate}
   ingress:
     - ports: [{port: 7400}, {port: 7402}]
+    # The client ports of processes 2 to 8. Add one for each further process.
+    - ports: [{port: 7410}, {port: 7420}, {port: 7430}, {port: 7440}, {port: 7450}, {port: 7460}, {port: 7470}]
     - from:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: quorate}
@@ -102,6 +104,11 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - name: QUORATE_NODE_REPLACE
               valueFrom: {fieldRef: {fieldPath: "metadata.annotations['quorate/replace']"}}
+            # The pod's address may be IPv4 or IPv6.
+            - {name: QUORATE_NODE_LISTEN, value: "[::]:7400"}
+            - {name: QUORATE_NODE_PEER, value: "[::]:7399"}
+            - {name: QUORATE_NODE_GOSSIP, value: "[::]:7401"}
+            - {name: QUORATE_NODE_HTTP, value: "[::]:7402"}
             # TLS verifies the DNS name. Nodes connect to the pod's address, because DNS can return
             # the previous one for some time after a restart.
             - name: QUORATE_NODE_ADVERTISE
@@ -148,6 +155,9 @@ spec:
             httpGet: {scheme: HTTPS, port: https, path: /readyz}
             periodSeconds: 2
             timeoutSeconds: 2
+          # Keeps serving until the Service has stopped sending requests to the pod.
+          lifecycle:
+            preStop: {exec: {command: [sleep, "5"]}}
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 2Gi}
