@@ -149,14 +149,16 @@ static void add_line(const struct task *task, const struct slot_map *map, uint32
 {
     const struct slot_node *node = &map->nodes[at];
     const char *self = node->id == task->session->all->self ? "myself," : "";
+    struct place place;
     char name[ID_DIGITS + 1];
     struct slot_range run;
     uint32_t range = 0;
 
     if (!node->address)
         return;
-    buffer_add_format(text, "%s %s@0 %smaster - 0 0 1 connected", name_of(node, name),
-                      node->address, self);
+    place = place_of(node);
+    buffer_add_format(text, "%s %.*s:%d@0 %smaster - 0 0 1 connected", name_of(node, name),
+                      (int)place.host.size, (const char *)place.host.data, place.port, self);
     while (next_run(map, at, &range, &run)) {
         if (run.first == run.last)
             buffer_add_format(text, " %d", run.first);

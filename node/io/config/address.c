@@ -9,6 +9,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <unistd.h>
 
 void address_text(const struct sockaddr *address, char out[ADDRESS_TEXT])
@@ -53,14 +54,24 @@ bool address_is_wildcard(const struct sockaddr *address)
     return any == 0;
 }
 
+static bool has_ipv6(void)
+{
+    int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    return fd < 0 ? errno != EAFNOSUPPORT : close(fd) == 0;
+}
+
 int address_resolve(const char *host, uint16_t port, int family, struct sockaddr_storage *out,
                     struct buffer *why)
 {
     struct addrinfo hints = {
         .ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG, .ai_family = family};
     struct addrinfo *found;
-    int err = getaddrinfo(host, NULL, &hints, &found);
+    int err;
 
+    if (strcmp(host, "::") == 0 && !has_ipv6()) // it means all addresses, on any kernel
+        host = "0.0.0.0";
+    err = getaddrinfo(host, NULL, &hints, &found);
     if (err && family != AF_UNSPEC) {
         hints.ai_family = AF_UNSPEC;
         err = getaddrinfo(host, NULL, &hints, &found);
@@ -107,15 +118,43 @@ static bool is_usable(const struct ifaddrs *one, int family)
              IN6_IS_ADDR_LINKLOCAL(&((struct sockaddr_in6 *)one->ifa_addr)->sin6_addr));
 }
 
+// The interface of the default route with the lowest metric. `out` is untouched if there is none.
+static void default_interface(int family, char out[IF_NAMESIZE])
+{
+    FILE *file = fopen(family == AF_INET6 ? "/proc/net/ipv6_route" : "/proc/net/route", "re");
+    unsigned best = UINT32_MAX, metric, mask;
+    char line[256], name[IF_NAMESIZE];
+
+    while (file && fgets(line, sizeof line, file)) {
+        int fields =
+            family == AF_INET6
+                ? sscanf(line, "%*s %x %*s %*s %*s %x %*s %*s %*s %15s", &mask, &metric, name)
+                : sscanf(line, "%15s %*s %*s %*s %*s %*s %u %x", name, &metric, &mask);
+
+        if (fields == 3 && mask == 0 && metric < best) {
+            best = metric;
+            memcpy(out, name, sizeof name);
+        }
+    }
+    if (file)
+        (void)fclose(file);
+}
+
 int address_of_machine(int family, struct sockaddr_storage *out)
 {
     struct ifaddrs *list, *one;
+    char preferred[IF_NAMESIZE] = "";
+    bool is_preferred = false;
     int err = ERR_NOT_FOUND;
 
     if (getifaddrs(&list))
         return ERR_NOT_FOUND;
-    for (one = list; one && err; one = one->ifa_next) {
+    default_interface(family, preferred);
+    for (one = list; one && !is_preferred; one = one->ifa_next) {
         if (!is_usable(one, family))
+            continue;
+        is_preferred = strcmp(one->ifa_name, preferred) == 0;
+        if (!err && !is_preferred)
             continue;
         memset(out, 0, sizeof *out);
         memcpy(out, one->ifa_addr,

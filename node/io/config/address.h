@@ -28,7 +28,8 @@ int address_resolve(const char *host, uint16_t port, int family, struct sockaddr
 // A numeric "host:port" as this program announces it; nothing is asked of a resolver. ERR_INVALID.
 int address_read(const char *text, struct sockaddr_storage *out);
 
-// The first address of this machine that is not loopback, of the same family. ERR_NOT_FOUND.
+// An address of the default route's interface, or else the machine's first one that is not
+// loopback. ERR_NOT_FOUND.
 int address_of_machine(int family, struct sockaddr_storage *out);
 
 // A bound UDP socket on a port that TCP has free as well; port 0: any such. -1: errno tells why.

@@ -133,6 +133,21 @@ static int family_of(const struct sockaddr *bind)
     return bind->sa_family == AF_INET ? AF_INET : AF_UNSPEC;
 }
 
+// This is legal, because a proxy or NAT may translate between the families.
+static void warn_if_other_family(const struct place *place)
+{
+    const struct sockaddr *bind = (const struct sockaddr *)&place->bind;
+    char bound[ADDRESS_TEXT];
+
+    if (address_to_swim(bind).size == place->announced.size ||
+        (bind->sa_family == AF_INET6 && address_is_wildcard(bind)))
+        return;
+    address_text(bind, bound);
+    log_warning("this node advertises %s but listens on %s, which is of another address family: "
+                "unless the address is mapped, listen on [::] for both IPv4 and IPv6",
+                place->text, bound);
+}
+
 // `own` is the advertise setting of this port.
 static int announce(struct place *place, const struct endpoint *own,
                     const struct settings *settings, struct buffer *why)
@@ -146,6 +161,8 @@ static int announce(struct place *place, const struct endpoint *own,
         err = address_resolve(named->host, 0, family_of(bind), &address, why);
     } else if (address_is_wildcard(bind)) {
         err = address_of_machine(bind->sa_family, &address);
+        if (err && bind->sa_family == AF_INET6) // "::" also accepts IPv4
+            err = address_of_machine(AF_INET, &address);
         if (err)
             buffer_add_format(why, "cannot determine the address at which others reach this node: "
                                    "give --advertise HOST");
@@ -155,6 +172,7 @@ static int announce(struct place *place, const struct endpoint *own,
     address_set_port((struct sockaddr *)&address, own->port ? own->port : address_port(bind));
     place->announced = address_to_swim((struct sockaddr *)&address);
     address_text((struct sockaddr *)&address, place->text);
+    warn_if_other_family(place);
     return 0;
 }
 
