@@ -3,26 +3,28 @@
 #include "node/io/config/machine_memory.h"
 
 #include <limits.h>
+#include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <uv.h>
 
-// What follows `start` in the first line that begins so; false: there is no such line, or file.
-static bool line_read(const char *path, const char *start, char out[PATH_MAX])
+// What follows `marker` in the first line that contains it; false: there is no such line, or file.
+static bool line_read(const char *path, const char *marker, char out[PATH_MAX])
 {
     FILE *file = fopen(path, "re");
-    size_t size = strlen(start);
-    bool found = false;
+    const char *found = NULL;
 
     while (file && !found && fgets(out, PATH_MAX, file))
-        found = strncmp(out, start, size) == 0;
+        found = strstr(out, marker);
     if (file)
         (void)fclose(file);
     if (found) {
+        found += strlen(marker);
+        memmove(out, found, strlen(found) + 1);
         out[strcspn(out, "\n")] = 0;
-        memmove(out, out + size, strlen(out) - size + 1);
     }
     return found;
 }
@@ -33,8 +35,10 @@ static uint64_t lower(uint64_t bytes, uint64_t limit)
     return limit && limit < bytes ? limit : bytes;
 }
 
-// The file holds a limit, or a quota and its period.
-static uint64_t group_limit(const char *root, const char *group, const char *file)
+// The file holds a limit, or a quota and its period. Version 1 has the period in another file, and
+// writes -1 for no quota.
+static uint64_t group_limit(const char *root, const char *group, const char *file,
+                            const char *period_file)
 {
     char path[2 * PATH_MAX], line[PATH_MAX], *rest;
     uint64_t least = UINT64_MAX, limit, period;
@@ -43,10 +47,13 @@ static uint64_t group_limit(const char *root, const char *group, const char *fil
         if (group[size] && group[size] != '/')
             continue;
         (void)snprintf(path, sizeof path, "%s%.*s/%s", root, size, group, file);
-        if (!line_read(path, "", line))
+        if (!line_read(path, "", line) || line[0] == '-')
             continue;
         limit = strtoull(line, &rest, 10);
         period = strtoull(rest, NULL, 10);
+        (void)snprintf(path, sizeof path, "%s%.*s/%s", root, size, group, period_file);
+        if (*period_file && line_read(path, "", line))
+            period = strtoull(line, NULL, 10);
         least = lower(least, period ? (limit + period - 1) / period : limit);
     }
     return least;
@@ -54,21 +61,30 @@ static uint64_t group_limit(const char *root, const char *group, const char *fil
 
 uint64_t group_memory(const char *root, const char *group)
 {
-    return group_limit(root, group, "memory.max");
+    return group_limit(root, group, "memory.max", "");
 }
 
 uint64_t group_processors(const char *root, const char *group)
 {
-    return group_limit(root, group, "cpu.max");
+    return lower(group_limit(root, group, "cpu.max", ""),
+                 group_limit(root, group, "cpu.cfs_quota_us", "cpu.cfs_period_us"));
 }
 
 uint32_t machine_processors(void)
 {
-    uint64_t count = uv_available_parallelism();
+    static const char *const version_1[] = {":cpu:", ":cpu,cpuacct:", ":cpuacct,cpu:"};
+    cpu_set_t set;
+    uint64_t count =
+        (uint64_t)(sched_getaffinity(0, sizeof set, &set) ? sysconf(_SC_NPROCESSORS_ONLN)
+                                                          : CPU_COUNT(&set));
     char group[PATH_MAX];
 
     if (line_read("/proc/self/cgroup", "0::", group))
         count = lower(count, group_processors("/sys/fs/cgroup", group));
+    for (size_t i = 0; i < sizeof version_1 / sizeof *version_1; i++) {
+        if (line_read("/proc/self/cgroup", version_1[i], group))
+            count = lower(count, group_processors("/sys/fs/cgroup/cpu", group));
+    }
     return (uint32_t)count;
 }
 

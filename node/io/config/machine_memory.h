@@ -13,7 +13,7 @@ uint32_t machine_processors(void);
 // `group` is as /proc/self/cgroup names it, and `root` is where they are mounted.
 uint64_t group_memory(const char *root, const char *group);
 
-// The same for the processor quota, in whole processors, rounded up.
+// The same for the processor quota of version 1 or 2, in whole processors, rounded up.
 uint64_t group_processors(const char *root, const char *group);
 
 #endif

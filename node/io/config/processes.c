@@ -85,6 +85,15 @@ static int count_verify(struct settings *settings, struct buffer *why)
     return 0;
 }
 
+// The processes divide `memory`, and each needs room for a few of the largest values.
+static uint32_t auto_count(const struct settings *settings, uint32_t processors)
+{
+    uint32_t count = processors < PROCESSES_MAX ? processors : PROCESSES_MAX;
+    uint64_t fitting = settings->memory / (4 * settings->value_max);
+
+    return settings->memory && fitting < count ? (uint32_t)fitting : count;
+}
+
 int processes_resolve(struct settings *settings, uint32_t processors, struct buffer *why)
 {
     struct processes *processes = &settings->processes;
@@ -96,7 +105,7 @@ int processes_resolve(struct settings *settings, uint32_t processors, struct buf
     if (stored)
         processes->count = (uint32_t)stored;
     else if (processes->is_auto)
-        processes->count = processors < PROCESSES_MAX ? processors : PROCESSES_MAX;
+        processes->count = auto_count(settings, processors);
     if (!processes->count)
         processes->count = 1;
     return processes->count > 1 ? count_verify(settings, why) : 0;

@@ -77,6 +77,8 @@ static void test_the_directory_keeps_the_number(void **state)
     assert_int_equal(RESOLVE("name", "n1"), 1);
     processes_save(&fixture->settings);
     assert_int_equal(RESOLVE("processes", "auto"), PROCESSORS);
+    assert_int_equal(RESOLVE("processes", "auto", "memory", "64M"), 2);
+    assert_int_equal(RESOLVE("processes", "auto", "memory", "16M"), 1);
     assert_int_equal(RESOLVE("processes", "3"), 3);
     processes_save(&fixture->settings);
     assert_int_equal(RESOLVE("processes", "auto"), 3);
@@ -135,6 +137,11 @@ static void test_processor_quota(void **state)
     assert_int_equal(group_processors(fixture->folder, "/"), UINT64_MAX);
     file_write(fixture, "cpu.max", "250000 100000\n");
     assert_int_equal(group_processors(fixture->folder, "/"), 3);
+    file_write(fixture, "cpu.cfs_period_us", "50000\n");
+    file_write(fixture, "cpu.cfs_quota_us", "-1\n");
+    assert_int_equal(group_processors(fixture->folder, "/"), 3);
+    file_write(fixture, "cpu.cfs_quota_us", "75000\n");
+    assert_int_equal(group_processors(fixture->folder, "/docker/1"), 2);
 }
 
 int main(void)
