@@ -87,6 +87,12 @@ static int fail_plain(struct opening *opening, int err, const char *what)
     case ERR_DISK_FULL:
         return fail(opening, err, "%s: the disk is full: free some space", what);
     default:
+        if (errno == ENOMEM)
+            return fail(
+                opening, err,
+                "%s: out of memory or address space: the data file is mapped whole, so remove any "
+                "limit on virtual memory (ulimit -v, LimitAS), or lower map-initial",
+                what);
         return fail(opening, err, "%s: %s: check the disk", what, err_text(err));
     }
 }
