@@ -2,6 +2,7 @@
 // quorate-node: a node of a quorate cluster.
 #include "base/option.h"
 #include "node/io/config/command_line.h"
+#include "node/io/config/dev.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/places.h"
 #include "node/io/crash.h"
@@ -11,6 +12,22 @@
 #include "node/store/tree/lmdb_version.h"
 
 #include <signal.h>
+#include <unistd.h>
+
+static void exit_at_once(int number)
+{
+    (void)number;
+    _exit(0);
+}
+
+// Process 1 of a container gets no signal for which it has no handler, and it inherits orphans.
+// Until the service installs its own handlers, there is nothing to finish.
+static void act_as_init(void)
+{
+    signal(SIGTERM, exit_at_once);
+    signal(SIGINT, exit_at_once);
+    signal(SIGCHLD, SIG_IGN); // the kernel then reaps children
+}
 
 static int run(struct settings *settings)
 {
@@ -26,6 +43,8 @@ int main(int argc, char **argv)
     int code, err;
 
     signal(SIGPIPE, SIG_IGN); // a write to a closed connection is an error, not the end
+    if (getpid() == 1)
+        act_as_init();
     crash_catch();
     lmdb_fault_catch(); // passes on the faults that are not caused by a corrupt data file
     settings_init(&settings);
@@ -37,6 +56,7 @@ int main(int argc, char **argv)
     if (err == ERR_CONNECT)
         log_alarm("%.*s", (int)why.size, (const char *)why.data);
     code = !err ? run(&settings) : err == ERR_SHUTDOWN ? 0 : err_exit(ERR_IO);
+    dev_clean_up();
     buffer_done(&why);
     settings_done(&settings);
     return code;

@@ -308,7 +308,8 @@ struct member_view {
     uint32_t shards;         // owned in the topology
     uint64_t epoch;          // that it says it has
     uint64_t digest;
-    uint32_t processes; // that its node runs, by gossip; 0: one. Clients do not get it
+    uint32_t processes;  // that its node runs, by gossip; 0: one. Clients do not get it
+    bool requires_admin; // it has bootstrap-admin, by gossip. Clients do not get it either
 };
 
 struct scan_item {

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "node/data/region.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/processes.h"
 
@@ -89,6 +90,20 @@ static void say_places(const struct settings *settings, const struct places *pla
         warn_if_open("gossip", &places->gossip, "forge members and failures: set gossip-key");
 }
 
+static void warn_if_region_unused(const struct settings *settings)
+{
+    struct regions regions;
+
+    if (!settings->bootstrap_regions[0] ||
+        regions_read(slice_of_text(settings->bootstrap_regions), &regions))
+        return;
+    if (regions_find(&regions, settings->region) < 0)
+        log_warning(
+            "bootstrap-regions %s has no count for this node's region \"%s\" (case matters): "
+            "the node will own no shards",
+            settings->bootstrap_regions, settings->region);
+}
+
 static void say_cluster(const struct settings *settings, const struct node_meta *meta,
                         const struct places *places)
 {
@@ -127,6 +142,22 @@ void greeting_say(const struct settings *settings, const struct node_meta *meta,
                     settings->data);
     say_places(settings, places, asks_who);
     say_cluster(settings, meta, places);
+    if (!meta->cluster)
+        warn_if_region_unused(settings);
+}
+
+void greeting_warn_isolated(const struct settings *settings, const struct known *known,
+                            const struct topology *topology)
+{
+    uint32_t members = 0, own = settings->processes.count;
+
+    for (uint32_t i = 0; topology && i < topology->member_count; i++)
+        members += topology->members[i].role != ROLE_DEAD;
+    if (members > own && known->count < own && !settings->join_count)
+        log_warning(
+            "%s/ring lists no other node, so this node cannot find its cluster: unless another "
+            "node contacts it, restart it with --join and the gossip address of a member",
+            settings->data);
 }
 
 void greeting_say_member(const struct ring_member *member)

@@ -13,6 +13,11 @@
 void greeting_say(const struct settings *settings, const struct node_meta *meta,
                   const struct store_found *found, const struct places *places, bool asks_who);
 
+// Warns if the node belongs to a cluster but has no address of another node.
+// `topology` may be NULL.
+void greeting_warn_isolated(const struct settings *settings, const struct known *known,
+                            const struct topology *topology);
+
 // Logs a change in the state of a gossip member.
 void greeting_say_member(const struct ring_member *member);
 

@@ -28,7 +28,6 @@
 #include "node/io/supervised.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,7 +37,6 @@ enum {
     DRAIN_POLL_MS = 10,
     QUIET_MS = 100, // without a request, before connections are closed
     QUIET_MS_MAX = 1000,
-    KNOWN_SAVE_MS = 1000,
     STRANGERS_MAX = 1024, // members of other clusters that the log has named
     TICKETS_EXTRA = 1024, // requests that need no operation: ping, status
     EXIT_FAILURE_CODE = 8
@@ -67,10 +65,11 @@ struct service {
     struct node_meta meta;
     struct hello hello;
     struct table strangers;
-    uint64_t known_saved_ms;
     struct exposures exposures;
     struct supervised process;
-    bool save_reported; // that it cannot be saved
+    struct known_saver saver;
+    bool is_ready; // and reported as such
+    int code;      // exit code of a failure while the loop runs
     uv_signal_t terminate;
     uv_signal_t interrupt;
     uv_signal_t hangup;
@@ -152,11 +151,14 @@ static void on_member(void *data, const struct ring_member *member)
                                .epoch = member->meta.epoch,
                                .digest = member->meta.digest,
                                .shards = member->meta.shards,
-                               .processes = member->meta.processes};
+                               .processes = member->meta.processes,
+                               .requires_admin = meta_requires_admin(&member->meta)};
     struct event event = {.kind = EVENT_MEMBER, .member = &view, .cluster = member->meta.cluster};
     bool reachable = member->state == RING_ALIVE || member->state == RING_SUSPECT;
 
     greeting_say_member(member);
+    if (member->fresh)
+        meta_compare_bootstrap(&service->meta, &member->meta);
     if (!lets_in(service, &member->meta) || member->refused)
         reachable = false;
     member_of_meta(&member->meta, &view.member);
@@ -196,25 +198,16 @@ static void on_load(void *data, struct node_load *load)
 static const struct ring_calls ring_calls = {
     .lets_in = lets_in, .member = on_member, .left = on_left, .load = on_load};
 
-static void write_known(struct service *service)
+// A development node is ready only when it has formed its cluster. Returns an exit code.
+static int report_ready(struct service *service)
 {
-    if (known_save(&service->known, service->settings->data) == 0) {
-        service->save_reported = false;
-    } else if (!service->save_reported) {
-        service->save_reported = true;
-        log_warning("%s/ring: %s: the next start may need --join", service->settings->data,
-                    strerror(errno));
-    }
-}
-
-static void save_known(struct service *service)
-{
-    uint64_t now_ms = service->loop.hub.now_ms;
-
-    if (!service->known.changed || now_ms - service->known_saved_ms < KNOWN_SAVE_MS)
-        return;
-    service->known_saved_ms = now_ms;
-    write_known(service);
+    if (service->is_ready || service->draining ||
+        (service->settings->dev && !service->meta.cluster))
+        return 0;
+    service->is_ready = true;
+    if (supervised_ready(&service->process, &service->places, service->meta.host))
+        service->code = EXIT_FAILURE_CODE;
+    return service->code;
 }
 
 static void on_sweep(void *data)
@@ -225,7 +218,9 @@ static void on_sweep(void *data)
     ring_sweep(&service->ring);
     admin_sweep(&service->admin);
     access_keys_sweep(&service->logins.keys);
-    save_known(service);
+    known_saver_sweep(&service->saver, &service->known, service->loop.hub.now_ms);
+    if (report_ready(service))
+        loop_stop(&service->loop);
     supervised_sweep(&service->process);
     exposures_sweep(&service->exposures, &service->loop);
 }
@@ -345,8 +340,8 @@ static int take_apart(struct service *service, int code)
     inbound_close(&service->inbound);
     links_close(&service->links);
     ring_close(&service->ring);
-    if (service->store && service->known.changed)
-        known_save(&service->known, service->settings->data);
+    if (service->store)
+        known_saver_flush(&service->saver, &service->known);
     node_free(node);
     if (store_close(service->store)) {
         log_warning("the store was not closed cleanly: the next start replays its log");
@@ -572,13 +567,13 @@ static int start(struct service *service)
     catch_signals(service);
     // At once: a node that dies soon should take the same ports again, or the others wait long
     // before they believe that it moved.
-    if (service->known.changed)
-        write_known(service);
+    known_saver_flush(&service->saver, &service->known);
     greeting_say(service->settings, &service->meta, &service->found, &service->places,
                  node_asks_who(service->loop.turn.node));
     exposures_sweep(&service->exposures, &service->loop);
-    err = supervised_ready(&service->process, &service->places, service->meta.host);
-    return err ? EXIT_FAILURE_CODE : 0;
+    greeting_warn_isolated(service->settings, &service->known,
+                           node_topology(service->loop.turn.node));
+    return report_ready(service);
 }
 
 int service_run(const struct settings *settings)
@@ -587,13 +582,15 @@ int service_run(const struct settings *settings)
     int code;
 
     service->settings = settings;
+    service->saver.directory = settings->data;
     service->process = (struct supervised){settings, &service->web, &service->redis};
     loop_init(&service->loop, settings);
     catch_hangup(service);
     code = start(service);
     if (code == 0)
         loop_run(&service->loop);
-    code = take_apart(service, code);
+    supervised_closing(&service->process);
+    code = take_apart(service, code ? code : service->code);
     say_end(code);
     free(service);
     return code;

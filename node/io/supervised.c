@@ -36,6 +36,8 @@ int supervised_explain_port(const struct settings *settings, struct buffer *why)
                           "; process %" PRIu32 " adds %" PRIu32 " to the configured ports: "
                           "choose other ports or another process-port-step",
                           processes->number, processes->port_offset);
+    if (settings->dev)
+        buffer_add_format(why, "; with --listen :0, --dev chooses free ports for all APIs");
     return ERR_CONNECT;
 }
 
@@ -107,6 +109,12 @@ void supervised_sweep(const struct supervised *process)
     slot_of(process->settings)->alive_ms = loop_now_us() / 1000;
     if (process->settings->http.given)
         web_metrics_publish(process->web);
+}
+
+void supervised_closing(const struct supervised *process)
+{
+    if (slot_of(process->settings))
+        slot_of(process->settings)->is_closing = true;
 }
 
 bool supervised_must_hurry(const struct supervised *process)

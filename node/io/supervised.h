@@ -32,6 +32,9 @@ void supervised_learn(const struct supervised *process, const struct topology *t
                       uint64_t self);
 void supervised_sweep(const struct supervised *process);
 
+// Reports that the event loop has ended, so that silence no longer means a hang.
+void supervised_closing(const struct supervised *process);
+
 // Whether a further stop signal means that the operator sent a second one. A terminal or a service
 // manager signals the supervisor and its processes at once, so a process gets each signal twice.
 bool supervised_must_hurry(const struct supervised *process);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The first process starts alone, because the others need its host label and its gossip address.
 // Until all have started, the failure of any process ends the node with that exit code. Afterwards
-// a process that ends is restarted, with a growing delay if it keeps failing.
+// a process that ends or hangs is restarted, with a growing delay if it keeps failing.
 //
 // Processes are forked without exec, so a restart runs the same program with the same settings even
 // if either has been replaced on disk. The kernel kills them when the supervisor ends.
@@ -9,6 +9,7 @@
 
 #include "base/backoff.h"
 #include "node/data/process.h"
+#include "node/io/config/dev.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/processes.h"
 #include "node/io/greeting.h"
@@ -34,10 +35,12 @@
 enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 30000, LOCK_WAIT_MS = 5000, POLL_MS = 100 };
 
 struct child {
-    pid_t pid;         // 0: not running
-    uint64_t start_ms; // when it started, or is to start
-    uint32_t failures; // in a row
-    uint64_t reloads;  // SIGHUPs that it has been sent
+    pid_t pid;          // 0: not running
+    uint64_t start_ms;  // when it started, or is to start
+    uint32_t failures;  // in a row
+    uint64_t reloads;   // SIGHUPs that it has been sent
+    uint64_t alive_ms;  // its last sign of life
+    uint64_t silent_ms; // for how long the supervisor has waited for the next one
 };
 
 struct supervisor {
@@ -46,7 +49,8 @@ struct supervisor {
     struct child children[PROCESSES_MAX];
     sigset_t signals, signals_before;
     uint64_t reloads;
-    bool has_started; // all processes were serving at one time
+    uint64_t watched_ms; // when children_watch last ran
+    bool has_started;    // all processes were serving at one time
     bool is_stopping;
     int code;
 };
@@ -66,6 +70,8 @@ int supervisor_announce(const struct settings *settings, const struct places *pl
         log_alarm("port-file: %s: %s", settings->port_file, strerror(error));
         return ERR_IO;
     }
+    if (settings->dev)
+        dev_announce(settings, places);
     notify_send("READY=1");
     return 0;
 }
@@ -190,7 +196,8 @@ static bool children_start(struct supervisor *supervisor)
             child_begin(supervisor, i + 1, self);
             return true;
         }
-        *child = (struct child){pid < 0 ? 0 : pid, now_ms(), child->failures, 0};
+        *child = (struct child){
+            .pid = pid < 0 ? 0 : pid, .start_ms = now_ms(), .failures = child->failures};
         if (pid > 0)
             continue;
         snprintf(how, sizeof how, "could not be created (%s)", strerror(errno));
@@ -210,6 +217,7 @@ static void child_ended(struct supervisor *supervisor, uint32_t number, int stat
     char how[64];
 
     supervisor->children[number - 1].pid = 0;
+    supervisor->board->slots[number - 1].is_closing = false;
     if (supervisor->is_stopping && is_clean)
         return;
     snprintf(how, sizeof how, is_signal ? "was killed by signal %d" : "exited with code %d",
@@ -217,20 +225,51 @@ static void child_ended(struct supervisor *supervisor, uint32_t number, int stat
     child_failed(supervisor, number, how, is_signal ? 0 : WEXITSTATUS(status));
 }
 
-// Returns how many are still running.
+// Returns how many are still running. As process 1, the supervisor also reaps orphans.
 static uint32_t children_reap(struct supervisor *supervisor)
 {
     uint32_t running = 0;
     int status;
+    pid_t pid;
 
-    for (uint32_t i = 0; i < supervisor->board->count; i++) {
-        pid_t pid = supervisor->children[i].pid;
-
-        if (pid && waitpid(pid, &status, WNOHANG) == pid)
-            child_ended(supervisor, i + 1, status);
-        running += supervisor->children[i].pid != 0;
+    while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+        for (uint32_t i = 0; i < supervisor->board->count; i++) {
+            if (supervisor->children[i].pid == pid)
+                child_ended(supervisor, i + 1, status);
+        }
     }
+    for (uint32_t i = 0; i < supervisor->board->count; i++)
+        running += supervisor->children[i].pid != 0;
     return running;
+}
+
+// Kills hung processes, to which the kernel would keep giving connections on the shared ports.
+// Silence counts only while the supervisor itself runs, so pausing the whole node kills nothing.
+// Opening and closing the store may take any time.
+static void children_watch(struct supervisor *supervisor)
+{
+    uint64_t limit_ms = supervisor->settings->processes.hang_ms;
+    uint64_t passed_ms = now_ms() - supervisor->watched_ms;
+
+    supervisor->watched_ms += passed_ms;
+    passed_ms = passed_ms < POLL_MS ? passed_ms : POLL_MS;
+    for (uint32_t i = 0; limit_ms && i < supervisor->board->count; i++) {
+        const struct board_slot *slot = &supervisor->board->slots[i];
+        struct child *child = &supervisor->children[i];
+        uint64_t alive_ms = slot->alive_ms;
+
+        if (!child->pid || !alive_ms || slot->is_closing)
+            continue;
+        child->silent_ms = alive_ms == child->alive_ms ? child->silent_ms + passed_ms : 0;
+        child->alive_ms = alive_ms;
+        if (child->silent_ms < limit_ms)
+            continue;
+        log_alarm("process %" PRIu32 " has been unresponsive for %" PRIu64
+                  " ms (hang-timeout): killing it",
+                  i + 1, limit_ms);
+        kill(child->pid, SIGKILL);
+        child->silent_ms = 0;
+    }
 }
 
 static void announce_once(struct supervisor *supervisor)
@@ -350,6 +389,7 @@ int supervisor_run(struct settings *settings)
     while (children_reap(&supervisor) || !supervisor.is_stopping) {
         if (children_start(&supervisor))
             return SUPERVISOR_CHILD;
+        children_watch(&supervisor);
         announce_once(&supervisor);
         reloads_pass(&supervisor);
         await_signal(&supervisor);

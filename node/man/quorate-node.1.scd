@@ -10,6 +10,8 @@ quorate-node - a node of a quorate key-value cluster
 
 *quorate-node* --data _DIR_ [--join _HOST:PORT_]... [_setting_]...
 
+*quorate-node* --dev [_setting_]...
+
 *quorate-node* --data _DIR_ --rebuild [_setting_]...
 
 *quorate-node* --data _DIR_ --replace _NAME_ --join _HOST:PORT_ [_setting_]...
@@ -25,6 +27,10 @@ with *--join* and the gossip address of any running node. Then run *quorate
 cluster init* once to form the cluster, or set *bootstrap*. Until then, nodes answer clients with
 NO_CLUSTER. A node stores the addresses of its peers in its data directory, so
 it needs no *--join* after a restart.
+
+With *--dev*, the node forms a cluster by itself, serves all APIs on loopback, and
+prints how to connect when it is ready. Its data is temporary unless *--data* is
+given, and *value-max* is 1M. With *--listen :0*, it chooses free ports for all APIs.
 
 # EXAMPLE
 
@@ -196,8 +202,8 @@ and may be followed by a comment, which begins with a space and _#_ or _;_.
 
 *advertise* _HOST_[:_PORT_]
 	The address to announce when the node binds 0.0.0.0 or ::, or is behind NAT.
-	Default: the bound address, or the machine's first address that is not
-	loopback. _HOST_ applies to all ports. _PORT_ replaces the client port only,
+	Default: the bound address, or that of the default route's interface, or the
+	first that is not loopback. _HOST_ applies to all ports. _PORT_ replaces the client port only,
 	as for a container's mapped port.
 
 *advertise-peer*, *advertise-gossip*, *advertise-redis* _HOST_[:_PORT_]
@@ -272,6 +278,9 @@ Limits, and what happens when they are reached:
 
 *drain-timeout* _TIME_ (5s)
 	How long requests may take to finish after SIGTERM.
+
+*hang-timeout* _TIME_ (30s)
+	With several processes, one that is unresponsive for this long is restarted. 0: never.
 
 *resolve-timeout* _TIME_ (2m)
 	How long the node waits at startup for its own host names, in *listen*,

@@ -12,7 +12,7 @@
 //      we  weight              ep  topology epoch      di  topology digest
 //      sh  shards owned        bu  build               st  id of the disk's store
 //      tl  takes TLS           re  region
-//      np  processes of its node
+//      np  processes of its node                       bs  summary of the bootstrap settings
 //
 // A member whose meta is something else (a Go program, a Serf agent) is an observer: it takes part
 // in gossip and never holds data.
@@ -47,6 +47,7 @@ struct node_meta {
     uint32_t shards;    // shard copies it owns
     uint32_t tls;       // 1: other nodes may connect to it with TLS
     uint32_t processes; // that its node runs; 0: one
+    uint32_t bootstrap; // summary of its bootstrap settings; 0: it has none
     uint64_t disk;      // the id of its store: the disk's, whatever runs on it
     char build[META_BUILD_MAX + 1];
 };

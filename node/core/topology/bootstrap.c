@@ -96,6 +96,24 @@ static bool founder_add(struct node *node, const char *founder, struct member *m
     return true;
 }
 
+// Only the proposer's admin is created. Without one, the cluster would accept anonymous clients.
+static bool lacks_admin(struct node *node, const struct member *members, uint32_t count)
+{
+    for (uint32_t i = 0; i < count && !node->settings.bootstrap.admin.size; i++) {
+        const struct peer *peer = peer_find(node, members[i].id);
+
+        if (!peer || !peer->view.requires_admin)
+            continue;
+        if (node_once_in(node, &node->cluster->bootstrap_warned_us, REPORT_US))
+            node_log(node, LOG_WARNING,
+                     "bootstrap: not forming the cluster, because %s has bootstrap-admin "
+                     "and this node does not: restart this node with that setting",
+                     members[i].name);
+        return true;
+    }
+    return false;
+}
+
 struct member *bootstrap_founders(struct node *node, uint32_t *out_count)
 {
     const struct bootstrap *bootstrap = &node->settings.bootstrap;
@@ -118,7 +136,8 @@ struct member *bootstrap_founders(struct node *node, uint32_t *out_count)
                          arena_text(&node->arena, "waiting for %s to form the cluster", first));
         return NULL;
     }
-    if (!node_once_in(node, &node->cluster->bootstrap_tried_us, RETRY_US))
+    if (lacks_admin(node, members, *out_count) ||
+        !node_once_in(node, &node->cluster->bootstrap_tried_us, RETRY_US))
         return NULL;
     ids_sort(members, *out_count, sizeof *members);
     return members;

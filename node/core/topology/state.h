@@ -40,7 +40,7 @@ struct cluster_state {
     uint64_t ballot;        // under which it was accepted; 0: none
     uint64_t *accepted;     // digests of all records ever accepted on this disk; heap
     uint32_t accepted_count;
-    uint64_t bootstrap_tried_us, bootstrap_reported_us;
+    uint64_t bootstrap_tried_us, bootstrap_reported_us, bootstrap_warned_us;
     bool labels_checked; // zone, host and weight were compared with the topology
 
     struct vote vote;       // about the next record (register.c)

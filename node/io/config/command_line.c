@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "node/io/config/dev.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/machine_memory.h"
 #include "node/io/config/processes.h"
@@ -325,6 +326,8 @@ static int list_settings(const struct option_row *row, void *into, const char *t
 
 // What is no setting, and so in no configuration file.
 static const struct option_row start_options[] = {
+    {"dev", NULL, "Run a ready single node with all APIs; its data is temporary without --data",
+     option_on, OPTION_AT(struct settings, dev), .later = true},
     {"rebuild", NULL, "Move the data aside, start empty and copy the shards from other replicas",
      option_on, OPTION_AT(struct settings, rebuild), .later = true},
     {"replace", "NAME", "Start with an empty directory and replace this permanently lost member",
@@ -338,7 +341,7 @@ static const struct option_row start_options[] = {
 // Also the beginning of an option's name stands for it; but nobody means --port-file by --port.
 static bool is_option(const char *name, size_t size, bool *takes_value)
 {
-    static const char *const flags[] = {"rebuild", "settings", "help", "usage", "version"};
+    static const char *const flags[] = {"dev", "rebuild", "settings", "help", "usage", "version"};
     const struct option_row *row = settings_table;
     bool is_flag = false;
 
@@ -398,6 +401,8 @@ int command_line_read_again(const struct settings *running, struct settings *fre
     if (stat(running->config, &status) == 0 && !S_ISREG(status.st_mode))
         return option_refuse(why, "%s is not a regular file", running->config);
     settings_init(&file);
+    if (running->dev)
+        dev_defaults(&file);
     err = command_line_read_file(running->config, &file, why);
     fresh->log_level = file.log_level;
     fresh->log_json = file.log_json;
@@ -422,7 +427,7 @@ void command_line_read(int argc, char **argv, struct settings *settings)
 
     refuse_unknown(argc, argv);
     (void)option_read_line(&line, argc, argv);
-    if (settings->config || environment_has_settings()) {
+    if (settings->dev || settings->config || environment_has_settings()) {
         const char *config = getenv(PREFIX "CONFIG");
 
         if (!settings->config && config)
@@ -430,6 +435,8 @@ void command_line_read(int argc, char **argv, struct settings *settings)
         config = settings->config;
         given = *settings;
         settings_init(settings);
+        if (given.dev)
+            dev_defaults(settings);
         if ((config && *config && command_line_read_file(config, settings, &why)) ||
             command_line_read_environment(environ, settings, &why))
             option_fail(PROGRAM, &why);
@@ -440,7 +447,8 @@ void command_line_read(int argc, char **argv, struct settings *settings)
     }
     settings->argc = argc;
     settings->argv = argv;
-    if (processes_resolve(settings, machine_processors(), &why))
+    if (processes_resolve(settings, machine_processors(), &why) ||
+        (settings->dev && dev_prepare(settings, &why)))
         option_fail(PROGRAM, &why);
     settings_share_memory(settings, machine_memory());
     if (settings_verify(settings, &why))

@@ -6,13 +6,13 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "node/io/config/log_text.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LINE_SIZE = 128, PATH_SIZE = 4096 };
+enum { LINE_SIZE = 128, PATH_SIZE = 4096, SAVE_MS = 1000 };
 
 void known_done(struct known *known)
 {
@@ -133,18 +133,56 @@ void known_load(struct known *known, const char *directory)
     buffer_done(&why);
 }
 
-int known_save(struct known *known, const char *directory)
+static void save_begin(struct known_saver *saver, struct known *known)
 {
-    char path[PATH_SIZE];
-    struct buffer text = {0};
-    int err;
+    known_write(known, &saver->text);
+    known->changed = false;
+}
 
-    path_of(directory, path);
-    known_write(known, &text);
-    errno = file_replace(path, buffer_slice(&text), 0644);
-    err = errno ? ERR_IO : 0;
-    if (err == 0)
-        known->changed = false;
-    buffer_done(&text);
-    return err;
+static void *save_run(void *data)
+{
+    struct known_saver *saver = data;
+    char path[PATH_SIZE];
+
+    path_of(saver->directory, path);
+    saver->error = file_replace(path, buffer_slice(&saver->text), 0644);
+    return NULL;
+}
+
+static void save_end(struct known_saver *saver, struct known *known, int error)
+{
+    if (error && !saver->has_warned)
+        log_warning("%s/ring: %s: the next start may need --join", saver->directory,
+                    strerror(error));
+    saver->has_warned = error != 0;
+    known->changed |= error != 0;
+    saver->is_running = false;
+    buffer_done(&saver->text);
+}
+
+void known_saver_sweep(struct known_saver *saver, struct known *known, uint64_t now_ms)
+{
+    int error;
+
+    if (saver->is_running && pthread_tryjoin_np(saver->thread, NULL) == 0)
+        save_end(saver, known, saver->error);
+    if (saver->is_running || !known->changed || now_ms - saver->started_ms < SAVE_MS)
+        return;
+    save_begin(saver, known);
+    saver->started_ms = now_ms;
+    saver->is_running = true;
+    error = pthread_create(&saver->thread, NULL, save_run, saver);
+    if (error)
+        save_end(saver, known, error);
+}
+
+void known_saver_flush(struct known_saver *saver, struct known *known)
+{
+    if (saver->is_running && pthread_join(saver->thread, NULL) == 0)
+        save_end(saver, known, saver->error);
+    if (!known->changed)
+        return;
+    save_begin(saver, known);
+    (void)save_run(saver);
+    save_end(saver, known, saver->error);
 }

@@ -13,6 +13,8 @@
 #include "base/buffer.h"
 #include "gossip/address.h"
 
+#include <pthread.h>
+
 enum { KNOWN_MAX = 1024, KNOWN_FILE_MAX = 1 << 20 };
 
 struct known_member {
@@ -44,8 +46,25 @@ struct known_member *known_find(const struct known *known, uint64_t id);
 void known_read(struct known *known, struct slice text);
 void known_write(const struct known *known, struct buffer *out);
 
-// DIR/ring. Loading nothing is no failure. Saving: ERR_IO.
+// Reads DIR/ring. A missing or unreadable file is no failure.
 void known_load(struct known *known, const char *directory);
-int known_save(struct known *known, const char *directory);
+
+// Writes DIR/ring in a thread, so that the event loop never waits for the sync. Failures are logged
+// and retried. The caller sets `directory` and zeroes the rest.
+struct known_saver {
+    const char *directory;
+    pthread_t thread;
+    bool is_running;
+    struct buffer text; // the thread owns this and `error` while it runs
+    int error;
+    bool has_warned;
+    uint64_t started_ms;
+};
+
+// Starts to write the changes, at most once a second.
+void known_saver_sweep(struct known_saver *saver, struct known *known, uint64_t now_ms);
+
+// Writes the changes and waits for that. The saver then holds no resources.
+void known_saver_flush(struct known_saver *saver, struct known *known);
 
 #endif

@@ -279,6 +279,9 @@ const struct option_row settings_table[] = {
      set_processes, AT(processes), .later = true},
     {"process-port-step", "N", "Distance between the ports of one process and the next",
      option_number, AT(processes.port_step), "10", 1, 10000, .rare = true, .later = true},
+    {"hang-timeout", "TIME",
+     "With several processes, restart one that is unresponsive for this long; 0: never", option_ms,
+     AT(processes.hang_ms), "30s", 0, 3600 * SECOND, .rare = true, .later = true},
     {"durability", "MODE",
      "sync, or interval=MS, which may lose the last MS milliseconds of writes on power failure",
      set_durability, AT(durability), "sync"},
@@ -541,7 +544,8 @@ int settings_verify(const struct settings *settings, struct buffer *why)
     struct swim_timing timing = settings_timing(settings);
 
     if (!settings->data)
-        buffer_add_format(why, "--data DIR is missing: give the node's data directory");
+        buffer_add_format(why, "--data DIR is missing: give the node's data directory, "
+                               "or use --dev for a temporary single node");
     else if (!settings->name[0])
         buffer_add_format(why, "name: must not be empty; omit it to use the host name");
     else if (settings->buffers_max < settings->value_max)
@@ -562,6 +566,8 @@ int settings_verify(const struct settings *settings, struct buffer *why)
              settings->founder_count < settings->bootstrap_replicas)
         buffer_add_format(why, "bootstrap: name at least %u nodes, or lower bootstrap-replicas",
                           settings->bootstrap_replicas);
+    else if (settings->processes.hang_ms && settings->processes.hang_ms < SECOND)
+        buffer_add_format(why, "hang-timeout: give at least 1s, or 0 for never");
     else if (!swim_timing_is_valid(&timing))
         buffer_add_format(why, "gossip-timing: probe-timeout must not be more than probe-interval");
     else

@@ -80,6 +80,7 @@ struct processes {
     uint32_t count; // 0 before processes_resolve: `auto`, or not given
     bool is_auto;
     uint64_t port_step;
+    uint64_t hang_ms; // 0: a hung process is not replaced
     // In a process that a supervisor has started; otherwise zero.
     uint32_t number; // from 1
     uint32_t port_offset;
@@ -134,6 +135,7 @@ struct settings {
     char *config;      // NULL: none
     char *port_file;   // NULL: none
     // For one start: no rows, so that no configuration file has them.
+    bool dev;            // --dev
     bool rebuild;        // --rebuild
     const char *replace; // --replace; NULL: nobody
     const char *admin;   // --admin; a file. NULL: none

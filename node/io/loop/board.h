@@ -15,6 +15,7 @@ enum { BOARD_TEXT_MAX = 512 << 10 };
 struct board_slot {
     _Atomic uint64_t alive_ms; // monotonic time of its last sign of life; 0: it is not serving
     atomic_bool has_cluster;
+    atomic_bool is_closing;   // its event loop has ended
     _Atomic uint64_t version; // of its metrics, which are in texts[version % 2]
     _Atomic uint32_t sizes[2];
     uint8_t texts[2][BOARD_TEXT_MAX];

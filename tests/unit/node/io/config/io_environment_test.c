@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Settings from QUORATE_NODE_* variables.
 #include "node/io/config/command_line.h"
+#include "tests/lib/files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <sys/stat.h>
 
 static int read_environment(struct settings *settings, const char *variable, struct buffer *why)
 {
@@ -118,10 +120,43 @@ static void test_precedence(void **state)
     unlink(path);
 }
 
+static void test_quotes_and_blanks(void **state)
+{
+    static const char *const variables[] = {
+        "QUORATE_NODE_MEMORY=1Gi ", "QUORATE_NODE_PEER_PROOF='True'\r",
+        "QUORATE_NODE_LOG_LEVEL=WARNING", "QUORATE_NODE_NAME=n1\r", "QUORATE_NODE_ZONE='a'"};
+    char folder[4096], variable[4200];
+    const char *path = variable + strlen("QUORATE_NODE_DATA=");
+    struct settings settings;
+    struct buffer why = {0};
+
+    (void)state;
+    settings_init(&settings);
+    for (size_t i = 0; i < sizeof variables / sizeof *variables; i++)
+        assert_int_equal(read_environment(&settings, variables[i], &why), 0);
+    assert_int_equal(settings.memory, 1 << 30);
+    assert_true(settings.peer_proof);
+    assert_int_equal(settings.log_level, LOG_WARNING);
+    assert_string_equal(settings.name, "n1");
+    assert_string_equal(settings.zone, "'a'");
+
+    files_make_folder(folder);
+    snprintf(variable, sizeof variable, "QUORATE_NODE_DATA=%s\r", folder);
+    assert_int_equal(read_environment(&settings, variable, &why), 0);
+    assert_string_equal(settings.data, folder);
+    assert_int_equal(mkdir(path, 0700), 0); // as release 0.3 did
+    assert_int_equal(read_environment(&settings, variable, &why), 0);
+    assert_string_equal(settings.data, path);
+    assert_false(rmdir(path) || rmdir(folder));
+    settings_done(&settings);
+    buffer_done(&why);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_environment),
+        cmocka_unit_test(test_quotes_and_blanks),
         cmocka_unit_test(test_bootstrap),
         cmocka_unit_test(test_precedence),
     };

@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# quorate-node --dev serves every API at the first attempt after it reports that it is ready.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+# shellcheck source=tests/lib/processes.sh
+. tests/lib/processes.sh
+cd "$TMPDIR" || exit 1
+
+# dev NUMBER [SETTING...]
+dev() {
+    rm -f banner "ports$1"
+    mkfifo banner
+    "$QUORATE_BIN/quorate-node" --dev --listen 127.0.0.1:0 --port-file "ports$1" "${@:2}" >banner 2>"n$1.log" &
+    supervisors[$1]=$!
+    read -r out <banner
+    [[ $out == 'quorate is ready'* && -s ports$1 ]] || { cat "n$1.log" && exit 1; }
+    QUORATE_ENDPOINTS=$(address "$1" client)
+    export QUORATE_ENDPOINTS
+}
+
+# ask KIND: sends standard input to that port of node 1, and reads until the node closes the connection.
+ask() {
+    exec 3<>"/dev/tcp/$(address 1 "$1" | tr : /)"
+    cat >&3
+    out=$(cat <&3)
+}
+
+# http 'METHOD PATH' BODY [HEADER]
+http() { ask http < <(printf '%s HTTP/1.0\r\n%s\r\nContent-Length: %d\r\n\r\n%s' "$1" "${3:-Host: 127.0.0.1}" "${#2}" "$2"); }
+dynamo() { http 'POST /' "{\"TableName\":\"things\",$2}" "X-Amz-Target: DynamoDB_20120810.$1"; }
+has_no_data() { ! compgen -G 'quorate-dev.*'; }
+
+dev 1
+ask redis < <(printf 'SET k by-redis\r\nGET k\r\nQUIT\r\n')
+has by-redis
+dynamo CreateTable '"BillingMode":"PAY_PER_REQUEST","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
+    "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]'
+dynamo PutItem '"Item":{"id":{"S":"k"},"v":{"S":"by-dynamo"}}'
+dynamo GetItem '"Key":{"id":{"S":"k"}}'
+has by-dynamo
+http 'PUT /kv/web/k' by-http
+http 'GET /kv/web/k' ''
+has by-http
+says 0 put --if-absent k by-cli
+says 0 get k
+has by-cli
+[ "$(du -sm quorate-dev.* | cut -f 1)" -lt 64 ] || fail "too large: $(du -sm quorate-dev.*)"
+
+dev 2 --data kept # beside the first
+says 0 put k still-here
+stop 1
+has_no_data || fail 'the temporary data outlived the node'
+stop 2
+dev 2 --data kept
+says 0 get k
+has still-here
+stop 2
+
+dev 1
+kill -KILL "${supervisors[1]}"
+ends 1 137
+await 'the data of a killed node is removed' has_no_data
+
+out=$("$QUORATE_BIN/quorate-node" --dev --listen 127.0.0.1:0 --processes 2 2>&1)
+has 'one node with one process'
+
+[ "$failures" = 0 ]
