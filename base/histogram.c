@@ -35,6 +35,14 @@ void histogram_join(struct histogram *histogram, const struct histogram *from)
         histogram->max = from->max;
 }
 
+void histogram_subtract(struct histogram *histogram, const struct histogram *earlier)
+{
+    for (unsigned i = 0; i < HISTOGRAM_SLOTS; i++)
+        histogram->counts[i] -= earlier->counts[i];
+    histogram->count -= earlier->count;
+    histogram->sum -= earlier->sum;
+}
+
 uint64_t histogram_quantile(const struct histogram *histogram, unsigned permille10)
 {
     uint64_t rank = (histogram->count * permille10 + 9999) / 10000;

@@ -22,6 +22,9 @@ void histogram_add(struct histogram *histogram, uint64_t value);
 // Adds all of `from`.
 void histogram_join(struct histogram *histogram, const struct histogram *from);
 
+// Removes what an earlier copy of the same histogram had recorded. `max` remains an upper bound.
+void histogram_subtract(struct histogram *histogram, const struct histogram *earlier);
+
 // The smallest value v such that at least `permille10` / 10,000 of the recorded values are <= v (to
 // the resolution above): 5000 is the median, 9990 the 99.9th percentile. 0 when empty.
 uint64_t histogram_quantile(const struct histogram *histogram, unsigned permille10);

@@ -86,6 +86,9 @@ struct quorate_status {
     /* A line for each other region: its name, a space, the number of this node's writes that no
        replica there is known to have. */
     const char *region_lags;
+    /* These two add up over the nodes. Releases before 0.4 report 0. */
+    uint64_t client_requests; /* reads and writes of keys that clients sent to this node */
+    uint64_t repair_backlog;  /* writes that some owner lacks */
 };
 
 #endif

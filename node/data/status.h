@@ -63,10 +63,10 @@
     X(clocks_known, U32, "", NONE, "members that recently reported a time, including this one")    \
     X(clock_ahead_ms, U64, "ms", CLOCK, "that this node's clock is ahead of the median")           \
     X(clock_behind_ms, U64, "ms", CLOCK, "that this node's clock is behind the median")            \
-    X(get_p50_us, U64, "us", NONE, "median latency of reads coordinated here")                     \
-    X(get_p99_us, U64, "us", NODE, "99th percentile latency of reads coordinated here")            \
-    X(put_p50_us, U64, "us", NONE, "median latency of writes coordinated here")                    \
-    X(put_p99_us, U64, "us", NODE, "99th percentile latency of writes coordinated here")           \
+    X(get_p50_us, U64, "us", NONE, "median latency of recent reads coordinated here")              \
+    X(get_p99_us, U64, "us", NODE, "99th percentile latency of recent reads coordinated here")     \
+    X(put_p50_us, U64, "us", NONE, "median latency of recent writes coordinated here")             \
+    X(put_p99_us, U64, "us", NODE, "99th percentile latency of recent writes coordinated here")    \
     X(links_down, U32, "", NODE, "members to which this node has no working peer link")            \
     X(links_why, TEXT, "", NONE, "a line for each of them: its id, a space, the reason")           \
     X(vote_lost, U32, "", NONE, "1: its disk is new, and it cannot vote on topology changes yet")  \
@@ -82,9 +82,14 @@
     X(feed_gaps, TOTAL, "", NONE, "feed requests that failed with GAP")                            \
     X(feed_resyncs, TOTAL, "", NONE, "shards sent again to a feed after a gap")                    \
     X(region_lags, TEXT, "", NONE,                                                                 \
-      "a line for each other region: its name, a space, writes it lacks")
+      "a line for each other region: its name, a space, writes it lacks")                          \
+    X(client_requests, TOTAL, "", NODE, "reads and writes of keys that clients sent to this node") \
+    X(repair_backlog, U64, "", REPAIR, "writes that some owner lacks; one node counts each write")
 
 enum { STATUS_PING = 6 };
+
+// Replicas always differ by the writes in flight. A difference is a backlog once it is this old.
+enum { BACKLOG_AGE_MS = 2000 };
 
 enum status_type {
     STATUS_ID,

@@ -57,7 +57,10 @@ function list(element, lines) {
 const rateOf = (id) => loads.get(id)?.rate ?? null;
 
 // By the member's own clock: asked again too soon it says the same, and the rate stays.
-function loadOf({id, reachable, requests, uptime_ms}) {
+// Releases before 0.4 have only a counter that includes forwarded requests.
+function loadOf({id, reachable, build, client_requests: own, requests: all, uptime_ms}) {
+    const isSameBuild = build === cluster.members.find(({name}) => name === cluster.node)?.build;
+    const requests = isSameBuild ? own : own || all;
     const last = loads.get(id);
     const ms = last ? uptime_ms - last.uptime_ms : -1;
 
@@ -65,7 +68,7 @@ function loadOf({id, reachable, requests, uptime_ms}) {
         loads.delete(id);
     else if (ms)
         loads.set(id, {requests, uptime_ms,
-            rate: ms > 0 ? (requests - last.requests) * 1000 / ms : null});
+            rate: ms > 0 ? Math.max(0, requests - last.requests) * 1000 / ms : null});
     return rateOf(id);
 }
 
@@ -78,7 +81,7 @@ function sampleOf(members) {
 
     return {at: answeredAt, get: most('get_p99_us'), put: most('put_p99_us'),
         rate: rates.length ? rates.reduce((a, b) => a + b) : null,
-        owed: members.filter(isLate).reduce((sum, {repair}) => sum + repair.owed, 0)};
+        owed: members.reduce((sum, {repair}) => sum + (repair?.backlog || 0), 0)};
 }
 
 function take(answer) {
@@ -141,6 +144,7 @@ function judge() {
     const owners = members.filter((one) => one.owner && one.role !== 'dead');
     const ill = owners.filter((one) => one.trouble);
     const away = ill.filter((one) => !one.reachable);
+    const behind = owners.filter((one) => one.catching_up);
 
     if (!epoch)
         return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. To create a ` +
@@ -151,6 +155,9 @@ function judge() {
         return judgeAway(ill, away);
     if (ill.length)
         return ['warn', 'All members are up, but some need attention', troubleNotes(ill)];
+    if (behind.length)
+        return ['warn', 'Catching up', [`${names(behind)}: fetching missed writes. Before you ` +
+            'stop another node, run: quorate cluster can-stop']];
     return ['', 'Healthy', [`${plural(owners.length, 'member')}; every shard has ` +
         `${replicas === 1 ? 'its one owner' : `all its ${replicas} owners`}.`,
     ...(moves.length ? ['Rebalancing is in progress.'] : [])]];
@@ -289,12 +296,14 @@ function arrange(members) {
 }
 
 function stateOf({role, trouble, state, owner, reachable}) {
+    const word = state === 'left' ? 'stopped' : state;
+
     if (role === 'dead')
         return ['removed', ''];
     if (!owner)
-        return [cluster.epoch ? `${state}, not in the cluster` : state, ''];
+        return [cluster.epoch ? `${word}, not in the cluster` : word, ''];
     if (trouble === 'unreachable' && (state === 'dead' || state === 'left'))
-        return [state, 'bad'];
+        return [word, 'bad'];
     return [trouble || state, !trouble ? '' : reachable ? 'warn' : 'bad'];
 }
 
@@ -496,7 +505,7 @@ const TABLES_MS = 10000;
 let tablesAt = 0;
 
 function dynamo(operation, request) {
-    return answerOf('.', {method: 'POST', body: JSON.stringify(request),
+    return answerOf('?page', {method: 'POST', body: JSON.stringify(request),
         headers: {'X-Amz-Target': `DynamoDB_20120810.${operation}`}});
 }
 

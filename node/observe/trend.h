@@ -11,7 +11,7 @@
 struct trend {
     uint64_t due_us;   // of the next point; 0: the request rate has no baseline yet
     uint64_t added_us; // of the last one
-    uint64_t requests; // status.requests at that time
+    uint64_t requests; // status.client_requests at that time
     uint64_t count;    // of all points ever added
     struct history_point points[HISTORY_POINTS]; // by their number, modulo the size
 };

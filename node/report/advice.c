@@ -47,7 +47,9 @@ static struct busiest busiest_of(const struct top *top)
         struct busiest one = {(int)i, top->members[i].owned,
                               fair_share(top->topology, i) * rate_sum(top->total)};
 
-        if (i == 0 || one.load / one.fair > busiest.load / busiest.fair)
+        if (top->reports[i].err) // a member that is down serves no requests
+            continue;
+        if (busiest.fair == 0 || one.load / one.fair > busiest.load / busiest.fair)
             busiest = one;
     }
     return busiest;

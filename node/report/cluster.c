@@ -106,6 +106,13 @@ static const char *trouble_of(const struct cluster_member *member, uint64_t epoc
     return status->epoch < epoch ? "other epoch" : "";
 }
 
+// What a node lacks just after its start is older than the node can know.
+static bool is_behind(const struct status *status)
+{
+    return status->repair_missing &&
+           (status->repair_age_ms >= BACKLOG_AGE_MS || status->uptime_ms / 2 < BACKLOG_AGE_MS);
+}
+
 void cluster_report_evaluate(struct cluster_report *report)
 {
     const struct topology *topology = report->topology;
@@ -125,6 +132,10 @@ void cluster_report_evaluate(struct cluster_report *report)
 
         member->reach = reaches[i];
         member->trouble = trouble_of(member, topology->epoch);
+        member->is_catching_up = member->is_expected && is_behind(&member->status);
+        if (cluster_member_is_down(member) && member->view.state == MEMBER_UNKNOWN)
+            member->view.state = MEMBER_DEAD; // for longer than gossip remembers
+        report->backlog += member->status.repair_backlog;
         report->is_degraded |= member->is_expected && *member->trouble;
     }
     report->short_shards = arena_new(report->arena, topology->shards * sizeof(uint32_t));

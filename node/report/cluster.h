@@ -19,6 +19,7 @@ struct cluster_member {
     struct status status;
     // cluster_report_evaluate fills in the rest.
     struct reach reach;
+    bool is_catching_up; // it serves requests, but lacks more than the writes in flight
     const char *trouble; // "": healthy. docs/how-to/monitor.md lists the words.
 };
 
@@ -30,6 +31,7 @@ struct cluster_report {
     uint32_t count;
     uint32_t *short_shards; // the shards that lack a quorum of serving owners
     uint32_t short_count;
+    uint64_t backlog; // writes that some owner lacks
     bool is_degraded;
 };
 

@@ -85,6 +85,7 @@ static void member_json(const struct cluster_report *report, const struct cluste
     json_number(out, "epoch", member->err ? view->epoch : member->status.epoch);
     if (!member->err)
         answer_json(report, &member->status, out);
+    json_bool(out, "catching_up", member->is_catching_up);
     json_number(out, "weight", view->member.weight);
     json_text(out, "not_in_effect", member->not_in_effect);
     json_text(out, "trouble", member->trouble);

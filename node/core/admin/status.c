@@ -5,6 +5,7 @@
 
 #include "node/core/auth/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/observe/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/repair/api.h"
@@ -134,13 +135,10 @@ void status_request(struct node *node, const struct origin *origin, const struct
     status->feed_gaps = node->counts.feed_gaps;
     status->feed_resyncs = node->counts.feed_resyncs;
     status->rebuilt = node->counts.rebuilt;
-    status->get_p50_us = histogram_quantile(&node->get_us, 5000);
-    status->get_p99_us = histogram_quantile(&node->get_us, 9900);
-    status->put_p50_us = histogram_quantile(&node->put_us, 5000);
-    status->put_p99_us = histogram_quantile(&node->put_us, 9900);
     status_topology(node, status);
     if (request->method == METHOD_STATUS) {
         status_store(node, status);
+        observe_status(node, status);
         repair_status(node, status);
         clocks_status(node, status);
         users_status(node, status);

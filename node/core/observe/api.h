@@ -9,6 +9,9 @@ void observe_new(struct node *node);
 void observe_done(struct node *node);
 void observe_upkeep(struct node *node);
 
+// Fills in the client requests, and the latencies of the last 5 to 10 seconds.
+void observe_status(const struct node *node, struct status *status);
+
 // Counts a request that a client has sent to this node. Requests for the same bucket can be counted
 // together: observe_key for each, then observe_source with the numbers of reads and writes.
 void observe_key(struct node *node, const struct key *key, bool writes);

@@ -24,16 +24,32 @@ void observe_done(struct node *node)
     free(node->observe);
 }
 
+void observe_status(const struct node *node, struct status *status)
+{
+    struct histogram gets = node->get_us, puts = node->put_us;
+
+    histogram_subtract(&gets, &node->observe->gets.previous);
+    histogram_subtract(&puts, &node->observe->puts.previous);
+    status->get_p50_us = histogram_quantile(&gets, 5000);
+    status->get_p99_us = histogram_quantile(&gets, 9900);
+    status->put_p50_us = histogram_quantile(&puts, 5000);
+    status->put_p99_us = histogram_quantile(&puts, 9900);
+    status->client_requests = node->observe->client_requests;
+}
+
 void observe_upkeep(struct node *node)
 {
     struct observe_state *observe = node->observe;
-    struct status status = {.requests = node->counts.requests};
+    struct status status = {0};
 
     traffic_tick(&observe->traffic, node->now_us);
     if (node->now_us < observe->trend.due_us)
         return;
-    status.get_p99_us = histogram_quantile(&node->get_us, 9900);
-    status.put_p99_us = histogram_quantile(&node->put_us, 9900);
+    observe->gets.previous = observe->gets.current;
+    observe->puts.previous = observe->puts.current;
+    observe->gets.current = node->get_us;
+    observe->puts.current = node->put_us;
+    observe_status(node, &status);
     repair_status(node, &status);
     trend_add(&observe->trend, node->now_us, &status);
 }
@@ -50,6 +66,7 @@ void observe_key(struct node *node, const struct key *key, bool writes)
 void observe_source(struct node *node, const struct event *event, struct slice bucket,
                     const uint32_t counts[2])
 {
+    node->observe->client_requests += counts[0] + counts[1];
     traffic_count_source(&node->observe->traffic, bucket, event->requester, event->who.user,
                          counts);
 }

@@ -8,7 +8,14 @@
 #include "node/observe/slow_log.h"
 #include "node/observe/trend.h"
 
+// Copies of a latency histogram from the start of the trend's current and previous intervals.
+struct latency_marks {
+    struct histogram current, previous;
+};
+
 struct observe_state {
+    uint64_t client_requests;
+    struct latency_marks gets, puts;
     struct sibling_counts siblings;
     struct trend trend;
     struct slow_log slow;

@@ -52,7 +52,51 @@ static void clocks_backlog(struct node *node, const struct own_copy *own, const 
     status->repair_missing += beyond(node, &missing, ours);
 }
 
-static void own_copy_backlog(struct node *node, const struct own_copy *own, struct status *status,
+// The first owner that is up reports a shard's backlog, so the figures of all nodes add up.
+static bool reports_backlog(const struct node *node, uint32_t shard)
+{
+    const uint16_t *owners = topology_owners(node->topology, shard);
+
+    for (uint32_t rank = 0; rank < node->topology->replicas; rank++) {
+        uint64_t id = member_at(node, owners[rank]);
+
+        if (node_reachable(node, id) && !member_is_dead(node, id))
+            return owners[rank] == node->self;
+    }
+    return false;
+}
+
+static bool is_overdue(const struct node *node, uint64_t since_us)
+{
+    return since_us && node->now_us - since_us >= BACKLOG_AGE_MS * UINT64_C(1000);
+}
+
+// The writes that some replica has and some owner lacks. An owner that has made no offer since
+// this node started may lack the `logged` writes, which the dot log keeps for it.
+static uint64_t shard_backlog(struct node *node, const struct own_copy *own, uint64_t logged)
+{
+    struct clock anywhere = clock_in(&node->arena), everywhere = clock_in(&node->arena);
+    uint64_t unconfirmed = 0, lacking;
+
+    clock_copy(&anywhere, store_clock(node->store, own->shard));
+    clock_copy(&everywhere, &anywhere);
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        if (is_overdue(node, other->we_lack_us))
+            clock_join(&anywhere, &other->offer.clock);
+        if (!other->owner || other->heir || !is_overdue(node, other->it_lacks_us))
+            continue;
+        if (other->actor)
+            clock_intersect(&everywhere, &other->offer.clock);
+        else
+            unconfirmed = logged;
+    }
+    lacking = beyond(node, &anywhere, &everywhere);
+    return lacking > unconfirmed ? lacking : unconfirmed;
+}
+
+static void own_copy_backlog(struct node *node, struct own_copy *own, struct status *status,
                              uint64_t *oldest)
 {
     const struct clock *ours = store_clock(node->store, own->shard);
@@ -70,12 +114,15 @@ static void own_copy_backlog(struct node *node, const struct own_copy *own, stru
         older(oldest, other->we_lack_us);
         if (other->owner)
             older(oldest, other->it_lacks_us);
-        if (other->owner && !other->actor)
-            older(oldest, node->started_us);
     }
     clocks_backlog(node, own, ours, status);
-    if (own->owned && (!node_serves(node, own->shard) || shard.filling))
-        older(oldest, node->started_us);
+    if (!own->equal_us && reports_backlog(node, own->shard))
+        status->repair_backlog += shard_backlog(node, own, shard.dots);
+    if (!own->owned || (node_serves(node, own->shard) && !shard.filling))
+        own->unready_us = 0;
+    else if (!own->unready_us)
+        own->unready_us = node->now_us;
+    older(oldest, own->unready_us);
 }
 
 // The writes of our replicas that no owner in the region has reported.

@@ -108,11 +108,7 @@ void budget_turn(struct budget *budget, uint64_t now_us, const struct histogram 
         return;
     budget->judged_us = now_us;
     window = *foreground;
-    window.count = 0;
-    for (int i = 0; i < HISTOGRAM_SLOTS; i++) {
-        window.counts[i] -= budget->before.counts[i];
-        window.count += window.counts[i];
-    }
+    histogram_subtract(&window, &budget->before);
     budget->before = *foreground;
     judge(budget, &window);
 }

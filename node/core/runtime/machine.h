@@ -252,7 +252,7 @@ struct node {
 
     struct hedge get_hedge;
     struct hedge put_hedge;
-    struct histogram get_us; // these two fade
+    struct histogram get_us; // since the node started
     struct histogram put_us;
     struct latencies latencies;
     struct {

@@ -78,6 +78,7 @@ struct own_copy {
     uint64_t compared_us; // when the last comparison began
     bool differs;         // equal clocks, unequal digests
     uint64_t equal_us;    // since when all owners are known to be equal; 0: they are not
+    uint64_t unready_us;  // since when the status has found it incomplete; 0: it is complete
     // since when nobody can be offered or asked more, and it is not enough; 0: not so. A guest: the
     // owners lack nothing but damaged records. An owner: nobody knows all that its tree may hide.
     uint64_t stuck_us;

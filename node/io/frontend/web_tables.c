@@ -266,6 +266,15 @@ static bool has_room(const struct web *web, size_t memory)
            web->tables.memory + memory <= web->port.loop->settings->memory_max;
 }
 
+// The status page reads the list of tables, which must not appear in the load that it shows.
+static bool is_page_poll(const struct http_request *http)
+{
+    struct slice target = http->headers[HEADER_TARGET];
+
+    return slice_is(http->query, "page") && (slice_is(target, "DynamoDB_20120810.ListTables") ||
+                                             slice_is(target, "DynamoDB_20120810.DescribeTable"));
+}
+
 void web_tables_serve(struct web_conn *conn, const struct http_request *http)
 {
     struct web_tables *tables = &conn->web->tables;
@@ -293,7 +302,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
     conn->call = call;
     tables->memory += memory;
     requester_keep(&client, &requester, login_identity(&conn->base.user).user);
-    tables->records.client = &client;
+    tables->records.client = is_page_poll(http) ? NULL : &client;
     dynamo_begin(tables->dynamo, &request, responded, call);
     tables->records.client = NULL;
 }

@@ -84,6 +84,28 @@ async function checkSteady(browser) {
     await browser.evaluate('scrollTo(0, 0)');
 }
 
+async function write(url, count) {
+    for (let i = 0; i < count; i++)
+        await (await fetch(`${url}kv/b/key-${i}`, {method: 'PUT', body: 'value'})).text();
+}
+
+// The page counts 40 writes, and nothing for its own polling of the tables.
+async function checkFigures(browser, url) {
+    const total = '[...loads.values()].reduce((sum, {requests}) => sum + requests, 0)';
+
+    await answers(browser, 2);
+    const before = await browser.evaluate(total);
+
+    await browser.evaluate('tablesAt = 0; showTables()');
+    await write(url, 40);
+    await until(browser, 'the load', '$("busiest-clients").innerText.includes("http")');
+    await until(browser, 'the latency', '$("put").textContent.endsWith("s")');
+    await until(browser, 'the requests', `${total} === ${before + 40}`);
+    await until(browser, 'an idle cluster', '$("rate").textContent === "0"');
+    await until(browser, 'the keys, with the table', `[...rows.values()].map(({cells}) =>
+        cells[4].textContent + ' ' + cells[5].textContent).join() === '16 41,16 41,16 41'`);
+}
+
 // A page that has just been opened already has samples from before.
 async function checkHistory(browser, url) {
     await until(browser, 'a history', 'earlierSamples(0).then((earlier) => earlier.length > 1)');
@@ -126,7 +148,7 @@ async function main() {
         if (method === 'Runtime.exceptionThrown')
             faults.push(`thrown: ${params.exceptionDetails.exception?.description}`);
         // Without a quorum the tables cannot be read: browsers note that by themselves.
-        if (method === 'Log.entryAdded' && !(hasLost && params.entry.url === url))
+        if (method === 'Log.entryAdded' && !(hasLost && params.entry.url === `${url}?page`))
             faults.push(`on the console: ${params.entry.text}`);
         if (method === 'Network.requestWillBeSent' && !params.request.url.startsWith('data:') &&
             !params.request.url.startsWith(url))
@@ -140,7 +162,7 @@ async function main() {
     if (!await browser.evaluate('$("tables").innerText.replace(/[\u2068\u2069]/g, "")' +
         '.includes("links (code), indexes: byOwner (owner)")'))
         faults.push('the keys of a table are not shown');
-    await until(browser, 'the load', '$("busiest-clients").innerText.includes("dynamodb")');
+    await checkFigures(browser, url);
     await lookAt(browser, 'all is well');
     await checkSteady(browser);
     await checkHistory(browser, url);
@@ -148,6 +170,8 @@ async function main() {
     hasLost = true;
     process.kill(pids.shift(), 'SIGKILL');
     await until(browser, 'one is away', '$("title").textContent.endsWith("is down")');
+    await write(url, 30);
+    await until(browser, 'the backlog', '$("owed").textContent === "30"');
     await lookAt(browser, 'one is away');
     process.kill(pids.shift(), 'SIGKILL');
     await until(browser, 'no quorum', '$("title").textContent.startsWith("16 of 16 shards")');

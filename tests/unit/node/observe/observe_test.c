@@ -200,16 +200,16 @@ static void the_history_has_a_point_for_every_step(void **state)
     struct trend history = {0};
     struct load_report out;
 
-    trend_add(&history, SECOND_US, &(struct status){.requests = 900});
-    trend_add(&history, 6 * SECOND_US, &(struct status){.requests = 1400, .repair_owed = 3});
+    trend_add(&history, SECOND_US, &(struct status){.client_requests = 900});
+    trend_add(&history, 6 * SECOND_US, &(struct status){.client_requests = 1400, .repair_owed = 3});
     trend_add(&history, 16 * SECOND_US,
-              &(struct status){.requests = 1500, .repair_owed = 4, .repair_age_ms = 5000});
+              &(struct status){.client_requests = 1500, .repair_backlog = 4});
     trend_report(&history, &fixture->arena, &out);
     assert_int_equal(out.history_count, 3);
     assert_true(out.history[0].requests_per_s == 10 && out.history[0].repair_owed == 4);
     assert_int_equal(out.history[1].requests_per_s, 10);
     assert_true(out.history[2].requests_per_s == 100 && out.history[2].repair_owed == 0);
-    trend_add(&history, (uint64_t)3600 * SECOND_US, &(struct status){.requests = 1500});
+    trend_add(&history, (uint64_t)3600 * SECOND_US, &(struct status){.client_requests = 1500});
     trend_report(&history, &fixture->arena, &out);
     assert_int_equal(out.history_count, HISTORY_POINTS);
     assert_int_equal(out.history[HISTORY_POINTS - 1].requests_per_s, 0);
