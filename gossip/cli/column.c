@@ -51,9 +51,9 @@ static void write_trip_of(const struct row *row, bool exact, struct buffer *out)
 {
     if (row->teller && row->teller->rtt_us)
         write_trip(row->teller->rtt_us, exact, out);
-    else if (row->ack_age_ms && exact)
+    else if (row->rtt_ms && exact)
         buffer_add_format(out, "%" PRIu64 "000", row->rtt_ms);
-    else if (row->ack_age_ms)
+    else if (row->rtt_ms)
         buffer_add_format(out, "%" PRIu64 "ms", row->rtt_ms);
 }
 
@@ -70,11 +70,18 @@ static void write_text(const char *text, struct buffer *out)
     buffer_add(out, text, strlen(text));
 }
 
+// "left" is the protocol's word, but suggests that the node has left the cluster.
+static const char *state_word(enum member_state state)
+{
+    return state == MEMBER_LEFT ? "stopped" : member_state_text(state);
+}
+
 static void write_address(const struct row *row, struct buffer *out)
 {
     char text[SWIM_ADDRESS_TEXT];
 
-    write_text(swim_address_text(&row->seen->address, text), out);
+    if (memcmp(row->seen->address.bytes, (uint8_t[SWIM_ADDRESS_V6]){0}, SWIM_ADDRESS_V6) != 0)
+        write_text(swim_address_text(&row->seen->address, text), out);
 }
 
 static void write_number(uint64_t number, struct buffer *out)
@@ -87,7 +94,7 @@ static void write_of_node(enum column column, const struct row *row, bool exact,
 {
     if (column == COLUMN_EPOCH && !row->observer && row->meta.epoch)
         write_number(row->meta.epoch, out);
-    else if (column == COLUMN_SHARDS && !row->observer && row->meta.epoch)
+    else if (column == COLUMN_SHARDS && !row->observer && (row->meta.epoch || row->meta.shards))
         write_number(row->meta.shards, out);
     else if (column == COLUMN_KEYS && row->load)
         write_number(row->load->keys, out);
@@ -119,7 +126,7 @@ void column_write(enum column column, const struct row *row, bool exact, struct 
         write_address(row, out);
         break;
     case COLUMN_STATE:
-        write_text(member_state_text(row->seen->state), out);
+        write_text(exact ? member_state_text(row->seen->state) : state_word(row->seen->state), out);
         write_text(row->seen->disputed ? "?" : "", out);
         break;
     case COLUMN_ZONE:
@@ -259,7 +266,7 @@ static void write_verdict(const struct report *report, struct buffer *out)
     for (int state = MEMBER_SUSPECT; state <= MEMBER_LEFT; state++) {
         if (report->counts[state])
             buffer_add_format(out, ", %zu %s", report->counts[state],
-                              member_state_text((enum member_state)state));
+                              state_word((enum member_state)state));
     }
     write_topology(report, out);
     write_agreement(report, out);

@@ -18,7 +18,7 @@ static unsigned state_bit(struct slice word)
         if (slice_is(word, member_state_text((enum member_state)i)))
             return 1U << i;
     }
-    return 0;
+    return slice_is(word, "stopped") ? 1U << MEMBER_LEFT : 0;
 }
 
 static int add_states(const struct option_row *row, void *into, const char *text,
@@ -98,7 +98,7 @@ static const struct option_row rows[] = {
      "Timeout per address (3s), or in total with --wait (30s): 500ms, 10s, 5m, or seconds",
      option_seconds, AT(timeout_ms), NULL, 1, TIME_MAX_MS, .letter = 't'},
     {"state", "STATE",
-     "Show only members in these states, comma-separated: alive, suspect, dead, left",
+     "Show only members in these states, comma-separated: alive, suspect, dead, stopped (or left)",
      .read = add_states},
     {"zone", "PATTERN", "Show only members whose zone matches this pattern (*, ?, [a-z])",
      option_text, AT(filter.zone)},
@@ -130,8 +130,6 @@ static int verify_addresses(const struct options *options, struct buffer *why)
         if (text_read_address(options->addresses[i], ASK_PORT, host, &port) || port == 0)
             return option_refuse(why, "%s: invalid address: use HOST:PORT", options->addresses[i]);
     }
-    if (options->count == 0)
-        return option_refuse(why, "no address given: name at least one member, HOST:PORT");
     return 0;
 }
 
@@ -155,11 +153,12 @@ void members_options_read(int argc, char **argv, struct options *options)
     const struct option_line line = {
         .program = PROGRAM,
         .version = PROGRAM,
-        .arguments = "HOST[:PORT]...",
+        .arguments = "[HOST[:PORT]...]",
         .text =
             "Shows the members of a gossip pool and their states, as seen by the members at the "
             "given gossip "
-            "addresses (default port 7401).\vQueries are read-only and do not join the pool. With "
+            "addresses (default 127.0.0.1:7401).\vQueries are read-only and do not join the pool. "
+            "With "
             "several "
             "addresses, the answers are compared, and a ? marks a state on which they disagree.\n\n"
             "Exit status: 0 healthy (--wait: COUNT members are alive; --diff: no differences); 2 "
@@ -167,13 +166,15 @@ void members_options_read(int argc, char **argv, struct options *options)
             "a member is suspect or dead, epochs or views differ, or an address does not answer; 5 "
             "no address answers.",
         .tables = {{rows, options, .marks = &options->given}}};
+    static char loopback[] = "127.0.0.1:7401", *local[] = {loopback};
     const char *no_color = getenv("NO_COLOR");
     struct buffer why = {0};
 
     *options = (struct options){0};
     option_defaults(rows, options);
     options->count = (size_t)option_read_line(&line, argc, argv);
-    options->addresses = argv + 1;
+    options->addresses = options->count ? argv + 1 : local;
+    options->count += !options->count;
     if (verify(options, &why))
         option_fail(PROGRAM, &why);
     if (options->timeout_ms == 0)

@@ -8,11 +8,11 @@ quorate-members - show the members of a gossip pool and their states
 
 # SYNOPSIS
 
-*quorate-members* [OPTION...] HOST[:PORT]...
+*quorate-members* [OPTION...] [HOST[:PORT]...]
 
 # DESCRIPTION
 
-Queries members at their gossip addresses (default port 7401), in parallel, and
+Queries members at their gossip addresses (default 127.0.0.1:7401), in parallel, and
 shows the membership that they report. Queries are read-only and do not join the
 pool. Any pool that uses the memberlist protocol can be queried, including those
 of Serf and Consul. Members that are not quorate nodes show their tags, and _-_ in
@@ -22,7 +22,8 @@ The first line is a summary that starts with _healthy_ or _degraded_. If owners
 are down, it says how many, and how many shards lack a quorum. It then gives the
 number of members in each state, the topology epoch of the live members, and
 whether the queried members agree. A _?_ marks a state on which the queried
-members disagree, or a member that some of them do not know.
+members disagree, or a member that some of them do not know. A member of the
+topology keeps its row for as long as it is down.
 
 # COLUMNS
 
@@ -33,7 +34,7 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 |[ *NAME*
 :< the node name, or the gossip name of any other member
 |  *STATE*
-:< alive, suspect (not answering, but not yet declared dead), dead, or left (gracefully)
+:< alive, suspect (not answering, but not yet declared dead), dead, or stopped (_left_ in JSON and plain output)
 |  *ADDRESS*
 :< gossip address
 |  *REGION*

@@ -30,6 +30,17 @@ static void take_told(struct teller *teller, struct slice user_state)
     teller->views = memory_grow(teller->views, (teller->view_count + 1) * sizeof *teller->views);
 }
 
+// These records belong to the teller's answer, and do not count as another one.
+static void take_forgotten(struct observation *observation, const struct teller *teller)
+{
+    struct buffer unused = {0};
+
+    if (teller->load.forgotten.size &&
+        !observation_take(observation, teller->load.forgotten, &unused))
+        observation->answers--;
+    buffer_done(&unused);
+}
+
 static int read_refusal(struct slice answer, struct teller *teller)
 {
     struct message message;
@@ -52,6 +63,9 @@ static int take_answer(struct survey *survey, size_t at, struct slice answer,
     err = observation_take(&said, answer, &user_state);
     if (!err) {
         take_told(&survey->tellers[at], buffer_slice(&user_state));
+        take_forgotten(&said, &survey->tellers[at]);
+        take_forgotten(&survey->all, &survey->tellers[at]);
+        survey->tellers[at].load.forgotten = (struct slice){0}; // it points into user_state
         buffer_reset(&user_state, 0);
         err = observation_take(&survey->all, answer, &user_state);
     }

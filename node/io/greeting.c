@@ -163,11 +163,13 @@ void greeting_warn_isolated(const struct settings *settings, const struct known 
 void greeting_say_member(const struct ring_member *member)
 {
     static const char *const words[] = {
-        [RING_ALIVE] = "is alive", [RING_SUSPECT] = "does not answer", [RING_DEAD] = "is dead",
-        [RING_LEFT] = "has left",  [RING_FORGOTTEN] = "is forgotten",
+        [RING_ALIVE] = "is alive",   [RING_SUSPECT] = "does not answer", [RING_DEAD] = "is dead",
+        [RING_LEFT] = "has stopped", [RING_FORGOTTEN] = "is forgotten",
     };
 
-    if (member->state != RING_ALIVE || member->fresh)
+    if (member->state == RING_DEAD)
+        log_warning("gossip: %s (%s) %s", member->meta.name, member->address, words[member->state]);
+    else if (member->state != RING_ALIVE || member->fresh)
         log_info("gossip: %s (%s) %s", member->meta.name, member->address, words[member->state]);
 }
 

@@ -18,7 +18,6 @@
 #include "node/io/frontend/web.h"
 #include "node/io/greeting.h"
 #include "node/io/loop/descriptors.h"
-#include "node/io/membership/absent.h"
 #include "node/io/membership/member.h"
 #include "node/io/membership/ring.h"
 #include "node/io/peer/inbound.h"
@@ -162,7 +161,7 @@ static void on_member(void *data, const struct ring_member *member)
     if (!lets_in(service, &member->meta) || member->refused)
         reachable = false;
     member_of_meta(&member->meta, &view.member);
-    if (!member->refused)
+    if (!member->refused && member->state != RING_FORGOTTEN) // it remains dead or stopped
         loop_step(&service->loop, &event);
     links_member(&service->links, &member->meta, reachable, member->fresh);
     if (member->state == RING_FORGOTTEN)
@@ -176,23 +175,20 @@ static void on_left(void *data)
     service->has_left = true;
 }
 
-static void on_load(void *data, struct node_load *load)
+static const struct topology *on_load(void *data, struct node_load *load)
 {
     struct service *service = data;
-    const struct topology *topology;
     struct store_totals totals;
 
     if (!service->loop.turn.node)
-        return;
-    topology = node_topology(service->loop.turn.node);
-    if (topology)
-        absent_count(topology, service->ring.swim, load);
+        return NULL;
     store_totals(service->store, &totals);
     load->keys = totals.keys;
     load->bytes = totals.bytes;
     load->unknown = totals.unknown;
     load->lag = node_region_lag(service->loop.turn.node);
     load->in_flight = node_in_flight(service->loop.turn.node);
+    return node_topology(service->loop.turn.node);
 }
 
 static const struct ring_calls ring_calls = {

@@ -212,6 +212,10 @@ void meta_encode_report(const struct node_load *load, const struct node_view *vi
     check(count <= META_VIEWS_MAX);
     pack_key_u64(&body, "v", META_VERSION);
     encode_numbers(load_numbers, load, &body, &fields);
+    if (load->forgotten.size) {
+        pack_key_raw(&body, "forgotten", load->forgotten);
+        fields++;
+    }
     pack_map(out, fields + 1);
     buffer_add_slice(out, buffer_slice(&body));
     buffer_done(&body);
@@ -254,6 +258,7 @@ int meta_decode_report(struct slice bytes, struct node_load *load, struct node_v
         return ERR_PROTOCOL;
     fields = pack_fields_of(&value.unpacked.data);
     decode_numbers(load_numbers, &fields, &own);
+    own.forgotten = pack_field_raw(&fields, "forgotten", bytes.size);
     err = decode_views(&fields, views, room, count);
     pack_value_done(&value);
     if (!err)

@@ -74,6 +74,9 @@ struct node_load {
     uint64_t absent;       // members that own shards and are away, as it sees them
     uint64_t short_shards; // of which half of the owners or more are away
     uint64_t lag;          // writes that it has and some other region lacks
+    // The members of its topology that gossip has forgotten, as the records of an exchange
+    // (gossip/exchange.h). Borrowed; it may be empty.
+    struct slice forgotten;
 };
 
 struct node_view {
@@ -85,8 +88,8 @@ struct node_view {
 };
 
 // Appends {"v":1,"id":,"keys":,"bytes":,"debt":,"in_flight":,"absent":,"short":,"lag":,
-// "members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not written. count
-// is at most META_VIEWS_MAX.
+// "forgotten":,"members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not
+// written. count is at most META_VIEWS_MAX.
 void meta_encode_report(const struct node_load *load, const struct node_view *views, size_t count,
                         struct buffer *out);
 

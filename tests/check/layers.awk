@@ -78,7 +78,7 @@ BEGIN {
     public("node/io/config", "address command_line dev known log_text places processes settings")
     public("node/io/auth", "admin admission certificates exposures keys logins")
     public("node/io/peer", "inbound links")
-    public("node/io/membership", "absent member ring")
+    public("node/io/membership", "member ring")
     public("node/io/frontend", "clients redis web")
     public("node/dynamo/expressions", "expression judge legacy lexer read")
     public("node/dynamo/operations", "alter catalog engine item marks operations params sweep write")

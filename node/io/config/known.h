@@ -22,6 +22,8 @@ struct known_member {
     char address[SWIM_ADDRESS_TEXT]; // of its gossip
     bool is_here;                    // alive or suspect, as far as we know
     bool has_left;                   // said goodbye: is not called
+    // Monotonic times of its last state change and its last answer to a probe; 0: unknown.
+    uint64_t state_since_ms, ack_ms;
 };
 
 struct known {

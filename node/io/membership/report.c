@@ -2,12 +2,28 @@
 #include "node/io/membership/report.h"
 
 #include "base/check.h"
+#include "gossip/exchange.h"
+#include "gossip/swim.h"
+#include "node/data/topology.h"
+#include "node/io/config/address.h"
 
 #include <stdlib.h>
 
-static struct node_view view_of(const struct swim_member *member, uint64_t now_ms)
+enum { FORGOTTEN_BYTES_MAX = 128 << 10 }; // half of what gossip carries
+
+struct views {
+    struct node_view items[META_VIEWS_MAX];
+    size_t count;
+    bool is_listed[MEMBERS_MAX]; // by member of the topology: gossip remembers it
+    bool is_up[MEMBERS_MAX];
+};
+
+static void view_add(struct views *views, const struct swim_member *member, uint64_t now_ms)
 {
-    return (struct node_view){
+    if (!member->node_id || views->count == META_VIEWS_MAX || now_ms < member->state_since_ms ||
+        now_ms < member->ack_ms)
+        return;
+    views->items[views->count++] = (struct node_view){
         .node_id = member->node_id,
         .age_ms = now_ms - member->state_since_ms,
         .ack_age_ms = member->ack_ms ? now_ms - member->ack_ms + 1 : 0,
@@ -16,18 +32,105 @@ static struct node_view view_of(const struct swim_member *member, uint64_t now_m
     };
 }
 
-void report_write(const struct swim *swim, const struct node_load *load, uint64_t now_ms,
-                  struct buffer *out)
+static void absent_count(const struct topology *topology, const bool *is_up, struct node_load *load)
 {
-    size_t count = swim_count(swim), used = 0;
-    struct node_view *views = memory_new((count + 1) * sizeof *views);
+    bool missed[MEMBERS_MAX] = {0};
 
-    for (size_t i = 0; i < count && used < META_VIEWS_MAX; i++) {
-        const struct swim_member *member = swim_at(swim, i);
+    for (uint32_t shard = 0; shard < topology->shards; shard++) {
+        const uint16_t *owners = topology_owners(topology, shard);
+        uint32_t count = 0;
 
-        if (member->node_id && now_ms >= member->state_since_ms && now_ms >= member->ack_ms)
-            views[used++] = view_of(member, now_ms);
+        for (uint32_t rank = 0; rank < topology->replicas; rank++) {
+            count += is_up[owners[rank]];
+            missed[owners[rank]] = !is_up[owners[rank]];
+        }
+        load->short_shards += count <= topology->replicas / 2;
     }
-    meta_encode_report(load, views, used, out);
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        load->absent += missed[i];
+}
+
+// `known` is NULL if this node has never met the member. A record needs an address, so it then has
+// the wildcard.
+static void record_add(const struct topology *topology, uint32_t index,
+                       const struct known_member *known, struct buffer *out)
+{
+    const struct member *member = &topology->members[index];
+    struct node_meta meta = {.node_id = member->id,
+                             .cluster = topology->cluster,
+                             .weight = member->weight,
+                             .shards = topology_owned(topology, (int)index)};
+    struct message record = {.state = known && known->has_left ? MEMBER_LEFT : MEMBER_DEAD,
+                             .address = {.size = SWIM_ADDRESS_V4, .port = 1}};
+    char name[MEMBER_NAME_DIGITS + 1];
+    struct sockaddr_storage address;
+    struct buffer bytes = {0};
+
+    memcpy(meta.name, member->name, sizeof meta.name);
+    memcpy(meta.region, member->region, sizeof meta.region);
+    memcpy(meta.zone, member->zone, sizeof meta.zone);
+    memcpy(meta.host, member->host, sizeof meta.host);
+    meta_encode(&meta, &bytes);
+    member_write_name(member->id, name);
+    record.node = slice_of_text(name);
+    record.meta = buffer_slice(&bytes);
+    if (known && address_read(known->address, &address) == 0)
+        record.address = address_to_swim((struct sockaddr *)&address);
+    message_encode_record(&record, out);
+    buffer_done(&bytes);
+}
+
+static void forgotten_write(const struct ring *ring, const struct topology *topology,
+                            uint64_t now_ms, struct views *views, struct buffer *out)
+{
+    struct buffer records = {0};
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < topology->member_count && records.size < FORGOTTEN_BYTES_MAX; i++) {
+        const struct known_member *known;
+
+        if (views->is_listed[i] || topology->members[i].role == ROLE_DEAD)
+            continue;
+        known = known_find(ring->known, topology->members[i].id);
+        record_add(topology, i, known, &records);
+        count++;
+        if (known && known->state_since_ms)
+            view_add(views,
+                     &(struct swim_member){.node_id = known->id,
+                                           .state_since_ms = known->state_since_ms,
+                                           .ack_ms = known->ack_ms},
+                     now_ms);
+    }
+    if (count)
+        exchange_encode_header(false, count, 0, out);
+    buffer_add_slice(out, buffer_slice(&records));
+    buffer_done(&records);
+}
+
+void report_write(const struct ring *ring, uint64_t now_ms, struct buffer *out)
+{
+    struct node_load load = {.node_id = ring->self};
+    const struct topology *topology = ring->calls->load(ring->data, &load);
+    struct views *views = memory_new(sizeof *views);
+    struct buffer forgotten = {0};
+
+    for (size_t i = 0; i < swim_count(ring->swim); i++) {
+        const struct swim_member *member = swim_at(ring->swim, i);
+        int index = topology ? topology_member(topology, member->node_id) : -1;
+
+        view_add(views, member, now_ms);
+        if (index < 0)
+            continue;
+        views->is_listed[index] = true;
+        views->is_up[index] =
+            member->state <= MEMBER_SUSPECT && topology->members[index].role != ROLE_DEAD;
+    }
+    if (topology) {
+        absent_count(topology, views->is_up, &load);
+        forgotten_write(ring, topology, now_ms, views, &forgotten);
+    }
+    load.forgotten = buffer_slice(&forgotten);
+    meta_encode_report(&load, views->items, views->count, out);
+    buffer_done(&forgotten);
     free(views);
 }

@@ -67,6 +67,8 @@ static void remember(struct ring *ring, const struct swim_member *member, enum r
     known = known_find(ring->known, member->node_id);
     if (!known)
         return;
+    known->state_since_ms = member->state_since_ms;
+    known->ack_ms = member->ack_ms;
     known->is_here = state == RING_ALIVE || state == RING_SUSPECT;
     if (state == RING_LEFT || known->is_here)
         known->has_left = state == RING_LEFT;
@@ -122,16 +124,14 @@ size_t ring_here(const struct ring *ring)
 }
 
 // For those who exchange full state with us.
-static void make_user_state(struct ring *ring, uint64_t now)
+static void make_user_state(struct ring *ring, uint64_t now, uint64_t age_ms_max)
 {
-    struct node_load load = {.node_id = ring->self};
     struct buffer state = {0};
 
-    if (ring->user_state_ms && now - ring->user_state_ms < USER_STATE_MS)
+    if (ring->user_state_ms && now - ring->user_state_ms < age_ms_max)
         return;
     ring->user_state_ms = now;
-    ring->calls->load(ring->data, &load);
-    report_write(ring->swim, &load, now, &state);
+    report_write(ring, now, &state);
     swim_set_user_state(ring->swim, buffer_slice(&state));
     buffer_done(&state);
 }
@@ -222,7 +222,7 @@ static void on_accept(struct listener *listener)
         return;
     }
     address = address_to_swim((struct sockaddr *)&from);
-    make_user_state(ring, now_ms());
+    make_user_state(ring, now_ms(), 1); // quorate-members shows current figures
     number = swim_accept(ring->swim, now_ms(), &address);
     if (number)
         set_number(one, number);
@@ -357,7 +357,7 @@ static void on_timer(uv_timer_t *timer)
     struct ring *ring = timer->data;
 
     ring->timer_due_ms = UINT64_MAX;
-    make_user_state(ring, now_ms());
+    make_user_state(ring, now_ms(), USER_STATE_MS);
     swim_tick(ring->swim, now_ms());
     perform(ring);
 }
@@ -426,7 +426,7 @@ static void call_somebody(struct ring *ring, bool alone)
     }
     if (wanted == 0)
         return;
-    make_user_state(ring, now_ms());
+    make_user_state(ring, now_ms(), USER_STATE_MS);
     swim_join(ring->swim, now_ms(), found, wanted);
     perform(ring);
 }

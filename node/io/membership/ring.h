@@ -19,6 +19,7 @@
 #include "node/wire/meta.h"
 
 struct swim;
+struct topology;
 
 enum ring_state { RING_ALIVE, RING_SUSPECT, RING_DEAD, RING_LEFT, RING_FORGOTTEN };
 
@@ -36,8 +37,8 @@ struct ring_calls {
     void (*member)(void *data, const struct ring_member *member);
     // The farewell asked for with ring_leave is out.
     void (*left)(void *data);
-    // Fills in how the node fares, but for node_id; once a second at most.
-    void (*load)(void *data, struct node_load *load);
+    // Fills in how the node fares, and returns its topology or NULL.
+    const struct topology *(*load)(void *data, struct node_load *load);
 };
 
 struct ring {

@@ -50,7 +50,6 @@ has() {
 rows() { [ "$(grep -c '^n[0-9]' "$out")" = "$1" ] || fail "not $1 rows: $(cat "$out")"; }
 
 check_usage() {
-    run 2
     run 2 "$(address 1)" --state gone
     has "$err" '--state gone' suspect
     run 2 "$(address 1)" --format xml
