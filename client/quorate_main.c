@@ -135,11 +135,16 @@ static const struct command commands[] = {
     {"cluster status", "",
      "Show the members and their health\vExit code 3 if a member is unhealthy.", OPTIONS_STATUS, 0,
      0, command_cluster_status, NULL},
+    {"cluster can-stop", "[NODE...]",
+     "Check whether nodes can stop safely\v"
+     "Exit code 0 if every shard keeps a quorum of caught-up replicas without these nodes, and 3 "
+     "with the reasons if not. Requires read permission for all buckets.",
+     OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table},
     {"cluster plan", "STEP",
      "Change the topology and rebalance\v"
      "Stage steps, review the plan, then commit the steps together. STEP is one of\n"
-     "  join NAME                     add a node that was started with --join\n"
-     "  leave NAME                    move a node's replicas away and remove it\n"
+     "  join NAME...                  add nodes that were started with --join\n"
+     "  leave NAME...                 move the nodes' replicas away and remove them\n"
      "  replace NAME BY               move a node's replicas to the node BY\n"
      "  remove NAME --dead            remove a node that is permanently lost\n"
      "  weight NAME NUMBER            set a node's share (100); 0 owns nothing\n"
@@ -149,10 +154,10 @@ static const struct command commands[] = {
      "  double                        double the number of shards\n"
      "  fold                          compact the clocks, which shortens tokens\n"
      "  show                          show the staged steps and their effect\n"
-     "  commit [--wait]               apply the plan\n"
+     "  commit [--plan ID] [--wait]   apply the plan\n"
      "  abort                         discard the plan; if nothing is staged,\n"
      "                                cancel the unfinished moves",
-     OPTIONS_PLAN, 0, 3, command_cluster_plan, NULL},
+     OPTIONS_PLAN, 0, INT32_MAX, command_cluster_plan, &cluster_plan_table},
     {"cluster export", "",
      "Print the topology and load for quorate-sim forecast\v"
      "The output is JSON, and covers the last 10 to 20 seconds. Requires read permission for all "

@@ -70,3 +70,15 @@ void time_text(struct buffer *out, uint64_t ms)
     }
     buffer_add_format(out, "%s.%03uZ", text, (unsigned)(ms % 1000));
 }
+
+void json_lines(struct buffer *out, const char *name, const char *lines)
+{
+    json_open(out, name, '[');
+    while (*lines) {
+        size_t size = strcspn(lines, "\n");
+
+        json_string(out, NULL, slice_of(lines, size));
+        lines += size + (lines[size] == '\n');
+    }
+    json_close(out, ']');
+}

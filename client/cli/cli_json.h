@@ -15,6 +15,9 @@ void json_token(struct buffer *out, const char *name, struct quorate_bytes token
 // "bucket" and "key", each with its encoding.
 void json_key(struct buffer *out, struct quorate_key key);
 
+// The lines of a text, as an array.
+void json_lines(struct buffer *out, const char *name, const char *lines);
+
 struct json;
 
 // The value of a number that was read; 0 for NULL and for anything else.

@@ -101,6 +101,17 @@ void output_shown(struct output *output, struct slice bytes)
         output_format(output, "(%zu bytes, not text: use --format raw)", bytes.size);
 }
 
+void output_labelled(struct output *output, const char *label, const char *lines)
+{
+    while (*lines) {
+        int size = (int)strcspn(lines, "\n");
+
+        output_painted(output, COLOUR_DIM, "%-8s", label);
+        output_format(output, "%.*s\n", size, lines);
+        lines += size + (lines[size] == '\n');
+    }
+}
+
 bool output_good(const struct output *output)
 {
     return !output->err;

@@ -45,6 +45,9 @@ void output_colour(struct output *output, enum colour colour);
     (output_colour(output, colour), output_format(output, __VA_ARGS__),                            \
      output_colour(output, COLOUR_PLAIN))
 
+// Appends each line of a text after the label.
+void output_labelled(struct output *output, const char *label, const char *lines);
+
 // False once writing has failed: work that only makes more output may stop.
 bool output_good(const struct output *output);
 

@@ -21,14 +21,14 @@ static struct ask ask_make(const void *data, size_t index)
     return ask;
 }
 
-static const struct reply *reply_in(const struct quorate_result *result)
+const struct reply *result_reply_of(const struct quorate_result *result)
 {
     return result && !result->err ? &((const struct result_box *)result)->keys : NULL;
 }
 
 const struct reply *survey_reply(const struct survey *survey, uint32_t member)
 {
-    return reply_in(survey->results[member]);
+    return result_reply_of(survey->results[member]);
 }
 
 // Returns the exit code if a member refuses this user or belongs to another cluster.
@@ -55,7 +55,7 @@ static int members_ask(struct quorate_client *client, enum method method, bool r
 
         survey->results[index] = results[i];
         if (!err && method == METHOD_STATUS)
-            report->members[index].status = *reply_in(results[i])->status;
+            report->members[index].status = *result_reply_of(results[i])->status;
         if (!code && (err == ERR_DENIED || err == ERR_WRONG_CLUSTER))
             code = complain_result(results[i]);
     }
@@ -72,7 +72,7 @@ int survey_members(struct quorate_client *client, enum method method, bool reset
     // After a timeout, the client prefers another endpoint.
     while (quorate_topology(client, &out->topology) == ERR_TIMEOUT && ++tries < TOPOLOGY_TRIES)
         quorate_result_free(out->topology);
-    reply = reply_in(out->topology);
+    reply = result_reply_of(out->topology);
     if (reply)
         out->report = cluster_report_begin(reply->cluster.topology, reply->cluster.members,
                                            reply->cluster.member_count, &out->arena);
@@ -84,17 +84,23 @@ int survey_members(struct quorate_client *client, enum method method, bool reset
     return code;
 }
 
-int cli_survey(struct cli *cli, struct survey *out)
+struct quorate_client *survey_client_open(struct cli *cli)
 {
     uint32_t timeout_ms = cli->timeout_ms;
     struct quorate_client *client;
-    int code;
 
     if (cli->timeout_ms == 0)
         cli->timeout_ms = cli->user ? LOGIN_WAIT_MS : STATUS_WAIT_MS;
     client = cli_open(cli);
     cli->timeout_ms = timeout_ms;
-    code = survey_members(client, METHOD_STATUS, false, out);
+    return client;
+}
+
+int cli_survey(struct cli *cli, struct survey *out)
+{
+    struct quorate_client *client = survey_client_open(cli);
+    int code = survey_members(client, METHOD_STATUS, false, out);
+
     quorate_close(client);
     return code;
 }

@@ -19,11 +19,15 @@ struct survey {
 int survey_members(struct quorate_client *client, enum method method, bool reset,
                    struct survey *out);
 
-// The same for their statuses, with a short timeout.
+// A client with a short default timeout, so that a silent member causes little delay.
+struct quorate_client *survey_client_open(struct cli *cli);
+
+// Surveys the members' statuses with such a client.
 int cli_survey(struct cli *cli, struct survey *out);
 void cli_survey_done(struct survey *survey);
 
-// NULL if the member has not answered.
+// The reply as the node sent it; NULL after a failure.
+const struct reply *result_reply_of(const struct quorate_result *result);
 const struct reply *survey_reply(const struct survey *survey, uint32_t member);
 
 // NULL before there is a cluster.

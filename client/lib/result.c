@@ -442,6 +442,7 @@ void result_fill(struct result_box *box, const struct reply *reply)
         break;
     case METHOD_PLAN:
         fill_plan(box, reply);
+        box->keys = *reply;
         break;
     case METHOD_REPLICAS:
         fill_replicas(box, reply);

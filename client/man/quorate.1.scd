@@ -277,11 +277,11 @@ key's causal context. Colour and progress appear only on terminals.
 *cluster status*
 	Shows the members with their shards, keys, bytes and problems. All members are queried in parallel
 	and have one second (*--timeout*) to answer. The exit code is 3 if a member is unhealthy. The first
-	line counts the shards without a quorum of owners, if there are any. A member whose peer links are
+	line is the verdict: _healthy_, _catching up_ or _degraded_, with the members concerned. A member whose peer links are
 	down is shown as _cut off_. Like *keys*, *dump* and *verify*, the command needs only one reachable
 	endpoint, which relays its requests to the other members.
 
-	Labelled lines follow the table.
+	Labelled lines follow the table, and members in the same state share a line.
 	_region_ gives a region's replicas, and its round-trip time and lag to each other region. _loss_ says what
 	its loss would stop. In JSON, these are _regions_.
 
@@ -291,8 +291,7 @@ key's causal context. Colour and progress appear only on terminals.
 	the commands that apply it.
 
 	_repair_ shows a member that lacks writes or holds writes for other members: for how long, how many,
-	and the state of anti-entropy. The state is _pulling_, _budget_ (yielding to client requests),
-	_retry_ (a request was refused and will be repeated), or the members that it is waiting for.
+	and the state of anti-entropy. _backlog_ counts the writes that some owner lacks.
 
 	_waits_ shows a member whose new replicas serve no reads yet, for example after its disk was wiped,
 	because another owner is down. The remaining owners serve those reads. Bring the other owner back.
@@ -304,13 +303,22 @@ key's causal context. Colour and progress appear only on terminals.
 	_moves_, with *--moves*, shows the replicas that are moving: their source and destination, what they
 	are waiting for, and what to do if they are stuck.
 
-*cluster plan* STEP
+	_staged_ lists the steps of a plan that has not been committed.
+
+*cluster can-stop* [NODE...] [*--zone*=ZONE] [*--wait*=TIME]
+	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.
+	Otherwise it prints the reasons and exits with 3. A replica is caught up if it has every write that
+	any reachable member had a few seconds ago. *--wait* keeps trying for that long. The command reserves
+	nothing, and needs read permission for all buckets.
+
+*cluster plan* STEP [*--dry-run*]
 	Changes the membership and the assignment of shards. Steps are staged one at a time, are visible to
 	all clients, and are committed together. Each step prints the effect of the whole plan: the replicas
-	that move, their approximate size, and each member's replica count before and after.
+	that move, their approximate size, and each member's replica count before and after. It also prints
+	the plan's ID, and the moves that are _blocked_ by a member that is down. *--dry-run* stages nothing.
 
-	*join* NAME: add a node that was started with *--join*.++
-*leave* NAME: move a node's replicas to the others. It can be stopped once *commit --wait* returns.++
+	*join* NAME...: add nodes that were started with *--join*.++
+*leave* NAME...: move a node's replicas to the others. It can be stopped once *commit --wait* returns.++
 *replace* NAME BY: give a node's replicas and weight to the node BY.++
 *remove* NAME *--dead*: remove a permanently lost node. Writes that only it had are lost.++
 *weight* NAME NUMBER: set a node's share. The default is 100, and 0 owns nothing.++
@@ -320,9 +328,10 @@ key's causal context. Colour and progress appear only on terminals.
 *double*: double the number of shards. No data moves until a later step spreads them.++
 *fold*: compact the clocks, which removes retired actors from clocks and tokens once every member is up.++
 *show*: show the staged steps, what will move, and the estimated duration.++
-*commit* [*--wait*]: apply the plan, which a majority of the members must accept. Rebalancing then runs in
+*commit* [*--plan* ID] [*--wait*]: apply the plan, which a majority of the members must accept. Rebalancing then runs in
 	the background while the cluster serves requests. *--wait* shows progress until it ends. Interrupting
-	the command does not stop rebalancing, and *show --wait* resumes waiting.++
+	the command does not stop rebalancing, and *show --wait* resumes waiting. *--plan* refuses any other
+	plan. Without it, a commit on a terminal asks before it lowers the replication factor.++
 *abort*: discard the staged steps. If nothing is staged, cancel the unfinished moves, except those from a
 	dead owner.
 
@@ -333,7 +342,7 @@ key's causal context. Colour and progress appear only on terminals.
 	their values.
 
 	Replicas differ briefly during writes and repair, so the command retries until they are equal or
-	*--wait* (default 2 seconds) has passed. Dots kept for anti-entropy are writes that a replica does not
+	*--wait* (default 2 seconds) has passed. Unconfirmed writes are those that a replica does not
 	yet know to be on every owner; an idle cluster has none. The exit code is 3 if replicas differ, are
 	incomplete, have corrupt keys or are unreachable, or if a fallback node (_stand-in_) still holds
 	writes for hinted handoff.
@@ -675,10 +684,13 @@ A key that is not UTF-8 is given in base64, which _key_encoding_ indicates.
 	_bytes_before_, _bytes_after_, _elapsed_ms_.
 
 *cluster plan*
-	_epoch_, _steps_, _copies_ and _bytes_ (the replicas that move and their size), _seconds_ (at the default
-	repair budget), _shared_hosts_ and _shared_zones_ (shards with two replicas on one host or in one zone),
+	_plan_ (the ID), _blocked_ (sentences), _epoch_, _steps_, _copies_ and _bytes_ (the replicas that move and their size), _seconds_ (at the default
+	repair rate), _shared_hosts_ and _shared_zones_ (shards with two replicas on one host or in one zone),
 	_replicas_ and _replicas_after_ (the replication factor), _members_ (each with _id_, _name_, _zone_, _host_,
 	_role_, _weight_, _copies_, _copies_after_) and _moves_ (each with _shard_, _from_, _to_).
+
+*cluster can-stop*
+	_can_stop_, _short_shards_ and _reasons_ (sentences).
 
 *cluster status --moves*
 	Adds _moves_, each with _from_ (empty for added replicas), _to_ (empty for removed replicas), _copies_,

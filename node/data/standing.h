@@ -5,6 +5,8 @@
 
 #include "base/buffer.h"
 
+#define LINK_NEVER_SEEN "gossip has not seen it" // a reason that cluster status recognizes
+
 // One line of status.links_why.
 struct link_down {
     uint64_t peer;

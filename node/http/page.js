@@ -148,7 +148,8 @@ function judge() {
 
     if (!epoch)
         return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. To create a ` +
-            `cluster, run: quorate cluster init --nodes ${members.length}`]];
+            `cluster, run: quorate cluster init --nodes ${members.length}` +
+            (members.length < 3 ? ` --replicas ${members.length}` : '')]];
     if (cluster.short_shards)
         return judgeShort(ill);
     if (away.length)

@@ -2,6 +2,7 @@
 #include "node/io/greeting.h"
 
 #include "base/file.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "node/data/region.h"
@@ -16,12 +17,13 @@ static void say_found(const struct settings *settings, const struct store_found 
     if (found->fresh)
         log_info("data in %s: new and empty (%" PRIu64 " ms)", settings->data, found->ms);
     else if (found->clean)
-        log_info("data in %s: %" PRIu64 " keys, closed cleanly (%" PRIu64 " ms)", settings->data,
-                 found->keys, found->ms);
+        log_info("data in %s: %s, closed cleanly (%" PRIu64 " ms)", settings->data,
+                 count_of(found->keys, "key").text, found->ms);
     else
-        log_info("data in %s: %" PRIu64 " keys, not closed cleanly: %" PRIu64
-                 " log records replayed, %" PRIu64 " torn bytes truncated (%" PRIu64 " ms)",
-                 settings->data, found->keys, found->replayed, found->torn_bytes, found->ms);
+        log_info("data in %s: %s, not closed cleanly: %" PRIu64 " log records replayed, %" PRIu64
+                 " torn bytes truncated (%" PRIu64 " ms)",
+                 settings->data, count_of(found->keys, "key").text, found->replayed,
+                 found->torn_bytes, found->ms);
 }
 
 static void say_damaged(const struct store_found *found)

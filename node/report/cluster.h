@@ -58,4 +58,9 @@ static inline bool cluster_member_is_down(const struct cluster_member *member)
     return member->is_expected && member->err;
 }
 
+static inline bool cluster_member_has_failed(const struct cluster_member *member)
+{
+    return member->is_expected && (member->err || member->reach.cut_off);
+}
+
 #endif

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/cli/cluster/cli_links.h"
 
+#include "client/cli/cluster/cli_nodes.h"
+
 #include <stdlib.h>
 
-enum { LINES_SHOWN = 12, NAMES_SHOWN = 5 };
+enum { LINES_SHOWN = 12 };
 
 struct broken {
     const struct cluster_member *from;
@@ -11,15 +13,10 @@ struct broken {
     struct slice why;
 };
 
-static bool has_failed(const struct cluster_member *row)
-{
-    return row->is_expected && (row->err || row->reach.cut_off);
-}
-
 static int broken_order(const void *a, const void *b)
 {
     const struct broken *left = a, *right = b;
-    int order = has_failed(right->to) - has_failed(left->to);
+    int order = cluster_member_has_failed(right->to) - cluster_member_has_failed(left->to);
 
     if (!order)
         order = strverscmp(left->to->view.member.name, right->to->view.member.name);
@@ -46,31 +43,18 @@ static void broken_collect(const struct cluster_report *report, struct buffer *o
     }
 }
 
-// The name at `index` of a list; only the first few are spelled out.
-static void name_add(struct buffer *out, const struct cluster_member *row, size_t index)
-{
-    if (index < NAMES_SHOWN)
-        buffer_add_format(out, "%s%s", index ? ", " : "", row->view.member.name);
-}
-
-static void names_end(struct buffer *out, size_t count)
-{
-    if (count > NAMES_SHOWN)
-        buffer_add_format(out, " and %zu more", count - NAMES_SHOWN);
-}
-
 // Shows the links that have the same target and reason as the first; returns how many.
 static size_t line_text(const struct broken *links, size_t count, struct output *output)
 {
+    struct name_list from = {0};
     size_t same = 0;
 
     output_painted(output, COLOUR_DIM, "link    ");
     output_format(output, "%s is unreachable from ", links->to->view.member.name);
     for (; same < count && links[same].to == links->to && slice_equal(links[same].why, links->why);
          same++)
-        name_add(&output->buffer, links[same].from, same);
-    names_end(&output->buffer, same);
-    output_format(output, ": ");
+        name_list_add(&from, links[same].from);
+    output_format(output, "%s: ", from.text);
     output_shown(output, links->why);
     output_format(output, "\n");
     return same;
@@ -92,17 +76,4 @@ void links_text(const struct cluster_report *report, struct output *output)
     if (at < count)
         output_format(output, "%zu more links are down; --format json lists all\n", count - at);
     buffer_done(&all);
-}
-
-bool links_add_failed(const struct cluster_report *report, const struct cluster_member *row,
-                      struct buffer *out)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < report->count; i++) {
-        if (report->sorted[i] != row && has_failed(report->sorted[i]))
-            name_add(out, report->sorted[i], count++);
-    }
-    names_end(out, count);
-    return count > 0;
 }

@@ -8,8 +8,4 @@
 // A line for each member that others cannot reach and each reason; failed members come first.
 void links_text(const struct cluster_report *report, struct output *output);
 
-// Appends the names of the members that failed or are cut off, except `row`; false: there is none.
-bool links_add_failed(const struct cluster_report *report, const struct cluster_member *row,
-                      struct buffer *out);
-
 #endif

@@ -126,9 +126,9 @@ static bool majority_is_down(const struct cluster_report *report, struct moving 
     return down && voters - down - new_disks <= voters / 2;
 }
 
-struct moves cli_moves(const struct survey *survey)
+// Without a survey, only the moves that are stuck get a text.
+static struct moves moves_describe(const struct cluster_report *report, const struct survey *survey)
 {
-    const struct cluster_report *report = &survey->report;
     struct move *moves;
     uint32_t count = moves_list(report, &moves);
     struct moving *items = arena_new(report->arena, (count + 1) * sizeof *items);
@@ -139,14 +139,48 @@ struct moves cli_moves(const struct survey *survey)
             &report->members[move->to == MEMBER_NONE ? move->from : move->to];
         const char *obstacle = move->is_ready ? NULL : obstacle_text(report, move, member);
 
-        items[i] =
-            (struct moving){.from = move_member_name(report, move->from),
-                            .to = move_member_name(report, move->to),
-                            .copies = move->copies,
-                            .text = obstacle ? obstacle : progress_text(survey, move, member),
-                            .stuck = obstacle};
+        items[i] = (struct moving){
+            .from = move_member_name(report, move->from),
+            .to = move_member_name(report, move->to),
+            .copies = move->copies,
+            .text = obstacle || !survey ? obstacle : progress_text(survey, move, member),
+            .stuck = obstacle};
     }
     return (struct moves){items, count + (count && majority_is_down(report, &items[count]))};
+}
+
+struct moves cli_moves(const struct survey *survey)
+{
+    return moves_describe(&survey->report, survey);
+}
+
+const char *moves_blocked(const struct survey *survey, const struct topology *topology)
+{
+    struct cluster_report report = cluster_report_begin(topology, NULL, 0, survey->report.arena);
+    struct buffer lines = {0};
+    struct moves moves;
+    const char *text;
+
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct cluster_member *now =
+            cluster_report_find(&survey->report, topology->members[i].id);
+
+        // The planner accepts a new member only if it is connected.
+        report.members[i].err = now && now->view.owner ? now->err : 0;
+        if (now)
+            report.members[i].status = now->status;
+    }
+    moves = moves_describe(&report, NULL);
+    for (size_t i = 0; i < moves.count; i++) {
+        if (!moves.items[i].stuck)
+            continue;
+        moving_text(&moves.items[i], &lines);
+        buffer_add_u8(&lines, '\n');
+    }
+    buffer_add_u8(&lines, 0);
+    text = arena_text(report.arena, "%s", (const char *)lines.data);
+    buffer_done(&lines);
+    return text;
 }
 
 void moving_text(const struct moving *moving, struct buffer *out)

@@ -22,6 +22,9 @@ struct moves {
 // In the survey's arena.
 struct moves cli_moves(const struct survey *survey);
 
+// A line for each move of this topology that cannot finish while the members stay as surveyed.
+const char *moves_blocked(const struct survey *survey, const struct topology *topology);
+
 // The replicas that have yet to be moved, added or removed.
 size_t copies_moving(const struct quorate_record *record);
 

@@ -10,21 +10,66 @@
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/cluster/cli_regions.h"
+#include "client/lib/api.h"
 #include "node/data/planner/step.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <uv.h>
 
 enum {
+    COMMIT_MS = 15000,
     POLL_MS = 250,
     QUIET_POLLS = 40, // without a change, before it is said what is waited for
     SILENCES_MAX = 40 // answers that may be missing in a row
 };
 
+static struct plan_options {
+    const char *id; // NULL: not given
+    bool dry_run;
+} plan_options;
+
+static const struct option_row plan_rows[] = {
+    {"plan", "ID", "commit: refuse any plan but the one whose preview printed this ID", option_text,
+     OPTION_AT(struct plan_options, id), .later = true},
+    {"dry-run", NULL, "Preview a step without staging it", option_on,
+     OPTION_AT(struct plan_options, dry_run), .later = true},
+    {0},
+};
+
+const struct option_table cluster_plan_table = {.rows = plan_rows, .into = &plan_options};
+
 // ---- what it would lead to ----------------------------------------------------------------------
+
+struct preview {
+    uint64_t id;
+    const char *steps;   // lines
+    const char *blocked; // lines: the moves that could not finish now
+    const struct quorate_record *record;
+    uint32_t shared_hosts;
+};
+
+static struct preview preview_of(const struct quorate_result *result, const struct survey *survey)
+{
+    const struct topology *topology = result_reply_of(result)->cluster.topology;
+    const struct quorate_plan *plan = result->plan;
+
+    return (struct preview){steps_id(slice_of_text(plan->steps), topology), plan->steps,
+                            moves_blocked(survey, topology), plan->record, plan->shared_hosts};
+}
+
+// The replication factor once all changes have finished.
+static uint32_t replicas_after(const struct quorate_record *record)
+{
+    uint32_t sum = 0;
+
+    for (size_t i = 0; i < record->region_count; i++)
+        sum += record->regions[i].copies_after;
+    return record->region_count ? sum : record->copies;
+}
 
 static int share_order(const void *a, const void *b)
 {
@@ -51,7 +96,7 @@ static void share_cells(struct cell_table *table, const struct quorate_share *sh
 
 static void members_show(struct output *output, const struct quorate_record *record)
 {
-    static const char *const headings[] = {"NODE", "ZONE", "HOST", "WEIGHT", "COPIES", "AFTER", ""};
+    static const char *const headings[] = {"NODE", "ZONE", "HOST", "WEIGHT", "SHARDS", "AFTER", ""};
     const struct quorate_share **sorted = memory_new(record->member_count * sizeof *sorted);
     struct cell_table table = {0};
 
@@ -93,23 +138,15 @@ static void seconds_show(struct output *output, uint64_t seconds)
         output_format(output, "; %" PRIu64 " min", (seconds + 30) / 60);
     else
         output_format(output, "; %" PRIu64 " h", (seconds + 1800) / 3600);
-    output_format(output, " at the default repair budget");
+    output_format(output, " at the default repair rate");
 }
 
-static void preview_show(struct cli *cli, const struct quorate_plan *plan,
-                         const struct survey *survey)
+static void preview_show(struct cli *cli, const struct preview *plan, const struct survey *survey)
 {
     struct output *output = &cli->output;
     struct forecast forecast = forecast_make(plan->record, survey);
-    const char *line = plan->steps;
 
-    while (*line) {
-        int size = (int)strcspn(line, "\n");
-
-        output_painted(output, COLOUR_DIM, "staged  ");
-        output_format(output, "%.*s\n", size, line);
-        line += size + (line[size] == '\n');
-    }
+    output_labelled(output, plan_options.dry_run ? "step" : "staged", plan->steps);
     if (plan->record->shards != survey->report.topology->shards)
         output_format(output, "%u shards instead of %u\n", plan->record->shards,
                       survey->report.topology->shards);
@@ -120,28 +157,21 @@ static void preview_show(struct cli *cli, const struct quorate_plan *plan,
     nodes_warn(plan->record, &output->buffer);
     regions_show_plan(output, plan->record, NULL);
     moved_show(output, plan->record, &forecast);
-    if (forecast.bytes)
+    if (forecast.bytes && !*plan->blocked)
         seconds_show(output, forecast.seconds);
     if (plan->shared_hosts)
         output_format(output, "; %u shards have two replicas on one host", plan->shared_hosts);
     if (forecast.shared_zones)
         output_format(output, "; %u shards have two replicas in one zone", forecast.shared_zones);
-    output_format(
-        output,
-        "\nto apply: quorate cluster plan commit; to discard: quorate cluster plan abort\n");
-}
-
-static void steps_json(struct buffer *out, const char *line)
-{
-    json_open(out, "steps", '[');
-    while (*line) {
-        size_t size = strcspn(line, "\n");
-
-        json_comma(out);
-        text_add_json(out, slice_of(line, size));
-        line += size + (line[size] == '\n');
-    }
-    json_close(out, ']');
+    output_format(output, "\n");
+    output_labelled(output, "blocked", plan->blocked);
+    if (plan_options.dry_run)
+        output_format(output, "dry run of plan %016" PRIx64 ": nothing was changed\n", plan->id);
+    else
+        output_format(output,
+                      "to apply: quorate cluster plan commit --plan %016" PRIx64
+                      "\nto discard: quorate cluster plan abort\n",
+                      plan->id);
 }
 
 static void record_json(struct buffer *out, const struct quorate_record *record)
@@ -179,30 +209,31 @@ static void record_json(struct buffer *out, const struct quorate_record *record)
     json_close(out, ']');
 }
 
-static void plan_json(struct cli *cli, const struct quorate_plan *plan, const struct survey *survey)
+static void plan_json(struct cli *cli, const struct preview *plan, const struct survey *survey)
 {
     struct buffer json = {0};
     struct forecast forecast = forecast_make(plan->record, survey);
 
     json_open(&json, NULL, '{');
     json_number(&json, "epoch", plan->record->epoch);
-    steps_json(&json, plan->steps);
+    json_lines(&json, "steps", plan->steps);
     json_number(&json, "copies", forecast.moved);
     json_number(&json, "bytes", forecast.bytes);
     json_number(&json, "seconds", forecast.seconds);
     json_number(&json, "shared_hosts", plan->shared_hosts);
     json_number(&json, "shared_zones", forecast.shared_zones);
     json_number(&json, "replicas", plan->record->replicas);
-    json_number(&json, "replicas_after",
-                plan->record->replicas + forecast.added / plan->record->shards -
-                    forecast.given / plan->record->shards);
+    json_number(&json, "replicas_after", replicas_after(plan->record));
     if (plan->record->region_count)
         regions_show_plan(&cli->output, plan->record, &json);
     record_json(&json, plan->record);
+    json_lines(&json, "blocked", plan->blocked);
+    if (*plan->steps)
+        json_id(&json, "plan", plan->id);
     output_object(&cli->output, &json);
 }
 
-static int plan_told(struct cli *cli, const struct quorate_plan *plan, const struct survey *survey)
+static int plan_told(struct cli *cli, const struct preview *plan, const struct survey *survey)
 {
     size_t moving = cli->wait ? 0 : copies_moving(plan->record);
 
@@ -323,19 +354,94 @@ static int moves_await(struct cli *cli, struct quorate_client *client, uint64_t 
 
 // ---- the command --------------------------------------------------------------------------------
 
-static int plan_committed(struct cli *cli, const struct quorate_plan *plan,
-                          const struct survey *survey)
+static struct ask ask_steps(enum plan_action action, const char *steps, uint32_t timeout_ms)
+{
+    struct ask ask = ask_of(METHOD_PLAN, timeout_ms);
+
+    ask.request.plan.action = action;
+    ask.request.plan.steps = slice_of_text(steps);
+    ask_measure(&ask, "step", strlen(steps), STEPS_SIZE_MAX);
+    return ask;
+}
+
+// Scripts are never asked, and neither is an operator who names the plan.
+static bool commit_is_confirmed(struct cli *cli, const struct preview *plan,
+                                const struct survey *survey)
+{
+    uint32_t before = survey_record(survey) ? replicas_after(survey_record(survey)) : 0;
+    char answer[8];
+
+    if (plan_options.id || !isatty(STDIN_FILENO) || !cli->output.error_terminal ||
+        replicas_after(plan->record) >= before)
+        return true;
+    (void)fprintf(stderr,
+                  "%sThis plan lowers the replication factor from %u to %u. Commit it? [y/N] ",
+                  plan->steps, before, replicas_after(plan->record));
+    return fgets(answer, sizeof answer, stdin) &&
+           (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0);
+}
+
+// The node compares the id again, so a step that is staged meanwhile is not committed unseen.
+static int commit_send(struct cli *cli, struct quorate_client *client, const char *id,
+                       struct quorate_result **out)
+{
+    char step[sizeof STEP_STAGED + TEXT_ID_SIZE];
+
+    (void)snprintf(step, sizeof step, STEP_STAGED "%.16s", id);
+    if (!ask_wait(client,
+                  ask_steps(PLAN_COMMIT, step, cli->timeout_ms ? cli->timeout_ms : COMMIT_MS), out))
+        return 0;
+    if ((*out)->err != ERR_INVALID || !strstr((*out)->message, STEP_UNKNOWN))
+        return complain_result(*out);
+    if (plan_options.id) {
+        complain("cluster plan: --plan needs release 0.4 on the members; nothing was committed");
+        return err_exit(ERR_PRECONDITION);
+    }
+    quorate_result_free(*out);
+    return quorate_plan_commit(client, cli->timeout_ms, out) ? complain_result(*out) : 0;
+}
+
+static int commit_report(struct cli *cli, struct quorate_client *client, const struct preview *plan,
+                         const struct survey *survey)
 {
     struct forecast forecast = forecast_make(plan->record, survey);
+    int code;
 
-    if (cli->format == FORMAT_JSON) {
-        plan_json(cli, plan, survey);
-        return 0;
+    if (cli->format != FORMAT_JSON) {
+        output_labelled(&cli->output, "applied", plan->steps);
+        output_labelled(&cli->output, "blocked", plan->blocked);
+        output_write(&cli->output);
     }
-    output_format(&cli->output, "epoch %" PRIu64 ": ", plan->record->epoch);
-    moved_show(&cli->output, plan->record, &forecast);
-    output_format(&cli->output, cli->wait ? "; done\n" : ": quorate cluster status --moves\n");
-    return 0;
+    code = cli->wait ? moves_await(cli, client, plan->record->epoch) : 0;
+    if (!code && cli->format == FORMAT_JSON) {
+        plan_json(cli, plan, survey);
+    } else if (!code) {
+        output_format(&cli->output, "epoch %" PRIu64 ": ", plan->record->epoch);
+        moved_show(&cli->output, plan->record, &forecast);
+        output_format(&cli->output, cli->wait ? "; done\n" : ": quorate cluster status --moves\n");
+    }
+    return code;
+}
+
+static int commit_run(struct cli *cli, struct quorate_client *client, struct preview plan,
+                      const struct survey *survey)
+{
+    const char *id = plan_options.id ? plan_options.id
+                                     : arena_text(survey->report.arena, "%016" PRIx64, plan.id);
+    struct quorate_result *result;
+    int code;
+
+    if (!commit_is_confirmed(cli, &plan, survey)) {
+        complain("cluster plan: nothing was committed");
+        return err_exit(ERR_PRECONDITION);
+    }
+    code = commit_send(cli, client, id, &result);
+    if (!code) {
+        plan.record = result->plan->record;
+        code = commit_report(cli, client, &plan, survey);
+    }
+    quorate_result_free(result);
+    return code;
 }
 
 // In quotes where it has blanks. False: it has a line's end, and no name has that.
@@ -362,9 +468,13 @@ static bool step_write(const struct cli *cli, struct buffer *out)
 {
     const char *const options[][2] = {
         {" --zone ", cli->zone}, {" --host ", cli->host}, {" --region ", cli->region}};
+    bool is_list =
+        strcmp(cli->arguments[0], "join") == 0 || strcmp(cli->arguments[0], "leave") == 0;
     bool words = true;
 
     for (int i = 0; i < cli->argument_count; i++) {
+        if (is_list && i > 1) // a step for each name
+            buffer_add_format(out, "\n%s", cli->arguments[0]);
         buffer_add_format(out, "%s", i ? " " : "");
         words &= word_write(cli->arguments[i], out);
     }
@@ -384,14 +494,15 @@ static bool step_write(const struct cli *cli, struct buffer *out)
 static int step_stage(struct quorate_client *client, const char *step, struct quorate_result **out)
 {
     enum { PAUSE_MS = 100, PATIENCE_MS = 5000 };
+    struct ask ask = ask_steps(plan_options.dry_run ? PLAN_SHOW : PLAN_ADD, step, 0);
     uint64_t until_ns = uv_hrtime() + PATIENCE_MS * UINT64_C(1000000);
-    int err = quorate_plan_add(client, step, out);
+    int err = ask_wait(client, ask, out);
 
     while ((err == ERR_UNAVAILABLE || (err && strstr((*out)->message, STEP_NOT_IN_POOL))) &&
            uv_hrtime() < until_ns) {
         quorate_result_free(*out);
         cli_pause(PAUSE_MS);
-        err = quorate_plan_add(client, step, out);
+        err = ask_wait(client, ask, out);
     }
     return err;
 }
@@ -411,34 +522,87 @@ static int step_add(struct cli *cli, struct quorate_client *client, struct quora
     return code;
 }
 
+// An earlier release ignores the step, and answers with the staged steps alone.
+static int step_preview(struct cli *cli, struct quorate_client *client, struct quorate_result **out)
+{
+    struct quorate_result *staged;
+    int code =
+        quorate_plan_show(client, &staged) ? complain_result(staged) : step_add(cli, client, out);
+
+    if (!code && strcmp(staged->plan->steps, (*out)->plan->steps) == 0) {
+        complain("cluster plan: --dry-run needs release 0.4 on the members; nothing was staged");
+        code = err_exit(ERR_PRECONDITION);
+    }
+    quorate_result_free(staged);
+    return code;
+}
+
+// Any word that is not show, commit or abort begins a step.
+static enum plan_action action_of(const struct cli *cli)
+{
+    if (!cli->argument_count || strcmp(cli->arguments[0], "show") == 0)
+        return PLAN_SHOW;
+    if (strcmp(cli->arguments[0], "commit") == 0)
+        return PLAN_COMMIT;
+    return strcmp(cli->arguments[0], "abort") == 0 ? PLAN_ABORT : PLAN_ADD;
+}
+
+static const char *usage_error(const struct cli *cli, enum plan_action action)
+{
+    uint64_t id;
+
+    if (action == PLAN_COMMIT && cli->argument_count > 1)
+        return "commit takes no arguments: name a plan with --plan ID";
+    if (plan_options.id && action != PLAN_COMMIT)
+        return "--plan applies only to commit";
+    if (plan_options.id && text_read_id(slice_of_text(plan_options.id), &id))
+        return "--plan needs the 16 hex digits that the preview printed";
+    if (plan_options.dry_run && action != PLAN_ADD)
+        return "--dry-run applies only to a step; show previews the staged plan";
+    return NULL;
+}
+
+static int action_run(struct cli *cli, struct quorate_client *client, enum plan_action action,
+                      const struct survey *survey)
+{
+    struct quorate_result *result = NULL;
+    int code = 0;
+
+    if (action == PLAN_ADD)
+        code = plan_options.dry_run ? step_preview(cli, client, &result)
+                                    : step_add(cli, client, &result);
+    else if (action == PLAN_ABORT ? quorate_plan_abort(client, &result)
+                                  : quorate_plan_show(client, &result))
+        code = complain_result(result);
+    if (!code && cli->wait && action != PLAN_COMMIT) // for what moves already
+        code = moves_await(cli, client, 0);
+    if (!code) {
+        struct preview plan = preview_of(result, survey);
+
+        code = action == PLAN_COMMIT ? commit_run(cli, client, plan, survey)
+                                     : plan_told(cli, &plan, survey);
+    }
+    quorate_result_free(result);
+    return code;
+}
+
 int command_cluster_plan(struct cli *cli)
 {
-    const char *word = cli->argument_count ? cli->arguments[0] : "show";
-    bool commit = strcmp(word, "commit") == 0;
-    struct quorate_result *result = NULL;
+    enum plan_action action = action_of(cli);
+    const char *error = usage_error(cli, action);
     struct quorate_client *client;
     struct survey survey;
-    int code = cli_survey(cli, &survey); // before: an older epoch than that of the plan
+    int code;
 
+    if (error) {
+        complain("cluster plan: %s", error);
+        return err_exit(ERR_INVALID);
+    }
+    code = cli_survey(cli, &survey); // before: an older epoch than that of the plan
     if (code)
         return code;
     client = cli_open(cli);
-    if (commit)
-        (void)quorate_plan_commit(client, cli->timeout_ms, &result);
-    else if (strcmp(word, "abort") == 0)
-        (void)quorate_plan_abort(client, &result);
-    else if (strcmp(word, "show") == 0)
-        (void)quorate_plan_show(client, &result);
-    else
-        code = step_add(cli, client, &result);
-    if (!code && result->err)
-        code = complain_result(result);
-    else if (!code && cli->wait) // without a commit: for what moves already
-        code = moves_await(cli, client, commit ? result->plan->record->epoch : 0);
-    if (!code)
-        code = commit ? plan_committed(cli, result->plan, &survey)
-                      : plan_told(cli, result->plan, &survey);
-    quorate_result_free(result);
+    code = action_run(cli, client, action, &survey);
     quorate_close(client);
     cli_survey_done(&survey);
     return code;

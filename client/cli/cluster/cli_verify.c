@@ -5,6 +5,7 @@
 #include "client/cli/cluster/cli_verify.h"
 #include "base/check.h"
 #include "base/err.h"
+#include "base/plural.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
@@ -156,14 +157,14 @@ static void verdict_text(struct verify *verify)
     if (verify->differing)
         output_format(output, "%u of %u shards differ", verify->differing, shards);
     else
-        output_format(output, "%u shard%s, %u replicas of each: all%s equal", shards,
-                      shards == 1 ? "" : "s", verify->replicas,
+        output_format(output, "%s, %s of each: all%s equal", count_of(shards, "shard").text,
+                      count_of(verify->replicas, "replica").text,
                       verify->unseen ? " reachable replicas are" : "");
     output_colour(output, COLOUR_PLAIN);
     output_format(output,
-                  " (%" PRIu64 " keys, %" PRIu64 " writes and deletes seen; %" PRIu64
-                  " dots kept for anti-entropy)\n",
-                  keys, seen, verify->logged);
+                  " (%s; writes and deletes: %" PRIu64 " seen, %" PRIu64
+                  " not yet confirmed by all owners)\n",
+                  count_of(keys, "key").text, seen, verify->logged);
     for (uint32_t i = 0; i < verify->holder_count; i++) {
         if (verify->holders[i].err)
             output_format(output, "%s at %s did not report its replicas: %s\n",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // bucket list, bucket drop.
 #include "base/err.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
@@ -352,7 +353,7 @@ int command_bucket_drop(struct cli *cli)
         json_number(&json, "deleted", drop.deleted);
         output_object(&cli->output, &json);
     } else {
-        output_format(&cli->output, "%" PRIu64 " keys deleted\n", drop.deleted);
+        output_format(&cli->output, "%s deleted\n", count_of(drop.deleted, "key").text);
     }
     return code;
 }

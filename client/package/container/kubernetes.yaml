@@ -60,8 +60,9 @@ spec:
   replicas: 3
   # With OrderedReady, the first pod would wait for founders that are never started.
   podManagementPolicy: Parallel
-  # Time for a restarted node to catch up before a rolling update stops the next one.
-  minReadySeconds: 10
+  # A rolling update would ignore unready pods and the disruption budget. Delete each pod once
+  # `quorate cluster can-stop` allows it.
+  updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app.kubernetes.io/name: quorate}
   template:

@@ -8,6 +8,7 @@
 // Its id goes into the record that it leads to, so nobody has to remove it afterwards.
 #include "node/core/admin/plan.h"
 
+#include "base/text.h"
 #include "node/core/admin/state.h"
 #include "node/core/kv/api.h"
 #include "node/core/runtime/operation.h"
@@ -186,21 +187,45 @@ static struct planned plan_make(struct node *node, struct slice text)
     return planned;
 }
 
+static void *array_copy(struct arena *arena, const void *items, size_t size)
+{
+    return items && size ? memcpy(arena_alloc(arena, size), items, size) : NULL;
+}
+
+static const struct topology *topology_in_arena(struct arena *arena, const struct topology *from)
+{
+    struct topology copy = *from;
+    size_t places = (size_t)from->shards * from->replicas;
+
+    copy.members = array_copy(arena, from->members, from->member_count * sizeof *from->members);
+    copy.owners = array_copy(arena, from->owners, places * sizeof *from->owners);
+    copy.since = array_copy(arena, from->since, places * sizeof *from->since);
+    copy.handovers =
+        array_copy(arena, from->handovers, from->handover_count * sizeof *from->handovers);
+    copy.rows = array_copy(arena, from->rows, from->shards * sizeof *from->rows);
+    return array_copy(arena, &copy, sizeof copy);
+}
+
+// Frees planned.next. One step may answer several requests, so each reply has its own copy.
+static void preview_fill(struct node *node, struct slice steps, struct planned planned,
+                         struct reply *reply)
+{
+    reply->cluster.steps = arena_copy(&node->arena, steps);
+    reply->cluster.shared_hosts = planned.shared_hosts;
+    reply->cluster.topology =
+        planned.next ? topology_in_arena(&node->arena, planned.next) : node->topology;
+    topology_free(planned.next);
+}
+
 // Fills the reply with the steps that are staged and with what they would lead to.
 static void plan_tell(struct node *node, struct reply *reply)
 {
-    struct staged *staged = &node->admin->staged;
+    struct slice steps = buffer_slice(&node->admin->staged.text);
 
-    topology_free(staged->preview);
-    staged->preview = NULL;
-    if (plan_is_staged(node)) {
-        struct planned planned = plan_make(node, buffer_slice(&staged->text));
-
-        reply->cluster.steps = arena_copy(&node->arena, buffer_slice(&staged->text));
-        reply->cluster.shared_hosts = planned.shared_hosts;
-        staged->preview = planned.next;
-    }
-    reply->cluster.topology = staged->preview ? staged->preview : node->topology;
+    if (plan_is_staged(node))
+        preview_fill(node, steps, plan_make(node, steps), reply);
+    else
+        reply->cluster.topology = node->topology;
 }
 
 static void refuse(struct node *node, const struct origin *origin, int err, const char *text)
@@ -234,6 +259,7 @@ static void plan_store(struct node *node, const struct origin *origin,
     put_start_derived(node, origin, &write, &key, &derived);
 }
 
+// Stages the steps of the request after the others. A show only previews that.
 static void plan_add(struct node *node, const struct origin *origin, const struct request *request)
 {
     bool more = plan_is_staged(node);
@@ -248,15 +274,31 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
     steps = arena_copy(&node->arena, buffer_slice(&text));
     buffer_done(&text);
     planned = plan_make(node, steps);
-    topology_free(planned.next);
-    if (planned.err)
+    if (planned.err) {
         refuse(node, origin, planned.err, planned.why);
-    else
+    } else if (request->plan.action == PLAN_SHOW) {
+        struct reply *reply = reply_new(node, METHOD_PLAN);
+
+        preview_fill(node, steps, planned, reply);
+        reply_send(node, origin, reply);
+    } else {
+        topology_free(planned.next);
         plan_store(node, origin, request, more ? node->admin->staged.id : rng_u64(&node->rng) | 1,
                    steps);
+    }
 }
 
 // ---- committing ---------------------------------------------------------------------------------
+
+// Whether the commit asks for the staged plan by its id.
+static bool names_plan(const struct request *request, uint64_t *out_id)
+{
+    struct slice steps = request->plan.steps;
+    size_t size = strlen(STEP_STAGED);
+
+    return steps.size > size && memcmp(steps.data, STEP_STAGED, size) == 0 &&
+           text_read_id(slice_of(steps.data + size, steps.size - size), out_id) == 0;
+}
 
 // Before the first era also of those that are away: they could read no record any more.
 static const char *eras_refusal(struct node *node, const struct topology *next)
@@ -314,9 +356,17 @@ static void plan_commit(struct node *node, const struct origin *origin,
                         const struct request *request, struct slice steps, uint64_t id)
 {
     struct planned planned = plan_make(node, steps);
+    uint64_t reviewed;
 
     if (planned.err) {
         refuse(node, origin, planned.err, planned.why);
+        return;
+    }
+    if (names_plan(request, &reviewed) && reviewed != steps_id(steps, planned.next)) {
+        refuse(node, origin, ERR_PRECONDITION,
+               "the staged plan is not the one that was reviewed; nothing was committed: see "
+               "quorate cluster plan show");
+        topology_free(planned.next);
         return;
     }
     planned.next->plan = id;
@@ -352,7 +402,8 @@ static void plan_step(struct node *node, const struct origin *origin, const stru
     if (node->admin->staged.versions > 1 && staged && request->plan.action != PLAN_ABORT) {
         refuse(node, origin, ERR_PRECONDITION,
                "two clients staged steps concurrently: abort, then stage them again");
-    } else if (request->plan.action == PLAN_ADD) {
+    } else if (request->plan.action == PLAN_ADD ||
+               (request->plan.action == PLAN_SHOW && request->plan.steps.size)) {
         plan_add(node, origin, request);
     } else if (request->plan.action == PLAN_COMMIT && staged) {
         plan_commit(node, origin, request,
@@ -375,6 +426,7 @@ static void plan_step(struct node *node, const struct origin *origin, const stru
 void plan_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct origin again = *origin;
+    uint64_t reviewed;
     struct key key;
 
     if (!node->topology) {
@@ -384,7 +436,8 @@ void plan_request(struct node *node, const struct origin *origin, const struct r
     check(plan_key(node, &key) == 0);
     if (!node_holds(node, key.shard)) {
         forward_start(node, origin, request, &key);
-    } else if (request->plan.action == PLAN_COMMIT && request->plan.steps.size) {
+    } else if (request->plan.action == PLAN_COMMIT && request->plan.steps.size &&
+               !names_plan(request, &reviewed)) {
         plan_commit(node, origin, request, request->plan.steps, rng_u64(&node->rng) | 1);
     } else if (origin->has_read) {
         plan_step(node, origin, request);
@@ -407,6 +460,5 @@ void plan_done(struct node *node)
 {
     buffer_done(&node->admin->staged.text);
     buffer_done(&node->admin->staged.token);
-    topology_free(node->admin->staged.preview);
     free(node->admin);
 }

@@ -10,9 +10,8 @@ struct staged {
     uint64_t id;        // the record names the one that was committed last; 0: nothing is staged
     struct buffer text; // steps
     struct buffer token;
-    uint32_t versions;        // more than one: two people have staged at once
-    uint64_t fetching;        // operation that reads it; 0: none
-    struct topology *preview; // of the last reply
+    uint32_t versions; // more than one: two people have staged at once
+    uint64_t fetching; // operation that reads it; 0: none
 };
 
 struct admin_state {

@@ -76,8 +76,7 @@ static const char *link_why(const struct node *node, uint64_t id)
         return peer->link_why;
     if (node_state_of(node, id) == MEMBER_DEAD)
         return "it does not answer gossip";
-    return node_state_of(node, id) == MEMBER_UNKNOWN ? "gossip has not seen it"
-                                                     : "not connected yet";
+    return node_state_of(node, id) == MEMBER_UNKNOWN ? LINK_NEVER_SEEN : "not connected yet";
 }
 
 static void status_links(struct node *node, struct status *status)

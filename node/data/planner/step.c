@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/hash.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/regional.h"
 #include "node/data/process.h"
@@ -512,7 +513,7 @@ static int step_apply(struct applying *applying, struct slice line)
                                          : kinds[i].apply(applying, &words);
     }
     for (uint32_t i = 0; i < KINDS; i++)
-        buffer_add_format(&text, "%s%s", i ? ", " : "unknown step; the steps are ", kinds[i].name);
+        buffer_add_format(&text, "%s%s", i ? ", " : STEP_UNKNOWN "; the steps are ", kinds[i].name);
     kept = arena_text(applying->arena, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);
     return refuse(applying, kept);
@@ -568,4 +569,24 @@ int steps_apply(const struct steps *steps, struct topology *next, struct arena *
         err = replicas_place(&applying, out_shared_hosts);
     *out_why = applying.why;
     return err;
+}
+
+uint64_t steps_id(struct slice text, const struct topology *next)
+{
+    struct buffer all = {0};
+    uint64_t id;
+
+    buffer_add_u64(&all, next->cluster);
+    buffer_add_u64(&all, next->plan);
+    for (uint32_t i = 0; i < next->member_count; i++) {
+        const struct member *member = &next->members[i];
+
+        if (member->role == ROLE_MEMBER)
+            buffer_add_format(&all, "%" PRIx64 " %" PRIu32 " %s\n%s\n%s\n", member->id,
+                              member->weight, member->region, member->zone, member->host);
+    }
+    buffer_add_slice(&all, text);
+    id = hash_64(buffer_slice(&all));
+    buffer_done(&all);
+    return id;
 }

@@ -16,6 +16,11 @@ enum { STEP_SIZE_MAX = 256, STEPS_SIZE_MAX = 16 << 10 }; // bytes of a step, of 
 // Part of the refusal of a node that gossip has not introduced. All releases use these words.
 #define STEP_NOT_IN_POOL "is in the gossip pool"
 
+// As the only step of a commit, this and a plan's id stand for the staged steps, provided that they
+// have that id. Releases before 0.4 refuse it as an unknown step, and so commit nothing.
+#define STEP_STAGED  "staged "
+#define STEP_UNKNOWN "unknown step"
+
 // A node that is no member, and that gossip knows of.
 struct joiner {
     struct member member;
@@ -43,5 +48,9 @@ struct steps {
 // ERR_UNAVAILABLE: the same, but it may be right in a moment.
 int steps_apply(const struct steps *steps, struct topology *next, struct arena *arena,
                 uint32_t *out_shared_hosts, const char **out_why);
+
+// Identifies a plan by its steps, the previous plan, and the members of the topology `next` that
+// results. The progress of a running rebalance does not change the id.
+uint64_t steps_id(struct slice text, const struct topology *next);
 
 #endif

@@ -20,7 +20,7 @@ while grep -q . "/proc/${pids[2]}/cmdline" 2>/dev/null; do
     sleep 0.1
 done
 says 3 cluster status
-[[ $out == '16 of 16 shards without a quorum of owners'* ]] || fail "quorum is not the first thing: $out"
+[[ ${out%%$'\n'*} == 'degraded: '*'16 of 16 shards without a quorum of owners'* ]] || fail "quorum is not the first thing: $out"
 for _ in $(seq 300); do
     out=$("$QUORATE_BIN/quorate-members" "${gossips[0]}")
     code=$?

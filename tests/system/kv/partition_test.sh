@@ -70,7 +70,7 @@ net_in a "$quorate" verify --wait 60s --keys 3 -e 10.77.0.1:7400 >"$TMPDIR/verif
 awk -v a="${started/,/.}" -v b="${EPOCHREALTIME/,/.}" 'BEGIN { printf "equal after %.1f s\n", b - a }'
 tail -n 1 "$TMPDIR/verify.out"
 settled() {
-    net_in a "$quorate" verify -e 10.77.0.1:7400 | grep -q '; 0 dots kept for anti-entropy)'
+    net_in a "$quorate" verify -e 10.77.0.1:7400 | grep -q ', 0 not yet confirmed'
 }
 net_wait 'empty dot logs' 60 settled
 

@@ -285,7 +285,9 @@ def restart_in_turn(cluster):
 
     first = '$(cut -d: -f2 /etc/quorate/admin.login)'
     cluster.pods[0].expect('echo second-password | ' + login(first) + 'user password admin')
+    assert cluster.spec['updateStrategy'] == {'type': 'OnDelete'}
     for index in (2, 1, 0):
+        cluster.pods[index].expect(f'quorate cluster can-stop quorate-{index} --wait 1m')
         cluster.delete(index)
         cluster.pods[(index + 1) % 3].eventually(f'quorate put restart-{index} done')
         cluster.start(index)

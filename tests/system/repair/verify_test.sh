@@ -19,7 +19,7 @@ for i in $(seq 200); do
 done | "$quorate" load - >/dev/null 2>&1 || fail 'load'
 
 says 0 verify --wait 30s
-has '16 shards, 3 replicas of each: all equal (200 keys, 200 writes and deletes seen;'
+has '16 shards, 3 replicas of each: all equal (200 keys; writes and deletes: 200 seen,'
 says 0 verify --shard 3 --wait 30s
 has '1 shard, 3 replicas of each: all equal'
 says 0 verify --format json
@@ -40,7 +40,7 @@ has "${names[2]} at ${clients[2]} did not report its replicas"
 has '16 of 16 shards could not be checked on every owner'
 kill -CONT "${pids[2]}"
 says 0 verify --wait 30s
-has '(205 keys, 205 writes and deletes seen;'
+has '(205 keys; writes and deletes: 205 seen,'
 
 cluster_end || fail 'a node did not end well'
 [ "$failures" -eq 0 ] || exit 1

@@ -75,7 +75,7 @@ until "$quorate" cluster plan join n4 >/dev/null 2>&1; do
     sleep 0.1
 done
 says 0 cluster plan show
-has '1 s at the default repair budget'
+has '1 s at the default repair rate'
 says 0 cluster plan show --format json
 has '"shared_zones":0'
 says 0 cluster plan commit

@@ -92,6 +92,8 @@ while grep -q . "/proc/${pids[2]}/cmdline" 2>/dev/null; do
     sleep 0.1
 done
 says 0 cluster plan replace n3 n4
+has 'blocked 32 replicas from n3 to n4: n3 must complete the handoff but is down'
+[[ $out != *'repair rate'* ]] || fail "a blocked plan has a duration: $out"
 says 0 cluster plan commit
 has '32 of 96 replicas move'
 "$quorate" cluster plan show --wait >waited 2>&1 &

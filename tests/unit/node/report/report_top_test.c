@@ -247,6 +247,9 @@ static void a_busy_member_gets_a_lower_weight_unless_it_is_meant_to_be_busy(void
     }
     assert_int_equal(merge(cluster), ADVICE_WEIGHT);
     assert_has(cluster, "quorate cluster plan weight n3 6");
+    cluster->reports[2].err = ERR_CONNECT;
+    assert_int_equal(merge(cluster), ADVICE_BALANCED);
+    cluster->reports[2].err = 0;
     cluster->members[2].weight = 160;
     assert_int_equal(merge(cluster), ADVICE_BALANCED);
     cluster_free(cluster);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The figures of the status page, live and in its history, against loads with known values.
+#include "node/data/status.h"
 #include "tests/lib/world.h"
 
 #include <setjmp.h>
@@ -63,7 +64,7 @@ static struct page_figures figures_of(struct world *world)
     struct page_figures all = {0};
 
     for (uint32_t node = 0; node < NODES && world_node(world, node)->turn.node; node++) {
-        struct status status = ask(world, node, METHOD_STATUS)->status;
+        struct status status = *ask(world, node, METHOD_STATUS)->status;
         struct history_point point = ask(world, node, METHOD_TOP)->load.history[0];
 
         all.live.keys += status.keys;
@@ -134,7 +135,7 @@ static void a_missing_write_counts_once(void **state)
     (void)state;
     keys_run(world, METHOD_PUT, 0, 10); // some shards stay empty
     world_run(world, 10 * second_us);
-    before = ask(world, NODES - 1, METHOD_STATUS)->status.keys;
+    before = ask(world, NODES - 1, METHOD_STATUS)->status->keys;
     world_crash(world, NODES - 1);
     world_tell_members(world, NODES - 1);
     keys_run(world, METHOD_PUT, 10, 1000);
@@ -146,7 +147,7 @@ static void a_missing_write_counts_once(void **state)
     restarted = figures_of(world);
     world_restart(world, NODES - 1);
     world_run(world, 20 * second_us);
-    missed = ask(world, NODES - 1, METHOD_STATUS)->status.keys - before;
+    missed = ask(world, NODES - 1, METHOD_STATUS)->status->keys - before;
     assert_in_range(missed, 400, 800);
     assert_int_equal(down.live.repair_backlog, missed);
     assert_int_equal(down.point.repair_owed, missed);
