@@ -42,7 +42,7 @@ enum {
     WAITING_SHARE = 2 // waiting requests may take this part of those in flight
 };
 
-enum phase { PHASE_PAUSE, PHASE_CLOCKS, PHASE_MAJORITY, PHASE_CHANGES, PHASE_IDLE };
+enum phase { PHASE_PAUSE, PHASE_EPOCH, PHASE_CLOCKS, PHASE_MAJORITY, PHASE_CHANGES, PHASE_IDLE };
 
 struct changes {
     struct op op;
@@ -64,6 +64,8 @@ struct changes {
     uint64_t pause_us;
     bool has_new_stall;     // the client's cursor does not have its start time yet
     bool has_failed_clocks; // a quorum has not answered; it is not asked again in this request
+    bool has_asked_epoch;
+    uint32_t unconfirmed; // PHASE_EPOCH: the members that may have a newer topology
 };
 
 static uint32_t keys_left(const struct changes *changes)
@@ -321,7 +323,7 @@ static void trouble_reply(struct node *node, struct changes *changes, const stru
 {
     static const char *const causes[] = {
         [FEED_TRIMMED] = "no owner's change log has all the changes since this cursor",
-        [FEED_LOST] = "the disk that served the last page is lost",
+        [FEED_LOST] = "the disk that served the last page is lost or was rolled back",
         [FEED_UNREACHABLE] = "only an unreachable owner could continue from this cursor"};
     const char *shards = arena_text(
         &node->arena, "shard%s %s%s", trouble->count > 1 ? "s" : "", trouble->shards,
@@ -517,10 +519,72 @@ static void steers_reset(struct node *node, struct changes *changes)
     changes->is_blocked = false;
 }
 
+// A cursor has a newer topology than this node if the node lags, or if the cluster was rolled back.
+// A member answers a question for clocks only at the same epoch, so if all answer, it was rolled
+// back. Returns whether the members are being asked.
+static bool epoch_ask(struct node *node, struct changes *changes)
+{
+    struct feed_ask ask = {
+        .wants_clocks = true, .epoch = changes->epoch, .shards = node->topology->shards};
+
+    if (changes->has_asked_epoch ||
+        (changes->cursor.epoch <= changes->epoch && changes->cursor.shards <= ask.shards))
+        return false;
+    table_done(&changes->awaited);
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (member_is_dead(node, member_at(node, i)))
+            continue;
+        if (!steer_reaches(node, member_at(node, i)))
+            return false;
+        table_set(&changes->awaited, member_at(node, i), changes);
+    }
+    changes->has_asked_epoch = true;
+    changes->unconfirmed = (uint32_t)changes->awaited.count;
+    changes->phase = PHASE_EPOCH;
+    changes->op.round += 1;
+    ask.list = arena_alloc(&node->arena, ask.shards * sizeof *ask.list);
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (table_find(&changes->awaited, member_at(node, i)))
+            member_ask(node, changes, member_at(node, i), &ask);
+    }
+    op_look_at(node, &changes->op, node->now_us + (uint64_t)changes->request.timeout_ms * 250);
+    return true;
+}
+
+static void epoch_settle(struct node *node, struct changes *changes)
+{
+    struct cursor *cursor = &changes->cursor;
+
+    if (changes->unconfirmed) {
+        poll_pause(node, changes, YIELD_US);
+        return;
+    }
+    cursor->epoch = changes->epoch;
+    cursor->shards = node->topology->shards;
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        struct steer *steer = &changes->steers[shard];
+
+        if (steer->place->state < CURSOR_SCAN)
+            continue;
+        steer->has_gap = true;
+        steer->reason = FEED_LOST;
+        steer->majority = MAJORITY_MET;
+    }
+    round_begin(node, changes);
+}
+
 static void poll_start(struct node *node, struct changes *changes)
 {
     changes->epoch = node->topology->epoch;
     steers_reset(node, changes);
+    if (epoch_ask(node, changes))
+        return;
+    if (changes->cursor.shards > node->topology->shards) {
+        changes_fail(node, changes, ERR_UNAVAILABLE,
+                     "changes: the cursor has a newer topology than this node: retry, or use "
+                     "another node; if the cluster was rolled back, start all its members");
+        return;
+    }
     goal_review(node, changes);
     table_done(&changes->awaited);
     if (!mark_is_due(node, changes)) {
@@ -577,6 +641,10 @@ static void wait_review(struct node *node, struct changes *changes)
 
 static void round_end(struct node *node, struct changes *changes)
 {
+    if (changes->phase == PHASE_EPOCH) {
+        epoch_settle(node, changes);
+        return;
+    }
     if (changes->phase == PHASE_CLOCKS && all_have_quorum(node, changes))
         changes->cursor.goal_ms = changes->asked_ms;
     else if (changes->phase == PHASE_CLOCKS)
@@ -665,9 +733,11 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
     if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
         !table_find(&changes->awaited, from))
         return;
-    if (!message->err && !feed_ask_decode(message->payload, &node->arena, &answer) &&
-        answer.shards == changes->cursor.shards &&
-        answer.wants_clocks == asks_for_clocks(changes->phase)) {
+    if (changes->phase == PHASE_EPOCH) {
+        changes->unconfirmed -= !message->err;
+    } else if (!message->err && !feed_ask_decode(message->payload, &node->arena, &answer) &&
+               answer.shards == changes->cursor.shards &&
+               answer.wants_clocks == asks_for_clocks(changes->phase)) {
         if (changes->phase == PHASE_MAJORITY)
             majority_take(node, changes, from, &answer);
         else if (answer.wants_clocks)

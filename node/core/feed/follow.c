@@ -57,6 +57,24 @@ static bool is_anywhere(const struct store_change *change)
            (change->low | (change->shards - 1)) == UINT16_MAX;
 }
 
+// Rules 5 and 7: `done` is compacted when its older dots are exactly those that the fold replaced.
+static void fold_take(struct following *following, struct feed_shard *shard,
+                      const struct store_change *change)
+{
+    struct cursor_place *place = &shard->place;
+    struct clock older = clock_below(&place->done, change->fold.actor);
+
+    if (clock_folded(&place->shown) < change->fold.actor ||
+        clock_folded(&place->done) >= change->fold.actor)
+        return;
+    if (!clock_covers(&change->dots, &older)) {
+        shard->outcome = FED_LOST;
+        following->lagging[shard->shard] = NULL;
+    } else if (clock_covers(&place->done, &change->dots)) {
+        clock_add_run(&place->done, change->fold);
+    }
+}
+
 // Returns false if the answer is full.
 static bool shard_take(struct following *following, struct feed_shard *shard,
                        const struct store_change *change)
@@ -64,10 +82,8 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
     struct cursor_place *place = &shard->place;
     enum delivery delivery = DELIVERED;
 
-    if (change->kind == STORE_CHANGE_FOLD) { // rule 5
-        if (clock_covers(&place->done, &change->dots) &&
-            clock_folded(&place->shown) >= change->fold.actor)
-            clock_add_run(&place->done, change->fold);
+    if (change->kind == STORE_CHANGE_FOLD) {
+        fold_take(following, shard, change);
         return true;
     }
     if (clock_covers(&place->done, &change->dots) || place->done.count >= DONE_RUNS_MAX)

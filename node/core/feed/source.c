@@ -32,10 +32,23 @@ static enum feed_outcome disk_outcome(struct node *node, const struct cursor_pla
 
     if (!member)
         return member_has_left(node, place->member, place->disk) ? FED_CURRENT : FED_STRANGER;
-    if (member->role == ROLE_DEAD || member->disk != place->disk ||
-        (index == node->self && disk_is_new(node)))
+    if (member->role == ROLE_DEAD || member->disk != place->disk)
+        return FED_LOST;
+    if (index == node->self &&
+        (disk_is_new(node) || past_is_lost(node, (struct life){place->actor, place->position})))
         return FED_LOST;
     return FED_CURRENT;
+}
+
+// Rule 7. A fold covers every older dot, but counts only those that the owners really had.
+static bool fold_contradicts(const struct clock *clock, const struct clock *shown)
+{
+    uint64_t fold = clock_folded(clock);
+    struct clock older = clock_below(shown, fold);
+
+    if (fold && fold == clock_folded(shown))
+        return shown->runs[0].last != clock->runs[0].last;
+    return fold && clock_size(&older) > clock->runs[0].last;
 }
 
 // A fill changes keys before the clock says so. A new disk is not yet named in the topology.
@@ -58,6 +71,8 @@ static enum feed_outcome shard_admit(struct node *node, const struct feed_ask *a
         return outcome;
     if (!may_serve(node, shard->shard))
         return FED_REFUSED;
+    if (fold_contradicts(store_clock(node->store, shard->shard), &place->shown))
+        return FED_LOST;
     if (clock_covers(store_clock(node->store, shard->shard), &place->shown)) // rule 2
         return shard->outcome == FED_REFUSED ? FED_REFUSED : FED_CURRENT;
     // A replica that lacks what it has shown itself was restored from an older backup.
@@ -69,6 +84,10 @@ static enum feed_outcome shard_admit(struct node *node, const struct feed_ask *a
 // From now on the cursor depends on this disk.
 static void place_claim(struct node *node, uint32_t shard, struct cursor_place *place)
 {
+    struct life life = past_now(node);
+
+    place->actor = life.actor & ERA_LIFE_BITS;
+    place->position = life.position;
     if (place->member != node->settings.self.id)
         place->hint = place->due_end = 0;
     place->member = node->settings.self.id;

@@ -120,9 +120,5 @@ int start_cursor(struct node *node, const struct request *request, struct arena 
         return 0;
     }
     *out_text = cursor_fault(node, request, arena, out);
-    if (*out_text)
-        return ERR_INVALID;
-    *out_text =
-        "changes: the cursor has a newer topology than this node: retry, or use another node";
-    return out->shards > node->topology->shards ? ERR_UNAVAILABLE : 0;
+    return *out_text ? ERR_INVALID : 0;
 }

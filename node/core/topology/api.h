@@ -20,6 +20,13 @@ uint32_t fold_ended_lives(const struct node *node);
 // How far this life has written for good; 0: nothing that may be told.
 uint64_t past_position(const struct node *node);
 
+// The current actor and the end of its log. The position is 0 until the disk records the actor.
+struct life past_now(const struct node *node);
+
+// Whether this disk lacks a state that past_now returned and that was then synced. Only the
+// ERA_LIFE_BITS of the actor are compared.
+bool past_is_lost(const struct node *node, struct life life);
+
 // A member has met one of our lives, which had written so far.
 void past_heard(struct node *node, uint64_t from, struct life life);
 

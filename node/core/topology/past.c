@@ -110,6 +110,25 @@ uint64_t past_position(const struct node *node)
     return past->base + (offered < synced ? offered : synced);
 }
 
+struct life past_now(const struct node *node)
+{
+    struct past *past = &node->cluster->past;
+
+    return (struct life){present(past)->actor,
+                         past->stored ? past->base + store_end(node->store) : 0};
+}
+
+bool past_is_lost(const struct node *node, struct life life)
+{
+    const struct past *past = &node->cluster->past;
+
+    for (uint32_t i = past->count; i-- > 0;) {
+        if (!((past->lives[i].actor ^ life.actor) & ERA_LIFE_BITS))
+            return life.position > past->lives[i].position;
+    }
+    return life.position > past->floor;
+}
+
 // ---- the sign -----------------------------------------------------------------------------------
 
 static struct life *life_find(struct past *past, uint64_t actor)

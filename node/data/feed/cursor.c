@@ -2,13 +2,19 @@
 // A place is a u8 state. CURSOR_NEW adds a u8 reason and a varint stalled_ms. CURSOR_SCAN and
 // CURSOR_LOG add u8 flags, u64 member, varint disk, varint hint, the clock `done`, and then the
 // parts that the flags announce, in the order of the flags.
+//
+// CURSOR_LOG has no `after`, and stores `actor` and `position` in its bytes. Release 0.3 preserves
+// those bytes even when it takes over the place, so the actor's spare bits identify the member.
 #include "node/data/feed/cursor.h"
 
 #include "base/err.h"
 #include "node/data/hash.h"
 
+#include <assert.h>
+
 enum { VERSION = 1, SUM_SIZE = 8 };
 enum { HAS_AFTER = 1, HAS_SHOWN = 2, HAS_DUE = 4, HAS_STALL = 8, HAS_GOAL = 16, DAMAGED = 32 };
+static_assert(TREE_KEY_SIZE == 2 * sizeof(uint64_t), "an actor and a position replace `after`");
 
 struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state)
 {
@@ -35,7 +41,9 @@ void cursor_place_copy(struct cursor_place *into, const struct cursor_place *fro
 
 static unsigned flags_of(const struct cursor_place *place)
 {
-    return (place->has_after ? HAS_AFTER : 0U) |
+    bool has_after = place->state == CURSOR_LOG ? place->position > 0 : place->has_after;
+
+    return (has_after ? HAS_AFTER : 0U) |
            (clock_equal(&place->shown, &place->done) ? 0U : HAS_SHOWN) |
            (place->due.count ? HAS_DUE : 0U) | (place->stalled_ms ? HAS_STALL : 0U) |
            (place->goal.count ? HAS_GOAL : 0U) | (place->is_damaged ? DAMAGED : 0U);
@@ -57,8 +65,12 @@ void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
     buffer_add_varint(out, place->disk);
     buffer_add_varint(out, place->hint);
     clock_encode(&place->done, out);
-    if (flags & HAS_AFTER)
+    if (flags & HAS_AFTER && place->state == CURSOR_LOG) {
+        buffer_add_u64(out, (place->member & ~ERA_LIFE_BITS) | place->actor);
+        buffer_add_u64(out, place->position);
+    } else if (flags & HAS_AFTER) {
         buffer_add(out, place->after, TREE_KEY_SIZE);
+    }
     if (flags & HAS_SHOWN)
         clock_encode(&place->shown, out);
     if (flags & HAS_DUE) {
@@ -89,9 +101,13 @@ static void progress_read(struct reader *reader, struct cursor_place *out)
     out->hint = reader_varint(reader);
     clock_read(reader, &out->done);
     after = reader_slice(reader, flags & HAS_AFTER ? TREE_KEY_SIZE : 0);
-    out->has_after = after.size > 0;
-    if (out->has_after)
+    out->has_after = after.size > 0 && out->state == CURSOR_SCAN;
+    if (out->has_after) {
         memcpy(out->after, after.data, TREE_KEY_SIZE);
+    } else if (after.size && (bytes_u64(after.data) ^ out->member) <= ERA_LIFE_BITS) {
+        out->actor = bytes_u64(after.data) & ERA_LIFE_BITS;
+        out->position = bytes_u64(after.data + sizeof out->actor);
+    }
     if (flags & HAS_SHOWN)
         clock_read(reader, &out->shown);
     else

@@ -25,6 +25,9 @@ struct cursor_place {
     uint64_t member;    // served the last page
     uint64_t disk;      // of that member, as the topology named it
     uint64_t hint;      // the position in that member's change log at which to continue
+    // CURSOR_LOG: the member's actor (its ERA_LIFE_BITS) and log position at the last page. A disk
+    // that never reached them has been rolled back. Both are 0 if release 0.3 served the page.
+    uint64_t actor, position;
 
     // Dots that must be in `done` once the hint reaches `due_end`. Otherwise the member's log
     // cannot name them, and the other owners are tried.
