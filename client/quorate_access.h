@@ -32,7 +32,7 @@ int quorate_use_login(struct quorate_client *client, const char *user,
                       struct quorate_bytes password);
 
 /* QUORATE_ADMIN allows every operation within its scope. An admin of all buckets may also manage
-   users and cluster members. */
+   users and cluster members. QUORATE_READ for the bucket "$backup" is the backup permission. */
 enum { QUORATE_READ = 1, QUORATE_WRITE = 2, QUORATE_ADMIN = 4 };
 
 struct quorate_right {

@@ -194,6 +194,7 @@ static const struct command commands[] = {
      "  remove NAME                  delete a user\n"
      "  grant NAME RIGHTS BUCKET     grant read, write or admin, or several\n"
      "                               with commas; --all instead of BUCKET\n"
+     "  grant NAME backup --all      allow backups, but no writes\n"
      "  revoke NAME RIGHTS BUCKET    revoke a grant with exactly this scope\n"
      "  key NAME                     create an access key and bearer token, which\n"
      "                               are shown only once\n"

@@ -323,6 +323,15 @@ static uint32_t grants_of(const struct access *access, struct slice user)
     return entries_search(access, &first);
 }
 
+bool access_backs_up(const struct access *access, struct slice user)
+{
+    struct access_entry wanted = {
+        .kind = ACCESS_GRANT, .user = user, .bucket = slice_of_text(ACCESS_BACKUP_BUCKET)};
+    const struct access_entry *grant = access_find(access, &wanted);
+
+    return grant && grant->rights & ACCESS_READ;
+}
+
 bool access_allows(const struct access *access, struct slice user, unsigned rights,
                    struct slice bucket, struct slice key)
 {
@@ -333,7 +342,7 @@ bool access_allows(const struct access *access, struct slice user, unsigned righ
         if (grant->rights & (rights | ACCESS_ADMIN) && grant_covers(grant, bucket, key))
             return true;
     }
-    return false;
+    return rights & ACCESS_READ && access_backs_up(access, user);
 }
 
 bool access_enters(const struct access *access, struct slice user, struct slice bucket)
@@ -345,7 +354,7 @@ bool access_enters(const struct access *access, struct slice user, struct slice 
         if (grant->rights && grant_covers(grant, bucket, grant->prefix))
             return true;
     }
-    return false;
+    return access_backs_up(access, user);
 }
 
 void access_add_rights(struct buffer *out, unsigned rights)

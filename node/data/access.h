@@ -17,6 +17,10 @@ enum {
 
 enum { ACCESS_READ = 1, ACCESS_WRITE = 2, ACCESS_ADMIN = 4, ACCESS_ALL = 7 };
 
+// The backup permission allows reading all buckets and the list of users. It is stored as read
+// permission for this reserved bucket, because release 0.3 rejects a list with other rights.
+#define ACCESS_BACKUP_BUCKET "$backup"
+
 // Whether clients are given contexts with a seal (node/io/loop/seals.h), and have to show one.
 enum access_seals {
     SEALS_NONE,
@@ -84,6 +88,9 @@ const struct access_entry *access_find(const struct access *access,
 // `key`; an empty bucket means all of them. Who is an admin there may do anything there.
 bool access_allows(const struct access *access, struct slice user, unsigned rights,
                    struct slice bucket, struct slice key);
+
+// Whether the user has been granted the backup permission itself.
+bool access_backs_up(const struct access *access, struct slice user);
 
 // Whether he has any right in that bucket, for whichever keys.
 bool access_enters(const struct access *access, struct slice user, struct slice bucket);

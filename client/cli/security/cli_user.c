@@ -126,7 +126,11 @@ static void user_line(struct cell_table *table, const struct quorate_user *user,
 {
     struct buffer what = {0}, where = {0};
 
-    if (right) {
+    if (right && right->rights == QUORATE_READ && !right->prefix.size &&
+        slice_is(slice_of(right->bucket.data, right->bucket.size), ACCESS_BACKUP_BUCKET)) {
+        buffer_add(&what, "backup", sizeof "backup");
+        place_text(&(struct quorate_right){0}, &where);
+    } else if (right) {
         rights_text(right->rights, &what);
         place_text(right, &where);
     }
@@ -379,8 +383,12 @@ static int right_change(struct cli *cli, const char *command, right_call *call)
     struct quorate_result *result;
     int err;
 
+    if (strcmp(cli->arguments[2], "backup") == 0 && options.all && !options.prefix)
+        right = (struct quorate_right){.rights = QUORATE_READ,
+                                       .bucket = quorate_text(ACCESS_BACKUP_BUCKET)};
     if (!right.rights) {
-        complain("%s: RIGHTS must be read, write or admin, or several separated by commas",
+        complain("%s: RIGHTS must be read, write or admin, or several separated by commas; or "
+                 "backup, with --all and no prefix",
                  command);
         return err_exit(ERR_INVALID);
     }

@@ -7,6 +7,7 @@
 #include "node/core/auth/state.h"
 #include "node/core/auth/users.h"
 #include "node/core/runtime/action.h"
+#include "node/data/access_key.h"
 #include "node/data/group.h"
 
 // What only shows is for all users; and everybody may change his own password.
@@ -123,6 +124,28 @@ static int refusal(struct node *node, const struct identity *who, const struct p
     return ERR_DENIED;
 }
 
+static bool is_backup_of_users(const struct access *access, const struct identity *who,
+                               const struct request *request)
+{
+    return request->method == METHOD_ACCESS &&
+           (request->access.action == ACCESS_SHOW || request->access.action == ACCESS_EXPORT) &&
+           access_known(access, who) && access_backs_up(access, who->user);
+}
+
+// With an unencrypted API secret (node/io/auth/access_keys.h), a backup user could write.
+static int export_refusal(const struct access *access, const char **out_text)
+{
+    struct access_key key;
+
+    *out_text = "the backup permission cannot export unencrypted API secrets: run the nodes with "
+                "cluster-key and peer-proof, or back up as an admin";
+    for (uint32_t i = 0; i < access->count; i++) {
+        if (access_key_read(&access->entries[i], &key) && key.secret.data[0] == 0)
+            return ERR_DENIED;
+    }
+    return 0;
+}
+
 int rights_refusal(struct node *node, const struct identity *who, const struct request *request,
                    const char **out_text)
 {
@@ -133,6 +156,10 @@ int rights_refusal(struct node *node, const struct identity *who, const struct r
         return 0;
     rule = rule_of(who, request);
     err = refusal(node, who, &rule, request, out_text);
+    if (err == ERR_DENIED && is_backup_of_users(&node->auth->access, who, request))
+        return request->access.action == ACCESS_EXPORT
+                   ? export_refusal(&node->auth->access, out_text)
+                   : 0;
     // The reply to an add is the value, and so is the amount at which it overflows.
     if (!err && request->method == METHOD_ADD)
         err = refusal(node, who, &method_rows[METHOD_GET].permission, request, out_text);
