@@ -77,7 +77,7 @@ define build_lint
 $(if $(filter %/clang.sh,$(CHECKS)),+$(Q)! command -v clang >/dev/null || $(MAKE) -k CFG=lint cfg-objects 2>/dev/null || true)
 endef
 
-.PHONY: all asan clang tsan demo test test-unit test-system check check-static other-system bench \
+.PHONY: all asan clang tsan demo test test-unit test-system test-s3 check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak plants sim-reference install dist deb clean \
         bench-members bench-uncached bench-regions bench-grow bench-processes bench-large \
         deps deps-extra help
@@ -119,6 +119,10 @@ check: deps check-static ## before a commit: static checks, gcc and clang builds
 check-static: ## run only the static checks: format, layers, size limits, docs, licence lines
 	$(Q)bad=0; for check in format layers limits docs spdx; do \
 	    tests/check/$$check.sh || [ $$? = 77 ] || bad=1; done; exit $$bad
+
+test-s3: deps ## test backups against a local S3 server; needs rclone and SeaweedFS (weed)
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers
+	$(Q)QUORATE_BIN=$(BIN) TEST_TIMEOUT=900 tests/run.sh tests/backup_s3.sh
 
 other-system: ## run make test in a Debian 13 root directory; COMMAND='make check'
 	$(Q)MAKEFLAGS= tests/other_system.sh trixie $(COMMAND)

@@ -53,19 +53,21 @@ static const struct command commands[] = {
     {"backup list", "DIR",
      "List the restore points of a backup\vEach point has every write that was acknowledged before "
      "its \"complete to\" time, and none from after its own time.",
-     OPTIONS_SHOW, 1, 1, command_backup_list, NULL},
+     OPTIONS_SHOW, 1, 1, command_backup_list, &backup_list_table},
     {"backup verify", "DIR",
      "Check every file of a backup\vExit code 8 if a file is corrupt or missing, 1 if there is no "
-     "restore point.",
-     OPTIONS_SHOW, 1, 1, command_backup_verify, NULL},
+     "restore point. Damage is recorded in DIR, so that the next backup starts a new base.",
+     OPTIONS_SHOW, 1, 1, command_backup_verify, &backup_verify_table},
     {"backup prune", "DIR",
-     "Remove old restore points\vThe last point before --before is merged into one file, and all "
-     "earlier points are removed. A backup may run at the same time.",
+     "Remove old restore points\vA point is kept if any option selects it, and the newest point is "
+     "always kept. Days, weeks and months are in UTC. A backup may run at the same time.",
      OPTIONS_SHOW, 1, 1, command_backup_prune, &backup_prune_table},
     {"backup", "DIR",
      "Add a restore point to the backup in DIR\v"
      "The first run copies all data, bucket properties and users; later runs copy only changes. An "
-     "interrupted run continues where it stopped. Requires an admin of all buckets. See also "
+     "interrupted run continues where it stopped. A new base is started when the chain of files is "
+     "long or damaged. DIR may be s3://BUCKET/PREFIX, which requires rclone. Requires the backup "
+     "permission. See also "
      "quorate backup list, quorate backup verify and quorate backup prune.",
      OPTIONS_SHOW, 1, 1, command_backup, &backup_table},
     {"restore", "DIR",

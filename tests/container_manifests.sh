@@ -47,4 +47,4 @@ done
 control create namespace quorate
 control label namespace quorate pod-security.kubernetes.io/warn=restricted
 control apply -n quorate --validate=strict --warnings-as-errors \
-    -f $files/kubernetes.yaml -f $files/kubernetes-bootstrap.yaml
+    -f $files/kubernetes.yaml -f $files/kubernetes-bootstrap.yaml -f $files/kubernetes-backup.yaml

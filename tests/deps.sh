@@ -18,7 +18,7 @@ commands='gcc:gcc make:make pkg-config:pkg-config ar:binutils patch:patch'
 # pkg-config module:package
 modules='lmdb:liblmdb-dev libuv:libuv1-dev libxxhash:libxxhash-dev cmocka:libcmocka-dev
 openssl:libssl-dev jansson:libjansson-dev lua5.1:liblua5.1-0-dev lua5.1-cjson:lua-cjson-dev
-zlib:zlib1g-dev libzstd:libzstd-dev libedit:libedit-dev'
+zlib:zlib1g-dev libzstd:libzstd-dev libedit:libedit-dev libsodium:libsodium-dev'
 # header:package. The first three are specific to glibc and Linux.
 headers='argp.h:libc6-dev execinfo.h:libc6-dev sys/prctl.h:libc6-dev msgpack.h:libmsgpack-c-dev
 llhttp.h:libllhttp-dev'

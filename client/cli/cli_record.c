@@ -350,26 +350,45 @@ int record_read_names(const struct json *object, struct record *record, char why
     return names_add(&(struct json_reading){record, object, why}, object);
 }
 
-static void value_write(const struct quorate_value *value, struct buffer *out)
+// In a JSON string, most control characters take six bytes.
+static bool is_mostly_escaped(struct slice bytes)
+{
+    size_t controls = 0;
+
+    for (size_t i = 0; i < bytes.size; i++)
+        controls += bytes.data[i] < ' ' && !escaped(bytes.data[i]);
+    return controls > bytes.size / 8;
+}
+
+static void value_write(const struct quorate_value *value, bool compact, struct buffer *out)
 {
     static const struct json_bytes how = {"value", "encoding", false};
+    struct slice bytes = slice_of(value->value.data, value->value.size);
 
-    json_bytes(out, how, slice_of(value->value.data, value->value.size));
+    if (compact && is_mostly_escaped(bytes)) {
+        json_name(out, how.name);
+        buffer_add_u8(out, '"');
+        text_add_base64(out, bytes);
+        buffer_add_u8(out, '"');
+        json_text(out, how.encoding_name, "base64");
+    } else {
+        json_bytes(out, how, bytes);
+    }
     if (value->expires_ms)
         json_number(out, "expires_ms", value->expires_ms);
 }
 
-void record_write_json(const struct quorate_item *item, struct buffer *out)
+void record_write_json(const struct quorate_item *item, bool compact, struct buffer *out)
 {
     json_open(out, NULL, '{');
     json_key(out, item->key);
     if (item->value_count == 1) {
-        value_write(&item->values[0], out);
+        value_write(&item->values[0], compact, out);
     } else {
         json_open(out, "values", '[');
         for (size_t i = 0; i < item->value_count; i++) {
             json_open(out, NULL, '{');
-            value_write(&item->values[i], out);
+            value_write(&item->values[i], compact, out);
             json_close(out, '}');
         }
         json_close(out, ']');
@@ -408,13 +427,13 @@ void record_write_names(struct quorate_key key, struct buffer *out)
 }
 
 void record_write_part(struct quorate_key key, enum group_kind kind,
-                       const struct quorate_field *part, struct buffer *out)
+                       const struct quorate_field *part, bool compact, struct buffer *out)
 {
     json_open(out, NULL, '{');
     names_write(key, kind, part->name, out);
     if (kind == GROUP_HASH)
         value_write(&(struct quorate_value){.value = part->value, .expires_ms = part->expires_ms},
-                    out);
+                    compact, out);
     else if (part->expires_ms)
         json_number(out, "expires_ms", part->expires_ms);
     json_close(out, '}');

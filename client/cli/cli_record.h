@@ -72,12 +72,13 @@ struct quorate_bytes record_value(const struct record *record, uint32_t index);
 void record_write_field(struct quorate_bytes field, struct buffer *out);
 
 // Appends a line. ERR_CONFLICT when there are siblings, which only JSON can tell.
+// `compact` also uses base64 for UTF-8 values with many control characters.
 int record_write_tsv(const struct quorate_item *item, struct buffer *out);
-void record_write_json(const struct quorate_item *item, struct buffer *out);
+void record_write_json(const struct quorate_item *item, bool compact, struct buffer *out);
 
 // The same for a member of a set, or a field of a hash.
 void record_write_part(struct quorate_key key, enum group_kind kind,
-                       const struct quorate_field *part, struct buffer *out);
+                       const struct quorate_field *part, bool compact, struct buffer *out);
 
 // Appends the members that name a record, by the key that it has in its bucket.
 void record_write_names(struct quorate_key key, struct buffer *out);

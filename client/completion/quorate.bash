@@ -64,7 +64,7 @@ _quorate() {
     --from)
         words='now snapshot'
         ;;
-    --cursor | --cluster-key | --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
+    --cursor | --key-file | --metrics-file | --cluster-key | --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
@@ -81,7 +81,7 @@ _quorate() {
     -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | \
         --replicas | --window | --shard | --wait | --keys | --theta | --hot-operations | --hot-keys | \
         --value-size | --seed | --connections | --depth | --threads | --rate | --warm-up | \
-        --at | --before | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --region | --zone | --host | --limit | --after | --separator)
+        --at | --before | --keep-daily | --keep-weekly | --keep-monthly | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --region | --zone | --host | --limit | --after | --separator)
         return
         ;;
     *)
@@ -93,9 +93,11 @@ _quorate() {
         expire:) words="--ttl --r --w --pw -c --strict --bucket --explain $common" ;;
         load:) words="--w --pw -c --strict --bucket --blind --ttl --continue-on-error --window --key --value --header --separator --if-absent --prefix --dry-run --partial --from-redis --table $common" ;;
         dump:) words="--bucket --r --no-marks $common" ;;
-        backup:) words="list verify prune --follow --interval --file-size $common" ;;
-        backup:prune) words="--before $common" ;;
-        restore:) words="--at --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
+        backup:) words="list verify prune --follow --interval --file-size --full --key-file --metrics-file $common" ;;
+        backup:list) words="--key-file --metrics-file $common" ;;
+        backup:verify) words="--against-cluster --key-file --metrics-file $common" ;;
+        backup:prune) words="--before --keep-daily --keep-weekly --keep-monthly --dry-run --key-file $common" ;;
+        restore:) words="--at --atomic --key-file --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
         top:) words="--limit --once $common" ;;
         slow:) words="--limit --reset $common" ;;
         keys:) words="--bucket --r --limit --after $common" ;;
@@ -127,7 +129,7 @@ _quorate() {
         cert:*) words='--dir --days --help' ;;
         user:) words="list add password remove grant revoke key keys remove-key $common" ;;
         user:add | user:password) words="--no-password $common" ;;
-        user:grant | user:revoke) words="read write admin --all --prefix $common" ;;
+        user:grant | user:revoke) words="read write admin backup --all --prefix $common" ;;
         access:) words="on off check seal seal-only unseal $common" ;;
         demo:) words='--nodes --keep --no-color --help' ;;
         cluster:init) words="--nodes --shards --replicas --if-absent $common" ;;

@@ -15,8 +15,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *load* [OPTION...] FILE++
 *quorate* *dump* [OPTION...]++
 *quorate* *backup* [*--follow*] [OPTION...] DIR++
-*quorate* *backup list*|*verify* DIR++
-*quorate* *backup prune* *--before* TIME DIR++
+*quorate* *backup list*|*verify*|*prune* [OPTION...] DIR++
 *quorate* *restore* [*--at* TIME] [OPTION...] DIR++
 *quorate* *keys* [OPTION...] [PREFIX]++
 *quorate* *counter add* [OPTION...] KEY [AMOUNT]++
@@ -165,23 +164,30 @@ key's causal context. Colour and progress appear only on terminals.
 	all keys. The readable records were written, and standard error counts the rest. Use *--r one* to
 	export what remains of a cluster that has permanently lost half of its members.
 
-*backup* DIR [*--follow*] [*--interval* TIME] [*--file-size* SIZE]
+*backup* DIR [*--full*] [*--follow*] [*--interval* TIME] [*--file-size* SIZE]
 	Adds a restore point to the backup in DIR. The first run copies all data, bucket properties and
 	users; later runs copy only changes, and an interrupted run continues where it stopped. With
 	*--follow*, it keeps running and adds a point every *--interval* (1s). A file is finished after
-	*--file-size* (256M) of uncompressed data. Requires an admin of all buckets. The files contain
-	password hashes and API secrets.
+	*--file-size* (256M) of uncompressed data. With *--full*, and when the chain of files is long or
+	damaged, all data is copied again. Requires the backup permission. The files contain password
+	hashes and API secrets.
+
+	For all backup commands and *restore*, DIR may be _s3://BUCKET/PREFIX_, which requires *rclone*(1),
+	and *--key-file* FILE gives the keys of an encrypted backup. With *--metrics-file* FILE, *backup*,
+	*list* and *verify* write the time of the newest good point for Prometheus.
 
 *backup list* DIR
 	Lists the restore points. Each has every write that a strict quorum had acknowledged before its
 	_complete to_ time, and none from after its own time.
 
-*backup verify* DIR
+*backup verify* DIR [*--against-cluster*]
 	Reads every file. Exit code 8 means that a file is corrupt or missing, and 1 that there is no
-	restore point.
+	restore point. Damage is recorded, so that the next backup starts a new base. *--against-cluster*
+	also compares the newest point with quorum reads.
 
-*backup prune* DIR *--before* TIME
-	Merges the last restore point before TIME into one file, and removes all earlier points. TIME is
+*backup prune* DIR [*--before* TIME] [*--keep-daily*|*--keep-weekly*|*--keep-monthly* COUNT] [*--dry-run*]
+	Keeps the newest restore point, everything since the last point before TIME, and the last point
+	of each of COUNT days, weeks or months. All other points are removed. TIME is
 	a time with its zone, such as _2027-01-05T10:00:00Z_, or an age, such as _7d_.
 
 *restore* DIR [*--at* TIME] [*--overwrite*] [*--dry-run*] [*--continue-on-error*]
@@ -189,6 +195,8 @@ key's causal context. Colour and progress appear only on terminals.
 	verified first, and sorted in _TMPDIR_. Users are restored and access control is turned on before
 	the data is loaded; *--user* must then name an admin. *--cluster-key* FILE decrypts the old API
 	keys; without it, encrypted keys are listed and left out.
+
+	*--atomic* selects the newest point that has only whole DynamoDB transactions.
 
 	*--bucket* NAME, *--prefix* TEXT or *--table* NAME restores one bucket, some of its keys, or one
 	DynamoDB table into a live cluster, and does not touch users. *--to* NAME gives the bucket or table a new
@@ -398,7 +406,8 @@ key's causal context. Colour and progress appear only on terminals.
 	Grants or revokes permissions. RIGHTS is _read_, _write_ or _admin_, or several separated by commas.
 	*--all* instead of BUCKET means all buckets, and *--prefix* TEXT limits the grant to keys with that
 	prefix. An admin of a bucket may also change its properties. An admin of all buckets may also manage
-	users and members. An empty BUCKET or TEXT is an error.
+	users and members. An empty BUCKET or TEXT is an error. The permission _backup_, with *--all*, allows
+	reading all data and users, but no write.
 
 *user key* NAME, *user keys*, *user remove-key* NAME ID
 	Manages access keys for programs. *key* creates one for a user and shows it only once: an ID and a

@@ -87,9 +87,9 @@ static bool redis_write(struct writing *writing, const struct quorate_item *reco
         record_write_part(item.key, (enum group_kind)rest.data[0],
                           &(struct quorate_field){quorate_bytes(rest.data + 1, rest.size - 1),
                                                   value.value, value.expires_ms},
-                          writing->out);
+                          true, writing->out);
     else
-        record_write_json(&item, writing->out);
+        record_write_json(&item, true, writing->out);
     return true;
 }
 
@@ -105,7 +105,7 @@ static void item_write(struct writing *writing, struct quorate_item item)
     else if (has_value && bucket_is_redis(bucket))
         has_value = redis_write(writing, &item);
     else if (has_value)
-        record_write_json(&item, writing->out);
+        record_write_json(&item, true, writing->out);
     if (!has_value)
         deleted_write(writing, item.key);
     writing->records++;

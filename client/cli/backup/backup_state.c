@@ -25,11 +25,13 @@ static bool has_expired(const struct backup_state *state, const struct record *r
     return !record->has_rules;
 }
 
-static int sorter_report(const struct backup_state *state)
+int backup_sorter_report(const struct sorter *sorter)
 {
     char why[400];
 
-    sorter_explain(&state->sorter, why, sizeof why);
+    if (!sorter->error)
+        return 0;
+    sorter_explain(sorter, why, sizeof why);
     complain("%s", why);
     return err_exit(ERR_IO);
 }
@@ -44,8 +46,8 @@ static int record_add(struct backup_state *state, struct slice text)
     uint8_t tree_key[TREE_KEY_SIZE];
     struct key key;
 
-    if (!order_locate(state->source_seed, bucket, record, &key))
-        return BACKUP_LINE_BAD;
+    if (!order_locate(state->label.seed, bucket, record, &key))
+        return ERR_DAMAGED;
     key_tree(&key, tree_key);
     entry.hash = feed_hash(tree_key);
     if (is_properties) {
@@ -53,7 +55,7 @@ static int record_add(struct backup_state *state, struct slice text)
     } else {
         bucket = state->renamed ? slice_of_text(state->renamed) : bucket;
         if (!order_locate(state->seed, bucket, record, &key))
-            return BACKUP_LINE_BAD;
+            return ERR_DAMAGED;
     }
     state->taken.size = 0;
     buffer_add(&state->taken, &entry, sizeof entry);
@@ -61,7 +63,7 @@ static int record_add(struct backup_state *state, struct slice text)
         buffer_add_slice(&state->taken, text);
     return sorter_add(&state->sorter, order_position(bucket, &key), buffer_slice(&state->taken))
                ? 0
-               : sorter_report(state);
+               : ERR_IO;
 }
 
 static int line_add(void *data, struct slice text)
@@ -72,7 +74,7 @@ static int line_add(void *data, struct slice text)
     if (++state->lines % PROGRESS_LINES == 0 && state->shows_progress)
         (void)fprintf(stderr, "\r\33[Kchecking and sorting: %" PRIu64 " records\r", state->lines);
     if (!backup_line_read(text, &state->line))
-        return BACKUP_LINE_BAD;
+        return ERR_DAMAGED;
     if (line->kind != BACKUP_RESET)
         return !state->selects || state->selects(&line->record) ? record_add(state, text) : 0;
     for (uint32_t hash = line->first; hash <= line->last; hash++)
@@ -80,28 +82,32 @@ static int line_add(void *data, struct slice text)
     return 0;
 }
 
+static int file_add(struct backup_state *state, struct backup_set *set, size_t index)
+{
+    uint64_t previous_id = state->label.id;
+    int err = backup_set_read(set, index, &state->label, line_add, state);
+    const char *fault =
+        err ? set->store.why : backup_set_link_fault(set, index, &state->label, previous_id);
+
+    if (state->sorter.error)
+        return backup_sorter_report(&state->sorter);
+    if (!fault)
+        return 0;
+    backup_set_complain(set, &set->files[index], fault);
+    if (err == ERR_DAMAGED && state->records_damage)
+        backup_set_mark(set, &set->files[index], true);
+    return err_exit(err ? err : ERR_DAMAGED);
+}
+
 int backup_state_read(struct backup_state *state, struct backup_set *set, size_t index)
 {
-    struct backup_label label = {0};
-    size_t base = 0;
-    int code = backup_set_base(set, index, &base);
+    int code = 0;
 
     state->resets = memory_new((FEED_HASH_MAX + 1) * sizeof *state->resets);
-    for (size_t i = base; !code && i <= index; i++) {
-        uint64_t parent = label.id;
-        const char *wrong = backup_set_label(set, i, &label);
-        const char *path = backup_set_path(set, set->names[i]);
-
-        if (!wrong && label.parent != parent)
-            wrong = "the file belongs to another backup than the file before it";
-        if (wrong)
-            complain("%s: %s", path, wrong);
-        state->source_seed = label.seed;
-        code = wrong ? err_exit(ERR_DAMAGED) : backup_file_read(path, line_add, state);
-    }
+    for (size_t i = backup_set_base(set, index); !code && i <= index; i++)
+        code = file_add(state, set, i);
     if (state->shows_progress && state->lines >= PROGRESS_LINES)
         (void)fprintf(stderr, "\33[K");
-    backup_label_done(&label);
     return code;
 }
 
@@ -144,6 +150,7 @@ bool backup_state_take(struct backup_state *state, struct slice *out)
 
 void backup_state_done(struct backup_state *state)
 {
+    backup_label_done(&state->label);
     free(state->resets);
     record_done(&state->line.record);
     sorter_done(&state->sorter);

@@ -15,8 +15,9 @@ struct backup_state {
     const char *renamed;                          // the bucket of all keys; NULL: their own
     uint64_t expired_ms; // keys whose values have all expired by this time are left out
     bool shows_progress;
+    bool records_damage; // a corrupt file gets a marker
     // private
-    uint64_t source_seed;
+    struct backup_label label; // of the file that is being read
     uint64_t lines;
     uint64_t *resets; // for each feed hash, the number of the line that last reset it
     struct backup_line line;
@@ -25,7 +26,7 @@ struct backup_state {
     struct sort_key held_key;
 };
 
-// Reads the restore point set->names[index]. Returns 0, or the exit code of a reported failure.
+// Reads the restore point set->files[index]. Returns 0, or the exit code of a reported failure.
 int backup_state_read(struct backup_state *state, struct backup_set *set, size_t index);
 
 // The line of the next key, valid until the next call. Returns false at the end, and after an error
@@ -33,5 +34,8 @@ int backup_state_read(struct backup_state *state, struct backup_set *set, size_t
 bool backup_state_take(struct backup_state *state, struct slice *out);
 
 void backup_state_done(struct backup_state *state);
+
+// Returns 0, or reports the error of the sorter and returns an exit code.
+int backup_sorter_report(const struct sorter *sorter);
 
 #endif

@@ -6,22 +6,18 @@
 // moment of its mark, so it has no part of a transaction without the rest.
 #include "client/cli/backup/cli_backup.h"
 
+#include "client/cli/backup/backup_chain.h"
+#include "client/cli/backup/backup_compare.h"
 #include "client/cli/backup/backup_lines.h"
 #include "client/cli/backup/backup_report.h"
-#include "client/cli/backup/backup_set.h"
 #include "client/cli/backup/backup_users.h"
 #include "client/lib/api.h"
-#include "client/quorate_access.h"
-#include "net/secret.h"
 #include "node/data/feed/feed.h"
 #include "node/data/item_mark.h"
-#include "node/data/topology.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <uv.h>
 
 enum {
@@ -31,13 +27,17 @@ enum {
     FILE_MS = 30000,     // the most work that a killed backup repeats
     IDLE_MS = 60000,     // between the restore points of an idle cluster
     COPIES_MAX = 4,      // of the whole key space in one round
+    BASES_MAX = 3,       // started for one restore point
+    CHECK_SHARE = 20,    // --follow spends at most this part of its time on checking the files
     ROUNDS_MAX = 20      // while transactions are running
 };
 
 static struct backup_options {
-    bool follow;
+    bool follow, full;
     uint32_t interval_ms;
     uint64_t file_size;
+    const char *metrics_file;
+    struct keyring keys;
 } options;
 
 #define AT(field) OPTION_AT(struct backup_options, field)
@@ -48,6 +48,10 @@ static const struct option_row rows[] = {
      AT(interval_ms), "1s", 100, 86400000},
     {"file-size", "SIZE", "Start a new file after this much uncompressed data", option_size,
      AT(file_size), "256M", 1, 0x1p50},
+    {"full", NULL, "Start a new generation, which copies all data again", option_on, AT(full),
+     .later = true},
+    BACKUP_KEY_OPTION(struct backup_options),
+    BACKUP_METRICS_OPTION(struct backup_options),
     {0},
 };
 
@@ -58,15 +62,13 @@ static volatile sig_atomic_t is_signalled;
 struct backup {
     struct cli *cli;
     struct quorate_client *client;
-    struct backup_set set;
-    struct backup_writer writer;
-    // Describes the newest file, except that the cursor, the users and the record count advance.
-    struct backup_label label;
+    struct backup_chain chain;
     struct buffer lines;
     uint64_t written_ms; // when the newest file was finished; 0: not by this process
     uint64_t started_ms; // of the current file
     uint64_t clock_ms;   // added to now_ms, it is no earlier than the cluster's time
     uint64_t progress_ms;
+    uint64_t check_ms; // when the files are to be checked again
     uint64_t stop_ms;
     bool is_failing;
     bool is_resyncing;
@@ -77,6 +79,7 @@ struct backup {
     // since the last restore point
     bool has_transactions;
     uint64_t records, bytes;
+    uint32_t bases;
 };
 
 static uint64_t now_ms(void)
@@ -94,32 +97,43 @@ static void on_signal(int number)
 
 static void file_start(struct backup *backup)
 {
-    if (backup->writer.path)
+    if (backup->chain.writer.store)
         return;
-    backup_writer_start(&backup->writer, (const char *)backup->set.temporary.data);
+    backup_writer_start(&backup->chain.writer, &backup->chain.set.store, &options.keys);
     backup->started_ms = now_ms();
 }
 
 // from_ms is 0 unless the file is a restore point.
 static int file_finish(struct backup *backup, uint64_t from_ms)
 {
-    struct backup_label *label = &backup->label;
-    uint64_t until_ms = backup->clock_ms + now_ms();
     int code;
 
     file_start(backup);
-    label->number++;
-    label->parent = label->id;
-    secret_random((uint8_t *)&label->id, sizeof label->id);
-    label->id |= 1;
-    label->from_ms = from_ms;
-    label->until_ms = until_ms > label->until_ms ? until_ms : label->until_ms + 1;
-    code = backup_writer_finish(
-        &backup->writer, label,
-        backup_set_path(&backup->set, (struct backup_name){label->number, !label->parent}));
-    backup->bytes += label->size;
-    backup->written_ms = now_ms();
-    label->records = 0;
+    code = backup_chain_append(&backup->chain, from_ms, backup->clock_ms + now_ms());
+    backup->bytes += backup->chain.label.size;
+    backup->written_ms = backup->progress_ms = now_ms();
+    return code;
+}
+
+static int generation_start(struct backup *backup, const char *cause)
+{
+    if (++backup->bases > BASES_MAX) {
+        complain("backup: %s; giving up after %d new bases", cause, BASES_MAX);
+        return err_exit(ERR_DAMAGED);
+    }
+    complain("backup: starting a new base, because %s", cause);
+    backup_chain_restart(&backup->chain);
+    backup->records = backup->bytes = backup->reset_hashes = 0;
+    backup->progress_ms = now_ms();
+    return 0;
+}
+
+static int files_check(struct backup *backup)
+{
+    uint64_t started_ms = now_ms();
+    int code = backup_chain_check(&backup->chain);
+
+    backup->check_ms = started_ms + (now_ms() - started_ms) * CHECK_SHARE;
     return code;
 }
 
@@ -143,6 +157,16 @@ static void event_note(struct backup *backup, const struct quorate_event *event)
     backup->is_resyncing = true;
 }
 
+static bool page_reports_loss(const struct quorate_changes *page)
+{
+    for (size_t i = 0; i < page->event_count; i++) {
+        if (page->events[i].kind == QUORATE_EVENT_RESET &&
+            strcmp(page->events[i].reason, feed_reason_names[FEED_LOST]) == 0)
+            return true;
+    }
+    return false;
+}
+
 // A page is saved entirely or not at all.
 static int page_save(struct backup *backup, const struct quorate_changes *page)
 {
@@ -158,11 +182,11 @@ static int page_save(struct backup *backup, const struct quorate_changes *page)
         event_note(backup, &page->events[i]);
     if (backup->lines.size) {
         file_start(backup);
-        backup_writer_add(&backup->writer, buffer_slice(&backup->lines));
+        backup_writer_add(&backup->chain.writer, buffer_slice(&backup->lines));
     }
-    backup->label.cursor.size = 0;
-    buffer_add(&backup->label.cursor, page->cursor.data, page->cursor.size);
-    backup->label.records += records;
+    backup->chain.label.cursor.size = 0;
+    buffer_add(&backup->chain.label.cursor, page->cursor.data, page->cursor.size);
+    backup->chain.label.records += records;
     backup->records += records;
     if (page->event_count) {
         backup->progress_ms = now_ms();
@@ -195,7 +219,7 @@ static int failure_handle(struct backup *backup, int err, const char *message)
 
 static int page_read(struct backup *backup)
 {
-    const struct buffer *cursor = &backup->label.cursor;
+    const struct buffer *cursor = &backup->chain.label.cursor;
     struct quorate_changes_options wanted = {.all_buckets = true,
                                              .cursor = quorate_bytes(cursor->data, cursor->size),
                                              .snapshot = true,
@@ -209,8 +233,12 @@ static int page_read(struct backup *backup)
 
     if (!err)
         backup->clock_ms = result->changes->time_ms + 2 - asked_ms; // both clocks round down
-    if (err)
+    if (err == ERR_INVALID && cursor->size)
+        code = generation_start(backup, "the cluster rejects the saved cursor");
+    else if (err)
         code = failure_handle(backup, err, result->message);
+    else if (page_reports_loss(result->changes))
+        code = generation_start(backup, "a disk of the cluster was lost or rolled back");
     else if ((err = page_save(backup, result->changes)))
         code = failure_handle(backup, err, "cannot read the outcome of a DynamoDB transaction");
     else if (now_ms() - backup->progress_ms > PATIENCE_MS)
@@ -246,14 +274,14 @@ static int resyncs_check(const struct backup *backup)
 
 static int round_run(struct backup *backup)
 {
-    const struct backup_writer *writer = &backup->writer;
+    const struct backup_writer *writer = &backup->chain.writer;
     int code = 0;
 
     backup->mark_ms = backup->reset_hashes = 0;
     backup->tables_changed = false;
     while (!code && !backup->mark_ms) {
-        if (writer->path && (writer->error || writer->bytes >= options.file_size ||
-                             now_ms() - backup->started_ms >= FILE_MS))
+        if (writer->store && (writer->error || writer->bytes >= options.file_size ||
+                              now_ms() - backup->started_ms >= FILE_MS))
             code = file_finish(backup, 0);
         if (!code)
             code = signal_handle(backup);
@@ -274,7 +302,7 @@ static int users_update(struct backup *backup, bool *out_changed)
     for (int err = ERR_AGAIN; err && !code;) {
         struct quorate_result *result;
 
-        err = backup_users_fetch(backup->client, &backup->label.users, out_changed, &result);
+        err = backup_users_fetch(backup->client, &backup->chain.label.users, out_changed, &result);
         if (err)
             code = failure_handle(backup, err, result->message);
         if (err && !code)
@@ -285,11 +313,10 @@ static int users_update(struct backup *backup, bool *out_changed)
 }
 
 // The first mark after an unfinished file may have been requested by an earlier process.
-static int point_make(struct backup *backup)
+static int point_write(struct backup *backup)
 {
-    struct backup_label point;
     bool users_changed = false;
-    int code = backup->label.from_ms ? 0 : round_run(backup);
+    int code = backup->chain.label.from_ms ? 0 : round_run(backup);
 
     for (int rounds = 1; !code; rounds++) {
         code = round_run(backup);
@@ -302,22 +329,52 @@ static int point_make(struct backup *backup)
         code = users_update(backup, &users_changed);
     if (code)
         return code;
-    if (!backup->writer.path && !backup->records && !users_changed && backup->written_ms &&
-        now_ms() - backup->written_ms < IDLE_MS && backup->label.from_ms &&
-        backup->label.is_atomic == !backup->tables_changed)
+    if (!backup->chain.writer.store && !backup->records && !users_changed && backup->written_ms &&
+        now_ms() - backup->written_ms < IDLE_MS && backup->chain.label.from_ms &&
+        backup->chain.label.is_atomic == !backup->tables_changed)
         return 0;
-    backup->label.is_atomic = !backup->tables_changed;
-    code = file_finish(backup, backup->mark_ms);
-    point = backup->label;
-    point.records = backup->records;
-    point.size = backup->bytes;
+    backup->chain.label.is_atomic = !backup->tables_changed;
+    return file_finish(backup, backup->mark_ms);
+}
+
+static int point_report(struct backup *backup)
+{
+    const struct backup_label *label = &backup->chain.label;
+    struct backup_entry point = {.number = label->number,
+                                 .size = backup->bytes,
+                                 .is_atomic = label->is_atomic,
+                                 .records = backup->records,
+                                 .from_ms = label->from_ms,
+                                 .until_ms = label->until_ms};
+    int code;
+
     if (backup->cli->output.error_terminal)
         (void)fprintf(stderr, "\33[K");
-    if (!code)
-        backup_report_point(backup->cli, &point);
-    backup->records = backup->bytes = 0;
+    backup_report_point(backup->cli, &point);
+    backup->records = backup->bytes = backup->bases = 0;
     backup->has_transactions = backup->is_resyncing = false;
-    return code;
+    code = backup_report_metrics(options.metrics_file, backup->cli->arguments[0], label->from_ms);
+    return options.follow ? 0 : code; // a stale metric raises its alert, and the backup continues
+}
+
+// The files are checked after the point is written, because one can be lost during a long copy.
+static int point_make(struct backup *backup, bool is_last)
+{
+    const struct backup_chain *chain = &backup->chain;
+    int code = 0;
+
+    do {
+        if (chain->is_broken)
+            code =
+                generation_start(backup, "a file of the newest generation is missing or corrupt");
+        else if (backup_chain_is_long(chain) && !is_signalled)
+            code = generation_start(backup, "the changes have outgrown the previous one");
+        if (!code)
+            code = point_write(backup);
+        if (!code && (is_last || now_ms() >= backup->check_ms))
+            code = files_check(backup);
+    } while (!code && chain->is_broken);
+    return code || !backup->bytes ? code : point_report(backup);
 }
 
 static int points_make(struct backup *backup)
@@ -331,11 +388,11 @@ static int points_make(struct backup *backup)
 
         is_last = !options.follow || is_signalled;
         backup->progress_ms = now_ms();
-        code = point_make(backup);
+        code = point_make(backup, is_last);
         while (!code && !is_last && !is_signalled && now_ms() < due_ms)
             cli_pause(50);
     }
-    if (code && backup->writer.path)
+    if (code && backup->chain.writer.store)
         (void)file_finish(backup, 0);
     if (code)
         complain(
@@ -343,75 +400,23 @@ static int points_make(struct backup *backup)
     return code;
 }
 
-// ---- starting -----------------------------------------------------------------------------------
-
-static int directory_open(struct backup *backup, const char *directory)
-{
-    struct backup_set *set = &backup->set;
-    int error = mkdir(directory, S_IRWXU) ? errno : backup_sync_parent(directory);
-    const char *wrong;
-    size_t base;
-    int code;
-
-    if (error && error != EEXIST) {
-        complain("cannot create %s: %s", directory, strerror(error));
-        return err_exit(ERR_INVALID);
-    }
-    code = backup_set_open(set, directory, "backup");
-    if (code || set->count == 0)
-        return code;
-    wrong = backup_set_label(set, set->count - 1, &backup->label);
-    if (wrong)
-        complain("%s: %s", backup_set_path(set, set->names[set->count - 1]), wrong);
-    code = wrong ? err_exit(ERR_DAMAGED) : backup_set_base(set, set->count - 1, &base);
-    if (code)
-        complain("backup: cannot continue this backup; get the file from a copy, or use a new "
-                 "directory");
-    backup->label.records = 0;
-    return code;
-}
-
-// Also checks the permission to read the users, before a long snapshot.
-static int cluster_check(struct backup *backup)
-{
-    struct backup_label *label = &backup->label;
-    struct quorate_result *result;
-    const struct topology *topology;
-    int code = quorate_topology(backup->client, &result) ? complain_result(result) : 0;
-
-    quorate_result_free(result);
-    topology = client_topology(backup->client);
-    if (!code && !topology) {
-        complain("backup: %s", err_text(ERR_NO_CLUSTER));
-        code = err_exit(ERR_NO_CLUSTER);
-    }
-    if (code)
-        return code;
-    if (label->number && label->cluster != topology->cluster) {
-        complain("backup: %s contains a backup of cluster %016" PRIx64 ", but this is cluster "
-                 "%016" PRIx64 "; use a new directory",
-                 backup->set.directory, label->cluster, topology->cluster);
-        return err_exit(ERR_PRECONDITION);
-    }
-    label->cluster = topology->cluster;
-    label->seed = topology->seed;
-    code = quorate_access_show(backup->client, &result) ? complain_result(result) : 0;
-    quorate_result_free(result);
-    return code;
-}
-
 int command_backup(struct cli *cli)
 {
     struct backup backup = {.cli = cli, .client = cli_open(cli)};
-    int code = directory_open(&backup, cli->arguments[0]);
+    struct backup_chain *chain = &backup.chain;
+    int code = backup_chain_open(chain, cli->arguments[0], &options.keys);
+    bool users_changed;
 
     if (!code)
-        code = cluster_check(&backup);
+        code = backup_cluster_check(backup.client, cli->arguments[0], &chain->label);
+    backup.progress_ms = now_ms();
+    if (!code) // a missing permission is reported before the long copy
+        code = users_update(&backup, &users_changed);
+    if (!code && options.full && chain->has_point) // an unfinished base is continued
+        backup_chain_restart(chain);
     if (!code)
         code = points_make(&backup);
-    backup_writer_done(&backup.writer);
-    backup_label_done(&backup.label);
-    backup_set_close(&backup.set);
+    backup_chain_close(chain);
     buffer_done(&backup.lines);
     quorate_close(backup.client);
     return code;

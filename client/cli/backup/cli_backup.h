@@ -11,6 +11,7 @@ int command_backup_verify(struct cli *cli);
 int command_backup_prune(struct cli *cli);
 int command_restore(struct cli *cli);
 
-extern const struct option_table backup_table, backup_prune_table, restore_table;
+extern const struct option_table backup_table, backup_list_table, backup_verify_table,
+    backup_prune_table, restore_table;
 
 #endif

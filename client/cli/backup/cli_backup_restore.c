@@ -26,6 +26,8 @@ static struct restore_options {
     const char *bucket, *prefix, *to, *table;
     bool overwrite, dry_run, go_on;
     struct keyring keyring;
+    struct keyring keys; // of the backup
+    bool atomic;
 } options;
 
 #define AT(field) OPTION_AT(struct restore_options, field)
@@ -33,6 +35,9 @@ static struct restore_options {
 static const struct option_row rows[] = {
     {"at", "TIME", "Restore nothing written after this time, or this long ago, such as 10m",
      backup_time_read, AT(at_ms)},
+    {"atomic", NULL, "Use the newest point that has only whole DynamoDB transactions", option_on,
+     AT(atomic), .later = true},
+    BACKUP_KEY_OPTION(struct restore_options),
     {"bucket", "NAME", "Restore only this bucket", option_text, AT(bucket), .letter = 'b'},
     {"prefix", "TEXT", "Restore only the keys of one bucket that begin with TEXT", option_text,
      AT(prefix)},
@@ -172,15 +177,16 @@ static int point_find(struct restoration *restoration, size_t *out)
 {
     const char *directory = restoration->cli->arguments[0];
     const struct backup_label *label = &restoration->label;
-    int code = backup_set_open(&restoration->set, directory, NULL);
+    int code = backup_set_open(&restoration->set, directory, NULL, &options.keys);
 
     if (!code)
-        code = backup_set_find(&restoration->set, options.at_ms ? options.at_ms : UINT64_MAX, out,
-                               &restoration->label);
+        code = backup_set_find(&restoration->set, options.at_ms ? options.at_ms : UINT64_MAX,
+                               options.atomic, out, &restoration->label);
     if (code)
         return code;
     if (*out == SIZE_MAX) {
-        complain("%s: there is no restore point%s%s; see quorate backup list", directory,
+        complain("%s: there is no restore point%s%s%s; see quorate backup list", directory,
+                 options.atomic ? " with only whole transactions" : "",
                  options.at_ms ? " at or before " : "",
                  options.at_ms ? backup_time_of(options.at_ms).text : "");
         return err_exit(ERR_NOT_FOUND);
@@ -191,7 +197,7 @@ static int point_find(struct restoration *restoration, size_t *out)
              backup_time_of(label->until_ms).text);
     if (!label->is_atomic && !options.bucket)
         complain("restore: DynamoDB tables were changing at this point, so a transaction between "
-                 "these times may be restored in part; quorate backup list shows other points");
+                 "these times may be restored in part; --atomic selects an earlier point");
     return 0;
 }
 

@@ -224,7 +224,7 @@ static void part_show(struct cli *cli, enum group_kind kind, const struct quorat
         return;
     }
     if (format_of(cli) == FORMAT_JSON) {
-        record_write_part(key_of(cli), kind, part, &line);
+        record_write_part(key_of(cli), kind, part, false, &line);
     } else {
         record_write_field(part->name, &line);
         buffer_add_format(&line, kind == GROUP_HASH ? "\t" : "");

@@ -7,6 +7,8 @@
 // A read that fails is repeated: a node that has just gone is found out soon. When none has
 // succeeded for PATIENCE_MS the record is left out, and so are further ones until one succeeds.
 // What is left out is counted, and is an exit code.
+#include "client/cli/transfer/cli_dump.h"
+
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
@@ -50,6 +52,8 @@ struct scan {
 
 struct dump {
     struct cli *cli;
+    dump_line_take *take; // NULL: standard output
+    void *data;
     struct verify verify;
     struct listing names;
     uint32_t shard;
@@ -84,7 +88,7 @@ static uint64_t now_ms(void)
 
 static bool is_tsv(const struct dump *dump)
 {
-    return dump->cli->format == FORMAT_TSV || dump->cli->format == FORMAT_TEXT;
+    return !dump->take && (dump->cli->format == FORMAT_TSV || dump->cli->format == FORMAT_TEXT);
 }
 
 static bool is_wanted(const struct dump *dump, struct quorate_key key)
@@ -101,7 +105,7 @@ static bool is_wanted(const struct dump *dump, struct quorate_key key)
 
 static bool has_marks(const struct dump *dump)
 {
-    return !is_tsv(dump) && !dump->cli->no_marks;
+    return !dump->take && !is_tsv(dump) && !dump->cli->no_marks;
 }
 
 // Takes the line, and leaves an empty buffer in its place.
@@ -111,6 +115,11 @@ static void line_write(struct dump *dump, struct buffer *line)
 
     if (line->size == 0)
         return;
+    if (dump->take) {
+        dump->take(dump->data, buffer_slice(line));
+        line->size = 0;
+        return;
+    }
     output_slice(&dump->cli->output, buffer_slice(&before));
     if (dump->lines++ == 0 && has_marks(dump))
         marks_add_begin(line, dump->cli->pinned, dump->has_users);
@@ -167,7 +176,7 @@ static void item_write(struct slot *slot, const struct quorate_item *item)
     struct dump *dump = slot->dump;
 
     if (!is_tsv(dump)) {
-        record_write_json(item, &slot->line);
+        record_write_json(item, false, &slot->line);
     } else if (record_write_tsv(item, &slot->line)) {
         item_left_out(dump, item);
     } else {
@@ -186,7 +195,7 @@ static void part_write(struct slot *slot, struct quorate_key key, struct slice r
     if (is_tsv(slot->dump))
         slot->dump->parts++;
     else
-        record_write_part(key, rest.data[0] == GROUP_SET ? GROUP_SET : GROUP_HASH, &part,
+        record_write_part(key, rest.data[0] == GROUP_SET ? GROUP_SET : GROUP_HASH, &part, false,
                           &slot->line);
 }
 
@@ -507,9 +516,11 @@ static void omissions_say(const struct dump *dump)
 // Says how it went; returns the exit code.
 static int summary(const struct dump *dump)
 {
-    (void)fprintf(stderr, "%" PRIu64 " records%s\n", dump->written,
-                  dump->cli->get.r ? "" : ", each read from a quorum of its owners");
-    omissions_say(dump);
+    if (!dump->take) {
+        (void)fprintf(stderr, "%" PRIu64 " records%s\n", dump->written,
+                      dump->cli->get.r ? "" : ", each read from a quorum of its owners");
+        omissions_say(dump);
+    }
     if (dump->unread)
         complain("dump: %" PRIu64 " more records could not be read; the dump is incomplete",
                  dump->unread);
@@ -526,7 +537,7 @@ static int summary(const struct dump *dump)
     return dump->siblings || dump->parts ? err_exit(ERR_CONFLICT) : 0;
 }
 
-int command_dump(struct cli *cli)
+int dump_lines(struct cli *cli, dump_line_take *take, void *data)
 {
     struct dump *dump;
     int code;
@@ -538,6 +549,8 @@ int command_dump(struct cli *cli)
     }
     dump = memory_new(sizeof *dump);
     dump->cli = cli;
+    dump->take = take;
+    dump->data = data;
     dump->names.r = cli->get.r ? cli->get.r : QUORATE_LEVEL_QUORUM;
     dump->verify = (struct verify){.cli = cli, .command = "dump", .client = cli_open(cli)};
     check(uv_loop_init(&dump->loop) == 0);
@@ -555,4 +568,9 @@ int command_dump(struct cli *cli)
         buffer_done(&dump->slots[i].line);
     free(dump);
     return code;
+}
+
+int command_dump(struct cli *cli)
+{
+    return dump_lines(cli, NULL, NULL);
 }

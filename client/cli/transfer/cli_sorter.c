@@ -43,7 +43,7 @@ FILE *temporary_open(void)
     if (file >= 0)
         (void)unlink((const char *)path.data);
     buffer_done(&path);
-    return file >= 0 ? fdopen(file, "w") : NULL;
+    return file >= 0 ? fdopen(file, "w+") : NULL;
 }
 
 static bool sorter_fail(struct sorter *sorter)

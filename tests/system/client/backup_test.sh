@@ -122,6 +122,8 @@ contents >second
 grep -q 'marked.*u0000new' second || fail 'the transaction has not committed'
 says 0 backup list b
 has "$first_time"
+says 0 backup verify b --against-cluster
+has ' 0 changed since, 0 different'
 
 # ---- full restores ---------------------------------------------------------------------------------
 
@@ -224,13 +226,18 @@ says 0 user key app
 token=$(grep -o 'Q[A-Z0-9]\{19\}\.[A-Za-z0-9_-]*' <<<"$out")
 echo secret | "$quorate" user add reader >/dev/null || fail 'user add'
 says 0 user grant reader read --all
+echo secret | "$quorate" user add vault >/dev/null || fail 'user add'
+says 0 user grant vault backup --all
 contents >third
 says 0 access on
 says 7 backup b
 export QUORATE_PASSWORD=secret
 says 7 --user reader backup denied
 [ -z "$(ls denied)" ] || fail "a user who is no admin has written $(ls denied)"
-says 0 --user root backup b
+says 0 --user vault backup b
+says 0 --user vault backup verify b --against-cluster
+says 7 --user vault put twins three
+says 7 --user vault user grant vault write --all
 
 port=$("$QUORATE_BIN/../tests/system/free_port_main")
 solo_start secured --cluster-key new.key --peer-proof yes --http "127.0.0.1:$port"

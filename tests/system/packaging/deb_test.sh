@@ -22,6 +22,8 @@ for file in usr/bin/quorate-node usr/share/man/man1/quorate.1.gz usr/include/quo
     usr/share/bash-completion/completions/quorate etc/quorate/node.conf; do
     [ -s "$root/$file" ] || fail "$file is in no package"
 done
+find "$root" -name quorate-backup.timer | grep -q . || fail 'the backup timer is in no package'
+ldd "$root/usr/bin/quorate-node" | grep sodium && fail 'the node depends on libsodium'
 [ "$(dpkg-deb --info "$folder"/quorate_*.deb conffiles)" = /etc/quorate/node.conf ] ||
     fail 'not the one configuration file'
 

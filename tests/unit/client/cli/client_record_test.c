@@ -284,7 +284,7 @@ static void all_bytes_come_back(void **state)
             values[i].expires_ms = rng_below(&rng, 2) ? rng_below(&rng, 1ULL << 44) : 0;
         }
         buffer_reset(&line, SIZE_MAX);
-        record_write_json(&item, &line);
+        record_write_json(&item, false, &line);
         check_line(&item, buffer_slice(&line), true);
         buffer_reset(&line, SIZE_MAX);
         assert_int_equal(record_write_tsv(&item, &line), item.value_count > 1 ? ERR_CONFLICT : 0);

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/cli/backup/backup_rclone.h"
+
+#include "client/cli/transfer/cli_sorter.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static bool variable_translate(const char *from, const char *to)
+{
+    const char *value = getenv(from);
+
+    return value && *value && setenv(to, value, false) == 0;
+}
+
+void rclone_configure(void)
+{
+    bool has_endpoint = variable_translate("AWS_ENDPOINT_URL_S3", "RCLONE_S3_ENDPOINT") ||
+                        variable_translate("AWS_ENDPOINT_URL", "RCLONE_S3_ENDPOINT");
+    const char *const defaults[][2] = {
+        {"RCLONE_CONFIG", "/dev/null"}, {"RCLONE_S3_PROVIDER", has_endpoint ? "Other" : "AWS"},
+        {"RCLONE_S3_ENV_AUTH", "true"}, {"RCLONE_S3_NO_CHECK_BUCKET", "true"},
+        {"RCLONE_TRANSFERS", "16"},     {"RCLONE_LOW_LEVEL_RETRIES", "3"},
+        {"RCLONE_CONTIMEOUT", "10s"},   {"RCLONE_TIMEOUT", "30s"},
+    };
+
+    (void)variable_translate("AWS_REGION", "RCLONE_S3_REGION");
+    (void)variable_translate("AWS_DEFAULT_REGION", "RCLONE_S3_REGION");
+    if (variable_translate("AWS_CA_BUNDLE", "RCLONE_CA_CERT"))
+        (void)unsetenv("AWS_CA_BUNDLE"); // the AWS SDK cannot apply it to rclone's transport
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+        (void)setenv(defaults[i][0], defaults[i][1], false);
+    (void)unsetenv("RCLONE_PROGRESS"); // it would be mixed into the data
+}
+
+// The child must survive Ctrl-C, after which a backup finishes its restore point. It must not
+// survive its parent, because it could then upload a file while the next backup runs.
+static _Noreturn void child_run(const struct rclone *rclone, int output, pid_t parent)
+{
+    static const char missing[] = "cannot run rclone, which s3:// requires: install it\n";
+    const char *arguments[RCLONE_ARGUMENTS_MAX + 2] = {"rclone"};
+
+    memcpy(arguments + 1, rclone->arguments, sizeof rclone->arguments);
+    if (setpgid(0, 0) || prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != parent ||
+        (rclone->input && dup2(rclone->input, STDIN_FILENO) < 0) ||
+        dup2(output, STDOUT_FILENO) < 0 || dup2(fileno(rclone->messages), STDERR_FILENO) < 0)
+        _exit(EXIT_FAILURE);
+    (void)signal(SIGPIPE, SIG_DFL);
+    (void)execvp(arguments[0], (char *const *)arguments);
+    (void)!write(STDERR_FILENO, missing, sizeof missing - 1);
+    _exit(EXIT_FAILURE);
+}
+
+void rclone_start(struct rclone *rclone)
+{
+    pid_t parent = getpid();
+    int ends[2];
+
+    rclone->messages = temporary_open();
+    if (!rclone->messages || pipe2(ends, O_CLOEXEC)) {
+        rclone->error = errno;
+        return;
+    }
+    rclone->pid = fork();
+    if (rclone->pid == 0)
+        child_run(rclone, ends[1], parent);
+    rclone->output = rclone->pid < 0 ? NULL : fdopen(ends[0], "r");
+    if (!rclone->output) {
+        rclone->error = errno;
+        (void)close(ends[0]);
+    }
+    (void)close(ends[1]);
+}
+
+// Each message begins with a date and a time, and can have several lines.
+static void last_message_read(FILE *messages, char *out, size_t size)
+{
+    char line[1024];
+    size_t used = 0;
+
+    (void)fseek(messages, 0, SEEK_SET);
+    while (fgets(line, sizeof line, messages)) {
+        int start = 0;
+
+        line[strcspn(line, "\n")] = 0;
+        (void)sscanf(line, "%*[0-9/] %*[0-9:] %n", &start);
+        used = start ? 0 : used;
+        (void)snprintf(out + used, size - used, "%s%s",
+                       start  ? "rclone: "
+                       : used ? "; "
+                              : "",
+                       line + start + strspn(line + start, "\t"));
+        used = strlen(out);
+    }
+}
+
+int rclone_finish(struct rclone *rclone, char *out_why, size_t size)
+{
+    int status = 0;
+
+    if (rclone->output)
+        (void)fclose(rclone->output);
+    if (rclone->pid > 0 && TEMP_FAILURE_RETRY(waitpid(rclone->pid, &status, 0)) < 0)
+        rclone->error = errno;
+    if (rclone->error) {
+        (void)snprintf(out_why, size, "cannot run rclone with a temporary file in %s: %s",
+                       temporary_directory(), strerror(rclone->error));
+    } else if (status) {
+        (void)snprintf(out_why, size, "rclone failed without a message");
+        last_message_read(rclone->messages, out_why, size);
+    }
+    if (rclone->messages)
+        (void)fclose(rclone->messages);
+    return rclone->error || !WIFEXITED(status) ? -1 : WEXITSTATUS(status);
+}
