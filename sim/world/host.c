@@ -39,6 +39,7 @@ static void action_log(struct sim *sim, const struct host *host, const struct ac
     static const char *const words[] = {
         [LOG_INFO] = "says", [LOG_WARNING] = "warns", [LOG_ALARM] = "ALARMS"};
 
+    sim->counts.alarms += action->level == LOG_ALARM;
     if (strncmp(action->text, "a corrupt record in shard", 25) == 0)
         probe_hit(sim, PROBE_DAMAGE_SEEN);
     if (strstr(action->text, "shards have lost records"))
@@ -168,12 +169,20 @@ static void note_set_back(struct sim *sim, struct host *host)
         sim->settings.calls.set_back(sim->settings.data, host->index);
 }
 
+static bool has_instant_disks(const struct sim *sim)
+{
+    return sim->settings.is_scripted && !sim->settings.disk_us;
+}
+
 void host_turn_end(struct sim *sim, struct host *host)
 {
-    if (turn_end(&host->turn, sim->now_us / 1000) == ERR_IO) {
-        stop_itself(sim, host);
-        return;
-    }
+    do {
+        if (turn_end(&host->turn, sim->now_us / 1000) == ERR_IO) {
+            stop_itself(sim, host);
+            return;
+        }
+    } while (has_instant_disks(sim) && store_poll(host->turn.store) == 0 &&
+             store_durable(host->turn.store) != host->turn.durable);
     if (!host->set_back && node_was_set_back(host->turn.node))
         note_set_back(sim, host);
     arm_disk(sim, host);
@@ -279,6 +288,8 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
         out->watch = on_applied;
         out->watch_data = host;
     }
+    if (settings->calls.configure_store)
+        settings->calls.configure_store(settings->data, out);
 }
 
 void host_lose_index(struct sim *sim, uint32_t node)
@@ -298,8 +309,8 @@ static int open_store(struct sim *sim, struct host *host)
     disk_memory_eager(host->disk, true);
     tree_memory_eager(host->tree, true);
     err = store_open(&settings, host->disk, host->tree, &host->turn.store, &found);
-    disk_memory_eager(host->disk, false);
-    tree_memory_eager(host->tree, false);
+    disk_memory_eager(host->disk, has_instant_disks(sim));
+    tree_memory_eager(host->tree, sim->settings.is_scripted);
     if (err) {
         memcpy(host->why, found.error, sizeof host->why);
         probe_hit(sim, err == ERR_DAMAGED ? PROBE_RESTART_DAMAGED : PROBE_RESTART_FAILED);
@@ -342,6 +353,8 @@ static int open_node(struct sim *sim, struct host *host)
         settings.wan_bytes_per_s = sim->settings.wan_bytes_per_s;
     if (sim->settings.hedge_us_min)
         settings.hedge_us_min = sim->settings.hedge_us_min;
+    if (sim->settings.calls.configure_node)
+        sim->settings.calls.configure_node(sim->settings.data, &settings);
     err = node_new(&settings, host->turn.store, sim->now_us, &host->turn.node);
     if (err) {
         snprintf(host->why, sizeof host->why, "the machine: %s", err_text(err));
@@ -510,7 +523,8 @@ void host_init(struct sim *sim, uint32_t index)
     rng_init(&host->disk_rng, seed ^ 0xd15c);
     rng_init(&host->process_rng, seed ^ 0x970c);
     happenings_init(&host->parked);
-    host->member.id = seed | 1;
+    // A topology sorts its members by id, and a script relies on their numbers.
+    host->member.id = sim->settings.is_scripted ? 0x1000 + index : seed | 1;
     sim->ids[index] = host->member.id;
     host->member.weight = 100;
     snprintf(host->member.name, sizeof host->member.name, "n%u", index + 1);

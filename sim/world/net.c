@@ -162,7 +162,7 @@ void net_broken(struct sim *sim, const struct happening *happening)
 {
     struct wire *wire = wire_of(sim, happening->host, happening->other);
 
-    if (!wire->up || wire->connection != happening->number)
+    if (sim->settings.is_scripted || !wire->up || wire->connection != happening->number)
         return;
     if (happening->silent && is_whole(sim, happening->host, happening->other))
         return;
@@ -178,7 +178,7 @@ void net_dial_soon(struct sim *sim, uint32_t from, uint32_t to, bool fresh)
     struct happening *happening;
     uint64_t wait_us = backoff_delay(wire->failures, BACKOFF_MIN_US, BACKOFF_MAX_US);
 
-    if (wire->up || (wire->dialling && !fresh) || from == to)
+    if (wire->up || (wire->dialling && !fresh) || from == to || sim->settings.is_scripted)
         return;
     if (fresh) {
         wire->failures = 0;
@@ -226,12 +226,23 @@ void net_dial(struct sim *sim, const struct happening *happening)
         net_dial_soon(sim, from, to, false);
         return;
     }
+    net_set_link(sim, from, to, true);
+}
+
+void net_set_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
+{
+    struct wire *wire = wire_of(sim, who, about);
+
+    if (!up || !sim->hosts[who].turn.node) {
+        wire_down(sim, who, about);
+        return;
+    }
+    wire->connection += !wire->up;
     wire->up = true;
     wire->failures = 0;
-    wire->connection += 1;
-    wire->life = other->life;
+    wire->life = sim->hosts[about].life;
     wire->last_us = sim->now_us;
-    tell_link(sim, from, to, true);
+    tell_link(sim, who, about, true);
 }
 
 // ---- messages -----------------------------------------------------------------------------------
@@ -388,7 +399,9 @@ void net_send(struct sim *sim, struct host *from, const struct action *action)
         return;
     if (sim->settings.calls.message)
         sim->settings.calls.message(sim->settings.data, from->index, to, &action->message);
-    if (!wire_of(sim, from->index, to)->up)
+    if (!wire_of(sim, from->index, to)->up ||
+        (sim->settings.calls.drops &&
+         sim->settings.calls.drops(sim->settings.data, from->index, to, &action->message)))
         return;
     if (kind == MESSAGE_CLOCK_GET || kind == MESSAGE_CLOCK)
         send_aside(sim, from, to, action);

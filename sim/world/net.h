@@ -30,6 +30,11 @@ uint64_t net_due_us(const struct sim *sim);
 // `who` is told that `about` is dead, and nothing else before then.
 void net_call_dead(struct sim *sim, uint32_t who, uint32_t about, uint64_t until_us);
 
+// For a scripted cluster: `who`, if it runs, learns at once that its link to `about` is up or down,
+// or whether `about` runs and which topology it has.
+void net_set_link(struct sim *sim, uint32_t who, uint32_t about, bool up);
+void net_announce(struct sim *sim, uint32_t who, uint32_t about);
+
 bool net_is_linked(const struct sim *sim); // every node has a link to every other
 
 #endif

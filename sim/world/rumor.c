@@ -102,6 +102,8 @@ void rumor_refresh(struct sim *sim)
 {
     uint32_t groups[SIM_NODES_MAX];
 
+    if (sim->settings.is_scripted)
+        return;
     groups_find(sim, groups);
     for (uint32_t who = 0; who < sim->settings.nodes; who++) {
         // A process that stands still hears nothing; it hears when it goes on.
@@ -138,6 +140,12 @@ static void tell(struct sim *sim, uint32_t who, uint32_t about, enum member_stat
         return;
     net_outdated(sim, who, about);
     net_dial_soon(sim, who, about, fresh);
+}
+
+void net_announce(struct sim *sim, uint32_t who, uint32_t about)
+{
+    if (who != about && sim->hosts[who].turn.node)
+        tell(sim, who, about, sim->hosts[about].turn.node ? MEMBER_ALIVE : MEMBER_DEAD);
 }
 
 void rumor_told(struct sim *sim, const struct happening *happening)

@@ -25,6 +25,7 @@ enum { SIM_NODES_MAX = 128, SIM_TICKET_METHOD_BITS = 5 };
 #define SIM_TICKET_LOCAL (UINT64_C(1) << 63)
 
 struct sim;
+struct store_settings;
 
 // What the world tells. None of these may let time pass. Any may be NULL.
 struct sim_calls {
@@ -48,6 +49,11 @@ struct sim_calls {
     void (*topology)(void *data, const struct topology *topology);
     // A node sends a message, which may get lost.
     void (*message)(void *data, uint32_t from, uint32_t to, const struct message *message);
+    // Whether that message is lost.
+    bool (*drops)(void *data, uint32_t from, uint32_t to, const struct message *message);
+    // These may change the settings of a process that is about to start.
+    void (*configure_store)(void *data, struct store_settings *settings);
+    void (*configure_node)(void *data, struct node_settings *settings);
     // A store has taken a delta: it is in the log's buffer, not yet durable.
     void (*applied)(void *data, uint32_t node, const struct key *key, const struct delta *delta);
     // A line of the trace: when, which node (-1: none), what.
@@ -87,7 +93,7 @@ struct sim_settings {
     uint64_t calm_us; // node_settings.repair_cool_down_us
     uint32_t fold_lives;
     // disks
-    uint32_t disk_us;   // a job takes this to twice this
+    uint32_t disk_us;   // a job takes this to twice this; 0 in a scripted cluster: no time at all
     uint32_t tree_us;   // a checkpoint
     uint32_t evictions; // see struct cache_memory; 0: all pages are always cached
     // network
@@ -106,6 +112,7 @@ struct sim_settings {
     uint32_t corrupt;
     uint32_t break_us; // until a connection that passes nothing is given up
     // membership
+    bool is_scripted;   // only net_set_link and net_announce change links and membership
     uint32_t detect_us; // until a node that is not reached is called dead
     uint32_t gossip_us; // until news are everywhere
     uint32_t rejoin_us; // the same for a restarted node, which contacts the members; 0: gossip_us
@@ -190,6 +197,7 @@ struct sim_counts {
     uint64_t corrupt_accepted; // must stay 0
     uint64_t digest_alarms;    // replicas that knew the same held something else; must stay 0
     uint64_t lacking_alarms;   // trees that had lost records before there were sums
+    uint64_t alarms;
     uint64_t requests;
     uint64_t replies;
     uint64_t starts;

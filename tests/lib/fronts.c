@@ -17,8 +17,7 @@
 enum {
     SHARDS = 4,
     VALUE_MAX = 128 << 10,
-    PIECE_SIZE = 256,    // bytes arrive in pieces, so that a parser that starts over is noticed
-    WALL_MS = 1700000000 // when a world begins
+    PIECE_SIZE = 256, // bytes arrive in pieces, so that a parser that starts over is noticed
 };
 
 // A request of a front end that the node has not answered yet.
@@ -160,7 +159,7 @@ static bool records_ask(struct records *records, struct record_question *questio
 
 static uint64_t records_wall_ms(struct records *records)
 {
-    return WALL_MS + world_now_us(((struct fronts *)records->data)->world) / 1000;
+    return sim_wall_ms(world_node(((struct fronts *)records->data)->world, 0)->sim);
 }
 
 static const struct topology *records_topology(struct records *records)

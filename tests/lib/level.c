@@ -104,7 +104,7 @@ static const char *shard_trouble(struct world *world, const struct topology *top
     int first = -1;
 
     for (uint32_t node = 0; node < topology->member_count; node++) {
-        const struct world_node *at = world_node(world, node);
+        const struct host *at = world_node(world, node);
         int member = topology_member(topology, at->member.id);
         const char *what = NULL;
 

@@ -1,29 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// A cluster in one process and in virtual time: the real machine, store, log and codecs over disks
-// and trees in memory, with a network that delays, cuts and loses, and nodes that crash and come
-// back. Everything follows from the seed.
+// The simulator's cluster, scripted for unit tests: requests and replies take no time, and links
+// and membership change only when the test says so.
 #ifndef TESTS_LIB_WORLD_H
 #define TESTS_LIB_WORLD_H
 
-#include "base/rng.h"
-#include "node/store/tree/tree.h"
-#include "node/store/wal/disk.h"
-#include "node/turn/turn.h"
+#include "sim/world/inside.h"
 
 enum { WORLD_NODES_MAX = 9 };
 
 struct world;
-
-struct world_node {
-    struct world *world;
-    struct member member;
-    struct disk *disk;
-    struct tree *tree;
-    struct feed_files *feed;
-    struct turn turn;       // without node and store: down
-    bool tells;             // the others are to hear of its topology
-    uint64_t wall_ahead_ms; // its own clock; may be set
-};
 
 // A client's reply, deep: kept until the world ends.
 struct world_reply {
@@ -37,7 +22,7 @@ struct world_settings {
     uint32_t nodes;
     uint64_t seed;
     uint64_t delay_us_max;  // of a message; at least 1
-    bool slow_disk;         // log writes complete only in world_sync or after up to 2 ms
+    bool slow_disk;         // a log write takes as long as a message
     uint64_t dot_log_bytes; // 0: the default
     size_t value_size_max;  // 0: the default
     uint64_t calm_us;       // repair_cool_down_us; 0: the default
@@ -53,7 +38,7 @@ struct world_settings {
 struct world *world_new(const struct world_settings *settings);
 void world_free(struct world *world);
 
-struct world_node *world_node(struct world *world, uint32_t node);
+struct host *world_node(struct world *world, uint32_t node);
 uint64_t world_now_us(const struct world *world);
 void world_set_wall_ahead(struct world *world, uint64_t ms); // adds to the wall clock
 

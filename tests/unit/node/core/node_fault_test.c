@@ -256,7 +256,7 @@ static void nothing_is_acknowledged_before_it_is_durable(void **state)
     query_put_ok(world, 0, "warm", "up");
     for (uint32_t node = 0; node < 3; node++) {
         disk_memory_eager(world_node(world, node)->disk, false);
-        world_cut(world, node, node, false); // the disk completes no more
+        world_node(world, node)->stalled_until_us = UINT64_MAX;
     }
     ticket = world_request(world, 0, &put);
     world_run(world, 1500000);

@@ -256,6 +256,7 @@ static void a_version_expires(void **state)
     put.write.ttl_ms = 60000;
     assert_int_equal(query(world, 0, &put).err, 0);
     query_expect(world, 1, "k", "short-lived");
+    world_run(world, 1000000); // until the nodes know each other's clocks
     world_set_wall_ahead(world, 61000);
     query_expect(world, 1, "k", "short-lived"); // for all that n2 knows its clock alone has jumped
     world_run(world, 2000000);

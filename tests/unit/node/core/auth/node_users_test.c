@@ -140,7 +140,7 @@ static void plan_run(struct world *world, const char *steps)
 
 static bool is_member(struct world *world, uint32_t node)
 {
-    const struct world_node *it = world_node(world, node);
+    const struct host *it = world_node(world, node);
 
     return topology_member(node_topology(it->turn.node), it->member.id) >= 0;
 }

@@ -40,7 +40,7 @@ struct storm {
 static const struct topology *topology_of(const struct storm *storm)
 {
     for (uint32_t i = 0; i < storm->nodes; i++) {
-        const struct world_node *node = world_node(storm->world, i);
+        const struct host *node = world_node(storm->world, i);
 
         if (node->turn.node && node_topology(node->turn.node))
             return node_topology(node->turn.node);

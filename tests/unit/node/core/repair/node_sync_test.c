@@ -275,7 +275,7 @@ static void only_what_is_durable_is_offered(void **state)
     (void)state;
     query_put_ok(world, 1, "warm", "value");
     level_wait(world, 3 * (uint64_t)SECOND);
-    world_cut(world, 0, 0, false); // n1's disk stands still
+    world_node(world, 0)->stalled_until_us = UINT64_MAX;
     for (int i = 0; i < 20; i++)
         query_put_ok(world, 1, "k", "value");
     world_run(world, 5 * (uint64_t)SECOND);
@@ -306,13 +306,14 @@ static void what_a_dead_life_left_in_rests_is_forgotten(void **state)
     // n1's disk stands still and nobody hears it; the write is in its clock and nowhere else.
     world_cut(world, 0, 1, false);
     world_cut(world, 0, 2, false);
-    world_cut(world, 0, 0, false);
+    world_node(world, 0)->stalled_until_us = UINT64_MAX;
     (void)world_request(world, 0, &put);
     // A token that names the dot, as a read of another key of the shard would give.
     assert_int_equal(key_make(topology->seed, SHARDS, slice_of_text("b"), slice_of_text("k"), &key),
                      0);
     clock_copy(&context, store_clock(world_node(world, 0)->turn.store, key.shard));
     token_encode(slice_of_text("b"), slice_of_text("k"), &context, &token);
+    disk_memory_crash(world_node(world, 0)->disk, DISK_CRASH_LOSE);
     world_crash(world, 0);
     put = query_put("k", "later");
     put.write.has_token = true;
@@ -335,10 +336,10 @@ static void write_ahead(struct world *world, const char *key)
 {
     world_set_mute(world, MESSAGE_CLOCK, true);
     world_crash(world, 0);
-    world_node(world, 0)->wall_ahead_ms = 3600000;
+    world_node(world, 0)->wall_skew_ms = 3600000;
     world_restart(world, 0);
     query_put_ok(world, 0, key, "value");
-    world_node(world, 0)->wall_ahead_ms = 0;
+    world_node(world, 0)->wall_skew_ms = 0;
     world_set_mute(world, MESSAGE_CLOCK, false);
     world_run(world, 3 * (uint64_t)SECOND);
     level_wait(world, 5 * (uint64_t)SECOND);
@@ -360,7 +361,7 @@ static void stamps_far_ahead_are_kept_and_not_followed(void **state)
     for (uint32_t node = 0; node < 3; node++) {
         query_put_ok(world, node, keys[node], "value");
         reply = query_expect(world, node, keys[node], "value");
-        assert_true(reply.reply->kv.versions[0].stamp >> 16 < 1700000000 + 3600000);
+        assert_true(reply.reply->kv.versions[0].stamp >> 16 < 1700000000000 + 3600000);
     }
     world_run(world, 60 * (uint64_t)SECOND);
     write_ahead(world, "again");
@@ -383,7 +384,7 @@ static void a_slow_tree_is_caught_up_with_in_bites(void **state)
     enum { MISSED = 100, ROOM = 2, ROUND_US = 100000 };
     struct world_settings settings = {.nodes = 3, .seed = 70, .delay_us_max = 500};
     struct world *world = world_new(&settings);
-    struct world_node *node = world_node(world, 2);
+    struct host *node = world_node(world, 2);
     uint64_t waited_us = 0;
 
     (void)state;
@@ -413,7 +414,7 @@ static void who_came_first_writes_first(void **state)
     enum { ROOM = 2, WRITERS = 6, ROUND_US = 30000 };
     struct world_settings settings = {.nodes = 1, .seed = 71, .delay_us_max = 500};
     struct world *world = world_new(&settings);
-    struct world_node *node = world_node(world, 0);
+    struct host *node = world_node(world, 0);
     uint64_t tickets[WRITERS];
     uint32_t done = 0;
 

@@ -170,6 +170,7 @@ static void a_forwarded_write_times_out_honestly(void **state)
     query_owners(world, "k", owners);
     world_cut(world, owners[0], owners[1], false);
     world_cut(world, owners[0], owners[2], false);
+    world_cut(world, owners[1], owners[2], false);
     put.strict = true; // or the stranger would stand in
     reply = query(world, stranger, &put);
     assert_int_equal(reply.err, ERR_TIMEOUT);

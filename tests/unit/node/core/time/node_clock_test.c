@@ -61,7 +61,7 @@ static void a_write_waits_for_the_first_answers(void **state)
     (void)state;
     query_put_ok(world, 0, "j", "value");
     world_crash(world, 0);
-    world_node(world, 0)->wall_ahead_ms = (uint64_t)-HOUR_MS;
+    world_node(world, 0)->wall_skew_ms = -HOUR_MS;
     world_set_mute(world, MESSAGE_CLOCK, true);
     world_run(world, SECOND / 100); // an answer may be under way
     world_restart(world, 0);
