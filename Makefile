@@ -471,7 +471,7 @@ cfg-install:
 ifneq ($(LIBRARY),)
 	install -d $(DESTDIR)$(PREFIX)/include $(DESTDIR)$(LIBDIR)/pkgconfig
 	install -m 644 client/quorate.h client/quorate_access.h client/quorate_changes.h \
-	        client/quorate_if.h client/quorate_keys.h client/quorate_location.h \
+	        client/quorate_if.h client/quorate_keys.h client/quorate_location.h client/quorate_lock.h \
 	        client/quorate_plan.h client/quorate_status.h client/quorate_tls.h client/quorate_types.h \
 	    $(DESTDIR)$(PREFIX)/include/
 	install -m 644 $(B)/lib/libquorate.a $(DESTDIR)$(LIBDIR)/libquorate.a

@@ -59,7 +59,8 @@
  *
  * Conditional writes and quorate_update: quorate_if.h. Counters, sets and hashes: quorate_types.h.
  * Listing keys: quorate_keys.h. Topology changes: quorate_plan.h. Users and permissions:
- * quorate_access.h. TLS: quorate_tls.h. The change feed: quorate_changes.h.
+ * quorate_access.h. TLS: quorate_tls.h. The change feed: quorate_changes.h. Locks:
+ * quorate_lock.h.
  *
  * Memory. The library aborts if malloc returns NULL.
  */
@@ -466,6 +467,17 @@ int quorate_attach(struct uv_loop_s *loop, const char *endpoints,
    handles, so run the loop until uv_run returns 0 before calling uv_loop_close. */
 void quorate_close(struct quorate_client *client);
 
+struct quorate_levels {
+    int r, w, pr, pw;
+    bool strict;
+};
+
+/* Sets this client's default levels for the keys of one bucket; NULL removes them. They apply to
+   every call that does not give a level itself, except locks, and override the bucket's properties.
+   Returns QUORATE_TOO_LARGE if no bucket can have this name. */
+int quorate_use_levels(struct quorate_client *client, struct quorate_bytes bucket,
+                       const struct quorate_levels *levels);
+
 /* ---- blocking calls -------------------------------------------------------------------------- */
 
 /* Each call returns result->err within the request's timeout plus 100 ms. The node enforces the
@@ -492,6 +504,21 @@ int quorate_put(struct quorate_client *client, struct quorate_key key, struct qu
 /* Deletes the values that the context covers. Deleting a missing key is not an error. */
 int quorate_delete(struct quorate_client *client, struct quorate_key key,
                    const struct quorate_put_options *options, struct quorate_result **out);
+
+struct quorate_write {
+    struct quorate_key key;
+    struct quorate_bytes value;   /* not used by a delete */
+    struct quorate_bytes context; /* used instead of options->context; may be empty */
+};
+
+/* Write or delete many keys, with results as for quorate_get_many. The writes are concurrent and
+   independent: if one fails, the others are still made. */
+int quorate_put_many(struct quorate_client *client, const struct quorate_write *writes,
+                     size_t count, const struct quorate_put_options *options,
+                     struct quorate_result **results);
+int quorate_delete_many(struct quorate_client *client, const struct quorate_write *writes,
+                        size_t count, const struct quorate_put_options *options,
+                        struct quorate_result **results);
 
 /* Sets a key to expire ttl_ms from now; 0 removes the expiry. A node reads the value and writes it
    back with the context of that read. Nothing is written if the key is missing (the call returns 0

@@ -3,6 +3,7 @@
 #include "client/lib/api.h"
 #include "base/check.h"
 #include "base/err.h"
+#include "client/lib/levels.h"
 #include "client/lib/operation.h"
 #include "client/lib/region.h"
 #include "client/lib/types.h"
@@ -43,6 +44,8 @@ struct operation *ask_start(struct quorate_client *client, struct ask ask, struc
     if (client->closing)
         return NULL;
     client->requests++;
+    if (!ask.ignores_levels)
+        levels_apply(client, &ask.request);
     if (ask_has_type(&ask))
         types_encode(&ask, &record);
     if (region_is_set(client) && refresh_is_due(client)) // the request may have to wait for it
@@ -275,17 +278,11 @@ int ask_wait(struct quorate_client *client, struct ask ask, struct quorate_resul
 {
     struct quorate_result *result;
     size_t done = 0;
-    int err;
 
     calls_look(client);
     result = call_start(client, ask, &done);
     calls_wait(client, &done, 1);
-    err = result->err;
-    if (out)
-        *out = result;
-    else
-        quorate_result_free(result);
-    return err;
+    return result_hand_over(result, out);
 }
 
 int client_call(struct quorate_client *client, const struct request *request,
@@ -349,6 +346,43 @@ int quorate_delete(struct quorate_client *client, struct quorate_key key,
                    const struct quorate_put_options *options, struct quorate_result **out)
 {
     return ask_wait(client, ask_delete(key, options), out);
+}
+
+struct batch {
+    const struct quorate_write *writes;
+    const struct quorate_put_options *options;
+    bool deletes;
+};
+
+static struct ask batch_make(const void *data, size_t index)
+{
+    const struct batch *batch = data;
+    const struct quorate_write *write = &batch->writes[index];
+    struct quorate_put_options options = {0};
+
+    if (batch->options)
+        options = *batch->options;
+    options.context = write->context;
+    return batch->deletes ? ask_delete(write->key, &options)
+                          : ask_put(write->key, write->value, &options);
+}
+
+int quorate_put_many(struct quorate_client *client, const struct quorate_write *writes,
+                     size_t count, const struct quorate_put_options *options,
+                     struct quorate_result **results)
+{
+    const struct batch batch = {writes, options, false};
+
+    return ask_wait_all(client, (struct ask_series){batch_make, &batch, count}, results);
+}
+
+int quorate_delete_many(struct quorate_client *client, const struct quorate_write *writes,
+                        size_t count, const struct quorate_put_options *options,
+                        struct quorate_result **results)
+{
+    const struct batch batch = {writes, options, true};
+
+    return ask_wait_all(client, (struct ask_series){batch_make, &batch, count}, results);
 }
 
 int quorate_expire(struct quorate_client *client, struct quorate_key key, uint64_t ttl_ms,

@@ -13,6 +13,7 @@ struct ask {
     const char *address; // NULL: any node fit for it
     int refused;         // 0, or why it cannot be sent
     char why[96];        // with refused
+    bool ignores_levels; // those of quorate_use_levels
     // in a bucket of types
     enum group_kind kind; // of the key
     struct slice field;   // or member: with a set or hash

@@ -477,6 +477,7 @@ void client_done(struct quorate_client *client)
         free(site);
     }
     topology_forget(client);
+    free(client->levels);
     result_box_done(&client->box);
     buffer_done(&client->complaint);
     secret_forget(&client->turn.user);

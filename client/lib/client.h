@@ -43,6 +43,8 @@ struct quorate_client {
     size_t probes;                    // of them our own, see client.c
     struct result_box box;            // the result being shown to a callback
     char region[REGION_SIZE_MAX + 2]; // see region.h; "": none. Too long a name matches no member
+    struct bucket_levels *levels;     // see levels.h
+    size_t levels_count;
     // what is known of the cluster
     struct topology *topology; // NULL: nothing yet
     struct member_view *views; // by member index of the topology

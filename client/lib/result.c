@@ -73,6 +73,17 @@ void quorate_result_free(struct quorate_result *result)
     free(box);
 }
 
+int result_hand_over(struct quorate_result *result, struct quorate_result **out)
+{
+    int err = result->err;
+
+    if (out)
+        *out = result;
+    else
+        quorate_result_free(result);
+    return err;
+}
+
 int quorate_result_value(const struct quorate_result *result, struct quorate_bytes *out)
 {
     if (result->err)

@@ -21,6 +21,9 @@ struct result_box {
 void result_box_reset(struct result_box *box);
 void result_box_done(struct result_box *box);
 
+// Ends a blocking call: sets *out, or frees the result if `out` is NULL. Returns its error.
+int result_hand_over(struct quorate_result *result, struct quorate_result **out);
+
 // Fills box->result from a reply, but for the message of a failure. Values and keys stay where the
 // reply has them; all else goes to the box's arena.
 void result_fill(struct result_box *box, const struct reply *reply);

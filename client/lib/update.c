@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // quorate_update: read a key, change its value, and write it back with its expiry time.
+#include "client/lib/update.h"
+
 #include "base/err.h"
 #include "client/lib/api.h"
 #include "client/lib/operation.h"
 
 enum { ATTEMPTS_MAX = 100 }; // of one update that other writers keep overtaking
-
-struct update {
-    struct quorate_client *client;
-    struct quorate_key key;
-    struct quorate_change change;
-    struct quorate_update_options options;
-};
 
 // When the last of the values expires; 0: never.
 static uint64_t expiry_of(const struct quorate_result *read)
@@ -27,7 +22,7 @@ static uint64_t expiry_of(const struct quorate_result *read)
     return last_ms;
 }
 
-static uint64_t wall_ms(void)
+uint64_t update_wall_ms(void)
 {
     uv_timeval64_t now = {0};
 
@@ -49,17 +44,18 @@ static struct quorate_result *update_write(const struct update *update,
     struct ask ask = ask_put(update->key, value, &options);
     struct quorate_result *result;
 
+    ask.ignores_levels = update->ignores_levels;
     if (from->compare_and_set)
         ask = ask_if(read->found ? CONDITION_UNCHANGED : CONDITION_ABSENT, ask);
     if (from->set_ttl ? from->ttl_ms == 0 : read->found) {
         ask.request.set = PUT_SET_EXPIRES;
-        ask.request.write.expires_ms = from->set_ttl ? 0 : expiry_of(read);
+        ask.request.write.expires_ms = from->set_ttl ? update->expires_ms : expiry_of(read);
     }
     if (ask_wait(update->client, ask, &result) != ERR_INVALID || !ask.request.set)
         return result;
     // A node of release 0.2 or earlier accepts only a duration, and 0 selects the bucket's.
     quorate_result_free(result);
-    ask.request.write.ttl_ms = request_ttl_left(&ask.request, wall_ms());
+    ask.request.write.ttl_ms = request_ttl_left(&ask.request, update_wall_ms());
     if (from->set_ttl || ask.request.write.ttl_ms > TTL_MS_MAX)
         ask.request.write.ttl_ms = TTL_MS_MAX;
     ask.request.set = 0;
@@ -77,6 +73,7 @@ static bool update_attempt(const struct update *update, struct quorate_result **
     struct quorate_result *read;
 
     get.request.latest = update->options.compare_and_set;
+    get.ignores_levels = update->ignores_levels;
     if (ask_wait(update->client, get, &read) ||
         !update->change.call(update->change.data, read, &value)) {
         *out = read;
@@ -88,25 +85,25 @@ static bool update_attempt(const struct update *update, struct quorate_result **
     return (*out)->err == ERR_SIBLINGS || ((*out)->err == ERR_PRECONDITION && (*out)->replies > 0);
 }
 
+struct quorate_result *update_run(const struct update *update)
+{
+    struct quorate_result *result;
+
+    for (uint32_t attempt = 1; update_attempt(update, &result) && attempt < ATTEMPTS_MAX;
+         attempt++) {
+        quorate_result_free(result);
+        uv_sleep(retry_pause_ms(attempt, &update->client->rng));
+    }
+    return result;
+}
+
 int quorate_update(struct quorate_client *client, struct quorate_key key,
                    struct quorate_change change, const struct quorate_update_options *options,
                    struct quorate_result **out)
 {
     struct update update = {.client = client, .key = key, .change = change};
-    struct quorate_result *result;
-    int err;
 
     if (options)
         update.options = *options;
-    for (uint32_t attempt = 1; update_attempt(&update, &result) && attempt < ATTEMPTS_MAX;
-         attempt++) {
-        quorate_result_free(result);
-        uv_sleep(retry_pause_ms(attempt, &client->rng));
-    }
-    err = result->err;
-    if (out)
-        *out = result;
-    else
-        quorate_result_free(result);
-    return err;
+    return result_hand_over(update_run(&update), out);
 }

@@ -84,7 +84,6 @@ static void records_ask(struct quorate_client *client, struct ask like, struct r
 static int whole_ask(struct quorate_client *client, struct ask like, struct quorate_result **out)
 {
     struct result_box *box = memory_new(sizeof *box);
-    int err;
 
     result_box_reset(box);
     if (!client->blocking || !bucket_is_redis(like.request.bucket)) {
@@ -97,12 +96,7 @@ static int whole_ask(struct quorate_client *client, struct ask like, struct quor
         records_ask(client, like, box);
         box->result.unknown |= box->result.err && box->result.number > 0; // partly done
     }
-    err = box->result.err;
-    if (out)
-        *out = &box->result;
-    else
-        quorate_result_free(&box->result);
-    return err;
+    return result_hand_over(&box->result, out);
 }
 
 int quorate_delete_whole(struct quorate_client *client, struct quorate_key key,

@@ -22,6 +22,7 @@ sends each request to an owner of the key. There are two kinds of client:
 
 *quorate_open*()
 	A client for blocking calls: *quorate_get*(), *quorate_get_many*(), *quorate_put*(), *quorate_delete*(),
+	*quorate_put_many*(), *quorate_delete_many*(),
 	*quorate_expire*(), *quorate_scan*(), *quorate_bucket_show*(), *quorate_bucket_set*(),
 	*quorate_defaults_show*(), *quorate_defaults_set*(), *quorate_topology*(),
 	*quorate_status*(), *quorate_ping*(), *quorate_cluster_init*(), *quorate_replicas*(),
@@ -41,7 +42,8 @@ sends each request to an owner of the key. There are two kinds of client:
 
 *quorate_close*() closes either kind of client. *quorate_use_tls*(), in
 *quorate_tls.h*, enables TLS, and *quorate_use_login*(), in *quorate_access.h*,
-enables authentication.
+enables authentication. *quorate_use_levels*() sets the client's default
+consistency levels for a bucket.
 
 A client measures how fast each node answers, and shares its requests among the
 fastest owners of a key. *quorate_use_zone*(), in *quorate_location.h*, or the
@@ -68,8 +70,10 @@ It keeps the key's expiry time and can run as a compare-and-set loop.
 programs make the same conditional write, one wins. The others get
 QUORATE_PRECONDITION, with the current _values_ and _context_ in the result.
 *quorate_get_latest*() is a linearizable read that sees every conditional write
-acknowledged before it. See *quorate_if.h* for details, and client/example/lease.c
-in the sources for a lease with a fencing token.
+acknowledged before it. See *quorate_if.h* for details.
+
+*quorate_lock*(), in *quorate_lock.h*, acquires a lease with a fencing token and
+can renew it in the background.
 
 # FAILURES
 
