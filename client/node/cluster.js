@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Requests, from their start to their one result: which node is asked, whether and when another is.
-// Any node takes any request: it goes to the one that owes the fewest answers. What failed is
+// Any node takes any request, but directory.js prefers an owner of the key. What failed is
 // repeated by the rules of client/lib/retry.c, which docs/internals/decisions.md explains ("The
 // client library").
 'use strict';
 
 const { performance } = require('perf_hooks');
-const { isDeepStrictEqual } = require('util');
+const { Directory } = require('./directory');
+const { Discovery } = require('./discovery');
 const { QuorateError, pack, stamp } = require('./wire');
-const { Site, SILENCE_MS, codeAndText, wayOf } = require('./link');
+const { SILENCE_MS, codeAndText, wayOf } = require('./link');
 
 const TIMEOUT_MS = 2000;
 const TIMEOUT_MS_MAX = 60000;
@@ -22,7 +23,9 @@ const PATIENCE_MS = 50; // a node has at least so long before another is asked
 const DOUBT_MS = 500; // silent so long, its connection is given up too
 const PAUSE_MS_MAX = 400;
 const ATTEMPTS_MAX = 6; // that reach a node
-const CHANGES = ['put', 'delete', 'expire', 'add'];
+const CHANGES = ['put', 'delete', 'expire', 'add', 'bucket_set'];
+const KEYED = ['get', 'put', 'delete', 'expire', 'add', 'group'];
+const REGIONAL = [...KEYED, 'changes'];
 
 // ---- whether it may be asked again --------------------------------------------------------------
 
@@ -36,6 +39,9 @@ const WRONG = ['INVALID', 'TOO_LARGE', 'NOT_FOUND', 'PRECONDITION', 'CLUSTER_EXI
     'WRONG_CLUSTER', 'TOKEN', 'METHOD', 'SIBLINGS', 'DISK_FULL', 'DAMAGED', 'COLLISION',
     'READ_ONLY', 'KIND', 'DENIED'];
 const OF_WAY = ['CONNECT', 'CLOSED', 'PROTOCOL'];
+
+// Whether the request itself is at fault, so that repeating it later cannot help.
+const isWrong = (code) => WRONG.includes(code) && !OF_NODE.includes(code);
 
 // How an attempt failed.
 class Failure {
@@ -95,6 +101,8 @@ class Operation {
         this.cluster = cluster;
         this.method = method;
         this.key = options.title === undefined ? params[1] : options.title;
+        this.route = KEYED.includes(method) ? [params[0], params[1]] : null;
+        this.isRegional = REGIONAL.includes(method);
         this.isRead = !CHANGES.includes(method);
         this.isTimed = !this.isRead || method === 'get'; // the node is told how much time is left
         this.only = only; // this site, or undefined
@@ -128,12 +136,13 @@ class Operation {
     start(now) {
         this.startedAt = now;
         this.deadline = now + this.timeout;
-        this.try(now, this.only || this.cluster.choose(this.tried, now));
+        this.try(now);
     }
 
-    try(now, site) {
-        if (site.isDenied(now)) {
-            const failure = new Failure('DENIED', site.denial, { answered: true });
+    try(now, site = this.only || this.cluster.directory.choose(this, now)) {
+        if (!site || site.isDenied(now)) {
+            const failure = site ? new Failure('DENIED', site.denial, { answered: true })
+                : new Failure('CONNECT', 'no node of the region can be reached', {});
             this.link = null;
             this.alarm = Infinity;
             process.nextTick(() => this.fail(failure));
@@ -165,9 +174,15 @@ class Operation {
     // The node has said its first word: true where this may leave.
     greeted() {
         const torn = this.cluster.findTorn();
-        if (torn)
+        if (torn) {
             this.fail(new Failure('WRONG_CLUSTER', torn, {}));
-        return !torn;
+            return false;
+        }
+        if (this.cluster.directory.allows(this, this.link.site))
+            return true;
+        this.link.forget(this);
+        this.try(performance.now());
+        return false;
     }
 
     // ---- waiting
@@ -176,7 +191,8 @@ class Operation {
     mayMove(now) {
         const isHedged = this.isRead && this.method !== 'changes';
         return !this.only && (isHedged || !this.link.isUp) && this.attempts < ATTEMPTS_MAX &&
-            this.tried.length < this.cluster.sites.length && now + 2 * PATIENCE_MS <= this.deadline;
+            this.tried.length < this.cluster.directory.sites.length &&
+            now + 2 * PATIENCE_MS <= this.deadline;
     }
 
     // Sets when to look again for an answer.
@@ -190,7 +206,7 @@ class Operation {
 
     ring(now) {
         if (this.link === null)
-            this.try(now, this.only || this.cluster.choose(this.tried, now));
+            this.try(now);
         else if (now >= this.deadline)
             this.late(now);
         else if (!this.mayMove(now) || this.link.isLoggingIn(now) || !this.move(now))
@@ -202,8 +218,9 @@ class Operation {
     move(now) {
         const { link, cluster } = this;
         const isLost = now - link.since > SILENCE_MS && now * 2 >= this.startedAt + this.deadline;
-        const next = cluster.choose(this.tried, now);
-        const isWell = !this.tried.includes(next) && next.failures === 0 && !next.isSilent(now);
+        const next = cluster.directory.choose(this, now) || link.site;
+        const isWell = !this.tried.includes(next) && next.failures === 0 && !next.isSilent(now) &&
+            (next.isUp || !next.member);
         if (!isWell || link.isUp && !isLost && !cluster.spend())
             return false;
         link.forget(this, link.isUp && now - this.askedAt >= DOUBT_MS);
@@ -230,10 +247,14 @@ class Operation {
         const { link } = this;
         this.link = null;
         this.cluster.heardAt = performance.now();
+        if (this.route)
+            this.cluster.discovery.notice(result);
         if (error) {
             this.refused(link, ...codeAndText(error), result);
             return;
         }
+        if (this.method === 'changes')
+            this.cluster.directory.feedSite = link.site;
         if (this.method === 'get')
             this.cluster.learn(performance.now() - this.askedAt);
         this.cluster.ended(this);
@@ -245,6 +266,8 @@ class Operation {
         const isOld = this.isRelayed && code === 'INVALID' && text.includes(': no option ');
         const isLoginLost = code === 'DENIED' && text.endsWith('log in again') && site.way.login;
         this.failure = new Failure(code, text, { answered: true, result });
+        if ([...OF_NODE, 'UNAVAILABLE', 'STALE'].includes(code))
+            this.cluster.discovery.isOutdated = true;
         if (code === 'SHUTDOWN')
             site.failed();
         if (isLoginLost)
@@ -256,15 +279,17 @@ class Operation {
             this.failure = new Failure('CONNECT', `${site.address} cannot relay: ${text}`, {});
             this.again(true);
         } else {
-            this.again(this.failure.isRefusal(OF_NODE));
+            const isCutOff = this.method === 'changes' && code === 'UNAVAILABLE';
+            this.again(isCutOff || this.failure.isRefusal(OF_NODE));
         }
     }
 
     // What a node said earlier tells more than that another could not be reached: it stays the
-    // reason.
+    // reason. So does any failure, compared to an unreachable address that was only discovered.
     wayFailed(code, text, isAnswer) {
+        const { member } = this.link.site;
         this.link = null;
-        if (isAnswer || this.isSent || !this.failure || !this.failure.answered)
+        if (isAnswer || this.isSent || !this.failure || !this.failure.answered && !member)
             this.failure = new Failure(code, text, { answered: isAnswer, sent: this.isSent });
         this.again(true);
     }
@@ -273,9 +298,9 @@ class Operation {
     // at once, and for free, a node that was not asked yet. Else after a pause, within the budget.
     again(isOfSite) {
         const { cluster, failure, tried } = this;
-        const isFree = isOfSite && !this.only &&
-            cluster.sites.some((site) => !tried.includes(site));
         const now = performance.now();
+        const isFree = isOfSite && !this.only &&
+            cluster.directory.choices(this, now).some((site) => !tried.includes(site));
         if (!isFree || failure.answered || failure.sent)
             this.attempts++;
         const pause = 1 + Math.random() * Math.min(10 << this.attempts, PAUSE_MS_MAX);
@@ -285,7 +310,7 @@ class Operation {
             this.alarm >= this.deadline || !isFree && (isLasting || !cluster.spend()))
             this.fail(failure);
         else if (isFree)
-            this.try(now, cluster.choose(tried, now));
+            this.try(now);
     }
 
     fail(failure) {
@@ -299,6 +324,8 @@ class Operation {
         this.cluster.ended(this);
         const error = new QuorateError(code, title + text + hint, isUnknown);
         Object.defineProperty(error, 'result', { value: failure.result });
+        if (failure.result.explain)
+            error.explain = failure.result.explain;
         this.reject(error);
     }
 }
@@ -332,16 +359,12 @@ class Line {
 }
 
 class Cluster {
-    constructor(endpoints, { valueMax, tls, login }, way) {
-        const words = [].concat(endpoints).join().split(/[\s,]+/);
-        const addresses = [...new Set(words.filter(Boolean))];
-        if (addresses.length === 0)
-            throw new QuorateError('INVALID', 'no endpoint was given: use "host:port,host:port"');
-        this.way = way || wayOf(tls, login);
-        this.sites = addresses.map((address) => new Site(address, this.way));
-        // Clients do not all begin with the same one.
-        this.sites.push(...this.sites.splice(0, Math.floor(Math.random() * addresses.length)));
-        this.members = []; // other sites, which are asked for what they hold themselves
+    constructor(endpoints, { valueMax, tls, login, discover = true, region }, way) {
+        if (region && (typeof region !== 'string' || !discover))
+            throw new QuorateError('INVALID', 'region must be a string, and requires discovery');
+        this.directory = new Directory(endpoints, way || wayOf(tls, login),
+            region === undefined && discover ? process.env.QUORATE_REGION : region);
+        this.discovery = new Discovery(this, discover);
         this.branches = new Set();
         this.valueMax = valueMax;
         this.operations = new Set(); // under way
@@ -355,50 +378,23 @@ class Cluster {
         this.deviation = 0;
     }
 
-    // The same endpoints with new connections, which also close with this cluster.
+    // The same nodes with new connections, which also close with this cluster.
     branch() {
-        const other = new Cluster(this.sites.map(({ address }) => address), {}, this.way);
+        const { endpoints, way, region, regions, topology } = this.directory;
+        const other = new Cluster(endpoints.map(({ address }) => address),
+            { discover: this.discovery.isOn, region }, way);
+        other.directory.regions = regions;
+        if (topology)
+            other.directory.learn(topology);
         other.isClosed = this.isClosed;
         this.branches.add(other);
         return other;
     }
 
-    // ---- nodes
-
-    // An endpoint, or a site of its own at which only `member`, if given, is accepted.
-    site(address, member) {
-        const isSame = (one) => one.address === address && isDeepStrictEqual(one.member, member);
-        let site = this.sites.find((one) => one.address === address) || this.members.find(isSame);
-        if (!site) {
-            site = new Site(address, this.way, member);
-            this.members.push(site);
-        }
-        return site;
-    }
-
-    // The best site for a request; of those that it has tried the one tried least.
-    choose(tried, now) {
-        let best = null;
-        let least = Infinity;
-        for (const site of this.sites) {
-            const times = tried.length > 0 ? tried.filter((one) => one === site).length : 0;
-            const cost = site.cost(now) + times * 1e15;
-            site.probe(now);
-            if (cost < least) {
-                least = cost;
-                best = site;
-            }
-        }
-        return best;
-    }
-
-    // A client writes into one cluster. A sentence where the endpoints belong to several.
     findTorn() {
-        const known = this.sites.filter(({ link, clusterId }) => link && /[^0]/.test(clusterId));
-        const other = known.find(({ clusterId }) => clusterId !== known[0].clusterId);
-        this.isTorn = other !== undefined;
-        return other && `${known[0].address} belongs to cluster ${known[0].clusterId} and ${
-            other.address} to cluster ${other.clusterId}: name nodes of one cluster`;
+        const torn = this.directory.findTorn();
+        this.isTorn = torn !== undefined;
+        return torn;
     }
 
     // ---- repetitions
@@ -423,11 +419,14 @@ class Cluster {
 
     // Asks any node, or only the one of that site.
     async ask(method, params, options, only) {
+        if (this.directory.region && REGIONAL.includes(method))
+            await this.discovery.findRegion(options.timeout);
         const torn = this.isTorn && this.findTorn();
         if (this.isClosed || torn)
             throw new QuorateError(torn ? 'WRONG_CLUSTER' : 'CLOSED',
                 torn || 'the client is closed');
         const operation = new Operation(this, method, params, options, only);
+        this.discovery.refreshIfDue(operation.startedAt);
         this.budget = Math.min(this.budget + 0.1, 50);
         this.line.push(operation);
         if (this.line.size === 1)
@@ -444,7 +443,7 @@ class Cluster {
     // Asks one member, at its own address or relayed by an endpoint. An address that has failed is
     // tried last.
     async askMember(method, params, options, { address, ...member }) {
-        const own = this.site(address, member);
+        const own = this.directory.site(address, member);
         const [first, second] = own.failures > 0 ? [undefined, own] : [own, undefined];
         const all = { ...options, member: member.id };
         try {
@@ -482,6 +481,7 @@ class Cluster {
     // Looks after the operations. While there are any this keeps the process alive.
     sweep() {
         const now = performance.now();
+        this.findTorn(); // an endpoint may have connected in the background
         const isStalled = now - this.swept > STALL_MS;
         this.swept = now;
         if (isStalled) // what has come meanwhile is read first
@@ -492,10 +492,8 @@ class Cluster {
         }
         for (const operation of this.line.all())
             operation.queue(now);
-        for (const { link } of [...this.sites, ...this.members]) {
-            if (link)
-                link.sweep(now);
-        }
+        for (const link of this.directory.links())
+            link.sweep(now, this.operations.size === 0);
         if (this.operations.size === 0) {
             clearInterval(this.timer);
             this.timer = null;
@@ -512,12 +510,10 @@ class Cluster {
             const sent = operation.link !== null && operation.isSent;
             operation.fail(new Failure('CLOSED', 'the client was closed', { sent }));
         }
-        for (const { link } of [...this.sites, ...this.members]) {
-            if (link)
-                link.end('CLOSED', 'the client was closed');
-        }
+        for (const link of this.directory.links())
+            link.end('CLOSED', 'the client was closed');
         clearInterval(this.timer);
     }
 }
 
-module.exports = { Cluster, TIMEOUT_MS };
+module.exports = { Cluster, TIMEOUT_MS, isWrong };

@@ -17,6 +17,8 @@ export interface ReadOptions {
     strict?: boolean;
     /** Makes the read see every conditional write acknowledged before it. */
     latest?: boolean;
+    /** Sets the result's `explain`. */
+    explain?: boolean;
     /**
      * Covers all retries. Up to 1024 requests are in flight; the timeout of a queued request starts
      * when it leaves the queue. Default: 2000.
@@ -31,6 +33,8 @@ export interface WriteOptions {
     pw?: Level;
     strict?: boolean;
     timeout?: number;
+    /** Sets the result's `explain`. */
+    explain?: boolean;
     /** The causal context of an earlier result for the key. The write replaces what it covers. */
     context?: Uint8Array | null;
     /**
@@ -51,7 +55,7 @@ export interface PutOptions extends WriteOptions {
     ttl?: number;
 }
 
-export interface UpdateOptions extends ReadOptions, PutOptions {
+export interface UpdateOptions extends Omit<ReadOptions & PutOptions, 'explain'> {
     /** A new time to live; 0 removes the expiry. Default: the key keeps its expiry time. */
     ttl?: number;
     /** 'unchanged' makes the update a compare-and-set loop. No other condition is accepted. */
@@ -59,6 +63,7 @@ export interface UpdateOptions extends ReadOptions, PutOptions {
 }
 
 export interface ExpireOptions {
+    explain?: boolean;
     r?: Level;
     w?: Level;
     pw?: Level;
@@ -129,9 +134,51 @@ export type FeedEvent =
     | { kind: 'cursor'; cursor: Buffer };
 
 export interface LockOptions {
-    /** How long to wait for a held lock; 0 tries once. Default: no limit. */
+    /**
+     * How long to wait for a held lock and to retry node failures; 0 tries once. Default: no limit
+     * for a held lock, and 20 seconds for failures.
+     */
     wait?: number;
+    /** Renews the lease in the background until it is released. The process may still exit. */
+    renew?: boolean;
+    /** Called once if the lease ends in any other way than by `release`. */
+    onLost?: () => void;
     /** Applies to each request. */
+    timeout?: number;
+}
+
+/** How a request was executed. */
+export interface Explanation {
+    shard: number;
+    epoch: number;
+    /** The name of the node that executed the request. */
+    coordinator: string;
+    /** In preference order. The role 'guest' marks a fallback node. */
+    replicas: {
+        node: string;
+        role: 'owner' | 'guest';
+        asked: boolean;
+        answered_us: number | null;
+        dots: string[];
+        outcome: string;
+        repaired: boolean;
+    }[];
+    /** The coordinator's decisions. */
+    trace: string[];
+}
+
+/** What the cluster stores about a bucket. It applies to all clients. */
+export interface Properties extends Record<'r' | 'w' | 'pr' | 'pw', Level | 'default'> {
+    conflict: 'siblings' | 'lww';
+    strict: boolean;
+    ttl_ms: number;
+    source?: 'bucket' | 'cluster' | 'unknown';
+}
+
+export interface PropertyChanges extends Partial<Omit<Properties, 'ttl_ms' | 'source'>> {
+    ttl?: number;
+    /** Returns the bucket to the cluster's defaults. Use it alone. */
+    reset?: boolean;
     timeout?: number;
 }
 
@@ -170,6 +217,7 @@ export interface Entry {
     readonly r: number;
     /** Whether all of those replicas held the same values. */
     readonly unanimous: boolean;
+    readonly explain?: Explanation;
 }
 
 export interface Written {
@@ -180,6 +228,7 @@ export interface Written {
     w: number;
     /** Identifies this write. */
     dot: string;
+    explain?: Explanation;
 }
 
 export interface Expired extends Omit<Written, 'dot'> {
@@ -190,7 +239,7 @@ export interface Expired extends Omit<Written, 'dot'> {
     expires_ms: number | null;
 }
 
-/** A held lock. It is not renewed automatically. */
+/** A held lock. */
 export interface Lease {
     /**
      * The fencing number, which is greater than that of every earlier holder. A process can pause
@@ -198,6 +247,8 @@ export interface Lease {
      * whose fencing number is lower than one it has already seen.
      */
     readonly fence: number;
+    /** False once the lease has run out, was released, or is known to be taken. */
+    readonly held: boolean;
     /**
      * Extends the lease to its `ttl` from now. Fails with PRECONDITION if the lease was released
      * or another client has taken the lock.
@@ -242,6 +293,23 @@ export class Bucket {
      * coordinating replica has seen.
      */
     delete(key: Bytes, options?: WriteOptions): Promise<Written>;
+    /**
+     * Writes a Map, or items of [key, value] or [key, value, context], and returns the results in
+     * order. The writes are concurrent and independent. If any fails, the others are still made,
+     * and the error has `results`.
+     */
+    putMany(
+        items: Iterable<readonly [Bytes, Bytes, WriteOptions['context']?]>,
+        options?: Omit<PutOptions, 'context' | 'if'>,
+    ): Promise<Written[]>;
+    /** Like `putMany`, for keys or items of [key, context]. */
+    deleteMany(
+        keys: Iterable<Bytes | readonly [Bytes, WriteOptions['context']]>,
+        options?: Omit<WriteOptions, 'context' | 'if' | 'blind'>,
+    ): Promise<Written[]>;
+    properties(options?: { timeout?: number }): Promise<Properties>;
+    /** Changes the given properties and returns all properties. */
+    setProperties(changes: PropertyChanges): Promise<Properties>;
     /** Sets the value to expire in `ttl`; 0 removes the expiry. Siblings cause CONFLICT. */
     expire(key: Bytes, ttl: number, options?: ExpireOptions): Promise<Expired>;
     /**
@@ -293,6 +361,8 @@ export interface AddOptions {
     strict?: boolean;
     timeout?: number;
 }
+
+export type WholeOptions = AddOptions & Pick<ReadOptions, 'r' | 'pr'>;
 
 /** A replicated counter. Counting continues on both sides of a partition. */
 export class Counter {
@@ -365,15 +435,22 @@ export class TypedBucket extends Bucket {
      * This is not atomic: readers may see a partly deleted key, and members added meanwhile may
      * stay. A failure part of the way through sets `unknown`, and repeating the call is safe.
      */
-    deleteWhole(key: Bytes, options?: AddOptions): Promise<number>;
+    deleteWhole(key: Bytes, options?: WholeOptions): Promise<number>;
     /**
      * Like `deleteWhole`, but sets every member or field to expire in `ttl`; 0 removes the expiry.
      * Members and fields that are added later inherit the expiry.
      */
-    expireWhole(key: Bytes, ttl: number, options?: ExpireOptions): Promise<number>;
+    expireWhole(key: Bytes, ttl: number, options?: WholeOptions): Promise<number>;
 }
 
 export interface ClientOptions extends BucketOptions {
+    /**
+     * False uses only the endpoints. By default, the client also uses the other members in their
+     * regions, and sends each request to an owner of its key.
+     */
+    discover?: boolean;
+    /** Sends requests for keys only to members of this region. Default: QUORATE_REGION. */
+    region?: string;
     /** The largest value that `put` accepts, in bytes. Default: 8 MiB, like the nodes. */
     valueMax?: number;
     /**
@@ -395,7 +472,7 @@ export class Client extends Bucket {
     constructor(endpoints?: string | string[], options?: ClientOptions);
     bucket(name: `$redis.${string}`, options?: BucketOptions): TypedBucket;
     bucket(name: Bytes, options?: BucketOptions): Bucket;
-    /** Returns the counters of the node at "host:port", or of any endpoint. */
+    /** Returns the counters of the node at "host:port", or of any node. */
     status(address?: string, options?: { timeout?: number }): Promise<Record<string, unknown>>;
     /** Closes all connections. Requests in flight fail with CLOSED. */
     close(): void;
@@ -408,4 +485,8 @@ export class QuorateError extends Error {
     unknown: boolean;
     /** After PRECONDITION, the key's current state, if the user may read the key. */
     entry?: Entry;
+    /** After `putMany` or `deleteMany`, the outcome for each key. */
+    results?: (Written | QuorateError)[];
+    /** If the call asked for it and a node answered. */
+    explain?: Explanation;
 }

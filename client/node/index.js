@@ -5,30 +5,37 @@
 //     index -> cluster: a request, its repetitions, its one result -> link: a connection -> wire
 'use strict';
 
+const { isDeepStrictEqual } = require('util');
 const { Cluster } = require('./cluster');
 const { listKeys } = require('./keys');
 const {
     Counter, Members, Hash, Whole, askRecord, isTyped, listTyped, shownResult,
 } = require('./types');
-const { Lease, Update } = require('./update');
+const { Lease } = require('./lock');
+const { Update } = require('./update');
 const { watch } = require('./watch');
 const { QuorateError, checkBucket } = require('./wire');
 
-const MANY = 256; // requests under way for one getMany
+const MANY = 256; // requests under way for one batch
 
 const OPTIONS = {
-    get: ['r', 'pr', 'strict', 'latest', 'timeout'],
-    put: ['w', 'pw', 'strict', 'ttl', 'context', 'blind', 'if', 'timeout'],
-    delete: ['w', 'pw', 'strict', 'context', 'blind', 'if', 'timeout'],
-    expire: ['r', 'w', 'pw', 'strict', 'ttl', 'timeout'],
+    get: ['r', 'pr', 'strict', 'latest', 'explain', 'timeout'],
+    put: ['w', 'pw', 'strict', 'ttl', 'context', 'blind', 'if', 'explain', 'timeout'],
+    putMany: ['w', 'pw', 'strict', 'ttl', 'blind', 'explain', 'timeout'],
+    delete: ['w', 'pw', 'strict', 'context', 'blind', 'if', 'explain', 'timeout'],
+    deleteMany: ['w', 'pw', 'strict', 'explain', 'timeout'],
+    expire: ['r', 'w', 'pw', 'strict', 'ttl', 'explain', 'timeout'],
     update: ['r', 'pr', 'w', 'pw', 'strict', 'ttl', 'if', 'timeout'],
-    lock: ['wait', 'timeout'],
-    deleteWhole: ['w', 'pw', 'strict', 'timeout'],
+    lock: ['wait', 'renew', 'onLost', 'timeout'],
+    deleteWhole: ['r', 'pr', 'w', 'pw', 'strict', 'timeout'],
+    expireWhole: ['r', 'pr', 'w', 'pw', 'strict', 'ttl', 'timeout'],
     keys: ['prefix', 'after', 'limit', 'r', 'timeout'],
     watch: ['prefix', 'cursor', 'from', 'resync', 'part', 'marks', 'signal'],
     add: ['amount', 'w', 'pw', 'strict', 'timeout'],
     group: ['r', 'pr', 'strict', 'timeout'],
     range: ['from', 'to', 'reverse', 'limit', 'r', 'timeout'],
+    properties: ['timeout'],
+    setProperties: ['conflict', 'r', 'pr', 'w', 'pw', 'strict', 'ttl', 'reset', 'timeout'],
     status: ['timeout'],
     bucket: ['merge', 'r', 'pr', 'w', 'pw', 'strict', 'ttl', 'blind', 'timeout'],
 };
@@ -76,6 +83,43 @@ function fromJson(bytes) {
     }
 }
 
+// Rejects a single key, which JavaScript would iterate character by character.
+function listOf(what, items) {
+    if (typeof items === 'string' || items instanceof Uint8Array || !Object(items)[Symbol.iterator])
+        throw new QuorateError('INVALID', `${what} must be an array or another iterable`);
+    return [...items];
+}
+
+// Runs up to MANY calls at once, and stops at the first error.
+async function mapMany(items, call) {
+    const results = new Array(items.length);
+    let next = 0;
+    const lane = async () => {
+        while (next < items.length) {
+            const i = next++;
+            results[i] = await call(items[i]);
+        }
+    };
+    try {
+        await Promise.all(items.slice(0, MANY).map(lane));
+    } finally {
+        next = items.length; // the other lanes end, too
+    }
+    return results;
+}
+
+// Attempts every write, even if some fail.
+async function writeMany(items, write) {
+    const results = await mapMany(items, (item) => write(item).catch((error) => error));
+    const errors = results.filter((result) => result instanceof Error);
+    if (errors.length === 0)
+        return results;
+    const text = `${errors.length} of ${items.length} writes failed; the first: `;
+    const unknown = errors.length < items.length || errors.some((error) => error.unknown);
+    const failure = new QuorateError(errors[0].code, text + errors[0].message, unknown);
+    throw Object.defineProperty(failure, 'results', { value: results });
+}
+
 class Entry {
     constructor(result, merge) {
         this.found = result.found;
@@ -84,6 +128,8 @@ class Entry {
         this.replies = result.replies;
         this.r = result.r;
         this.unanimous = result.unanimous;
+        if (result.explain)
+            this.explain = result.explain;
         Object.defineProperty(this, 'merge', { value: merge });
     }
 
@@ -97,8 +143,8 @@ class Entry {
         const values = distinct(this.values);
         if (values.length > 1 && !this.merge)
             throw new QuorateError('CONFLICT', `the key has ${values.length} siblings, because a ` +
-                "put without a context adds a value: write with update() or blind: 'overwrite', " +
-                'set a merge function, or read `values`');
+                'put without a context adds a value: set a merge function, or read `values` and ' +
+                "put one value with this entry's context");
         return values.length > 1 ? Buffer.from(this.merge(values)) : values[0];
     }
 
@@ -131,6 +177,10 @@ class Bucket {
         return optionsOf(method, options, this.options);
     }
 
+    entryOf(result) {
+        return new Entry(result, this.options.merge);
+    }
+
     async ask(method, params, options) {
         return this.send(method, params, this.optionsOf(method, options));
     }
@@ -146,32 +196,17 @@ class Bucket {
             if (code === 'KIND' && ['delete', 'expire'].includes(method))
                 error.message += `; use ${method}Whole() for a hash or set`;
             if (code === 'PRECONDITION' && result && result.values)
-                error.entry = new Entry(this.isTyped ? shownResult(result) : result,
-                    this.options.merge);
+                error.entry = this.entryOf(this.isTyped ? shownResult(result) : result);
             throw error;
         }
     }
 
     async get(key, options) {
-        return new Entry(await this.ask('get', [key], options), this.options.merge);
+        return this.entryOf(await this.ask('get', [key], options));
     }
 
     async getMany(keys, options) {
-        const all = [...keys];
-        const entries = new Array(all.length);
-        let next = 0;
-        const lane = async () => {
-            while (next < all.length) {
-                const i = next++;
-                entries[i] = await this.get(all[i], options);
-            }
-        };
-        try {
-            await Promise.all(all.slice(0, MANY).map(lane));
-        } finally {
-            next = all.length; // the other lanes end, too
-        }
-        return entries;
+        return mapMany(listOf('keys', keys), (key) => this.get(key, options));
     }
 
     async put(key, value, options) {
@@ -186,6 +221,22 @@ class Bucket {
         return this.ask('delete', [key], options);
     }
 
+    async putMany(items, options) {
+        const all = optionsOf('putMany', options);
+        const puts = listOf('items', items);
+        if (!puts.every((put) => Array.isArray(put) && [2, 3].includes(put.length)))
+            throw new QuorateError('INVALID',
+                'each item must be [key, value] or [key, value, context]');
+        const put = ([key, value, context]) => this.put(key, value, { ...all, context });
+        return writeMany(puts, put);
+    }
+
+    async deleteMany(keys, options) {
+        const all = optionsOf('deleteMany', options);
+        const deletes = listOf('keys', keys).map((item) => (Array.isArray(item) ? item : [item]));
+        return writeMany(deletes, ([key, context]) => this.delete(key, { ...all, context }));
+    }
+
     async expire(key, ttl, options) {
         return this.ask('expire', [key], { ...options, ttl });
     }
@@ -196,14 +247,27 @@ class Bucket {
 
     async updateJson(key, change, options) {
         return fromJson(await this.update(key, async (bytes) => {
-            const changed = await change(fromJson(bytes));
+            const decoded = fromJson(bytes);
+            const changed = await change(decoded);
+            if (changed === undefined && !isDeepStrictEqual(decoded, fromJson(bytes)))
+                process.emitWarning('updateJson: the function changed its argument but returned ' +
+                    'undefined, so nothing was written; return the new value');
             return changed === undefined ? undefined : toJson(changed);
         }, options));
     }
 
     async lock(key, ttl, options) {
-        const { wait, timeout } = this.optionsOf('lock', options);
-        return new Lease(this, key, ttl, timeout).acquire(wait);
+        const { wait, ...others } = this.optionsOf('lock', options);
+        return new Lease(this, key, ttl, others).acquire(wait);
+    }
+
+    async properties(options) {
+        return this.cluster.ask('bucket_show', [this.name], this.optionsOf('properties', options));
+    }
+
+    async setProperties(properties) {
+        const all = optionsOf('setProperties', properties, { timeout: this.options.timeout });
+        return this.cluster.ask('bucket_set', [this.name], all);
     }
 
     keys(options) {
@@ -211,8 +275,7 @@ class Bucket {
     }
 
     watch(options) {
-        const entryOf = (result) => new Entry(result, this.options.merge);
-        return watch(this, optionsOf('watch', options), entryOf);
+        return watch(this, optionsOf('watch', options), (result) => this.entryOf(result));
     }
 
     async deleteWhole(key, options) {
@@ -220,7 +283,8 @@ class Bucket {
     }
 
     async expireWhole(key, ttl, options) {
-        return new Whole(this, key).change('expire', { ...this.optionsOf('expire', options), ttl });
+        const all = { ...this.optionsOf('expireWhole', options), ttl };
+        return new Whole(this, key).change('expire', all);
     }
 
     counter(key) {
@@ -237,9 +301,9 @@ class Bucket {
 }
 
 class Client extends Bucket {
-    constructor(endpoints, { valueMax, tls, login, ...options } = {}) {
+    constructor(endpoints, { valueMax, tls, login, discover, region, ...options } = {}) {
         const named = endpoints || process.env.QUORATE_ENDPOINTS || '127.0.0.1:7400';
-        super(new Cluster(named, { valueMax, tls, login }), 'default', options);
+        super(new Cluster(named, { valueMax, tls, login, discover, region }), 'default', options);
     }
 
     bucket(name, options) {
@@ -247,7 +311,7 @@ class Client extends Bucket {
     }
 
     async status(address, options) {
-        const site = address === undefined ? undefined : this.cluster.site(address);
+        const site = address === undefined ? undefined : this.cluster.directory.site(address);
         return this.cluster.ask('status', [], optionsOf('status', options), site);
     }
 

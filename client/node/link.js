@@ -20,6 +20,7 @@ const LOGIN_MS = 10000; // a node may have many to check, and rejects a password
 const SILENCE_MS = 100; // a node that owes answers and says nothing for so long is not preferred
 const AVOID_MS = 250; // after a failure, doubled each time up to AVOID_MS_MAX
 const AVOID_MS_MAX = 8000;
+const WARM_UP_MS = 2000; // a restarted node delays reads, so it is not preferred for so long
 const BUSY = 8; // answers owed that make a connection to another node worth while
 const PING = pack('ping', [], {}, false); // its id is 0, which no question has
 
@@ -30,6 +31,7 @@ class Link {
         this.isUp = false;
         this.isKnown = false; // the node has answered the ping: a login is under way
         this.nodeId = undefined; // from that answer
+        this.warmAt = 0;
         this.isEnded = false;
         this.questions = new Map(); // operations by id, oldest first
         this.lastId = 0;
@@ -177,6 +179,8 @@ class Link {
         }
         if (!this.isKnown)
             [this.clusterId, this.nodeId] = [result.cluster, result.id];
+        if (result.starting)
+            this.warmAt = performance.now() + WARM_UP_MS;
         if (!this.isKnown && this.site.way.login) {
             this.isKnown = true;
             this.until = performance.now() + LOGIN_MS;
@@ -184,7 +188,7 @@ class Link {
             return;
         }
         this.isUp = true;
-        this.site.greeted(this.clusterId);
+        this.site.greeted(this);
         for (const operation of [...this.questions.values()]) {
             if (operation.greeted())
                 this.send(operation);
@@ -199,9 +203,10 @@ class Link {
     // ---- the end
 
     // Who waits for a node's first word decides how long; a link that nobody waits for is given up.
-    sweep(now) {
+    // A pending connect keeps the process alive, so it ends as soon as the client is idle.
+    sweep(now, isIdle) {
         const isWaited = !this.socket.connecting && this.questions.size > 0;
-        if (!this.isUp && now >= this.until && !isWaited)
+        if (!this.isUp && !isWaited && (now >= this.until || isIdle && this.socket.connecting))
             this.broke('no answer in time');
     }
 
@@ -220,6 +225,7 @@ class Link {
         if (this.isEnded)
             return;
         this.isEnded = true;
+        this.site.way.losses += this.isUp;
         if (this.site.link === this)
             this.site.link = null;
         if (asked.length > 0 || !this.isUp)
@@ -260,9 +266,10 @@ function loginNamed({ env } = process) {
     return user ? { user, password } : undefined;
 }
 
-// How nodes are spoken to.
+// How nodes are spoken to. `losses` counts ended connections, which may signal a topology change.
 function wayOf(secure = secureNamed(), login = loginNamed()) {
-    return { secure, login: login && pack('login', [login.user, login.password], {}, false) };
+    const request = login && pack('login', [login.user, login.password], {}, false);
+    return { secure, login: request, losses: 0 };
 }
 
 // Where a node listens. `way`: `secure` is what tls.connect takes, or undefined; `login` a request.
@@ -280,9 +287,14 @@ class Site {
         this.port = Number(port);
         this.link = null;
         this.clusterId = ''; // of the node that was met here last
+        this.nodeId = undefined;
         this.failures = 0; // since it last answered
         this.avoidUntil = 0;
         this.denial = null; // the node's message, if it rejected the last login
+    }
+
+    get isUp() {
+        return this.link !== null && this.link.isUp;
     }
 
     open() {
@@ -304,7 +316,8 @@ class Site {
         return this.denial !== null && this.link === null && now < this.avoidUntil;
     }
 
-    greeted(clusterId) {
+    greeted({ clusterId, nodeId }) {
+        this.nodeId = nodeId;
         this.clusterId = clusterId;
         this.denial = null;
         this.failures = 0;
@@ -330,12 +343,16 @@ class Site {
             now - link.since > SILENCE_MS;
     }
 
+    isPrompt(now) {
+        return this.isUp && now >= Math.max(this.avoidUntil, this.link.warmAt) &&
+            !this.isSilent(now);
+    }
+
     // The lower the better.
     cost(now) {
         const owed = this.link ? this.link.questions.size : 0;
-        const isUp = this.link !== null && this.link.isUp;
         return (this.failures ? 1e12 : 0) + (this.isSilent(now) ? 1e9 : 0) +
-            owed + (isUp ? 0 : BUSY);
+            owed + (this.isUp ? 0 : BUSY);
     }
 }
 

@@ -6,57 +6,15 @@
 
 const { QuorateError } = require('./wire');
 const { readPage } = require('./keys');
+const { boundOf, bytesOf, isTyped, partsOf, recordOf } = require('./record');
 
 const TEXT = 0;
 const SUM = 1;
-const SIZE_MAX = 2040;
 const PAGE = 1024;
 const MANY = 128; // requests at once for one key
 const PASSES_MAX = 3; // over the records of a key
 const LEAST = -(2n ** 63n);
 const MOST = 2n ** 63n - 1n;
-
-function isTyped(name) {
-    return Buffer.from(name).indexOf('$redis.') === 0 && Buffer.from(name).length > 7;
-}
-
-function bytesOf(data, what) {
-    if (typeof data !== 'string' && !(data instanceof Uint8Array))
-        throw new QuorateError('INVALID', `the ${what} must be a string or a Buffer`);
-    return Buffer.from(data);
-}
-
-// ---- keys ---------------------------------------------------------------------------------------
-
-function boundOf(kind, name, what) {
-    const bytes = bytesOf(name, what);
-    if (bytes.length > SIZE_MAX)
-        throw new QuorateError('TOO_LARGE',
-            `the ${what} has ${bytes.length} bytes: at most ${SIZE_MAX} are allowed`);
-    return Buffer.concat([Buffer.from(kind), bytes]);
-}
-
-// The record of a key; `kind`: '' for its text, 'h' for a field of a hash, 's' for a member.
-function recordOf(key, kind = '', field = '') {
-    const group = bytesOf(key, 'key');
-    const rest = Buffer.concat([Buffer.from(kind), bytesOf(field, 'field')]);
-    const { length } = group;
-    if (length + rest.length > SIZE_MAX)
-        throw new QuorateError('TOO_LARGE',
-            `the key has ${length + rest.length} bytes: at most ${SIZE_MAX} are allowed`);
-    const size = length < 128 ? [length] : [length & 127 | 128, length >> 7];
-    return Buffer.concat([Buffer.from(size), group, rest]);
-}
-
-function partsOf(record) {
-    const from = record[0] < 128 ? 1 : 2;
-    const end = from + (from === 1 ? record[0] : record[0] & 127 | record[1] << 7);
-    return {
-        key: record.subarray(from, end),
-        kind: record.toString('latin1', end, end + 1),
-        field: record.subarray(end + 1),
-    };
-}
 
 // ---- values -------------------------------------------------------------------------------------
 
@@ -192,18 +150,19 @@ async function allOf(promises) {
 class Whole extends Typed {
     // Deletes or expires all records of the key. Later passes catch records added meanwhile.
     async change(method, options) {
-        const { r, strict, timeout } = options;
+        const { r, pr, strict, timeout } = options;
+        const writing = { ...options, pr: null, r: method === 'expire' ? r : null };
         const done = new Set();
         const isLeft = ({ key }) => !done.has(key.toString('latin1'));
         const changeOne = async ({ key, context }) => {
             await this.bucket.cluster.ask(method, [this.bucket.name, key],
-                { ...options, title: this.key, context: method === 'delete' ? context : null });
+                { ...writing, title: this.key, context: method === 'delete' ? context : null });
             done.add(key.toString('latin1'));
         };
         try {
             for (let pass = 0, before = -1; pass < PASSES_MAX && done.size > before; pass++) {
                 before = done.size;
-                for await (const items of this.pages({ r, strict, timeout, limit: MANY }))
+                for await (const items of this.pages({ r, pr, strict, timeout, limit: MANY }))
                     await allOf(items.filter(isLeft).map(changeOne));
             }
         } catch (error) {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Read-modify-write: `update`, and the lease lock that is built on it.
+// Read-modify-write: `update`.
 'use strict';
 
-const { performance } = require('perf_hooks');
 const { setTimeout: sleep } = require('timers/promises');
 const { QuorateError } = require('./wire');
 
@@ -11,6 +10,7 @@ const ATTEMPTS_MAX = 100; // of one update that other writers keep overtaking
 const MERGES_MAX = 8;
 const TTL_MS_MAX = 2 ** 44;
 
+const hasSiblings = ({ values }) => values.some((one) => !one.equals(values[0]));
 const backoff = (attempt) => sleep(Math.random() * Math.min(10 * 2 ** attempt, 400));
 
 // When the last of the entry's values expires: 0 means never, undefined that there is no value.
@@ -35,7 +35,10 @@ class Update {
 
     async apply(change) {
         for (let attempt = 1; ; attempt++) {
-            const entry = await this.bucket.get(this.key, this.reading);
+            const entry = await this.read();
+            if (!entry.merge && hasSiblings(entry))
+                throw new QuorateError('CONFLICT', 'update: the key has siblings, so update ' +
+                    'needs a merge function: pass { merge } to new Client() or bucket()');
             const old = entry.value;
             const value = await change(old);
             if (value === undefined)
@@ -54,8 +57,12 @@ class Update {
         }
     }
 
+    async read() {
+        return this.bucket.entryOf(await this.bucket.send('get', [this.key], this.reading));
+    }
+
     // Replaces exactly the values of the entry.
-    async write(entry, value) {
+    async write(entry, value, expires = this.writing.ttl === undefined ? expiryOf(entry) : 0) {
         const { found, context } = entry;
         const put = (options) => this.bucket.send('put', [this.key, value], options);
         const condition = found ? { if: 'unchanged', context } : { if: 'absent' };
@@ -63,7 +70,6 @@ class Update {
             ...this.writing,
             ...this.isConditional ? condition : { context, blind: 'siblings' },
         };
-        const expires = options.ttl === undefined ? expiryOf(entry) : 0;
         if (options.ttl || expires === undefined)
             return put(options);
         try {
@@ -82,9 +88,9 @@ class Update {
         let value = written;
         try {
             for (let attempt = 0; attempt < MERGES_MAX; attempt++) {
-                const entry = await this.bucket.get(this.key, this.reading);
+                const entry = await this.read();
                 value = entry.value;
-                if (entry.values.every((one) => one.equals(entry.values[0])))
+                if (!hasSiblings(entry))
                     break;
                 await backoff(attempt);
                 await this.write(entry, value);
@@ -98,64 +104,4 @@ class Update {
     }
 }
 
-// A lock's value is "FENCE UNTIL_MS". The key is never deleted, so the fence keeps growing.
-function leaseOf(value = '0 0') {
-    const [, fence, until] = /^(\d{1,15}) (\d{1,19})$/.exec(value) || [];
-    if (fence === undefined)
-        throw new QuorateError('INVALID', 'lock: the key holds a value that is not a lock');
-    return { fence: Number(fence), until: Number(until) };
-}
-
-class Lease {
-    constructor(bucket, key, ttl, timeout) {
-        if (!Number.isSafeInteger(ttl) || ttl < 1)
-            throw new QuorateError('INVALID', 'lock: ttl must be a whole number of milliseconds');
-        this.fence = 0;
-        this.ttl = ttl;
-        this.isReleased = false;
-        const update = new Update(bucket, key, { if: 'unchanged', ttl: 0, timeout });
-        Object.defineProperty(this, 'update', { value: update });
-    }
-
-    async acquire(wait = Infinity) {
-        if (typeof wait !== 'number' || !(wait >= 0))
-            throw new QuorateError('INVALID', 'lock: wait must be a number of milliseconds');
-        const end = performance.now() + wait;
-        const take = (value) => {
-            const { fence, until } = leaseOf(value);
-            this.fence = until > Date.now() ? 0 : fence + 1;
-            return this.fence ? `${this.fence} ${Date.now() + this.ttl}` : undefined;
-        };
-        for (;;) {
-            await this.update.apply(take);
-            if (this.fence)
-                return this;
-            if (performance.now() >= end)
-                throw new QuorateError('PRECONDITION', 'lock: another client holds the lock');
-            await sleep(50 + Math.random() * 100);
-        }
-    }
-
-    async holdUntil(until) {
-        await this.update.apply((value) => {
-            if (leaseOf(value).fence !== this.fence)
-                throw new QuorateError('PRECONDITION',
-                    `lock: lease ${this.fence} expired and another client took the lock`);
-            if (until && this.isReleased)
-                throw new QuorateError('PRECONDITION', `lock: lease ${this.fence} was released`);
-            return `${this.fence} ${until}`;
-        });
-    }
-
-    async renew() {
-        await this.holdUntil(Date.now() + this.ttl);
-    }
-
-    async release() {
-        if (!this.isReleased)
-            await this.holdUntil(0);
-        this.isReleased = true;
-    }
-}
-
-module.exports = { Update, Lease };
+module.exports = { Update, expiryOf };

@@ -27,7 +27,11 @@ export async function use(): Promise<string> {
         await typed.set('tags').delete(member);
     await typed.expireWhole('ada', await typed.deleteWhole('tags', { w: 2 }));
     await users.putJson('born', [(await users.get('born')).json], { blind: 'overwrite' });
-    const lease: Lease = await users.lock('backup', 1000, { wait: 0 });
+    const lease: Lease = await users.lock('backup', 1000, { wait: 0, renew: true, onLost() {} });
+    const [put] = await users.putMany(new Map([['a', `${lease.held}`]]), { explain: true });
+    await users.deleteMany([`${put.explain?.coordinator}`, ['a', put.context]], { pw: 1 });
+    await users.setProperties({ conflict: 'lww', r: (await users.properties()).w });
+    new Client(['127.0.0.1:7400'], { discover: true, region: 'eu' }).close();
     await users.updateJson<number>('n', (n = 0) => n + lease.fence, { if: 'unchanged' });
     await lease.renew().finally(() => lease.release());
     const { name } = await client.status('127.0.0.1:7400', { timeout: 100 });

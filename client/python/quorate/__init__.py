@@ -8,30 +8,38 @@
     print(db.get("ada").text)
 
 `Client` blocks and is thread-safe. `AsyncClient` has the same methods for asyncio. Keys and values
-are bytes or strings, which are encoded as UTF-8; reads return bytes. Durations are in seconds.
-Failures raise `Error`.
+are bytes or strings, which are encoded as UTF-8; reads return bytes. Durations are seconds or
+`timedelta` objects. Failures raise `Error` or one of its subclasses.
 
-The client keeps one connection to each endpoint and pipelines requests on it. It retries a failed
-request, on another node if possible, only when that is safe: a read always, and a write only if it
-had no effect. `Error.unknown` reports that a write may have taken effect.
+The client discovers the cluster's members and sends each request to an owner of its key. It keeps
+one connection to each node and pipelines requests on it. It retries a failed request, on another
+node if possible, only when that is safe: a read always, and a write only if it had no effect.
+`Error.unknown` reports that a write may have taken effect.
 """
 from __future__ import annotations
 
 import copy
 import ssl
-from collections.abc import Coroutine, Generator, Iterable, Iterator
+import threading
+from collections.abc import Callable, Coroutine, Generator, Iterable, Iterator
 from typing import Any, TypeVar
 
 from quorate._async import AsyncClient
-from quorate._errors import Error
+from quorate._errors import (ConflictError, DeniedError, Error, GapError, InvalidError,
+                             NetworkError, PreconditionError, RequestTimeoutError, UnavailableError)
+from quorate._lock import AsyncLease, check_on_lost
 from quorate._thread import Thread
-from quorate._update import AsyncLease, Update, run_here
+from quorate._update import Update, run_here
+from quorate._version import version
 from quorate._watch import Event, feed_options
-from quorate._words import (Bytes, Change, Entry, Expired, JsonChange, Level, Login, Merge, Written,
-                            json_change, json_dump, json_load)
+from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, JsonChange, Level,
+                            Login, Merge, Puts, Written, json_change, json_dump, json_load, list_of,
+                            puts_of)
 
-__all__ = ["AsyncClient", "AsyncLease", "Client", "Entry", "Error", "Event", "Expired", "Lease",
-           "Written"]
+__all__ = ["AsyncClient", "AsyncLease", "Client", "ConflictError", "DeniedError", "Entry", "Error",
+           "Event", "Expired", "GapError", "InvalidError", "Lease", "NetworkError",
+           "PreconditionError", "RequestTimeoutError", "UnavailableError", "Written"]
+__version__ = version()
 
 T = TypeVar("T")
 
@@ -48,6 +56,14 @@ class Lease:
         self.fence = lease.fence
         self._lease = lease
         self._thread = thread
+
+    def __repr__(self) -> str:
+        return repr(self._lease)
+
+    @property
+    def held(self) -> bool:
+        """False once the lease has run out, was released, or is known to be taken."""
+        return self._lease.held
 
     def renew(self) -> None:
         """Extends the lease to its `ttl` from now. Raises PRECONDITION if the lease was released
@@ -68,9 +84,12 @@ class Lease:
 class Client:
     """A client of one cluster. It works on the bucket "default"; `bucket` selects another.
 
-    `endpoints` lists any nodes of the cluster as "host:port,host:port". The default is
-    QUORATE_ENDPOINTS, or else 127.0.0.1:7400. `timeout` is the default for each request, including
-    its retries.
+    `endpoints` names any nodes of the cluster, as a list or as "host:port,host:port". The default
+    is QUORATE_ENDPOINTS, or else 127.0.0.1:7400. `timeout` is the default for each request,
+    including its retries.
+
+    The client also uses the other members in the regions of its endpoints, unless `discover` is
+    False. With `region`, or QUORATE_REGION, requests for keys go only to members of that region.
 
     `tls` is an SSL context, such as `ssl.create_default_context(cafile="ca.crt")`. The default
     comes from QUORATE_TLS_CA, QUORATE_TLS_CERT and QUORATE_TLS_KEY.
@@ -82,11 +101,12 @@ class Client:
     `merge` turns siblings into one value. It receives the distinct values in byte order, and it
     should be commutative, associative and idempotent.
 
-    Requests accept these options. An omitted option takes the bucket's setting.
+    Requests accept these options. An omitted level comes from `bucket` or this constructor, or else
+    from the bucket's properties.
 
         r, w      how many replicas must answer a read or store a write durably: a number, "one",
-                  "quorum", "all", "local" (a majority in the region of the endpoint, so give
-                  endpoints of one region only) or, for w, "each" (a majority in every region)
+                  "quorum", "all", "local" (a majority in the client's region) or, for w, "each"
+                  (a majority in every region)
         pr, pw    how many of those must be owners of the key rather than fallback nodes
         strict    True uses owners only
         context   the causal context of an Entry or Written for the same key; the write replaces
@@ -97,22 +117,32 @@ class Client:
                   one) or "unchanged" (nothing was written since `context`). If the condition
                   fails, the call raises PRECONDITION and `Error.entry` is the current state
         latest    True makes a read see every conditional write acknowledged before it
+        explain   True sets the result's `explain`: the coordinator, each replica's answer, a trace
     """
 
-    def __init__(self, endpoints: str | None = None, *, merge: Merge | None = None,
-                 timeout: float = 2, tls: ssl.SSLContext | None = None,
-                 login: Login | None = None) -> None:
-        self._calls = AsyncClient(endpoints, merge=merge, timeout=timeout, tls=tls, login=login)
+    def __init__(self, endpoints: str | Iterable[str] | None = None, *, merge: Merge | None = None,
+                 timeout: Duration = 2, tls: ssl.SSLContext | None = None,
+                 login: Login | None = None, discover: bool = True, region: str | None = None,
+                 r: Level | None = None, w: Level | None = None, pr: Level | None = None,
+                 pw: Level | None = None, strict: bool | None = None) -> None:
+        self._calls = AsyncClient(endpoints, merge=merge, timeout=timeout, tls=tls, login=login,
+                                  discover=discover, region=region, r=r, w=w, pr=pr, pw=pw,
+                                  strict=strict)
         self._thread = Thread(self._calls.close)
+
+    def __repr__(self) -> str:
+        return f"<Client {self._calls._describe()}>"
 
     def _wait(self, call: Coroutine[Any, Any, T]) -> T:
         return self._thread.wait(call)
 
-    def bucket(self, name: Bytes, *, merge: Merge | None = None) -> Client:
+    def bucket(self, name: Bytes, *, merge: Merge | None = None, r: Level | None = None,
+               w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
+               strict: bool | None = None) -> Client:
         """Returns a client for another bucket that shares this client's connections. It inherits
-        `merge` unless one is given."""
+        `merge` and the default levels unless they are given."""
         other = copy.copy(self)
-        other._calls = self._calls.bucket(name, merge=merge)
+        other._calls = self._calls.bucket(name, merge=merge, r=r, w=w, pr=pr, pw=pw, strict=strict)
         return other
 
     def __enter__(self) -> Client:
@@ -128,28 +158,29 @@ class Client:
 
     def get(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
             strict: bool | None = None, latest: bool | None = None,
-            timeout: float | None = None) -> Entry:
+            explain: bool | None = None, timeout: Duration | None = None) -> Entry:
         """Reads a key. A missing key is not an error: `Entry.found` is False."""
-        return self._wait(self._calls.get(key, r=r, pr=pr, strict=strict, latest=latest,
-                                          timeout=timeout))
+        return self._wait(self._calls.get(key, r=r, pr=pr, strict=strict, explain=explain,
+                                          latest=latest, timeout=timeout))
 
     def get_many(self, keys: Iterable[Bytes], *, r: Level | None = None, pr: Level | None = None,
-                 strict: bool | None = None, timeout: float | None = None) -> list[Entry]:
+                 strict: bool | None = None, explain: bool | None = None,
+                 timeout: Duration | None = None) -> list[Entry]:
         """Reads many keys concurrently and returns their entries in order. `timeout` applies to
         each key. The call fails if any read fails."""
-        return self._wait(self._calls.get_many(list(keys), r=r, pr=pr, strict=strict,
-                                               timeout=timeout))
+        return self._wait(self._calls.get_many(list_of("keys", keys), r=r, pr=pr, strict=strict,
+                                               explain=explain, timeout=timeout))
 
     def put(self, key: Bytes, value: Bytes, *, w: Level | None = None, pw: Level | None = None,
-            ttl: float | None = None, context: bytes | None = None, blind: str | None = None,
+            ttl: Duration | None = None, context: bytes | None = None, blind: str | None = None,
             only_if: str | None = None, strict: bool | None = None,
-            timeout: float | None = None) -> Written:
+            explain: bool | None = None, timeout: Duration | None = None) -> Written:
         """Writes a value. Without `context`, `only_if` or blind="overwrite", existing values stay
         as siblings, unless the bucket uses last-write-wins. The value expires after `ttl` seconds;
         None or 0 applies the bucket's time to live, if it has one."""
         return self._wait(self._calls.put(key, value, w=w, pw=pw, ttl=ttl, context=context,
                                           blind=blind, only_if=only_if, strict=strict,
-                                          timeout=timeout))
+                                          explain=explain, timeout=timeout))
 
     def put_json(self, key: Bytes, value: Any, **options: Any) -> Written:
         """Encodes `value` as JSON and calls `put`. Read it back with `Entry.json`."""
@@ -158,23 +189,41 @@ class Client:
     def delete(self, key: Bytes, *, w: Level | None = None, pw: Level | None = None,
                context: bytes | None = None, blind: str | None = None,
                only_if: str | None = None, strict: bool | None = None,
-               timeout: float | None = None) -> Written:
+               explain: bool | None = None, timeout: Duration | None = None) -> Written:
         """Deletes the values that `context` covers or, without a context, all values that the
         coordinating replica has seen."""
         return self._wait(self._calls.delete(key, w=w, pw=pw, context=context, blind=blind,
-                                             only_if=only_if, strict=strict, timeout=timeout))
+                                             only_if=only_if, strict=strict, explain=explain,
+                                             timeout=timeout))
 
-    def expire(self, key: Bytes, ttl: float, *, r: Level | None = None, w: Level | None = None,
+    def put_many(self, items: Puts, *, w: Level | None = None, pw: Level | None = None,
+                 ttl: Duration | None = None, blind: str | None = None, strict: bool | None = None,
+                 explain: bool | None = None, timeout: Duration | None = None) -> list[Written]:
+        """Writes a mapping, or tuples of (key, value) or (key, value, context), and returns the
+        results in order. The writes are concurrent and independent. If any fails, the others are
+        still made, and the error's `results` has a Written or an Error for each item."""
+        return self._wait(self._calls.put_many(puts_of(items), w=w, pw=pw, ttl=ttl, blind=blind,
+                                               strict=strict, explain=explain, timeout=timeout))
+
+    def delete_many(self, keys: Deletes, *, w: Level | None = None, pw: Level | None = None,
+                    strict: bool | None = None, explain: bool | None = None,
+                    timeout: Duration | None = None) -> list[Written]:
+        """Like `put_many`, for keys or tuples of (key, context)."""
+        return self._wait(self._calls.delete_many(list_of("keys", keys), w=w, pw=pw, strict=strict,
+                                                  explain=explain, timeout=timeout))
+
+    def expire(self, key: Bytes, ttl: Duration, *, r: Level | None = None, w: Level | None = None,
                pw: Level | None = None, strict: bool | None = None,
-               timeout: float | None = None) -> Expired:
+               explain: bool | None = None, timeout: Duration | None = None) -> Expired:
         """Sets the value to expire `ttl` seconds from now; 0 removes the expiry. Raises CONFLICT if
         the key has siblings."""
         return self._wait(self._calls.expire(key, ttl, r=r, w=w, pw=pw, strict=strict,
-                                             timeout=timeout))
+                                             explain=explain, timeout=timeout))
 
-    def update(self, key: Bytes, change: Change, *, w: Level | None = None,
-               ttl: float | None = None, only_if: str | None = None,
-               timeout: float | None = None) -> bytes | None:
+    def update(self, key: Bytes, change: Change, *, r: Level | None = None, w: Level | None = None,
+               pr: Level | None = None, pw: Level | None = None, strict: bool | None = None,
+               ttl: Duration | None = None, only_if: str | None = None,
+               timeout: Duration | None = None) -> bytes | None:
         """Reads the key, calls `change` with its value (None if it has none), and replaces what was
         read with the result. If `change` returns None, nothing is written. Returns the key's
         resulting value. `change` may be called more than once.
@@ -195,27 +244,36 @@ class Client:
         async def run(call: Coroutine[Any, Any, T]) -> T:
             return self._wait(call)
 
-        update = Update(self._calls, key, run, w=w, ttl=ttl, only_if=only_if, timeout=timeout)
+        bucket = self._calls._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
+        update = Update(bucket, key, run, ttl=ttl, only_if=only_if, timeout=timeout)
         return run_here(update.apply(change))
 
     def update_json(self, key: Bytes, change: JsonChange, **options: Any) -> Any:
         """Like `update`, but `change` receives and returns decoded JSON values. `merge` still works
-        on bytes."""
-        return json_load(self.update(key, json_change(change), **options))
+        on bytes. A change made in place must be returned too, or it is dropped with a warning."""
+        return json_load(self.update(key, json_change(change, 6), **options))
 
-    def lock(self, key: Bytes, ttl: float, *, wait: float | None = None,
-             timeout: float | None = None) -> Lease:
+    def lock(self, key: Bytes, ttl: Duration, *, wait: Duration | None = None, renew: bool = False,
+             on_lost: Callable[[], object] | None = None, timeout: Duration | None = None) -> Lease:
         """Acquires the lock stored in `key` for `ttl` seconds. Waits up to `wait` seconds, or
-        indefinitely for None, and then raises PRECONDITION. The lease is not renewed automatically.
+        indefinitely for None, and then raises PRECONDITION. Node failures are retried within
+        `wait`, or for 20 seconds without it.
+
+        With `renew`, the lease is renewed in the background until it is released. `on_lost` is
+        called once if the lease ends in any other way: in a new thread or, by an `AsyncClient`, on
+        its event loop.
 
         Clients judge expiry by their own wall clocks. Clock skew can end a lease early or late, but
         never repeats a fencing number. Do not delete or write the key in any other way. After an
         Error with `unknown`, the lock may stay taken for `ttl`."""
-        lease = self._wait(self._calls.lock(key, ttl, wait=wait, timeout=timeout))
+        check_on_lost(on_lost)
+        notify = threading.Thread(target=on_lost, daemon=True).start if on_lost else None
+        lease = self._wait(self._calls.lock(key, ttl, wait=wait, renew=renew, on_lost=notify,
+                                            timeout=timeout))
         return Lease(lease, self._thread)
 
     def keys(self, *, prefix: Bytes = b"", after: Bytes = b"", r: Level = "quorum",
-             timeout: float | None = None) -> Iterator[bytes]:
+             timeout: Duration | None = None) -> Iterator[bytes]:
         """Yields the keys that start with `prefix` and sort after `after`, in byte order (in a
         typed bucket, shorter keys come first). The client asks every member, directly or through an
         endpoint, and reads the keys on which replicas disagree. The listing is not a snapshot."""
@@ -226,7 +284,7 @@ class Client:
 
     def watch(self, *, prefix: Bytes = b"", cursor: bytes | None = None, snapshot: bool = False,
               resync: bool = False, part: tuple[int, int] = (0, 1),
-              marks: float | None = None) -> Generator[Event, None, None]:
+              marks: Duration | None = None) -> Generator[Event, None, None]:
         """Yields the current state of each changed key that starts with `prefix`, without end.
 
         The feed continues from `cursor`, which a "cursor" event supplied. A new feed starts when
@@ -242,8 +300,25 @@ class Client:
         finally:
             feed.close()
 
-    def status(self, address: str | None = None, *, timeout: float | None = None) -> dict[str, Any]:
-        """Returns the counters of the node at "host:port", or of any endpoint. The protocol
+    def properties(self, *, timeout: Duration | None = None) -> dict[str, Any]:
+        """Returns the properties that the cluster stores for this bucket: conflict, r, w, pr, pw,
+        ttl_ms, strict, and their source ("bucket" or "cluster")."""
+        return self._wait(self._calls.properties(timeout=timeout))
+
+    def set_properties(self, *, conflict: str | None = None, r: Level | None = None,
+                       w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
+                       strict: bool | None = None, ttl: Duration | None = None, reset: bool = False,
+                       timeout: Duration | None = None) -> dict[str, Any]:
+        """Changes the given properties for all clients, and returns all properties. `conflict` is
+        "siblings" or "lww", and a level can be "default". `reset`, used alone, returns the bucket
+        to the cluster's defaults."""
+        return self._wait(self._calls.set_properties(conflict=conflict, r=r, w=w, pr=pr, pw=pw,
+                                                     strict=strict, ttl=ttl, reset=reset,
+                                                     timeout=timeout))
+
+    def status(self, address: str | None = None, *, timeout: Duration | None = None) -> dict[str,
+                                                                                             Any]:
+        """Returns the counters of the node at "host:port", or of any node. The protocol
         reference lists them."""
         return self._wait(self._calls.status(address, timeout=timeout))
 
@@ -251,60 +326,72 @@ class Client:
     # `get`, `put`, `delete` and `expire` work on strings and counters, which have no siblings.
     # An operation on a key of another type raises KIND.
 
-    def add(self, key: Bytes, amount: int = 1, *, w: Level | None = None,
-            timeout: float | None = None) -> int:
+    def add(self, key: Bytes, amount: int = 1, *, w: Level | None = None, pw: Level | None = None,
+            strict: bool | None = None, timeout: Duration | None = None) -> int:
         """Adds to a counter, which starts at 0, and returns the total. Counting continues on both
         sides of a partition. After an Error with `unknown`, the amount may have been added."""
-        return self._wait(self._calls.add(key, amount, w=w, timeout=timeout))
+        return self._wait(self._calls.add(key, amount, w=w, pw=pw, strict=strict, timeout=timeout))
 
-    def set_add(self, key: Bytes, member: Bytes, *, w: Level | None = None,
-                timeout: float | None = None) -> bool:
+    def set_add(self, key: Bytes, member: Bytes, *, w: Level | None = None, pw: Level | None = None,
+                strict: bool | None = None, timeout: Duration | None = None) -> bool:
         """Adds a member. Returns True if the coordinating replica did not have it yet."""
-        return self._wait(self._calls.set_add(key, member, w=w, timeout=timeout))
+        return self._wait(self._calls.set_add(key, member, w=w, pw=pw, strict=strict,
+                                              timeout=timeout))
 
     def set_remove(self, key: Bytes, member: Bytes, *, w: Level | None = None,
-                   timeout: float | None = None) -> bool:
+                   pw: Level | None = None, strict: bool | None = None,
+                   timeout: Duration | None = None) -> bool:
         """Removes a member. Returns True if it existed."""
-        return self._wait(self._calls.set_remove(key, member, w=w, timeout=timeout))
+        return self._wait(self._calls.set_remove(key, member, w=w, pw=pw, strict=strict,
+                                                 timeout=timeout))
 
-    def set_has(self, key: Bytes, member: Bytes, *, r: Level | None = None,
-                timeout: float | None = None) -> bool:
+    def set_has(self, key: Bytes, member: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                strict: bool | None = None, timeout: Duration | None = None) -> bool:
         """Returns whether the set contains the member."""
-        return self._wait(self._calls.set_has(key, member, r=r, timeout=timeout))
+        return self._wait(self._calls.set_has(key, member, r=r, pr=pr, strict=strict,
+                                              timeout=timeout))
 
-    def set_members(self, key: Bytes, *, r: Level | None = None,
-                    timeout: float | None = None) -> set[bytes]:
+    def set_members(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                    strict: bool | None = None, timeout: Duration | None = None) -> set[bytes]:
         """Returns all members."""
-        return self._wait(self._calls.set_members(key, r=r, timeout=timeout))
+        return self._wait(self._calls.set_members(key, r=r, pr=pr, strict=strict, timeout=timeout))
 
     def hash_put(self, key: Bytes, field: Bytes, value: Bytes, *, w: Level | None = None,
-                 timeout: float | None = None) -> bool:
+                 pw: Level | None = None, strict: bool | None = None,
+                 timeout: Duration | None = None) -> bool:
         """Writes one field. Returns True if the field is new."""
-        return self._wait(self._calls.hash_put(key, field, value, w=w, timeout=timeout))
+        return self._wait(self._calls.hash_put(key, field, value, w=w, pw=pw, strict=strict,
+                                               timeout=timeout))
 
-    def hash_get(self, key: Bytes, field: Bytes, *, r: Level | None = None,
-                 timeout: float | None = None) -> bytes | None:
+    def hash_get(self, key: Bytes, field: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                 strict: bool | None = None, timeout: Duration | None = None) -> bytes | None:
         """Returns the value of a field, or None."""
-        return self._wait(self._calls.hash_get(key, field, r=r, timeout=timeout))
+        return self._wait(self._calls.hash_get(key, field, r=r, pr=pr, strict=strict,
+                                               timeout=timeout))
 
     def hash_add(self, key: Bytes, field: Bytes, amount: int = 1, *, w: Level | None = None,
-                 timeout: float | None = None) -> int:
+                 pw: Level | None = None, strict: bool | None = None,
+                 timeout: Duration | None = None) -> int:
         """Like `add`, for a counter in a field."""
-        return self._wait(self._calls.hash_add(key, field, amount, w=w, timeout=timeout))
+        return self._wait(self._calls.hash_add(key, field, amount, w=w, pw=pw, strict=strict,
+                                               timeout=timeout))
 
     def hash_remove(self, key: Bytes, field: Bytes, *, w: Level | None = None,
-                    timeout: float | None = None) -> bool:
+                    pw: Level | None = None, strict: bool | None = None,
+                    timeout: Duration | None = None) -> bool:
         """Removes a field. Returns True if it existed."""
-        return self._wait(self._calls.hash_remove(key, field, w=w, timeout=timeout))
+        return self._wait(self._calls.hash_remove(key, field, w=w, pw=pw, strict=strict,
+                                                  timeout=timeout))
 
-    def hash_fields(self, key: Bytes, *, r: Level | None = None,
-                    timeout: float | None = None) -> dict[bytes, bytes]:
+    def hash_fields(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                    strict: bool | None = None, timeout: Duration | None = None) -> dict[bytes,
+                                                                                         bytes]:
         """Returns all fields with their values."""
-        return self._wait(self._calls.hash_fields(key, r=r, timeout=timeout))
+        return self._wait(self._calls.hash_fields(key, r=r, pr=pr, strict=strict, timeout=timeout))
 
     def set_range(self, key: Bytes, start: Bytes = b"", stop: Bytes = b"", *,
                   reverse: bool = False, limit: int | None = None, r: Level | None = None,
-                  timeout: float | None = None) -> list[bytes]:
+                  timeout: Duration | None = None) -> list[bytes]:
         """Returns up to `limit` members from `start` up to, but excluding, `stop`, in byte order.
         An empty `stop` is no bound. With `reverse`, the greatest come first. The cost follows the
         result, not the set. A key of another type has an empty range. Raises PRECONDITION until
@@ -314,23 +401,27 @@ class Client:
 
     def hash_range(self, key: Bytes, start: Bytes = b"", stop: Bytes = b"", *,
                    reverse: bool = False, limit: int | None = None, r: Level | None = None,
-                   timeout: float | None = None) -> list[tuple[bytes, bytes]]:
+                   timeout: Duration | None = None) -> list[tuple[bytes, bytes]]:
         """Like `set_range`, for fields with their values."""
         return self._wait(self._calls.hash_range(key, start, stop, reverse=reverse, limit=limit,
                                                  r=r, timeout=timeout))
 
-    def delete_whole(self, key: Bytes, *, w: Level | None = None,
-                     timeout: float | None = None) -> int:
+    def delete_whole(self, key: Bytes, *, r: Level | None = None, w: Level | None = None,
+                     pr: Level | None = None, pw: Level | None = None, strict: bool | None = None,
+                     timeout: Duration | None = None) -> int:
         """Deletes a key of any type, including a whole hash or set. Returns the number of members
         or fields; a string or counter counts as one.
 
         This is not atomic: readers may see a partly deleted key, and members added meanwhile may
         stay. A failure part of the way through sets `unknown`, and repeating the call is safe.
         `timeout` applies to each request."""
-        return self._wait(self._calls.delete_whole(key, w=w, timeout=timeout))
+        return self._wait(self._calls.delete_whole(key, r=r, w=w, pr=pr, pw=pw, strict=strict,
+                                                   timeout=timeout))
 
-    def expire_whole(self, key: Bytes, ttl: float, *, w: Level | None = None,
-                     timeout: float | None = None) -> int:
+    def expire_whole(self, key: Bytes, ttl: Duration, *, r: Level | None = None,
+                     w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
+                     strict: bool | None = None, timeout: Duration | None = None) -> int:
         """Like `delete_whole`, but sets every member or field to expire in `ttl` seconds; 0 removes
         the expiry. Members and fields that are added later inherit the expiry."""
-        return self._wait(self._calls.expire_whole(key, ttl, w=w, timeout=timeout))
+        return self._wait(self._calls.expire_whole(key, ttl, r=r, w=w, pr=pr, pw=pw, strict=strict,
+                                                   timeout=timeout))

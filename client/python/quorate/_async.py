@@ -5,24 +5,33 @@ from __future__ import annotations
 import asyncio
 import copy
 import os
+import re
 import ssl
-from collections.abc import AsyncGenerator, AsyncIterator, Coroutine, Iterable
-from typing import Any
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
+from typing import Any, TypeVar
 
-from quorate._cluster import Cluster, Clusters
+from quorate._cluster import Cluster, Clusters, Settings
 from quorate._errors import Error
 from quorate._keys import look_up
 from quorate._link import Way
+from quorate._lock import AsyncLease, check_on_lost
 from quorate._types import (check, is_typed, parts_of, range_options, record_of, shown,
                             shown_reply, text_value)
-from quorate._update import AsyncLease, Update
+from quorate._update import Update
 from quorate._watch import Event, Feed, feed_options
-from quorate._words import (Bytes, Change, Entry, Expired, JsonChange, Level, Login, Merge, Written,
-                            bytes_of, json_change, json_dump, json_load, options_of)
+from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, JsonChange, Level,
+                            Login, Merge, Puts, Written, bytes_of, json_change, json_dump,
+                            json_load, list_of, options_of, puts_of, seconds)
+
+T = TypeVar("T")
 
 MANY = 128  # requests at once for one call
 PAGE_MAX = 1024  # records
 PASSES_MAX = 3  # over the records of a key
+READ, WRITE = ("r", "pr", "strict"), ("w", "pw", "strict")
+# The levels of a bucket handle that apply to each method.
+LEVELS_OF = {"get": READ, "group": READ, "put": WRITE, "delete": WRITE, "add": WRITE,
+             "expire": ("r", *WRITE)}
 
 
 async def all_of(calls: list[Coroutine[Any, Any, None]]) -> None:
@@ -30,6 +39,52 @@ async def all_of(calls: list[Coroutine[Any, Any, None]]) -> None:
     errors = [end for end in await asyncio.gather(*calls, return_exceptions=True) if end]
     if errors:
         raise max(errors, key=lambda error: isinstance(error, Error) and error.unknown)
+
+
+async def map_many(call: Callable[[Any], Awaitable[T]], items: list[Any]) -> list[T]:
+    """Runs up to MANY calls at once, and stops at the first exception."""
+    results: dict[int, T] = {}
+    rest = enumerate(items)
+
+    async def work() -> None:
+        for at, item in rest:
+            results[at] = await call(item)
+
+    workers = [asyncio.ensure_future(work()) for _ in items[:MANY]]
+    try:
+        await asyncio.gather(*workers)
+    finally:
+        for worker in workers:
+            worker.cancel()
+    return [results[at] for at in range(len(items))]
+
+
+async def write_many(write: Callable[[Any], Awaitable[Written]], items: list[Any]) -> list[Written]:
+    """Attempts every write, even if some fail."""
+    async def attempt(item: Any) -> Written | Error:
+        try:
+            return await write(item)
+        except Error as error:
+            return error
+
+    results = await map_many(attempt, items)
+    written = [result for result in results if isinstance(result, Written)]
+    errors = [result for result in results if isinstance(result, Error)]
+    if not errors:
+        return written
+    text = f"{len(errors)} of {len(items)} writes failed; the first: {errors[0].text}"
+    failure = Error(errors[0].code, text, bool(written) or any(one.unknown for one in errors))
+    failure.results = results
+    raise failure
+
+
+def addresses_of(endpoints: str | Iterable[str] | None) -> list[str]:
+    if endpoints is None or endpoints == "":
+        endpoints = os.environ.get("QUORATE_ENDPOINTS") or "127.0.0.1:7400"
+    named = [endpoints] if isinstance(endpoints, str) else list_of("endpoints", endpoints)
+    if not all(isinstance(address, str) for address in named):
+        raise Error("INVALID", f"endpoints is {named!r}: expected strings of the form host:port")
+    return re.findall(r"[^\s,]+", ",".join(named))
 
 
 class AsyncClient:
@@ -40,21 +95,44 @@ class AsyncClient:
     which `asyncio.run` closes when it returns.
     """
 
-    def __init__(self, endpoints: str | None = None, *, merge: Merge | None = None,
-                 timeout: float = 2, tls: ssl.SSLContext | None = None,
-                 login: Login | None = None) -> None:
-        named = endpoints or os.environ.get("QUORATE_ENDPOINTS") or "127.0.0.1:7400"
-        self._clusters = Clusters(named, timeout, Way(tls, login))
+    def __init__(self, endpoints: str | Iterable[str] | None = None, *, merge: Merge | None = None,
+                 timeout: Duration = 2, tls: ssl.SSLContext | None = None,
+                 login: Login | None = None, discover: bool = True, region: str | None = None,
+                 r: Level | None = None, w: Level | None = None, pr: Level | None = None,
+                 pw: Level | None = None, strict: bool | None = None) -> None:
+        if region is None:
+            region = os.environ.get("QUORATE_REGION", "") if discover else ""
+        if not isinstance(region, str) or region and not discover:
+            raise Error("INVALID", "region must be a string, and requires discovery")
+        self._clusters = Clusters(Settings(addresses_of(endpoints), seconds("timeout", timeout, 60),
+                                           Way(tls, login), discover, region))
+        self._levels = options_of(r=r, w=w, pr=pr, pw=pw, strict=strict)
         self._bucket = b"default"
         self._is_typed = False
         self._merge = merge
+
+    def __repr__(self) -> str:
+        return f"<AsyncClient {self._describe()}>"
+
+    def _describe(self) -> str:
+        endpoints = ",".join(self._clusters.newest.settings.endpoints)
+        settings = {"bucket": self._bucket.decode(errors="backslashreplace")} | self._levels
+        return " ".join([endpoints, *(f"{name}={value!r}" for name, value in settings.items())])
+
+    def _at(self, **levels: Any) -> AsyncClient:
+        """The same bucket with other default levels."""
+        other = copy.copy(self)
+        other._levels = self._levels | options_of(**levels)
+        return other
 
     @property
     def _cluster(self) -> Cluster:
         return self._clusters.current()
 
-    def bucket(self, name: Bytes, *, merge: Merge | None = None) -> AsyncClient:
-        other = copy.copy(self)
+    def bucket(self, name: Bytes, *, merge: Merge | None = None, r: Level | None = None,
+               w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
+               strict: bool | None = None) -> AsyncClient:
+        other = self._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
         other._bucket = bytes_of("bucket's name", name, 255, 1)
         other._is_typed = is_typed(other._bucket)
         other._merge = merge or self._merge
@@ -78,9 +156,13 @@ class AsyncClient:
     def _entry(self, reply: dict[str, Any]) -> Entry:
         return Entry(shown_reply(reply) if self._is_typed else reply, self._merge)
 
-    async def _write(self, method: str, params: list[Any], timeout: float | None) -> Any:
+    async def _send(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
+        levels = {name: level for name, level in self._levels.items() if name in LEVELS_OF[method]}
+        return await self._cluster.request(method, [*params[:-1], levels | params[-1]], timeout)
+
+    async def _write(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
         try:
-            return await self._cluster.request(method, params, timeout)
+            return await self._send(method, params, timeout)
         except Error as error:
             if error.code == "KIND" and method != "put":
                 error.text += f"; use {method}_whole() for a hash or set"
@@ -90,74 +172,95 @@ class AsyncClient:
 
     async def get(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
                   strict: bool | None = None, latest: bool | None = None,
-                  timeout: float | None = None) -> Entry:
-        params = self._params(key, options_of(r=r, pr=pr, strict=strict, latest=latest))
-        return self._entry(await self._cluster.request("get", params, timeout))
+                  explain: bool | None = None, timeout: Duration | None = None) -> Entry:
+        params = self._params(key,
+                              options_of(r=r, pr=pr, strict=strict, explain=explain, latest=latest))
+        return self._entry(await self._send("get", params, timeout))
 
     async def get_many(self, keys: Iterable[Bytes], *, r: Level | None = None,
                        pr: Level | None = None, strict: bool | None = None,
-                       timeout: float | None = None) -> list[Entry]:
-        entries: dict[int, Entry] = {}
-        rest = enumerate(keys)
-
-        async def work() -> None:
-            for at, key in rest:
-                entries[at] = await self.get(key, r=r, pr=pr, strict=strict, timeout=timeout)
-
-        workers = [asyncio.ensure_future(work()) for _ in range(MANY)]
-        try:
-            await asyncio.gather(*workers)
-        finally:
-            for worker in workers:
-                worker.cancel()
-        return [entries[at] for at in range(len(entries))]
+                       explain: bool | None = None, timeout: Duration | None = None) -> list[Entry]:
+        bucket = self._at(r=r, pr=pr, strict=strict)
+        return await map_many(lambda key: bucket.get(key, explain=explain, timeout=timeout),
+                              list_of("keys", keys))
 
     async def put(self, key: Bytes, value: Bytes, *, w: Level | None = None,
-                  pw: Level | None = None, ttl: float | None = None, context: bytes | None = None,
-                  blind: str | None = None, only_if: str | None = None,
-                  strict: bool | None = None, timeout: float | None = None) -> Written:
+                  pw: Level | None = None, ttl: Duration | None = None,
+                  context: bytes | None = None, blind: str | None = None,
+                  only_if: str | None = None, strict: bool | None = None,
+                  explain: bool | None = None, timeout: Duration | None = None) -> Written:
         options = options_of(w=w, pw=pw, ttl=ttl, context=context, blind=blind, only_if=only_if,
-                             strict=strict)
+                             strict=strict, explain=explain)
         return await self._put(key, value, options, timeout)
 
     async def put_json(self, key: Bytes, value: Any, **options: Any) -> Written:
         return await self.put(key, json_dump(value), **options)
 
     async def _put(self, key: Bytes, value: Bytes, options: dict[str, Any],
-                   timeout: float | None) -> Written:
+                   timeout: Duration | None) -> Written:
         stored = text_value(value) if self._is_typed else bytes_of("value", value)
         return Written.of(await self._write("put", self._params(key, stored, options), timeout))
 
     async def delete(self, key: Bytes, *, w: Level | None = None, pw: Level | None = None,
                      context: bytes | None = None, blind: str | None = None,
                      only_if: str | None = None, strict: bool | None = None,
-                     timeout: float | None = None) -> Written:
+                     explain: bool | None = None, timeout: Duration | None = None) -> Written:
         options = options_of(w=w, pw=pw, context=context, blind=blind, only_if=only_if,
-                             strict=strict)
+                             strict=strict, explain=explain)
         return Written.of(await self._write("delete", self._params(key, options), timeout))
 
-    async def expire(self, key: Bytes, ttl: float, *, r: Level | None = None,
+    async def put_many(self, items: Puts, *, w: Level | None = None, pw: Level | None = None,
+                       ttl: Duration | None = None, blind: str | None = None,
+                       strict: bool | None = None, explain: bool | None = None,
+                       timeout: Duration | None = None) -> list[Written]:
+        async def put(item: Any) -> Written:
+            key, value, context = (*item, None)[:3]
+            return await self.put(key, value, context=context, w=w, pw=pw, ttl=ttl, blind=blind,
+                                  strict=strict, explain=explain, timeout=timeout)
+
+        return await write_many(put, puts_of(items))
+
+    async def delete_many(self, keys: Deletes, *, w: Level | None = None, pw: Level | None = None,
+                          strict: bool | None = None, explain: bool | None = None,
+                          timeout: Duration | None = None) -> list[Written]:
+        async def delete(item: Any) -> Written:
+            key, context = item if isinstance(item, tuple) and len(item) == 2 else (item, None)
+            return await self.delete(key, context=context, w=w, pw=pw, strict=strict,
+                                     explain=explain, timeout=timeout)
+
+        return await write_many(delete, list_of("keys", keys))
+
+    async def expire(self, key: Bytes, ttl: Duration, *, r: Level | None = None,
                      w: Level | None = None, pw: Level | None = None, strict: bool | None = None,
-                     timeout: float | None = None) -> Expired:
-        params = self._params(key, options_of(ttl=ttl, r=r, w=w, pw=pw, strict=strict))
+                     explain: bool | None = None, timeout: Duration | None = None) -> Expired:
+        params = self._params(key,
+                              options_of(ttl=ttl, r=r, w=w, pw=pw, strict=strict, explain=explain))
         return Expired.of(await self._write("expire", params, timeout))
 
-    async def update(self, key: Bytes, change: Change, *, w: Level | None = None,
-                     ttl: float | None = None, only_if: str | None = None,
-                     timeout: float | None = None) -> bytes | None:
-        return await Update(self, key, w=w, ttl=ttl, only_if=only_if, timeout=timeout).apply(change)
+    async def update(self, key: Bytes, change: Change, *, r: Level | None = None,
+                     w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
+                     strict: bool | None = None, ttl: Duration | None = None,
+                     only_if: str | None = None, timeout: Duration | None = None) -> bytes | None:
+        bucket = self._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
+        return await Update(bucket, key, ttl=ttl, only_if=only_if, timeout=timeout).apply(change)
 
     async def update_json(self, key: Bytes, change: JsonChange, **options: Any) -> Any:
-        return json_load(await self.update(key, json_change(change), **options))
+        return json_load(await self.update(key, json_change(change, 5), **options))
 
-    async def lock(self, key: Bytes, ttl: float, *, wait: float | None = None,
-                   timeout: float | None = None) -> AsyncLease:
-        lease = AsyncLease(self, key, ttl, timeout)
+    async def lock(self, key: Bytes, ttl: Duration, *, wait: Duration | None = None,
+                   renew: bool = False, on_lost: Callable[[], object] | None = None,
+                   timeout: Duration | None = None) -> AsyncLease:
+        check_on_lost(on_lost)
+        bucket = copy.copy(self)
+        bucket._levels = {}  # a lock always uses a majority
+        lease = AsyncLease(bucket, key, ttl, timeout)
         await lease._acquire(wait)
+        if renew or on_lost:
+            lease._keeper = self._cluster.spawn(lease._keep(renew, on_lost))
         return lease
 
     async def keys(self, *, prefix: Bytes = b"", after: Bytes = b"", r: Level = "quorum",
-                   timeout: float | None = None) -> AsyncIterator[bytes]:
+                   timeout: Duration | None = None) -> AsyncIterator[bytes]:
         behind: Bytes | None = after
         while behind is not None:
             names, behind = await self.keys_page(prefix, behind, r, timeout)
@@ -165,7 +268,7 @@ class AsyncClient:
                 yield name
 
     async def keys_page(self, prefix: Bytes, after: Bytes, r: Level,
-                        timeout: float | None) -> tuple[list[bytes], bytes | None]:
+                        timeout: Duration | None) -> tuple[list[bytes], bytes | None]:
         """One page of `keys`, and the `after` of the next page, or None after the last."""
         options = {"prefix": bytes_of("prefix", prefix, 2048),
                    "behind": bytes_of("key", after, 2048)}
@@ -174,7 +277,7 @@ class AsyncClient:
         return await self._page(options, r, timeout)
 
     async def _page(self, options: dict[str, Any], r: Level,
-                    timeout: float | None) -> tuple[list[bytes], bytes | None]:
+                    timeout: Duration | None) -> tuple[list[bytes], bytes | None]:
         """Keys as they are stored."""
         page = await look_up(self._cluster, [self._bucket, options], options_of(r=r)["r"], timeout)
         records = copy.copy(self)
@@ -184,7 +287,7 @@ class AsyncClient:
         return [name for name in page.names if name not in gone], page.behind
 
     async def _typed_page(self, prefix: bytes, after: bytes, r: Level,
-                          timeout: float | None) -> tuple[list[bytes], bytes | None]:
+                          timeout: Duration | None) -> tuple[list[bytes], bytes | None]:
         """Each key once: where its first record was met the next page begins behind all of them."""
         options = {"prefix": b"", "behind": record_of(after) + b"\xff" if after else b""}
         names: dict[bytes, None] = {}
@@ -199,7 +302,7 @@ class AsyncClient:
 
     async def watch(self, *, prefix: Bytes = b"", cursor: bytes | None = None,
                     snapshot: bool = False, resync: bool = False, part: tuple[int, int] = (0, 1),
-                    marks: float | None = None) -> AsyncGenerator[Event, None]:
+                    marks: Duration | None = None) -> AsyncGenerator[Event, None]:
         feed = await self._feed(feed_options(prefix, cursor, snapshot, resync, part, marks))
         try:
             while True:
@@ -211,104 +314,136 @@ class AsyncClient:
     async def _feed(self, options: dict[str, Any]) -> Feed:
         return Feed(self._cluster, self._bucket, options, self._merge)
 
+    async def properties(self, *, timeout: Duration | None = None) -> dict[str, Any]:
+        return dict(await self._cluster.request("bucket_show", [self._bucket, {}], timeout))
+
+    async def set_properties(self, *, conflict: str | None = None, r: Level | None = None,
+                             w: Level | None = None, pr: Level | None = None,
+                             pw: Level | None = None, strict: bool | None = None,
+                             ttl: Duration | None = None, reset: bool = False,
+                             timeout: Duration | None = None) -> dict[str, Any]:
+        if conflict not in (None, "siblings", "lww"):
+            raise Error("INVALID", f"conflict is {conflict!r}: expected 'siblings' or 'lww'")
+        options = options_of(strict=strict, ttl=ttl, reset=reset or None)
+        options |= {"conflict": conflict} if conflict else {}
+        for name, level in ("r", r), ("w", w), ("pr", pr), ("pw", pw):
+            options |= {name: level} if level == "default" else options_of(**{name: level})
+        return dict(await self._cluster.request("bucket_set", [self._bucket, options], timeout))
+
     async def status(self, address: str | None = None, *,
-                     timeout: float | None = None) -> dict[str, Any]:
+                     timeout: Duration | None = None) -> dict[str, Any]:
         reply: dict[str, Any] = await self._cluster.request("status", [{}], timeout, address)
         return reply
 
     # Counters, sets and hashes.
 
     async def _request(self, method: str, key: Bytes, part: tuple[bytes, Bytes], *others: Any,
-                       timeout: float | None) -> dict[str, Any]:
+                       timeout: Duration | None) -> dict[str, Any]:
         check(self._bucket)
         params = [self._bucket, record_of(key, *part), *others]
-        reply: dict[str, Any] = await self._cluster.request(method, params, timeout)
+        reply: dict[str, Any] = await self._send(method, params, timeout)
         return reply
 
     async def add(self, key: Bytes, amount: int = 1, *, w: Level | None = None,
-                  timeout: float | None = None) -> int:
-        options = options_of(w=w) | {"amount": amount}
+                  pw: Level | None = None, strict: bool | None = None,
+                  timeout: Duration | None = None) -> int:
+        options = options_of(w=w, pw=pw, strict=strict) | {"amount": amount}
         reply = await self._request("add", key, (b"", b""), options, timeout=timeout)
         return int(reply["number"])
 
     async def set_add(self, key: Bytes, member: Bytes, *, w: Level | None = None,
-                      timeout: float | None = None) -> bool:
-        reply = await self._request("put", key, (b"s", member), text_value(b""), options_of(w=w),
-                                    timeout=timeout)
+                      pw: Level | None = None, strict: bool | None = None,
+                      timeout: Duration | None = None) -> bool:
+        reply = await self._request("put", key, (b"s", member), text_value(b""),
+                                    options_of(w=w, pw=pw, strict=strict), timeout=timeout)
         return not reply.get("replaced")
 
     async def set_remove(self, key: Bytes, member: Bytes, *, w: Level | None = None,
-                         timeout: float | None = None) -> bool:
-        reply = await self._request("delete", key, (b"s", member), options_of(w=w),
-                                    timeout=timeout)
+                         pw: Level | None = None, strict: bool | None = None,
+                         timeout: Duration | None = None) -> bool:
+        reply = await self._request("delete", key, (b"s", member),
+                                    options_of(w=w, pw=pw, strict=strict), timeout=timeout)
         return bool(reply.get("replaced"))
 
     async def set_has(self, key: Bytes, member: Bytes, *, r: Level | None = None,
-                      timeout: float | None = None) -> bool:
-        reply = await self._request("get", key, (b"s", member), options_of(r=r), timeout=timeout)
+                      pr: Level | None = None, strict: bool | None = None,
+                      timeout: Duration | None = None) -> bool:
+        reply = await self._request("get", key, (b"s", member),
+                                    options_of(r=r, pr=pr, strict=strict), timeout=timeout)
         return bool(reply["found"])
 
-    async def set_members(self, key: Bytes, *, r: Level | None = None,
-                          timeout: float | None = None) -> set[bytes]:
-        return set(await self._parts(key, b"s", r, timeout))
+    async def set_members(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                          strict: bool | None = None,
+                          timeout: Duration | None = None) -> set[bytes]:
+        return set(await self._parts(key, b"s", options_of(r=r, pr=pr, strict=strict), timeout))
 
     async def hash_put(self, key: Bytes, field: Bytes, value: Bytes, *, w: Level | None = None,
-                       timeout: float | None = None) -> bool:
-        reply = await self._request("put", key, (b"h", field), text_value(value), options_of(w=w),
-                                    timeout=timeout)
+                       pw: Level | None = None, strict: bool | None = None,
+                       timeout: Duration | None = None) -> bool:
+        reply = await self._request("put", key, (b"h", field), text_value(value),
+                                    options_of(w=w, pw=pw, strict=strict), timeout=timeout)
         return not reply.get("replaced")
 
     async def hash_get(self, key: Bytes, field: Bytes, *, r: Level | None = None,
-                       timeout: float | None = None) -> bytes | None:
-        reply = await self._request("get", key, (b"h", field), options_of(r=r), timeout=timeout)
+                       pr: Level | None = None, strict: bool | None = None,
+                       timeout: Duration | None = None) -> bytes | None:
+        reply = await self._request("get", key, (b"h", field),
+                                    options_of(r=r, pr=pr, strict=strict), timeout=timeout)
         values = [version["value"] for version in shown(reply["values"])]
         return values[0] if values else None
 
     async def hash_add(self, key: Bytes, field: Bytes, amount: int = 1, *, w: Level | None = None,
-                       timeout: float | None = None) -> int:
-        options = options_of(w=w) | {"amount": amount}
+                       pw: Level | None = None, strict: bool | None = None,
+                       timeout: Duration | None = None) -> int:
+        options = options_of(w=w, pw=pw, strict=strict) | {"amount": amount}
         reply = await self._request("add", key, (b"h", field), options, timeout=timeout)
         return int(reply["number"])
 
     async def hash_remove(self, key: Bytes, field: Bytes, *, w: Level | None = None,
-                          timeout: float | None = None) -> bool:
-        reply = await self._request("delete", key, (b"h", field), options_of(w=w),
-                                    timeout=timeout)
+                          pw: Level | None = None, strict: bool | None = None,
+                          timeout: Duration | None = None) -> bool:
+        reply = await self._request("delete", key, (b"h", field),
+                                    options_of(w=w, pw=pw, strict=strict), timeout=timeout)
         return bool(reply.get("replaced"))
 
-    async def hash_fields(self, key: Bytes, *, r: Level | None = None,
-                          timeout: float | None = None) -> dict[bytes, bytes]:
-        return await self._parts(key, b"h", r, timeout)
+    async def hash_fields(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                          strict: bool | None = None,
+                          timeout: Duration | None = None) -> dict[bytes, bytes]:
+        return await self._parts(key, b"h", options_of(r=r, pr=pr, strict=strict), timeout)
 
     async def set_range(self, key: Bytes, start: Bytes = b"", stop: Bytes = b"", *,
                         reverse: bool = False, limit: int | None = None, r: Level | None = None,
-                        timeout: float | None = None) -> list[bytes]:
+                        timeout: Duration | None = None) -> list[bytes]:
         options = range_options(b"s", start, stop, reverse) | options_of(r=r)
         return [member for member, _ in await self._range(key, options, limit, timeout)]
 
     async def hash_range(self, key: Bytes, start: Bytes = b"", stop: Bytes = b"", *,
                          reverse: bool = False, limit: int | None = None, r: Level | None = None,
-                         timeout: float | None = None) -> list[tuple[bytes, bytes]]:
+                         timeout: Duration | None = None) -> list[tuple[bytes, bytes]]:
         options = range_options(b"h", start, stop, reverse) | options_of(r=r)
         return await self._range(key, options, limit, timeout)
 
-    async def delete_whole(self, key: Bytes, *, w: Level | None = None,
-                           timeout: float | None = None) -> int:
-        return await self._each_record(key, "delete", options_of(w=w), timeout)
+    async def delete_whole(self, key: Bytes, *, r: Level | None = None, w: Level | None = None,
+                           pr: Level | None = None, pw: Level | None = None,
+                           strict: bool | None = None, timeout: Duration | None = None) -> int:
+        bucket = self._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
+        return await bucket._each_record(key, "delete", {}, timeout)
 
-    async def expire_whole(self, key: Bytes, ttl: float, *, w: Level | None = None,
-                           timeout: float | None = None) -> int:
-        return await self._each_record(key, "expire", options_of(ttl=ttl, w=w), timeout)
+    async def expire_whole(self, key: Bytes, ttl: Duration, *, r: Level | None = None,
+                           w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
+                           strict: bool | None = None, timeout: Duration | None = None) -> int:
+        bucket = self._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
+        return await bucket._each_record(key, "expire", options_of(ttl=ttl), timeout)
 
     async def _each_record(self, key: Bytes, method: str, options: dict[str, Any],
-                           timeout: float | None) -> int:
+                           timeout: Duration | None) -> int:
         """Deletes or expires all records of a key. Later passes catch records added meanwhile."""
         done: set[bytes] = set()
 
         async def change(item: dict[str, Any]) -> None:
             context = {"context": item["context"]} if method == "delete" else {}
             params = [self._bucket, item["key"], options | context]
-            await self._cluster.request(method, params, timeout)
+            await self._send(method, params, timeout)
             done.add(item["key"])
 
         try:
@@ -326,7 +461,7 @@ class AsyncClient:
         return len(done)
 
     async def _pages(self, key: Bytes, options: dict[str, Any],
-                     timeout: float | None) -> AsyncIterator[list[dict[str, Any]]]:
+                     timeout: Duration | None) -> AsyncIterator[list[dict[str, Any]]]:
         """The records of a key."""
         while True:
             reply = await self._request("group", key, (b"", b""), options, timeout=timeout)
@@ -336,7 +471,7 @@ class AsyncClient:
             options = options | {"after": reply["after"]}
 
     async def _range(self, key: Bytes, options: dict[str, Any], limit: int | None,
-                     timeout: float | None) -> list[tuple[bytes, bytes]]:
+                     timeout: Duration | None) -> list[tuple[bytes, bytes]]:
         """The names and values of an ordered read."""
         if limit is not None and (not isinstance(limit, int) or limit < 0):
             raise Error("INVALID", f"limit is {limit!r}: expected a whole number from 0, or None")
@@ -349,12 +484,12 @@ class AsyncClient:
                 break
         return found[:limit]
 
-    async def _parts(self, key: Bytes, kind: bytes, r: Level | None,
-                     timeout: float | None) -> dict[bytes, bytes]:
+    async def _parts(self, key: Bytes, kind: bytes, options: dict[str, Any],
+                     timeout: Duration | None) -> dict[bytes, bytes]:
         """All of one kind."""
         found: dict[bytes, bytes] = {}
         others = 0
-        async for items in self._pages(key, options_of(r=r), timeout):
+        async for items in self._pages(key, options, timeout):
             for item in items:
                 _, is_kind, field = parts_of(item["key"])
                 others += is_kind != kind

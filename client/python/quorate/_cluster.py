@@ -4,34 +4,55 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import random
+import struct
 import threading
-from collections.abc import AsyncIterator
-from typing import Any
+import time
+import weakref
+from collections.abc import AsyncIterator, Coroutine
+from typing import Any, NamedTuple
 
+from quorate._directory import Directory
 from quorate._errors import LASTING, OF_NODE, Error, judge
 from quorate._link import Link, Member, Node, Outcome, Way
 from quorate._msgpack import pack
-from quorate._words import seconds
+from quorate._topology import Topology
+from quorate._words import Duration, seconds
 
 GRACE = 0.1       # a node's TIMEOUT, which can tell more, comes before ours
 PATIENCE = 0.05   # a node has at least so long before another is asked
 ATTEMPTS_MAX = 6  # of those that are followed by a pause
 IN_FLIGHT_MAX = 1024  # further requests wait in a queue
-TIMED = {"get", "put", "delete", "expire", "add", "group"}
+REFRESH = 30.0  # the topology is fetched at this interval,
+REFRESH_UNSETTLED = 2.0  # or at this one while it is unknown or a member is down,
+REFRESH_OUTDATED = 0.25  # or at this one after signs of a change
+KEYED = {"get", "put", "delete", "expire", "add", "group"}
+REGIONAL = KEYED | {"changes"}
+TIMED = KEYED | {"bucket_set", "bucket_show"}
 ELSEWHERE = "ELSEWHERE"  # no failure: another node is likely to answer sooner
+
+
+class Settings(NamedTuple):
+    endpoints: list[str]
+    timeout: float
+    way: Way
+    discover: bool
+    region: str
 
 
 class Ask:
     """One request, through all of its attempts."""
 
-    def __init__(self, method: str, params: list[Any], nodes: list[Node], member: str = "") -> None:
+    def __init__(self, method: str, params: list[Any], only: Node | None = None,
+                 member: str = "") -> None:
         self.method = method
         self.params = params
-        self.nodes = nodes
+        self.only = only
+        self.nodes: list[Node] = []  # that the present attempt could choose from
         self.member = member  # the id of the node that must answer; any other node relays to it
         self.half_time = self.deadline = 0.0  # set when the request leaves the queue
-        self.is_read = method not in ("put", "delete", "expire", "add")
+        self.is_read = method not in ("put", "delete", "expire", "add", "bucket_set")
         self.tried: list[Node] = []
         self.failure: Error | None = None  # the last one
         # of the present attempt
@@ -60,9 +81,8 @@ class Ask:
 class Clusters:
     """One `Cluster` for each event loop, because connections belong to the loop that made them."""
 
-    def __init__(self, endpoints: str, timeout: float, way: Way) -> None:
-        self.settings = endpoints, timeout, way
-        Cluster(*self.settings)  # reports bad arguments now rather than at the first request
+    def __init__(self, settings: Settings) -> None:
+        self.newest = Cluster(settings)  # reports bad endpoints before the first request
         self.by_loop: dict[asyncio.AbstractEventLoop, Cluster] = {}
         self.lock = threading.Lock()
         self.is_closed = False
@@ -74,7 +94,8 @@ class Clusters:
         if loop not in self.by_loop:
             with self.lock:
                 live = {one: its for one, its in self.by_loop.items() if not one.is_closed()}
-                self.by_loop = live | {loop: Cluster(*self.settings)}
+                self.newest = self.newest.branch()
+                self.by_loop = live | {loop: self.newest}
         return self.by_loop[loop]
 
     def close(self) -> None:
@@ -90,14 +111,19 @@ class Clusters:
 class Cluster:
     """The nodes, and whom to ask what, when and again: the rules of the C library."""
 
-    def __init__(self, endpoints: str, timeout: float, way: Way) -> None:
-        self.way = way
-        self.nodes = [Node(address, way) for address in endpoints.replace(",", " ").split()]
-        if not self.nodes:
-            raise Error("INVALID", "no endpoint was given: use host:port,host:port")
-        self.others: dict[str | Member, Node] = {}  # asked by their address
+    def __init__(self, settings: Settings) -> None:
+        self.settings = settings
+        self.way = settings.way
+        self.directory = Directory(settings.endpoints, self.way, settings.region)
+        self.refresh: asyncio.Task[None] | None = None  # the latest request for the topology
+        self.refresh_failure: Error | None = None
+        self.refreshed_at = -math.inf
+        self.is_outdated = False
+        self.losses = self.way.losses  # at the latest refresh
+        self.feed_node: Node | None = None  # sent the last page of a feed
+        self.tasks: set[asyncio.Task[None]] = set()  # in the background
         self.feeds: set[Cluster] = set()  # they close with this one
-        self.timeout = seconds("timeout", timeout, 60)
+        self.timeout = settings.timeout
         self.slots = asyncio.Semaphore(IN_FLIGHT_MAX)
         self.answered_at = 0.0  # when a node last answered a request
         self.closer: AsyncIterator[None] | None = None
@@ -105,12 +131,33 @@ class Cluster:
         self.budget = 10.0  # attempts that may still be repeated: a tenth of all requests
         self.mean = self.deviation = 0.0  # of the time that reads take; 0: not known
 
+    def branch(self) -> Cluster:
+        """A cluster with its own connections. It knows the same members, because the endpoints may
+        be gone by now."""
+        other = Cluster(self.settings)
+        if topology := self.directory.topology:
+            other.directory.regions = self.directory.regions
+            other.directory.learn(topology)
+        return other
+
+    def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+        """Runs in the background, at most until the client is closed."""
+        task = asyncio.create_task(work)
+        self.tasks.add(task)
+        task.add_done_callback(self.tasks.discard)
+        return task
+
+    def seconds(self, timeout: Duration | None) -> float:
+        return self.timeout if timeout is None else seconds("timeout", timeout, 60)
+
     def close(self) -> None:
         """Requests under way end with CLOSED."""
         self.is_closed = True
+        for task in self.tasks:
+            task.cancel()
         for feed in self.feeds:
             feed.close()
-        for node in [*self.nodes, *self.others.values()]:
+        for node in self.directory.all():
             if node.opening:
                 node.opening.cancel()
             if node.link:
@@ -121,58 +168,107 @@ class Cluster:
         try:
             yield
         finally:
-            for node in [*self.nodes, *self.others.values()]:
+            for node in self.directory.all():
                 if node.link and not node.link.waiting:
                     node.link.end("CLOSED", "the event loop has ended")
 
-    def _node(self, address: str, member: Member | None = None) -> Node:
-        for node in self.nodes:
-            if node.address == address:
-                return node
-        return self.others.setdefault(member or address, Node(address, self.way, member))
+    # Discovery.
 
-    async def request(self, method: str, params: list[Any], timeout: float | None = None,
+    def refresh_if_due(self) -> None:
+        if not self.settings.discover or self.is_closed:
+            return
+        topology = self.directory.topology
+        interval = REFRESH if topology and not topology.down else REFRESH_UNSETTLED
+        if self.is_outdated or self.losses != self.way.losses:
+            interval = REFRESH_OUTDATED
+        if time.monotonic() >= self.refreshed_at + interval:
+            self._start_refresh(self.timeout)
+
+    def _start_refresh(self, timeout: float) -> asyncio.Task[None]:
+        if not self.refresh or self.refresh.done():
+            self.refreshed_at = time.monotonic()
+            self.is_outdated, self.losses = False, self.way.losses
+            self.refresh = self.spawn(self._refresh(timeout))
+        return self.refresh
+
+    async def _refresh(self, timeout: float) -> None:
+        self.refresh_failure = None
+        try:
+            reply = await self._run(Ask("topology", [{}]), timeout)
+            if not reply["epoch"]:
+                raise Error("NO_CLUSTER", "the node belongs to no cluster yet")
+            self.directory.learn(Topology(reply))
+        except Error as error:
+            self.refresh_failure = error
+        except (LookupError, TypeError, ValueError, struct.error):
+            self.refresh_failure = Error("PROTOCOL", "the node sent a malformed topology")
+
+    async def _find_region(self, ask: Ask) -> None:
+        """With a region, no request for a key is sent before the topology is known."""
+        if not self.directory.topology:
+            left = ask.deadline - asyncio.get_running_loop().time()
+            await asyncio.wait([self._start_refresh(left)], timeout=left)
+        if self.is_closed:
+            raise Error("CLOSED", "the client was closed")
+        if not self.directory.topology:
+            why = self.refresh_failure or Error("TIMEOUT", "no topology arrived in time")
+            raise Error(why.code, f"{why.text}; nothing was sent")
+        if self.directory.is_confined and not self.directory.members:
+            raise Error("INVALID", f"no member is in the region {self.settings.region!r}")
+
+    # Requests.
+
+    async def request(self, method: str, params: list[Any], timeout: Duration | None = None,
                       address: str | None = None) -> Any:
         """The answer of any node, or of the one at `address`. The last of `params` are the options.
         Error."""
-        nodes = [self._node(address)] if address else self.nodes
-        return await self._queue(Ask(method, params, nodes), timeout)
+        only = self.directory.node(address) if address else None
+        return await self._queue(Ask(method, params, only), timeout)
 
-    async def request_member(self, method: str, params: list[Any], timeout: float | None,
+    async def request_member(self, method: str, params: list[Any], timeout: Duration | None,
                              member: Member) -> Any:
         """The answer of one member, from its own address or relayed by an endpoint. An address
         that has failed is tried last."""
-        own = self._node(member.address, member)
-        first, second = (self.nodes, [own]) if own.failures else ([own], self.nodes)
+        own = self.directory.node(member.address, member)
+        first, second = (None, own) if own.failures else (own, None)
         try:
             return await self._queue(Ask(method, params, first, member.id), timeout)
         except Error as error:
-            if error.code not in ("CONNECT", "CLOSED", "TIMEOUT", "PROTOCOL") or first == second:
+            if (error.code not in ("CONNECT", "CLOSED", "TIMEOUT", "PROTOCOL")
+                    or self.directory.nodes == [own]):
                 raise
         return await self._queue(Ask(method, params, second, member.id), timeout)
 
-    async def _queue(self, ask: Ask, timeout: float | None) -> Any:
+    async def _queue(self, ask: Ask, timeout: Duration | None) -> Any:
         """A request's timeout starts when it leaves the queue. It may wait there for as long as
         the nodes keep answering other requests."""
-        left = self.timeout if timeout is None else seconds("timeout", timeout, 60)
+        left = self.seconds(timeout)
         clock = asyncio.get_running_loop().time
         if not self.closer:
             self.closer = self._close_with_loop()
             await anext(self.closer)
+            keep_fresh(weakref.ref(self))
+        self.refresh_if_due()
         queued_at = clock() if self.slots.locked() else None
         async with self.slots:
             if queued_at and clock() > max(queued_at, self.answered_at) + left:
                 raise Error("TIMEOUT", f"{ask.method}: the nodes do not answer the requests queued "
                                        "before this one; nothing was sent")
             await asyncio.sleep(0)  # The caller may be starting thousands of other tasks.
-            ask.half_time, ask.deadline = clock() + left / 2, clock() + left
-            return await self._run(ask)
+            return await self._run(ask, left)
 
-    async def _run(self, ask: Ask) -> Any:
+    async def _run(self, ask: Ask, timeout: float) -> Any:
+        now = asyncio.get_running_loop().time()
+        ask.half_time, ask.deadline = now + timeout / 2, now + timeout
         self.budget = min(self.budget + 0.1, 50)
         while True:
             error, result, sent = await self._attempt(ask, await self._choose(ask))
+            topology = self.directory.topology
+            if topology and ask.method in KEYED and isinstance(result, dict):
+                self.is_outdated |= result.get("epoch", 0) > topology.epoch
             if error is None:
+                if ask.method == "changes":
+                    self.feed_node = ask.tried[-1]
                 return result
             if error != ELSEWHERE and not await self._may_repeat(ask, error, result, sent):
                 assert ask.failure
@@ -193,12 +289,17 @@ class Cluster:
         unknown, is_repeatable = judge(ask.is_read, code, acks, sent)
         ask.failure = Error(code, text, unknown)
         ask.failure.result = result
+        self.is_outdated |= sent is not None or code in OF_NODE or code in ("UNAVAILABLE", "STALE")
         if code == "SHUTDOWN":
             ask.link.leave()  # what is sent to it now may meet a closed connection
         if not is_repeatable:
             return False
-        others = [node for node in ask.nodes if node.link or node.opening]
-        is_of_node = sent is not None or code in OF_NODE or cannot_relay
+        is_cut_off = ask.method == "changes" and code == "UNAVAILABLE"
+        if is_cut_off:
+            self.directory.open_spares(ask.link.loop.time(), is_urgent=False)
+        others = [node for node in ask.nodes if self._allows(ask, node)
+                  and (node.link or node.opening and (node.id or not node.member))]
+        is_of_node = sent is not None or code in OF_NODE or cannot_relay or is_cut_off
         if is_of_node and not set(others) <= set(ask.tried):
             return True
         pause = random.uniform(0.001, min(0.01 * 2 ** len(ask.tried), 0.4))
@@ -217,41 +318,74 @@ class Cluster:
     # Whom.
 
     async def _choose(self, ask: Ask) -> Node:
-        """A node that is connected, if possible one that was not asked yet and is not silent. Where
-        there is none it waits for those that are being connected."""
+        """An owner of the key, or else any connected node. Nodes that this request has not tried
+        and that answer promptly come first."""
         if self.is_closed:
             raise Error("CLOSED", "the client was closed")
-        start = now = asyncio.get_running_loop().time()
-        ready = self._ready(ask)
-        for node in ask.nodes:
-            if not node.link and (now >= node.avoid_until or not ready and not node.is_denied(now)):
-                node.open()
-        fresh = [node for node in ready if node not in ask.tried]
-        while not fresh:
-            until = start + (ask.deadline - start) / (8 if ready else 1)
-            opening = [node.opening for node in ask.nodes if node.opening]
-            if not opening or now >= until:
-                break
-            await asyncio.wait(opening, timeout=until - now, return_when=asyncio.FIRST_COMPLETED)
-            now = asyncio.get_running_loop().time()
-            ready = self._ready(ask)
-            fresh = [node for node in ready if node not in ask.tried]
-        if self.is_closed:
-            raise Error("CLOSED", "the client was closed")
-        if not ready:
-            why = max((node.why for node in ask.nodes), key=lambda why: (why[0] == "DENIED", why))
-            raise ask.failure if ask.failure and why[0] != "DENIED" else Error(*why)
-        chosen = min(fresh or ready, key=lambda node: (silent(node, now), random.random()))
+        directory, clock = self.directory, asyncio.get_running_loop().time
+        if not ask.only:
+            directory.check_cluster()
+        if self.settings.region and ask.method in REGIONAL:
+            await self._find_region(ask)
+        ask.nodes = [ask.only] if ask.only else directory.nodes
+        chosen = None
+        if ask.method in KEYED and self.answered_at:  # a single request needs no more connections
+            chosen = directory.owner(ask.params[0], ask.params[1], ask.tried, clock())
+        if not chosen:
+            ready, now = await self._connect(ask), clock()
+            chosen = min(ready, key=lambda node: (node in ask.tried, silent(node, now),
+                                                  self._rank(ask, node), random.random()))
         ask.tried.append(chosen)
         return chosen
 
-    def _ready(self, ask: Ask) -> list[Node]:
-        """A client writes into one cluster."""
-        ready = [node for node in ask.nodes if node.link]
-        if len({node.cluster for node in ready if node.cluster}) > 1:
-            names = " and ".join(node.address for node in ready)
-            raise Error("WRONG_CLUSTER", f"{names} belong to different clusters: use only one")
+    def _rank(self, ask: Ask, node: Node) -> int:
+        """A feed stays with one node, at first an endpoint. Other requests avoid an endpoint that
+        has left the cluster."""
+        if ask.method == "changes":
+            return 0 if node is self.feed_node else 2 if node.member else 1
+        return node.id not in self.directory.members
+
+    async def _connect(self, ask: Ask) -> list[Node]:
+        """Returns the connected nodes. If the request has tried them all, waits for others."""
+        start = now = asyncio.get_running_loop().time()
+        ready = self._ready(ask)
+        named = [ask.only] if ask.only else self.directory.endpoints
+        for node in named:
+            if not node.link and (now >= node.avoid_until or not ready and not node.is_denied(now)):
+                node.open()
+        has_spares = bool(ask.only)
+        while all(node in ask.tried for node in ready):
+            # The endpoints get a short head start.
+            if not has_spares and (now > start or not any(node.opening for node in named)):
+                self.directory.open_spares(now, is_urgent=not ready)
+                has_spares = True
+            until = start + (ask.deadline - start) / (8 if ready else 1)
+            opening = [node.opening for node in ask.nodes
+                       if node.opening and (not ready or node.id or not node.member)]
+            if not opening or now >= until:
+                break
+            await asyncio.wait(opening, return_when=asyncio.FIRST_COMPLETED,
+                               timeout=until - now if has_spares else min(until - now, PATIENCE))
+            if self.is_closed:
+                raise Error("CLOSED", "the client was closed")
+            now = asyncio.get_running_loop().time()
+            ready = self._ready(ask)
+        if not ready:
+            _, _, why = max(((node.why[0] == "DENIED", not node.member, node.why)
+                             for node in ask.nodes if not node.link),
+                            default=(0, 0, ("CONNECT", "no node of the region can be reached")))
+            raise ask.failure if ask.failure and why[0] != "DENIED" else Error(*why)
         return ready
+
+    def _ready(self, ask: Ask) -> list[Node]:
+        if not ask.only:
+            self.directory.check_cluster()
+            ask.nodes = self.directory.nodes
+        return [node for node in ask.nodes if node.link and self._allows(ask, node)]
+
+    def _allows(self, ask: Ask, node: Node) -> bool:
+        return (not self.directory.is_confined or ask.method not in REGIONAL
+                or node.id in self.directory.members)
 
     # One attempt.
 
@@ -304,9 +438,18 @@ class Cluster:
     def _is_better_elsewhere(self, ask: Ask, now: float) -> bool:
         """A node that says nothing to anybody is no slow one: to pass it by needs no budget."""
         if not any(node.link and node not in ask.tried and not silent(node, now)
-                   for node in ask.nodes):
+                   and self._allows(ask, node) for node in ask.nodes):
+            self.directory.open_spares(now, is_urgent=False)
             return False
         return now >= ask.half_time and ask.link.is_silent(now) or self._spend()
+
+
+def keep_fresh(reference: weakref.ref[Cluster]) -> None:
+    """Lets an idle client follow the topology, without keeping an abandoned one alive."""
+    cluster = reference()
+    if cluster and cluster.settings.discover and not cluster.is_closed:
+        cluster.refresh_if_due()
+        asyncio.get_running_loop().call_later(REFRESH_UNSETTLED, keep_fresh, reference)
 
 
 def silent(node: Node, now: float) -> bool:

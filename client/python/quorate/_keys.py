@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from quorate._cluster import Cluster
 from quorate._errors import Error
 from quorate._link import Member
-from quorate._words import Level
+from quorate._words import Duration, Level
 
 PAGE = 1024
 PAUSE = 0.1
@@ -25,7 +25,7 @@ class Told(NamedTuple):
 
 
 async def tell(cluster: Cluster, member: Member, epoch: int, params: list[Any],
-               timeout: float | None) -> Told | None:
+               timeout: Duration | None) -> Told | None:
     """None: the member does not answer, or has other owners in mind."""
     told = Told({}, False, set())
     while True:
@@ -54,12 +54,12 @@ class Page(NamedTuple):
     behind: bytes | None  # where the next one begins; None: there is none
 
 
-async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: float | None) -> Page:
+async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: Duration | None) -> Page:
     """Asks all members, and again for a while: owners may be about to change."""
     if r in ("local", "each"):
         raise Error("INVALID", f"keys: r cannot be {r}; 'all' includes every local write")
     loop = asyncio.get_running_loop()
-    end = loop.time() + (timeout or cluster.timeout)
+    end = loop.time() + cluster.seconds(timeout)
     while True:
         topology = await cluster.request("topology", [{}], timeout)
         copies = topology["replicas"] if topology["epoch"] else 0

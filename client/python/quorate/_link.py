@@ -16,6 +16,7 @@ SILENCE = 0.1   # a node that owes answers and says nothing for so long is not p
 CONNECT = 1.0   # for a new connection's first answer
 LOGIN = 10.0    # a node may have many to look at, and answers a wrong password late
 AVOID_MAX = 8.0
+WARM_UP = 2.0   # a node that has just restarted delays reads, so it is not preferred for so long
 
 # How a request ended: the error's text or None, the result, and `sent` as of judge.
 Outcome = tuple[Union[str, None], Any, Union[bool, None]]
@@ -31,6 +32,7 @@ class Link(asyncio.Protocol):
         self.loop = asyncio.get_running_loop()
         self.transport: Any = None
         self.node_id = ""  # of the node that answered the ping
+        self.warm_at = 0.0
         self.waiting: dict[int, asyncio.Future[Outcome]] = {}
         self.number = 0
         self.out = bytearray()
@@ -83,6 +85,9 @@ class Link(asyncio.Protocol):
     def is_silent(self, now: float) -> bool:
         return bool(self.waiting) and now - self.heard > SILENCE
 
+    def is_prompt(self, now: float) -> bool:
+        return now >= self.warm_at and not self.is_silent(now)
+
     # What asyncio calls.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -134,6 +139,7 @@ class Link(asyncio.Protocol):
     def end(self, code: str, why: str) -> None:
         if self.node.link is self:
             self.node.link = None
+            self.node.way.losses += 1
             if self.waiting:
                 self.node.fail(self.loop.time())
         held = set(self.held)
@@ -174,6 +180,7 @@ class Way:
 
     def __init__(self, tls: ssl.SSLContext | None = None, login: Login | None = None) -> None:
         self.tls = tls or tls_named()
+        self.losses = 0  # connections that have ended; each may signal a topology change
         login = login or login_named()
         self.login = bytearray()  # a request; empty: nobody logs in
         if login:
@@ -217,6 +224,7 @@ class Node:
         self.address = address
         self.link: Link | None = None
         self.opening: asyncio.Task[None] | None = None
+        self.id = ""  # of the node that last answered here
         self.cluster = 0  # 0: none that is known
         self.failures = 0
         self.avoid_until = 0.0
@@ -241,6 +249,14 @@ class Node:
             raise OSError(error or f"node {hello.get('id')} of cluster {hello['cluster']} answers "
                                    f"there instead of node {member.id} of cluster {member.cluster}")
 
+    def retire(self) -> None:
+        """Closes the connection after its last answer."""
+        if self.opening:
+            self.opening.cancel()
+            self.opening = None
+        if self.link:
+            self.link.leave()
+
     def open(self) -> None:
         if not self.link and not self.opening:
             self.opening = asyncio.get_running_loop().create_task(self._open())
@@ -264,7 +280,8 @@ class Node:
             self.why = (code, f"{self.address}: {text}")
             if not error:
                 self.cluster = int(hello["cluster"], 16)
-                link.node_id = hello.get("id", "")
+                self.id = link.node_id = hello.get("id", "")
+                link.warm_at = loop.time() + WARM_UP if hello.get("starting") else 0
                 self.link, self.failures = link, 0
         except OSError as failure:
             self.why = ("CONNECT", f"cannot connect to {self.address}: {words_of(failure)}")

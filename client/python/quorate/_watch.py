@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from quorate._cluster import Cluster
 from quorate._errors import Error
-from quorate._words import Bytes, Entry, Merge, bytes_of, seconds
+from quorate._words import Bytes, Duration, Entry, Merge, bytes_of, seconds
 
 WAIT = 5.0  # for an event, in one request
 RETRY = 0.25
@@ -58,7 +58,7 @@ def event_of(event: dict[str, Any], merge: Merge | None) -> Event:
 
 
 def feed_options(prefix: Bytes, cursor: bytes | None, snapshot: bool, resync: bool,
-                 part: tuple[int, int], marks: float | None) -> dict[str, Any]:
+                 part: tuple[int, int], marks: Duration | None) -> dict[str, Any]:
     if not (isinstance(part, tuple) and len(part) == 2 and all(type(n) is int for n in part)
             and 0 <= part[0] < part[1]):
         raise Error("INVALID", f"part is {part!r}: expected (i, n) with i from 0 to n - 1")
@@ -77,8 +77,7 @@ class Feed:
                  merge: Merge | None) -> None:
         self._loop = asyncio.get_running_loop()
         self._parent = parent
-        self._cluster = Cluster(",".join(node.address for node in parent.nodes), parent.timeout,
-                                parent.way)
+        self._cluster = parent.branch()
         self._bucket = bucket
         self._options = options | {"wait_ms": 0}
         self._merge = merge

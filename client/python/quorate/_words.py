@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+import reprlib
+import warnings
+from collections.abc import Callable, Iterable, Mapping
+from datetime import timedelta
 from typing import Any, NamedTuple, Union
 
 from quorate._errors import Error
@@ -14,9 +17,14 @@ LEVELS = ("one", "quorum", "all", "local", "each")
 Merge = Callable[[list[bytes]], Union[str, bytes]]
 Change = Callable[[Union[bytes, None]], Union[str, bytes, None]]
 JsonChange = Callable[[Any], Any]
+Duration = Union[float, timedelta]  # a number counts seconds
+Puts = Union[Mapping[Any, Bytes],
+             Iterable[Union[tuple[Bytes, Bytes], tuple[Bytes, Bytes, Union[bytes, None]]]]]
+Deletes = Iterable[Union[Bytes, tuple[Bytes, Union[bytes, None]]]]
 Login = tuple[Union[str, bytes], Union[str, bytes]]
 
 VALUE_MAX = 128 << 20  # what nodes take is less, and configured there
+ZERO_ALLOWED = ("ttl", "wait")
 
 
 def bytes_of(what: str, value: Bytes, most: int = VALUE_MAX, least: int = 0) -> bytes:
@@ -33,8 +41,29 @@ def bytes_of(what: str, value: Bytes, most: int = VALUE_MAX, least: int = 0) -> 
     return value
 
 
-def seconds(what: str, value: float, most: float) -> float:
-    if isinstance(value, (int, float)) and 0 <= value <= most and (value or what == "ttl"):
+def list_of(what: str, items: Iterable[Any]) -> list[Any]:
+    """Rejects a single key, which Python would iterate character by character."""
+    if not isinstance(items, (str, bytes, bytearray, memoryview)):
+        try:
+            each = iter(items)
+        except TypeError:
+            pass
+        else:
+            return list(each)
+    raise Error("INVALID", f"{what} must be a list or another iterable, not {type(items).__name__}")
+
+
+def puts_of(items: Puts) -> list[Any]:
+    puts = list_of("items", items.items() if isinstance(items, Mapping) else items)
+    if not all(isinstance(put, (tuple, list)) and len(put) in (2, 3) for put in puts):
+        raise Error("INVALID", "each item must be (key, value) or (key, value, context)")
+    return puts
+
+
+def seconds(what: str, value: Duration, most: float) -> float:
+    if isinstance(value, timedelta):
+        value = value.total_seconds()
+    if isinstance(value, (int, float)) and 0 <= value <= most and (value or what in ZERO_ALLOWED):
         return value
     raise Error("INVALID", f"{what} is {value!r}: expected seconds, at most {most}")
 
@@ -46,10 +75,10 @@ def options_of(**given: Any) -> dict[str, Any]:
         if value is None:
             continue
         if name == "ttl":
-            options["ttl_ms"] = max(round(seconds(name, value, 1 << 40) * 1000), int(value > 0))
+            options["ttl_ms"] = max(round(seconds(name, value, 1 << 40) * 1000), int(bool(value)))
         elif name == "context":
             options[name] = bytes_of(name, value)
-        elif name in ("strict", "latest"):
+        elif name in ("strict", "latest", "explain", "reset"):
             options[name] = bool(value)
         elif name == "only_if":
             if value not in ("absent", "present", "unchanged"):
@@ -81,9 +110,14 @@ def json_load(value: bytes | None) -> Any:
         raise Error("INVALID", f"the stored value is not JSON: {error}") from error
 
 
-def json_change(change: JsonChange) -> Change:
+def json_change(change: JsonChange, stacklevel: int) -> Change:
+    """`stacklevel` locates the application's call, for the warning."""
     def on_bytes(value: bytes | None) -> bytes | None:
-        changed = change(json_load(value))
+        decoded = json_load(value)
+        changed = change(decoded)
+        if changed is None and decoded != json_load(value):
+            warnings.warn("update_json: the function changed its argument but returned None, so "
+                          "nothing was written; return the new value", RuntimeWarning, stacklevel)
         return None if changed is None else json_dump(changed)
 
     return on_bytes
@@ -96,9 +130,10 @@ class Entry:
     context    the causal context; pass it to a write to replace all of these values
     replies    how many replicas answered, of the `r` that were required
     unanimous  whether all of those replicas held the same values
+    explain    with explain=True, how the request was executed
     """
 
-    __slots__ = ("versions", "context", "replies", "r", "unanimous", "_merge")
+    __slots__ = ("versions", "context", "replies", "r", "unanimous", "explain", "_merge")
 
     def __init__(self, reply: dict[str, Any], merge: Merge | None) -> None:
         self.versions: list[dict[str, Any]] = reply["values"]
@@ -106,7 +141,14 @@ class Entry:
         self.replies: int = reply["replies"]
         self.r: int = reply["r"]
         self.unanimous: bool = reply["unanimous"]
+        self.explain: dict[str, Any] | None = reply.get("explain")
         self._merge = merge
+
+    def __repr__(self) -> str:
+        values = self.values
+        if len(values) == 1:
+            return f"<Entry value={reprlib.repr(values[0])}>"
+        return f"<Entry siblings={reprlib.repr(values)}>" if values else "<Entry not found>"
 
     @property
     def is_merging(self) -> bool:
@@ -134,8 +176,8 @@ class Entry:
             return values[0] if values else None
         if not self._merge:
             raise Error("CONFLICT", f"the key has {len(values)} siblings, because a put without a "
-                                    "context adds a value: write with update() or "
-                                    "blind='overwrite', set a merge function, or read `values`")
+                                    "context adds a value: set a merge function, or read `values` "
+                                    "and put one value with this entry's context")
         return bytes_of("merged value", self._merge(values))
 
     @property
@@ -150,28 +192,40 @@ class Entry:
         return json_load(self.value)
 
 
-class Written(NamedTuple):
-    """The result of a put or delete. `acks` replicas stored the write durably, of the `w` that
-    were required. `dot` identifies the write, and `context` lets a later write replace it."""
-
+class WrittenFields(NamedTuple):
     context: bytes | None
     acks: int
     w: int
     dot: str
 
+
+class Written(WrittenFields):
+    """The result of a put or delete. `acks` replicas stored the write durably, of the `w` that
+    were required. `dot` identifies the write, and `context` lets a later write replace it."""
+
+    explain: dict[str, Any] | None = None  # not a field, because programs unpack the tuple
+
     @classmethod
     def of(cls, reply: dict[str, Any]) -> Written:
-        return cls(reply["context"], reply["acks"], reply["w"], reply["dot"])
+        written = cls(reply["context"], reply["acks"], reply["w"], reply["dot"])
+        written.explain = reply.get("explain")
+        return written
 
 
-class Expired(NamedTuple):
-    """The result of `expire`. If `found` is False, the key had no value and nothing was written.
-    `expires_ms` is the new expiry time in milliseconds since 1970, or None for never."""
-
+class ExpiredFields(NamedTuple):
     found: bool
     context: bytes | None
     expires_ms: int | None
 
+
+class Expired(ExpiredFields):
+    """The result of `expire`. If `found` is False, the key had no value and nothing was written.
+    `expires_ms` is the new expiry time in milliseconds since 1970, or None for never."""
+
+    explain: dict[str, Any] | None = None
+
     @classmethod
     def of(cls, reply: dict[str, Any]) -> Expired:
-        return cls(reply["found"], reply["context"], reply["expires_ms"])
+        expired = cls(reply["found"], reply["context"], reply["expires_ms"])
+        expired.explain = reply.get("explain")
+        return expired

@@ -6,6 +6,7 @@
 #include "client/quorate.h"
 #include "client/quorate_access.h"
 #include "client/quorate_keys.h"
+#include "client/quorate_lock.h"
 #include "tests/lib/cluster.h"
 
 #include <poll.h>
@@ -25,7 +26,9 @@ struct cases {
     struct quorate_client *client;
     struct arena arena;
     struct quorate_bytes bucket; // of the case
-    json_t *saved;               // contexts as texts of hex digits, by name
+    json_t *saved;               // by name: contexts in hex, and indices of leases
+    struct quorate_lease *leases[MANY_MAX];
+    size_t lease_count;
 };
 
 // ---- what the words mean ------------------------------------------------------------------------
@@ -70,18 +73,26 @@ static struct quorate_key key_of(struct cases *cases, const json_t *step, const 
                                 bytes_of(cases, key)};
 }
 
-static int level_of(const json_t *step, const char *name)
+static int level_named(const json_t *level)
 {
-    const json_t *level = json_object_get(step, name);
     const char *word = json_string_value(level);
 
-    if (!level)
+    if (!level || (word && strcmp(word, "default") == 0))
         return QUORATE_LEVEL_DEFAULT;
     if (!word)
         return json_integer_value(level) ? (int)json_integer_value(level) : QUORATE_LEVEL_NONE;
     if (strcmp(word, "one") == 0)
         return QUORATE_LEVEL_ONE;
+    if (strcmp(word, "local") == 0)
+        return QUORATE_LEVEL_LOCAL;
+    if (strcmp(word, "each") == 0)
+        return QUORATE_LEVEL_EACH;
     return strcmp(word, "all") == 0 ? QUORATE_LEVEL_ALL : QUORATE_LEVEL_QUORUM;
+}
+
+static int level_of(const json_t *step, const char *name)
+{
+    return level_named(json_object_get(step, name));
 }
 
 static uint64_t number_of(const json_t *step, const char *name)
@@ -118,6 +129,7 @@ static struct quorate_get_options get_options(const json_t *step)
     return (struct quorate_get_options){.r = level_of(step, "r"),
                                         .pr = level_of(step, "pr"),
                                         .strict = json_is_true(json_object_get(step, "strict")),
+                                        .explain = json_is_true(json_object_get(step, "explain")),
                                         .timeout_ms = (uint32_t)number_of(step, "timeout")};
 }
 
@@ -129,6 +141,7 @@ static struct quorate_put_options put_options(struct cases *cases, const json_t 
         .w = level_of(step, "w"),
         .pw = level_of(step, "pw"),
         .strict = json_is_true(json_object_get(step, "strict")),
+        .explain = json_is_true(json_object_get(step, "explain")),
         .ttl_ms = number_of(step, "ttl"),
         .timeout_ms = (uint32_t)number_of(step, "timeout"),
     };
@@ -180,6 +193,10 @@ static void result_check(struct cases *cases, const json_t *step, int err,
         assert_int_equal(result->values[0].expires_ms > 0, json_is_true(expires));
     if (json_object_get(step, "found"))
         assert_int_equal(result->found, json_is_true(json_object_get(step, "found")));
+    if (number_of(step, "required"))
+        assert_int_equal(result->w ? result->w : result->r, number_of(step, "required"));
+    if (json_object_get(step, "explain"))
+        assert_int_equal(result->explain->replica_count, 3);
     context_save(cases, step, result->context);
 }
 
@@ -241,7 +258,8 @@ static void do_delete(struct cases *cases, const json_t *step)
 static void do_expire(struct cases *cases, const json_t *step)
 {
     struct quorate_key key = key_of(cases, step, json_object_get(step, "key"));
-    struct quorate_expire_options options = {.w = level_of(step, "w")};
+    struct quorate_expire_options options = {
+        .w = level_of(step, "w"), .explain = json_is_true(json_object_get(step, "explain"))};
     struct quorate_result *result;
     int err = quorate_expire(cases->client, key, number_of(step, "ttl"), &options, &result);
 
@@ -268,6 +286,104 @@ static void do_get_many(struct cases *cases, const json_t *step)
         values_check(cases, json_array_get(each, i), results[i]);
         quorate_result_free(results[i]);
     }
+}
+
+static bool step_is(const json_t *step, const char *name)
+{
+    return strcmp(json_string_value(json_object_get(step, "do")), name) == 0;
+}
+
+static void do_write_many(struct cases *cases, const json_t *step)
+{
+    const json_t *items = json_object_get(step, "items");
+    struct quorate_put_options options = put_options(cases, step);
+    struct quorate_result *results[MANY_MAX];
+    struct quorate_write writes[MANY_MAX] = {0};
+    size_t count = json_array_size(items);
+    int err, first = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const json_t *item = json_array_get(items, i);
+
+        writes[i] = (struct quorate_write){key_of(cases, step, json_object_get(item, "key")),
+                                           bytes_of(cases, json_object_get(item, "value")),
+                                           context_of(cases, item)};
+    }
+    err = (step_is(step, "putMany") ? quorate_put_many : quorate_delete_many)(
+        cases->client, writes, count, &options, results);
+    for (size_t i = 0; i < count; i++) {
+        assert_string_equal(
+            quorate_err_name(results[i]->err),
+            json_string_value(json_array_get(json_object_get(step, "outcomes"), i)));
+        first = first ? first : results[i]->err;
+        quorate_result_free(results[i]);
+    }
+    assert_int_equal(err, first);
+}
+
+static void do_levels(struct cases *cases, const json_t *step)
+{
+    struct quorate_levels levels = {level_of(step, "r"), level_of(step, "w"), level_of(step, "pr"),
+                                    level_of(step, "pw"), get_options(step).strict};
+
+    assert_int_equal(quorate_use_levels(cases->client, cases->bucket, &levels), 0);
+}
+
+static void do_properties(struct cases *cases, const json_t *step)
+{
+    const char *conflict = json_string_value(json_object_get(step, "conflict"));
+    const json_t *has = json_object_get(step, "has");
+    struct quorate_bucket wanted = {.lww = conflict && strcmp(conflict, "lww") == 0,
+                                    .w = level_of(step, "w"),
+                                    .ttl_ms = number_of(step, "ttl")};
+    unsigned set = 0;
+    struct quorate_result *result;
+    int err;
+
+    set |= conflict ? QUORATE_BUCKET_LWW : 0;
+    set |= json_object_get(step, "w") ? QUORATE_BUCKET_W : 0;
+    set |= json_object_get(step, "ttl") ? QUORATE_BUCKET_TTL : 0;
+    set |= json_object_get(step, "reset") ? QUORATE_BUCKET_RESET : 0;
+    err = set ? quorate_bucket_set(cases->client, cases->bucket, set, &wanted, &result)
+              : quorate_bucket_show(cases->client, cases->bucket, &result);
+    result_check(cases, step, err, result);
+    assert_string_equal(result->bucket->lww ? "lww" : "siblings",
+                        json_string_value(json_array_get(has, 0)));
+    assert_int_equal(result->bucket->w, level_named(json_array_get(has, 1)));
+    assert_int_equal(result->bucket->ttl_ms, json_integer_value(json_array_get(has, 2)));
+    quorate_result_free(result);
+}
+
+static void do_lock(struct cases *cases, const json_t *step)
+{
+    struct quorate_lock_options options = {
+        .ttl_ms = number_of(step, "ttl"),
+        .wait_ms = json_object_get(step, "wait") ? number_of(step, "wait") : QUORATE_WAIT_FOREVER};
+    const char *name = json_string_value(json_object_get(step, "save"));
+    size_t index = cases->lease_count++;
+    struct quorate_result *result;
+    int err;
+
+    assert_true(index < MANY_MAX);
+    err = quorate_lock(cases->client, key_of(cases, step, json_object_get(step, "key")), &options,
+                       &cases->leases[index], &result);
+    result_check(cases, step, err, result);
+    if (!err)
+        assert_int_equal(quorate_lease_fence(cases->leases[index]), number_of(step, "fence"));
+    if (name)
+        json_object_set_new(cases->saved, name, json_integer((json_int_t)index));
+    quorate_result_free(result);
+}
+
+static void do_lease(struct cases *cases, const json_t *step)
+{
+    const char *name = json_string_value(json_object_get(step, "lease"));
+    struct quorate_result *result;
+    int err = (step_is(step, "renew") ? quorate_lease_renew : quorate_lease_release)(
+        cases->leases[number_of(cases->saved, name)], &result);
+
+    result_check(cases, step, err, result);
+    quorate_result_free(result);
 }
 
 static void do_keys(struct cases *cases, const json_t *step)
@@ -343,7 +459,8 @@ static uint64_t expiry_of(struct cases *cases, struct quorate_key key)
 static void do_update(struct cases *cases, const json_t *step)
 {
     struct quorate_key key = key_of(cases, step, json_object_get(step, "key"));
-    struct quorate_update_options options = {.w = level_of(step, "w"),
+    struct quorate_update_options options = {.r = level_of(step, "r"),
+                                             .w = level_of(step, "w"),
                                              .compare_and_set = condition_is(step, "unchanged"),
                                              .set_ttl = json_object_get(step, "ttl"),
                                              .ttl_ms = number_of(step, "ttl")};
@@ -521,6 +638,14 @@ static const struct {
     {"delete", do_delete},
     {"expire", do_expire},
     {"getMany", do_get_many},
+    {"putMany", do_write_many},
+    {"deleteMany", do_write_many},
+    {"levels", do_levels},
+    {"properties", do_properties},
+    {"setProperties", do_properties},
+    {"lock", do_lock},
+    {"renew", do_lease},
+    {"release", do_lease},
     {"keys", do_keys},
     {"status", do_status},
     {"add", do_add},
@@ -586,6 +711,8 @@ static void cases_hold(void **state)
     cluster_start(cluster, NULL);
     json_array_foreach(json_object_get(all, "cases"), i, one) case_run(&cases, one);
     assert_true(i > 10);
+    for (i = 0; i < cases.lease_count; i++)
+        quorate_lease_free(cases.leases[i]);
     arena_done(&cases.arena);
     json_decref(cases.saved);
     json_decref(all);

@@ -13,7 +13,8 @@ const { cases } = require('../../../client/cases.json');
 // The other words of a step are options.
 const WORDS = ['do', 'bucket', 'key', 'keys', 'value', 'save', 'values', 'each', 'expires', 'found',
     'listed', 'number', 'changed', 'members', 'fields', 'member', 'field', 'amount', 'error',
-    'meanwhile', 'keepsExpiry', 'json', 'fence', 'eventually'];
+    'meanwhile', 'keepsExpiry', 'json', 'fence', 'eventually', 'required', 'has', 'items',
+    'outcomes'];
 
 function bytesOf(word) {
     if (typeof word === 'string')
@@ -115,11 +116,28 @@ function command(bucket, step) {
         { input: bytesOf(step.input || ''), env: { ...process.env, ...root }, stdio: 'pipe' });
 }
 
+async function writeMany(bucket, step, options, saved) {
+    const items = step.items.map(({ key, value, context }) => (
+        [key, ...value ? [value] : [], saved.get(context)]));
+    const outcomes = await bucket[step.do](items, options).then(
+        (results) => results.map(({ acks }) => acks && 'OK'),
+        ({ results, unknown }) => {
+            assert.strictEqual(unknown, step.outcomes.includes('OK'));
+            return results.map(({ code = 'OK' }) => code);
+        });
+    assert.deepStrictEqual(outcomes, step.outcomes);
+}
+
 const works = {
     ...typed,
     get,
     update,
     command,
+    putMany: writeMany,
+    deleteMany: writeMany,
+    levels: (bucket, step, options, saved) => saved.set('levels', options),
+    properties: (bucket) => bucket.properties(),
+    setProperties: (bucket, step, options) => bucket.setProperties(options),
     putJson: (bucket, step, options) => bucket.putJson(step.key, step.value, options),
     getJson: async (bucket, step) => (await bucket.get(step.key)).json,
     updateJson: (bucket, step) => bucket.updateJson(step.key, (old = []) => [...old, step.value]),
@@ -147,10 +165,17 @@ function isWanted(error, step, saved) {
 }
 
 async function runStep(name, step, saved) {
-    const bucket = saved.get('client').bucket(bytesOf(step.bucket || name));
+    const bucket = saved.get('client').bucket(bytesOf(step.bucket || name),
+        step.bucket ? {} : saved.get('levels'));
     const result = await works[step.do](bucket, step, optionsOf(step, saved), saved);
     if (step.values)
         sameValues(result, step.values);
+    if (step.required)
+        assert.strictEqual(result.r || result.w, step.required);
+    if (step.explain)
+        assert.strictEqual(result.explain.replicas.length, 3);
+    if (step.has)
+        assert.deepStrictEqual([result.conflict, result.w, result.ttl_ms], step.has);
     if (step.each)
         step.each.forEach((wanted, i) => sameValues(result[i], wanted));
     if (step.expires !== undefined)

@@ -38,6 +38,7 @@ class FakeNode {
         this.answer = answer;
         this.greet = greet;
         this.asked = []; // methods, but for greetings
+        this.hasTopology = false; // `answer` also receives requests for the topology
         this.chunks = 0; // how often bytes came
         this.sockets = new Set();
         this.server = net.createServer((socket) => this.serve(socket));
@@ -76,6 +77,10 @@ class FakeNode {
 
     async take(socket, [, id, method, params]) {
         const say = (error, result) => socket.write(encode([1, id, error, result]));
+        if (method === 'topology' && !this.hasTopology) {
+            say('METHOD no method topology', null);
+            return;
+        }
         if (id !== 0)
             this.asked.push(method);
         const answer = await (id === 0 ? this.greet : this.answer)(method, params, { socket, say });

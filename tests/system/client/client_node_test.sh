@@ -22,7 +22,7 @@ install_into() {
 # What is tested is packed from here; the repository must do as well, with what is committed.
 install_client() {
     local packed
-    packed=$(npm pack --silent --pack-destination "$TMPDIR" .) &&
+    packed=$(client/package/npm.sh "$TMPDIR") &&
         install_into app "$TMPDIR/$packed" || return 1
     [ -e .git ] || return 0
     install_into other "git+file://$PWD" && node -e "require('$TMPDIR/other/node_modules/quorate')"
@@ -42,6 +42,7 @@ install_client >"$TMPDIR/npm.log" 2>&1 || {
     exit 1
 }
 export NODE_PATH=$TMPDIR/app/node_modules
+grep -qx '# quorate for Node.js' "$NODE_PATH/quorate/README.md" || fail "not the client's README"
 timeout 120 node tests/system/client/client_node_trouble.js >"$TMPDIR/trouble" 2>&1 ||
     fail "nodes that are made up: $(grep -A 20 '^not ok' "$TMPDIR/trouble")"
 

@@ -110,7 +110,7 @@ withNodes('a node that owes answers is asked no more', [
     for (let i = 0; i < 5; i++)
         await client.put('a', '1', { timeout: 20000 });
     assert.strictEqual(well.asked.length, 5);
-});
+}, { discover: false }); // an answer about the topology would break the silence
 
 withNodes('a read goes on to another node', [
     answering(silent), answering(silent), answering(silent),
@@ -165,7 +165,7 @@ for (const words of nonsense) {
 withNodes('an answer that comes in pieces', [
     answering(() => found('x'.repeat(3000000))),
 ], async (client) => {
-    const entries = await client.getMany(['a', 'b', 'c']);
+    const entries = await client.getMany(['a', 'b', 'c'], { timeout: 20000 });
     entries.forEach((entry) => assert.strictEqual(entry.text.length, 3000000));
 });
 
@@ -178,7 +178,7 @@ withNodes('an answer that comes byte by byte', [
     }),
 ], async (client) => {
     assert.strictEqual((await client.get('a', { timeout: 20000 })).text, '1');
-});
+}, { discover: false });
 
 withNodes('nodes of two clusters', [
     answering(() => written, () => ({ cluster: '00000000000000c1' })),
@@ -199,7 +199,7 @@ withNodes('what is asked at once leaves at once', [
     const { chunks } = node;
     await Promise.all(Array.from({ length: 200 }, () => client.get('a')));
     assert.strictEqual(node.chunks, chunks + 1);
-});
+}, { discover: false });
 
 let owed = 0;
 let owedMost = 0;
@@ -268,6 +268,7 @@ function holding(nodes, held, there) {
         return { keys, ordered: true, more: names.length > items, epoch: 1, lacking: [] };
     };
     nodes.forEach((node, i) => {
+        node.hasTopology = true;
         node.answer = (method, [, what]) => {
             if (method === 'topology')
                 return { epoch: 1, cluster: CLUSTER, replicas: 3, members };
@@ -319,6 +320,7 @@ withNodes("the wrong node at a member's address gets no password", [
 ], async (client, [endpoint]) => {
     const stranger = await answering(silent).open();
     const greetings = [];
+    endpoint.hasTopology = true;
     for (const hello of [{ id: 'b2', cluster: CLUSTER }, { id: 'b1', cluster: 'c2' }]) {
         const members = [{ id: 'b1', client_address: stranger.address, owner: true, shards: 1 }];
         const keys = [{ key: Buffer.from('a'), dots: ['1:1'] }];
@@ -331,6 +333,23 @@ withNodes("the wrong node at a member's address gets no password", [
     stranger.close();
     assert.deepStrictEqual([new Set(greetings), stranger.asked], [new Set(['ping']), []]);
 }, { login: { user: 'u', password: 'p' } });
+
+withNodes('requests never wait for a discovered address', [
+    answering(silent),
+], async (client, [endpoint]) => {
+    const hung = await answering(silent, silent).open();
+    const members = [{ id: 'b1', client_address: hung.address, owner: true, state: 'alive' }];
+    const table = { seed: '1', replicas: 1, ids: ['b1'], owners: Buffer.alloc(2) };
+    hung.server.unref();
+    endpoint.hasTopology = true;
+    endpoint.answer = (method) => (
+        method === 'put' ? written : { epoch: 1, cluster: CLUSTER, members, ...table });
+    while (hung.chunks === 0)
+        await client.put('a', '1');
+    for (let i = 0; i < 1000; i++) // would exceed the test's time limit if each one waited
+        await client.put('a', '1');
+    assert.deepStrictEqual(hung.asked, []);
+}, { timeout: 60000 });
 
 // ---- logins, updates and whole keys -------------------------------------------------------------
 
@@ -385,6 +404,16 @@ withNodes('an update that is written does not fail while merging', [
     assert.strictEqual(String(await client.update('a', () => '2')), '2');
 }, { merge: ([first]) => first });
 
+withNodes('update explains why it writes nothing', [
+    answering(() => found('[]')),
+], async (client, [node]) => {
+    const warned = new Promise((resolve) => { process.once('warning', resolve); });
+    await client.updateJson('a', (list) => { list.push(1); });
+    assert.match((await warned).message, /nothing was written/);
+    node.answer = () => ({ found: true, values: [...found('1').values, ...found('2').values] });
+    await assert.rejects(client.update('a', () => '3'), /CONFLICT .* needs a merge function/);
+});
+
 withNodes('a partly deleted hash is an unknown outcome', [
     answering(silent),
 ], async (client, [node]) => {
@@ -402,6 +431,8 @@ withNodes('bad arguments are refused with a sentence', [
     const refused = [
         [() => client.get(), /the key must be a string or a Buffer, not undefined/],
         [() => client.get(''), /the key is empty/],
+        [() => client.getMany('abc'), /keys must be an array/],
+        [() => client.putMany(['ab']), /each item must be/],
         [() => client.put('a', 1), /the value must be a string or a Buffer, not number/],
         [() => client.put('a', null), /the value must be a string or a Buffer, not null/],
         [() => client.put('a', '1', { ttl_ms: 1 }), /put has no option ttl_ms; it has w, pw, /],

@@ -15,7 +15,8 @@ from typing import Any
 import quorate
 
 Step = dict[str, Any]
-OPTIONS = ("r", "w", "pr", "pw", "ttl", "blind", "strict", "latest", "timeout", "wait")
+OPTIONS = ("r", "w", "pr", "pw", "ttl", "blind", "strict", "latest", "timeout", "wait", "explain",
+           "conflict", "reset")
 
 
 def range_of(step: Step) -> dict[str, Any]:
@@ -36,6 +37,7 @@ class Case:
     def __init__(self, client: quorate.Client, name: str) -> None:
         self.client = client
         self.bucket = name
+        self.levels: dict[str, Any] = {}
         self.saved: dict[str, Any] = {}
 
     def options(self, step: Step) -> dict[str, Any]:
@@ -51,8 +53,15 @@ class Case:
         return options
 
     def run(self, step: Step) -> None:
-        bucket = self.client.bucket(bytes_of(step.get("bucket", self.bucket)))
+        bucket = (self.client.bucket(bytes_of(step["bucket"])) if "bucket" in step
+                  else self.client.bucket(self.bucket, **self.levels))
         result = getattr(self, "do_" + step["do"])(bucket, step, self.options(step))
+        if "required" in step:
+            assert (result.r if step["do"] == "get" else result.w) == step["required"], result
+        if "explain" in step:
+            assert len(result.explain["replicas"]) == 3, result.explain
+        if "has" in step:
+            assert [result["conflict"], result["w"], result["ttl_ms"]] == step["has"], result
         if "save" in step:
             self.saved[step["save"]] = result if step["do"] == "lock" else result.context
 
@@ -94,6 +103,28 @@ class Case:
 
     def do_delete(self, bucket: quorate.Client, step: Step, options: Any) -> quorate.Written:
         return bucket.delete(bytes_of(step["key"]), **options)
+
+    def do_putMany(self, bucket: quorate.Client, step: Step, options: Any) -> None:
+        items = [(*(item[word] for word in ("key", "value") if word in item),
+                  self.saved.get(item.get("context"))) for item in step["items"]]
+        write_many = bucket.put_many if step["do"] == "putMany" else bucket.delete_many
+        try:
+            outcomes = ["OK" for written in write_many(items, **options) if written.acks]
+        except quorate.Error as error:
+            outcomes = [getattr(result, "code", "OK") for result in error.results]
+            assert error.unknown == ("OK" in outcomes)
+        assert outcomes == step["outcomes"], outcomes
+
+    do_deleteMany = do_putMany
+
+    def do_levels(self, _bucket: quorate.Client, _step: Step, options: Any) -> None:
+        self.levels = options
+
+    def do_properties(self, bucket: quorate.Client, _step: Step, _options: Any) -> Any:
+        return bucket.properties()
+
+    def do_setProperties(self, bucket: quorate.Client, _step: Step, options: Any) -> Any:
+        return bucket.set_properties(**options)
 
     def do_expire(self, bucket: quorate.Client, step: Step, options: Any) -> quorate.Expired:
         expired = bucket.expire(bytes_of(step["key"]), **options)

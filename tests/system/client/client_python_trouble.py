@@ -39,6 +39,7 @@ class Fake:
     def __init__(self, handler: Handler, cluster: str = "c1") -> None:
         self.handler = handler
         self.cluster = cluster
+        self.has_topology = False  # `handler` also receives requests for the topology
         self.asked: list[str] = []
         self.guests: list[socket.socket] = []
         self.listener = socket.create_server(("127.0.0.1", 0))
@@ -69,6 +70,8 @@ class Fake:
                 data = data[end:]
                 if method == "ping":
                     self.greet(guest, number)
+                elif method == "topology" and not self.has_topology:
+                    answer(guest, number, "METHOD no method topology", {})
                 else:
                     self.asked.append(method)
                     self.handler(self, guest, number, method)
@@ -175,7 +178,7 @@ class Trouble(unittest.TestCase):
 
             with self.subTest(failure):
                 fakes = self.nodes(fail_for_good, serve)
-                client = self.client(fakes)
+                client = self.client(fakes, discover=False)  # or the node would not be silent
                 while not fakes[0].asked:
                     client.get("a")
                 for _ in range(20):
@@ -184,12 +187,12 @@ class Trouble(unittest.TestCase):
 
     def test_silent_node_is_not_preferred(self) -> None:
         async def puts() -> None:
-            client = quorate.AsyncClient(f"{fakes[0].address},{fakes[1].address}")
+            client = quorate.AsyncClient([fake.address for fake in fakes], discover=False)
             waiting = []
             while not fakes[0].asked:
                 waiting.append(asyncio.create_task(client.put("a", "1", timeout=60)))
                 await asyncio.sleep(0.01)
-            link = client._cluster.nodes[0].link
+            link = client._cluster.directory.endpoints[0].link
             while not link.is_silent(link.loop.time()):
                 await asyncio.sleep(0.01)
             count = len(fakes[0].asked)
@@ -213,7 +216,8 @@ class Trouble(unittest.TestCase):
                 "get": FOUND | {"values": []}}[method])
 
         fakes = self.nodes(tell)
-        self.assertEqual(list(self.client(fakes).keys()), [b"b"])
+        fakes[0].has_topology = True
+        self.assertEqual(list(self.client(fakes, discover=False).keys()), [b"b"])
         self.assertEqual(fakes[0].asked, ["topology", "keys", "get"])
 
     def test_wrong_node_at_a_members_address_gets_no_password(self) -> None:
@@ -227,9 +231,26 @@ class Trouble(unittest.TestCase):
                          "keys": [{"key": b"a", "dots": ["1:1"]}]}}[method])
 
         endpoint, stranger = self.nodes(tell, serve)
+        endpoint.has_topology = True
         for wanted, stranger.cluster in ("another", "c1"), (stranger.address, "c2"):
             self.assertEqual(list(self.client([endpoint], login=("u", "p")).keys()), [b"a"])
         self.assertEqual((len(stranger.guests), stranger.asked), (2, []))
+
+    def test_requests_never_wait_for_a_discovered_address(self) -> None:
+        def tell(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
+            member = {"client_address": hung.address, "id": "b1", "owner": True, "state": "alive"}
+            answer(guest, number, None, DONE if method == "put" else {
+                "epoch": 1, "cluster": "c1", "seed": "1", "replicas": 1, "ids": ["b1"],
+                "owners": bytes(2), "members": [member]})
+
+        endpoint, hung = self.nodes(tell, serve)
+        endpoint.has_topology, hung.greet = True, lambda guest, number: None
+        client = self.client([endpoint], timeout=60)
+        while not hung.guests:
+            client.put("a", "1")
+        for _ in range(1000):  # would exceed the test's time limit if each one waited
+            client.put("a", "1")
+        self.assertEqual(hung.asked, [])
 
     def test_rejected_login_is_repeated_with_backoff(self) -> None:
         fakes = self.nodes(refuse("DENIED"))
@@ -337,9 +358,9 @@ class Trouble(unittest.TestCase):
                 closed.wait()
 
         async def both() -> list[Any]:
-            client = quorate.AsyncClient(fake.address)
+            client = quorate.AsyncClient(fake.address, discover=False)
             await client.get("a")
-            link = client._cluster.nodes[0].link
+            link = client._cluster.directory.endpoints[0].link
             assert link
             large = asyncio.create_task(client.put("large", b"x" * (32 << 20), timeout=20))
             while not link.is_paused:
@@ -397,7 +418,7 @@ class Use(unittest.TestCase):
             for _ in range(20):
                 await client.get("a")
                 await asyncio.to_thread(step.wait)
-            links.append(client._cluster.nodes[0].link)
+            links.append(client._cluster.directory.endpoints[0].link)
 
         client, step, links = quorate.AsyncClient(self.fake.address), threading.Barrier(3), []
         threads = [threading.Thread(target=asyncio.run, args=(reads(),)) for _ in range(3)]
@@ -410,10 +431,10 @@ class Use(unittest.TestCase):
 
     def test_many_calls_wait_in_a_queue(self) -> None:
         async def puts() -> None:
-            client = quorate.AsyncClient(self.fake.address, timeout=20)
+            client = quorate.AsyncClient(self.fake.address, timeout=20, discover=False)
             calls = asyncio.gather(*(client.put("a", "1") for _ in range(3000)))
             while not calls.done():
-                link = client._cluster.nodes[0].link
+                link = client._cluster.directory.endpoints[0].link
                 self.assertLessEqual(len(link.waiting) if link else 0, 1024)
                 await asyncio.sleep(0)
             self.assertEqual(len(await calls), 3000)
@@ -459,6 +480,10 @@ class Use(unittest.TestCase):
             lambda: client.get("a", timeout=2000), lambda: client.put("a", "1", ttl=-1),
             lambda: client.put("a", "1", blind="yes"), lambda: client.bucket(""),
             lambda: quorate.Client("127.0.0.1:0"), lambda: quorate.Client("7411"),
+            lambda: client.get_many("abc"), lambda: client.delete_many(b"abc"),
+            lambda: client.put_many(["ab"]), lambda: client.lock("a", 1, on_lost=5),
+            lambda: quorate.Client([]), lambda: quorate.Client([7411]),
+            lambda: quorate.Client(self.fake.address, region="eu", discover=False),
             lambda: quorate.Client(":7411"), lambda: quorate.Client(", ")]
         for number, call in enumerate(wrong):
             with self.subTest(number), self.assertRaises(quorate.Error) as caught:

@@ -6,8 +6,10 @@ from __future__ import annotations
 import asyncio
 import json
 import os
+import pickle
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 
 import quorate
 
@@ -34,6 +36,26 @@ class Use(unittest.TestCase):
         plain.put("equal", "a")
         plain.put("equal", "a")
         self.assertEqual(plain.get("equal").value, b"a")
+
+    def test_habits_of_the_language(self) -> None:
+        bucket = self.client.bucket("habits", w="all")
+        self.assertRegex(repr(bucket), r"^<Client 127\S+ bucket='habits' w='all'>$")
+        self.assertEqual(repr(bucket.get("k")), "<Entry not found>")
+        _, acks, _, _ = bucket.put_json("k", [], ttl=timedelta(hours=1))
+        entry = bucket.get("k", timeout=timedelta(seconds=20))
+        self.assertEqual((acks, repr(entry)), (3, "<Entry value=b'[]'>"))
+        self.assertAlmostEqual(entry.versions[0]["expires_ms"] - entry.versions[0]["stamp_ms"],
+                               3600000, delta=60000)
+        with self.assertWarnsRegex(RuntimeWarning, "nothing was written") as warned:
+            bucket.update_json("k", lambda old: old.append(1))
+        self.assertEqual(warned.filename, __file__)
+        bucket.put_many({"k": "sibling"})
+        with self.assertRaisesRegex(quorate.ConflictError, "needs a merge function") as caught:
+            bucket.update("k", lambda old: "new")
+        self.assertIsInstance(pickle.loads(pickle.dumps(caught.exception)), quorate.ConflictError)
+        with bucket.lock("lock", timedelta(hours=1), wait=timedelta(0)) as lease:
+            self.assertEqual(repr(lease), "<Lease 'lock' fence=1 held=True>")
+        self.assertRegex(quorate.__version__, r"^\d+\.\d+\.\d+")
 
     def test_update(self) -> None:
         bucket = self.client.bucket("update", merge=union)

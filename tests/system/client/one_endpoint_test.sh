@@ -18,6 +18,8 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/says.sh
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
+# shellcheck source=tests/lib/agents.sh
+. tests/lib/agents.sh
 clients=$PWD/client
 cd "${TMPDIR:?}" || exit 1
 
@@ -64,6 +66,13 @@ says 0 verify --wait 30s
 has '16 shards, 3 replicas of each: all equal (200 keys'
 says 8 bench write --duration 1s
 has 'another node answers at 127.0.0.1:7400'
+agents_start "$QUORATE_ENDPOINTS"
+for language in "${languages[@]}"; do
+    agent_says "$language" ok use routed 20
+done
+agents_stop
+says 0 -e 127.0.0.1:7400 keys -b routed
+[ -z "$out" ] || fail "a library wrote to the other cluster: $out"
 says 0 -e 127.0.0.1:7400 keys
 [ "$out" = of-the-stranger ] || fail "the other cluster was written to: $out"
 

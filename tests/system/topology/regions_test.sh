@@ -10,6 +10,8 @@ node_count=5
 . tests/lib/says.sh
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
+# shellcheck source=tests/lib/agents.sh
+. tests/lib/agents.sh
 need curl redis-cli python3 node
 unset QUORATE_REGION
 
@@ -52,6 +54,23 @@ says 0 cluster status --format json
 has '"name":"us","replicas":2,"members":2,"loss_stops_quorum":false'
 prints '"name":"eu","replicas":3,"members":3,"loss_stops_quorum":true' curl -sS "http://$http/cluster.json"
 prints '"region":"us","lag":' "$QUORATE_BIN/quorate-members" -f json "127.0.0.1:${node_gossips[5]}"
+
+# coordinators PATTERN LANGUAGE...: of the local reads of these clients.
+coordinators() {
+    local language key
+    for language in "${@:2}"; do
+        for key in {1..30}; do
+            agent_says "$language" "$1" where "$key" || break
+        done
+    done
+}
+QUORATE_REGION=us agents_start "127.0.0.1:${node_clients[1]}"
+coordinators 'n[45]' "${languages[@]}"
+QUORATE_REGION=asia agents_start "$us"
+coordinators 'INVALID*region*' "${languages[@]}"
+agents_start "$us"
+coordinators 'n[45]' "${languages[@]:1}"
+agents_stop
 
 says 2 get old --r each
 says 2 get old --region asia

@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# npm.sh FOLDER: writes the npm package of the Node.js client to FOLDER and prints its file name.
+# npm always takes the README beside package.json, so the package is staged with the client's.
+set -eu
+folder=$(realpath "${1:?usage: npm.sh FOLDER}")
+cd "$(dirname "$0")/../.."
+stage=$(mktemp -d)
+trap 'rm -r "$stage"' EXIT
+mkdir -p "$folder"
+cp -R --parents package.json LICENSE client/node "$stage"
+sed -E 's#\]\((index\.d\.ts|example/)#](client/node/\1#g' client/node/README.md >"$stage/README.md"
+npm pack --silent --pack-destination "$folder" "$stage"

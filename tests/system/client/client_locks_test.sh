@@ -1,0 +1,160 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# The locks of the three clients: lost answers, renewal, loss, clients of release 0.3, and twenty
+# crashes of the leader. Most leases last an hour, so a lock that no client knows it holds fails the test.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+# shellcheck source=tests/lib/nodes.sh
+. tests/lib/nodes.sh
+# shellcheck source=tests/lib/agents.sh
+. tests/lib/agents.sh
+
+hour=3600000
+
+# eventually COMMAND...
+eventually() {
+    local deadline=$((SECONDS + 60))
+    until "$@"; do
+        ((SECONDS < deadline)) || { fail "never true: $*" && exit 1; }
+        sleep 0.02
+    done
+}
+
+check_lost_answers() {
+    local flag=$TMPDIR/lose language
+    PYTHONPATH=client/python python3 -B tests/system/client/lossy_proxy.py "${node_clients[1]}" "$flag" \
+        >"$TMPDIR/proxy" &
+    node_pids[4]=$!
+    eventually test -s "$TMPDIR/proxy"
+    AGENT_PINNED=1 agents_start "127.0.0.1:$(cat "$TMPDIR/proxy")"
+    for language in "${languages[@]}"; do
+        touch "$flag"
+        agent_says "$language" 1 lock "lossy-$language" $hour 0 || continue
+        [ ! -e "$flag" ] || fail "$language: no answer was lost"
+        touch "$flag"
+        agent_says "$language" ok release
+        echo rival >"$flag"
+        agent_says "$language" 'PRECONDITION*holds*' lock "lossy-$language" $hour 0
+    done
+}
+
+# old_lock LANGUAGE KEY: a client of release 0.3 takes the lock, and prints the token or an error code.
+old_lock() {
+    if [ "$1" = node ]; then
+        node -e "new (require('$TMPDIR/client/node').Client)().lock('$2', $hour, { wait: 0, timeout: 20000 })
+            .then(({ fence }) => fence, ({ code }) => code).then(console.log)"
+    else
+        PYTHONPATH=$TMPDIR/client/python python3 -c "import quorate
+try:
+    print(quorate.Client(timeout=20).lock('$2', 3600, wait=0).fence)
+except quorate.Error as error:
+    print(error.code)"
+    fi
+}
+
+# check_old_client NEW OLD
+check_old_client() {
+    agent_says "$1" 1 lock "old-$1" $hour 0
+    [ "$(old_lock "$2" "old-$1")" = PRECONDITION ] || fail "$1 does not exclude the old $2 client"
+    agent_says "$1" ok release
+    [ "$(old_lock "$2" "old-$1")" = 2 ] || fail "the old $2 client cannot follow $1"
+    agent_says "$1" 'PRECONDITION*' lock "old-$1" $hour 0
+}
+
+has_changed() {
+    says 0 get "$1" --format raw --timeout 20s
+    [ "$out" != "$2" ]
+}
+
+has_lost() {
+    agent "$1" lease
+    [ "$out" = lost ]
+}
+
+# Leases are renewed, and each holder is told when that has become impossible.
+check_renewal() {
+    local language
+    local -A first
+    for language in "${languages[@]}"; do
+        agent_says "$language" 1 lock "kept-$language" 3000 0
+        says 0 get "kept-$language" --format raw --timeout 20s
+        first[$language]=$out
+    done
+    for language in "${languages[@]}"; do
+        eventually has_changed "kept-$language" "${first[$language]}"
+        agent_says "$language" held lease
+    done
+    kill -STOP "${node_pids[@]:1:3}"
+    for language in "${languages[@]}"; do
+        eventually has_lost "$language"
+    done
+    kill -CONT "${node_pids[@]:1:3}"
+}
+
+# Logs each token twice, at the start and the end of its turn.
+contend() {
+    while [ ! -e "$TMPDIR/stop" ]; do
+        agent_says "$1" '[1-9]*' lock shared $hour 60000 || return 1
+        echo "$out $1" >>"$TMPDIR/turns"
+        sleep 0.002
+        echo "$out $1" >>"$TMPDIR/turns"
+        agent_says "$1" ok release || return 1
+        sleep 0.01
+    done
+}
+
+has_turns() {
+    [ "$(wc -l <"$TMPDIR/turns")" -ge "$1" ]
+}
+
+check_crashes() {
+    local language leader contender contenders=()
+    touch "$TMPDIR/turns"
+    for language in "${languages[@]}"; do
+        contend "$language" &
+        contenders+=($!)
+    done
+    for _ in {1..20}; do
+        soon 0 get shared --latest --explain --format json
+        [[ $out =~ \"coordinator\":\"n([123]) ]] || { fail "no leader in: $out" && exit 1; }
+        leader=${BASH_REMATCH[1]}
+        kill -KILL "${node_pids[leader]}"
+        wait "${node_pids[leader]}" 2>/dev/null
+        eventually has_turns $(($(wc -l <"$TMPDIR/turns") + 4))
+        node_start "$leader" "$QUORATE_BIN/quorate-node"
+        node_ready "$leader" || exit 1
+        soon 0 get shared --r all --strict
+    done
+    for language in "${languages[@]}"; do
+        eventually grep -q " $language" "$TMPDIR/turns"
+    done
+    touch "$TMPDIR/stop"
+    for contender in "${contenders[@]}"; do
+        wait "$contender" || fail 'a client saw an error'
+    done
+    uniq -c "$TMPDIR/turns" | awk '$1 != 2 || $2 != NR { print; exit 1 } END { print NR, "turns" }' ||
+        fail 'turns overlap, or a token was skipped or repeated'
+}
+
+trap 'touch "$TMPDIR/stop"; agents_stop; nodes_end' EXIT
+for n in 1 2 3; do
+    node_start "$n" "$QUORATE_BIN/quorate-node"
+done
+nodes_found 4
+soon 0 put ready yes --if-absent --timeout 20s
+[[ ${languages[*]} != *python* ]] || check_lost_answers
+agents_start "127.0.0.1:${node_clients[1]}"
+if [ "${#languages[@]}" = 3 ] && git archive -o "$TMPDIR/old.tar" 7f95ae4d client/{node,python}; then
+    tar -xf "$TMPDIR/old.tar" -C "$TMPDIR"
+    check_old_client c python
+    check_old_client python node
+    check_old_client node python
+else
+    echo 'note: the clients of release 0.3 are not tested here'
+fi
+check_renewal
+check_crashes
+[ "$failures" = 0 ]
