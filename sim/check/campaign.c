@@ -143,6 +143,12 @@ static void sum_add(struct trial_result *sum, const struct trial_result *result)
     sum->hash ^= result->hash;
     for (int i = 0; i < PROBE_COUNT; i++)
         sum->probes[i] += result->probes[i];
+    for (int api = 0; api < MUTANT_APIS; api++) {
+        for (int i = 0; i < MUTATIONS; i++) {
+            sum->sensitivity[api].planted[i] += result->sensitivity[api].planted[i];
+            sum->sensitivity[api].noticed[i] += result->sensitivity[api].noticed[i];
+        }
+    }
 }
 
 static void keep_bad(struct campaign *out, const struct trial_result *result)

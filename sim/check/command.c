@@ -27,6 +27,7 @@ struct check_options {
     bool no_shrink;
     bool no_progress;
     uint64_t shrink_tries;
+    uint64_t sensitivity_min; // percent
     enum check_format format;
 };
 
@@ -142,6 +143,9 @@ static const struct option_row rows[] = {
      AT(list_exemptions)},
     {"no-exempt", "NAME", "Disable the exemptions of this name or kind; repeatable", read_disabled,
      AT(setup.trial.disabled)},
+    {"min-sensitivity", "PERCENT",
+     "Fail unless each of the five checkers notices this share of its planted errors",
+     option_number, AT(sensitivity_min), NULL, 1, 100},
     {"jobs", "COUNT", "Number of processes (all cores)", option_number, AT(setup.jobs), NULL, 1,
      JOBS_MAX, .letter = 'j'},
     {"limit", "SECONDS", "Fail a run that takes more CPU time than this", option_number,
@@ -169,7 +173,8 @@ static void check_options_read(struct check_options *options, int argc, char **a
                 "is shrunk and printed as a command that reproduces it. With --set redis=4 or "
                 "--set dynamo=4, the "
                 "clients use that API.\n\n"
-                "Exit status: 0 all guarantees held; 2 usage error; 8 a guarantee was violated.",
+                "Exit status: 0 all guarantees held; 2 usage error; 8 a guarantee was violated, or "
+                "a checker is below --min-sensitivity.",
         .tables = {{.rows = rows, .into = options}}};
     struct knobs_set *set = &options->setup.trial.set;
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
@@ -311,6 +316,56 @@ static void print_exempted(const struct campaign *campaign)
     printf("\n");
 }
 
+static const char *const api_names[MUTANT_APIS] = {"native", "counters", "redis", "dynamodb",
+                                                   "feed"};
+
+static uint64_t mutants_total(const uint64_t counts[MUTATIONS])
+{
+    return counts[MUTATION_ERASE] + counts[MUTATION_REVERT] + counts[MUTATION_DUPLICATE];
+}
+
+static void print_sensitivity(const struct sensitivity *all)
+{
+    printf("%-14s %15s %15s %15s %7s\n", "errors noticed", "erased", "reverted", "duplicated",
+           "all");
+    for (int api = 0; api < MUTANT_APIS; api++) {
+        uint64_t planted = mutants_total(all[api].planted);
+
+        if (!planted)
+            continue;
+        printf("%-14s", api_names[api]);
+        for (int i = 0; i < MUTATIONS; i++) {
+            char share[48];
+
+            snprintf(share, sizeof share, "%" PRIu64 "/%" PRIu64, all[api].noticed[i],
+                     all[api].planted[i]);
+            printf(" %15s", share);
+        }
+        printf(" %6.1f%%\n", 100 * (double)mutants_total(all[api].noticed) / (double)planted);
+    }
+    printf("\n");
+}
+
+// Names each checker that is below the floor, or was not measured.
+static bool sensitivity_suffices(const struct sensitivity *all, uint64_t percent)
+{
+    bool suffices = true;
+
+    for (int api = 0; percent && api < MUTANT_APIS; api++) {
+        uint64_t planted = mutants_total(all[api].planted),
+                 noticed = mutants_total(all[api].noticed);
+
+        if (planted && 100 * noticed >= percent * planted)
+            continue;
+        fprintf(stderr,
+                "quorate-sim check: the %s checker noticed %" PRIu64 " of %" PRIu64
+                " planted errors, but %" PRIu64 "%% are required\n",
+                api_names[api], noticed, planted, percent);
+        suffices = false;
+    }
+    return suffices;
+}
+
 static void print_sum(const struct campaign *campaign, double seconds)
 {
     const struct trial_result *sum = &campaign->sum;
@@ -392,6 +447,11 @@ static void print_json(const struct campaign *campaign, const struct trial *tria
         printf("    \"%s\": {\"kind\": \"%s\", \"uses\": %" PRIu64 ", \"runs\": %" PRIu64 "}%s\n",
                exemption_rows[i].name, exemption_rows[i].kind, sum->exempted[i],
                campaign->exempted_seeds[i], i + 1 < EXEMPTIONS ? "," : "");
+    printf("  },\n  \"sensitivity\": {\n");
+    for (int api = 0; api < MUTANT_APIS; api++)
+        printf("    \"%s\": {\"planted\": %" PRIu64 ", \"noticed\": %" PRIu64 "}%s\n",
+               api_names[api], mutants_total(sum->sensitivity[api].planted),
+               mutants_total(sum->sensitivity[api].noticed), api + 1 < MUTANT_APIS ? "," : "");
     printf("  },\n  \"bad\": [\n");
     for (uint32_t i = 0; i < campaign->bad_count; i++)
         print_bad_json(&trials[i], &campaign->bad[i], i + 1 == campaign->bad_count);
@@ -474,8 +534,11 @@ static int run(const struct check_options *options)
         for (uint32_t i = 0; i < campaign.bad_count; i++)
             print_bad(&trials[i], &campaign.bad[i], tries[i]);
         print_exempted(&campaign);
+        print_sensitivity(campaign.sum.sensitivity);
         print_sum(&campaign, seconds);
     }
+    if (!sensitivity_suffices(campaign.sum.sensitivity, options->sensitivity_min))
+        return err_exit(ERR_INTERNAL);
     return campaign.sum.findings ? err_exit(ERR_INTERNAL) : 0;
 }
 

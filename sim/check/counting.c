@@ -56,7 +56,6 @@ struct counting {
     struct table asked;            // by number
     uint64_t next_number;
     bool stopped;
-    bool lossy; // disks are lost or damaged: what was acknowledged may go with them
 };
 
 #define PLAYERS_NONE UINT32_MAX
@@ -166,8 +165,13 @@ static void launch(struct counting *counting, struct asking *asking)
 static uint32_t counter_new(struct counting *counting)
 {
     uint32_t key = counting->counter_count++;
+    char name[16];
 
-    counting->counters[key] = (struct counter){.key = key, .plain = key % 3 == 0};
+    snprintf(name, sizeof name, "n%" PRIu32, key);
+    counting->counters[key] =
+        (struct counter){.key = key,
+                         .plain = key % 3 == 0,
+                         .hash = incidents_hash(counting->verdict->incidents, BUCKET, name)};
     return key;
 }
 
@@ -242,29 +246,36 @@ static void player_next(void *data, uint64_t player)
 static void total_judge(struct counting *counting, const struct asking *asking,
                         const struct reply *reply)
 {
-    const struct counter *counter = &counting->counters[asking->key];
+    struct counter *counter = &counting->counters[asking->key];
     struct counted_op read = asking->reads ? asking->at : counter->ops[asking->op];
     struct typed_view view = {.number = reply->kv.number};
 
     if (asking->reads)
         typed_view(reply->kv.versions, reply->kv.version_count, &view);
-    read.firm &= asking->reads && !counting->lossy;
+    else
+        counter->ops[asking->op].total = view.number;
+    read.firm &= asking->reads;
     counter_judge(counter, view.number, &read, counting->verdict);
+    if (read.is_final && verdict_is_clean(counting->verdict))
+        counter_mutants(counter, view.number, &read, counting->verdict);
 }
 
 static void members_judge(struct counting *counting, const struct asking *asking)
 {
     struct counted_op read = asking->at;
+    uint64_t hash = incidents_hash(counting->verdict->incidents, BUCKET, "set");
 
-    read.firm &= !counting->lossy;
     for (uint32_t i = 0; i < MEMBERS; i++) {
         const struct buffer *writes = &counting->writes[i];
         struct member_ops member = {.key = asking->key,
                                     .member = i,
+                                    .hash = hash,
                                     .ops = (const void *)writes->data,
                                     .count = (uint32_t)(writes->size / sizeof *member.ops)};
 
         member_judge(&member, asking->found >> i & 1, &read, counting->verdict);
+        if (read.is_final && verdict_is_clean(counting->verdict))
+            member_mutants(&member, &read, counting->verdict);
     }
 }
 
@@ -417,7 +428,7 @@ void counting_look(struct counting *counting)
         asking->reads = true;
         asking->key = key < counting->counter_count ? key : COUNTERS_MAX;
         op_begin(counting, &asking->at);
-        asking->at.firm = true;
+        asking->at.firm = asking->at.is_final = true;
         launch(counting, asking);
     }
 }
@@ -430,9 +441,6 @@ struct counting *counting_new(struct sim *sim, const struct knobs *knobs, uint64
     counting->sim = sim;
     counting->knobs = knobs;
     counting->verdict = verdict;
-    counting->lossy = knobs->at[KNOB_FAULT_ROT] || knobs->at[KNOB_FAULT_ROLLBACK] ||
-                      knobs->at[KNOB_FAULT_EMPTY] || knobs->at[KNOB_FAULT_HIDE] ||
-                      knobs->at[KNOB_FAULT_REGION_LOST];
     rng_init(&counting->rng, rng_mix(rng_mix(seed) ^ 0xc007));
     return counting;
 }

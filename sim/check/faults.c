@@ -38,6 +38,14 @@ void faults_free(struct faults *faults)
     free(faults);
 }
 
+// Records an incident for the shards that the node has held.
+static void incident_note(struct faults *faults, unsigned kinds, uint32_t node)
+{
+    struct incidents *incidents = faults->setup.verdict->incidents;
+
+    incidents_add(incidents, kinds, incidents->held[node], sim_now_us(faults->sim));
+}
+
 // ---- the supervisor -----------------------------------------------------------------------------
 
 static void start_node(void *data, uint64_t number);
@@ -60,6 +68,7 @@ static void lose(struct faults *faults, uint64_t since_us, bool noticed)
                                 .made_up = noticed && !faults->setup.knobs->at[KNOB_OLD]};
 
     faults->destroyed = true;
+    incident_note(faults, INCIDENT_DISK_LOST | (since_us ? INCIDENT_RESTORED : 0), faults->victim);
     history_lose(faults->setup.history, &loss);
 }
 
@@ -251,6 +260,7 @@ static void rot(struct faults *faults, const struct fault *fault)
 
     if (done && fault->draw >> 58 & 1)
         host_rot_feed(faults->sim, faults->victim, rng_mix(fault->draw));
+    faults->corrupted |= done;
     if (done)
         lose(faults, 0, false);
 }
@@ -259,7 +269,7 @@ static void hide(struct faults *faults, const struct fault *fault)
 {
     if (!host_hide_tree(faults->sim, faults->victim, fault->draw))
         return;
-    faults->hidden = true;
+    faults->hidden = faults->corrupted = true;
     lose(faults, 0, false);
 }
 
@@ -273,6 +283,7 @@ static void show(struct faults *faults)
     if (!faults->destroyed)
         return;
     faults->shown = true;
+    incident_note(faults, INCIDENT_DISK_LOST, faults->victim);
     history_lose(faults->setup.history, &loss);
 }
 
@@ -311,7 +322,8 @@ void faults_write_lost(struct faults *faults, uint32_t node)
 {
     const struct layout *layout = &faults->layout;
 
-    faults->has_lost_write |= faults_victim(faults) == (int)node;
+    if (faults_victim(faults) == (int)node)
+        incident_note(faults, INCIDENT_WRITE_LOST, node);
     if (faults_victim(faults) == (int)node && layout->count &&
         layout->least[layout_region(layout, node)] < 2)
         lose(faults, 0, false);
@@ -345,9 +357,22 @@ static void region_fail(struct faults *faults, const struct fault *fault)
         host_empty(faults->sim, node);
         history_lose(faults->setup.history,
                      &(struct history_loss){.node = node, .at = now_us, .made_up = true});
+        incident_note(faults, INCIDENT_DISK_LOST, node);
         faults->lost = nodes;
         faults->destroyed = true;
     }
+}
+
+// One clock is wrong at a time, so the median is right. But a sole member and nodes of release 0.1
+// follow their own clocks.
+static bool clock_is_outvoted(const struct faults *faults)
+{
+    const uint64_t *at = faults->setup.knobs->at;
+    uint64_t members = at[at[KNOB_MOVES_MS] ? KNOB_REPLICAS : KNOB_NODES]; // at least
+
+    if (faults->layout.count)
+        members = layout_least(&faults->layout);
+    return members > 1 && !at[KNOB_OLD];
 }
 
 static void begin_clock(struct faults *faults, const struct fault *fault)
@@ -355,8 +380,12 @@ static void begin_clock(struct faults *faults, const struct fault *fault)
     static const int64_t jumps[] = {1000, 60000, 3600000, INT64_C(315576000000)};
     int64_t jump = jumps[(fault->draw >> 8) % 4];
     int32_t drift = (int32_t)(fault->draw >> 32) % 1000;
+    bool is_jump = fault->draw >> 17 & 1;
+    unsigned kinds = INCIDENT_CLOCK_WRONG | (is_jump && jump == jumps[3] ? INCIDENT_CLOCK_FAR : 0) |
+                     (clock_is_outvoted(faults) ? 0 : INCIDENT_CLOCK_TRUSTED);
 
-    if (fault->draw >> 17 & 1)
+    incidents_add(faults->setup.verdict->incidents, kinds, ALL_SLOTS, sim_now_us(faults->sim));
+    if (is_jump)
         host_set_wall(faults->sim, faults->liar, fault->draw >> 16 & 1 ? jump : -jump);
     else
         host_drift_wall(faults->sim, faults->liar, drift);
@@ -397,9 +426,11 @@ static void begin_disk(struct faults *faults, const struct fault *fault, uint32_
         host_stall_disk(sim, node, sim_now_us(sim) + fault->length_us);
         break;
     case FAULT_FULL:
+        incident_note(faults, INCIDENT_LOG_TRIMMED, node);
         host_fill_disk(sim, node, (uint32_t)(fault->draw >> 8) % 3);
         break;
     case FAULT_DISK_ERROR:
+        incident_note(faults, INCIDENT_LOG_TRIMMED, node);
         host_fail_disk(sim, node, 1 + (fault->draw >> 8) % 60, false);
         break;
     case FAULT_CLOCK:

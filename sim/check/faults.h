@@ -58,7 +58,7 @@ struct faults {
     bool destroyed; // the disk of the victim was destroyed or changed
     bool hidden;    // its tree hid something
     bool shown; // a tree showed what it had hidden, perhaps deleted since: its node rightly alarms
-    bool has_lost_write;    // the victim has raised the alarm for a write that no other replica has
+    bool corrupted;         // stored bytes of the victim were changed or hidden
     uint64_t saved_us;      // when the victim's image was taken; 0: never
     uint64_t restored_us;   // the same of the one that was put back, until its node notices
     bool is_old;            // that one was put back, and its node has not been started since
@@ -94,6 +94,12 @@ bool faults_explain_alarms(const struct faults *faults, bool doubled);
 
 // A node's disk was destroyed or changed in this run; -1: none.
 int faults_victim(const struct faults *faults);
+
+// Reading a corrupt record is how its node finds out, so a checker must not read such a store.
+static inline bool faults_have_corrupted(const struct faults *faults, uint32_t node)
+{
+    return faults->corrupted && node == faults->victim;
+}
 
 // Whether it is that node, or another one of a region that was lost.
 bool faults_is_victim(const struct faults *faults, uint32_t node);

@@ -25,7 +25,9 @@ static void owner_judge(const struct sim *sim, const struct topology *record, ui
         // Who was declared dead twice has left, and what only it had was given up.
         bool counts = topology_member(record, host_member(sim, node)->id) >= 0;
 
-        if (counts && !clock_covers(owners, &old))
+        if (counts && !clock_covers(owners, &old) &&
+            !verdict_exempts_after(verdict, EXEMPT_REPLICA_DAMAGED, INCIDENT_DISK_LOST,
+                                   slots_of_shard(shard, record->shards)))
             verdict_add(verdict, VERDICT_STATE,
                         "fold %" PRIu32 " is proposed while n%" PRIu32
                         " has old writes of shard %" PRIu32 " that its owner n%" PRIu32 " lacks",

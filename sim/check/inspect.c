@@ -75,6 +75,7 @@ static void replica_read_state(struct inspect *inspect, struct store *store,
                                struct replica_state *state)
 {
     uint64_t others = objects_read(inspect, store, state); // first: damage may be met only now
+    struct clock *clock = arena_new(&inspect->arena, sizeof *clock);
     struct store_totals totals;
     struct store_shard shard;
 
@@ -83,7 +84,10 @@ static void replica_read_state(struct inspect *inspect, struct store *store,
     state->serves = shard.born && !shard.filling;
     state->actor = totals.actor;
     state->counter = store_mint(store, state->shard).counter - 1;
-    state->clock = store_clock(store, state->shard);
+    *clock = clock_in(&inspect->arena);
+    clock_copy(clock, store_clock(store, state->shard));
+    state->clock = clock;
+    state->has_rests = shard.rests;
     state->digest = shard.digest;
     state->unknown = shard.unknown;
     state->counted = true;
@@ -129,18 +133,6 @@ void inspect_read(struct inspect *inspect, struct sim *sim, const struct topolog
 void inspect_done(struct inspect *inspect)
 {
     arena_done(&inspect->arena);
-}
-
-void inspect_digest(const struct inspect *inspect, struct buffer *out)
-{
-    for (uint32_t i = 0; i < inspect->states.count; i++) {
-        const struct replica_state *state = &inspect->states.list[i];
-
-        buffer_add_u32(out, state->node);
-        buffer_add_u32(out, state->shard);
-        buffer_add_u64(out, state->digest);
-        clock_encode(state->clock, out);
-    }
 }
 
 static bool names_lost(const struct replica_state *state, const struct clock *rest,

@@ -12,14 +12,11 @@ struct inspect {
 };
 
 // Reads all replicas of processes that are up: owners' ones, and others that hold something. Good
-// until time passes.
+// until time passes, except for the clocks and digests, which are copies.
 void inspect_read(struct inspect *inspect, struct sim *sim, const struct topology *topology);
 void inspect_done(struct inspect *inspect);
 
 // Whether a key names a write of the node's present life that both its copy and the node lack.
 bool inspect_names_lost(const struct inspect *inspect, const struct sim *sim, uint32_t node);
-
-// Clocks and digests of all replicas, for comparing before and after a restart: appended.
-void inspect_digest(const struct inspect *inspect, struct buffer *out);
 
 #endif

@@ -78,15 +78,14 @@ static struct mirror_key *key_of(struct mirror *mirror, const struct feed_event 
     return entry;
 }
 
-// Replicas drop expired versions at different times, so those may come and go.
-static void replace(struct mirror *mirror, struct mirror_key *entry, const struct object *object)
+void mirror_replace(struct mirror *mirror, struct mirror_key *entry, const struct object *object)
 {
     for (uint32_t i = 0; i < entry->object.count; i++) {
         const struct version *old = &entry->object.versions[i];
 
-        if (old->expires_ms || mirror_version(object, old->dot))
+        if (mirror_version(object, old->dot))
             continue;
-        if (mirror->calls.removed(mirror->calls.data, entry, old->dot, entry->awaits_put) &&
+        if (mirror->calls.removed(mirror->calls.data, entry, old, entry->awaits_put) &&
             !entry->awaits_put)
             (void)clock_add(&entry->removed, old->dot);
     }
@@ -94,6 +93,8 @@ static void replace(struct mirror *mirror, struct mirror_key *entry, const struc
         if (clock_contains(&entry->removed, object->versions[i].dot))
             mirror->calls.returned(mirror->calls.data, &entry->key);
     }
+    if (!entry->awaits_put && !object_same_versions(&entry->object, object))
+        entry->previous = entry->object;
     object_copy(&mirror->arena, object, &entry->object);
     entry->awaits_put = false;
 }
@@ -119,9 +120,9 @@ static void range_apply(struct mirror *mirror, const struct feed_event *event)
             continue;
         if (is_reset) {
             entry->awaits_put = true;
-            entry->removed.count = 0;
+            entry->removed.count = entry->previous.count = 0;
         } else if (entry->awaits_put) {
-            replace(mirror, entry, &(struct object){0});
+            mirror_replace(mirror, entry, &(struct object){0});
         }
     }
 }
@@ -144,6 +145,6 @@ const struct mirror_key *mirror_apply(struct mirror *mirror, const struct feed_e
         memcpy(object.versions + 1, event->later, event->later_count * sizeof *event->later);
     }
     entry = key_of(mirror, event);
-    replace(mirror, entry, &object);
+    mirror_replace(mirror, entry, &object);
     return entry;
 }

@@ -10,15 +10,17 @@
 struct mirror_key {
     struct key key; // as it is stored; `shard` is not set
     uint32_t hash;
-    struct object object; // its versions, then the later ones
-    struct clock removed; // versions without expiry that it has lost since its last reset
-    bool awaits_put;      // a reset covers it, and the sweep removes it unless a put comes first
+    struct object object;   // its versions, then the later ones
+    struct object previous; // before its last change; empty if a reset came in between
+    struct clock removed;   // versions that it has lost for good since its last reset
+    bool awaits_put;        // a reset covers it, and the sweep removes it unless a put comes first
 };
 
 struct mirror_calls {
-    // A version without expiry leaves the mirror, by a put or delete or in a resync. Returns
-    // false if the store may still have it, hidden by another.
-    bool (*removed)(void *data, const struct mirror_key *key, struct dot dot, bool in_resync);
+    // A version leaves the mirror, by a put or delete or in a resync. Returns
+    // false if it may return.
+    bool (*removed)(void *data, const struct mirror_key *key, const struct version *version,
+                    bool in_resync);
     // A version that has left the mirror comes back without a reset.
     void (*returned)(void *data, const struct key *key);
     // The events contradict each other.
@@ -44,6 +46,9 @@ void mirror_done(struct mirror *mirror);
 
 // Returns the key of a put or delete, otherwise NULL.
 const struct mirror_key *mirror_apply(struct mirror *mirror, const struct feed_event *event);
+
+// Gives the key a new state, as an event does.
+void mirror_replace(struct mirror *mirror, struct mirror_key *entry, const struct object *object);
 
 // NULL: the key has had no event.
 const struct mirror_key *mirror_find(const struct mirror *mirror, const struct key *key);

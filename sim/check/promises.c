@@ -395,6 +395,15 @@ struct context {
     struct clock newest;
     struct clock durable; // when last all was on the disk
     uint64_t life;
+    uint64_t epoch; // of the node's topology
+};
+
+struct context_sight {
+    uint32_t node;
+    struct key key;
+    uint64_t epoch;
+    bool is_durable;
+    struct clock context;
 };
 
 void contexts_done(struct contexts *contexts)
@@ -434,39 +443,48 @@ static struct context *context_take(struct contexts *contexts, uint32_t node, co
     return context;
 }
 
-// What the copy must not have forgotten; NULL: it may have forgotten all.
-static const struct clock *context_least(const struct contexts *contexts, uint32_t node,
-                                         const struct context *context)
+// A node may have erased its replica since the last look, or restarted on another disk.
+static void context_compare(struct contexts *contexts, const struct context_sight *sight,
+                            struct verdict *verdict)
 {
-    if (context->life == contexts->lives[node])
-        return &context->newest;
-    return contexts->lost[node] ? NULL : &context->durable;
+    struct context *context = context_take(contexts, sight->node, &sight->key);
+    bool has_restarted = context->life != contexts->lives[sight->node];
+    bool is_lost = has_restarted && contexts->lost[sight->node];
+    bool has_moved =
+        context->epoch != sight->epoch &&
+        incidents_on_key(verdict->incidents, INCIDENT_MOVED, sight->key.low, 0, UINT64_MAX);
+
+    if (!clock_covers(&sight->context, has_restarted ? &context->durable : &context->newest) &&
+        !(is_lost && verdict_exempts(verdict, EXEMPT_REPLICA_DAMAGED)) &&
+        !(has_moved && verdict_exempts(verdict, EXEMPT_REPLICA_MOVED)))
+        verdict_add(verdict, VERDICT_STATE,
+                    "n%" PRIu32 " has forgotten a part of what %.*s had seen there",
+                    sight->node + 1, (int)sight->key.key.size, (const char *)sight->key.key.data);
+    context->life = contexts->lives[sight->node];
+    context->epoch = sight->epoch;
+    clock_copy(&context->newest, &sight->context);
+    if (sight->is_durable)
+        clock_copy(&context->durable, &sight->context);
+    else if (has_moved)
+        context->durable.count = 0;
 }
 
 void contexts_look(struct contexts *contexts, const struct sim *sim, uint32_t node,
                    const struct key *key, struct verdict *verdict)
 {
     struct store *store = host_store(sim, node);
-    const struct clock *least;
-    struct context *context;
+    struct context_sight sight = {.node = node,
+                                  .key = *key,
+                                  .epoch = node_topology(host_node(sim, node))->epoch,
+                                  .is_durable = store_durable(store) >= store_end(store)};
     struct store_view view;
-    struct clock now;
 
     arena_reset(&contexts->arena);
-    if (!store || key->shard >= store_shards(store) || // an empty disk
-        store_read(store, key, &contexts->arena, &view))
+    sight.key.shard = key_shard(key, store_shards(store));
+    if (!store_shards(store) || store_read(store, &sight.key, &contexts->arena, &view))
         return;
-    now = clock_in(&contexts->arena);
-    clock_copy(&now, store_clock(store, key->shard));
-    clock_join(&now, &view.object.rest);
-    context = context_take(contexts, node, key);
-    least = context_least(contexts, node, context);
-    if (least && !clock_covers(&now, least))
-        verdict_add(verdict, VERDICT_STATE,
-                    "n%" PRIu32 " has forgotten a part of what %.*s had seen there", node + 1,
-                    (int)key->key.size, (const char *)key->key.data);
-    context->life = contexts->lives[node];
-    clock_copy(&context->newest, &now);
-    if (store_durable(store) >= store_end(store))
-        clock_copy(&context->durable, &now);
+    sight.context = clock_in(&contexts->arena);
+    clock_copy(&sight.context, store_clock(store, sight.key.shard));
+    clock_join(&sight.context, &view.object.rest);
+    context_compare(contexts, &sight, verdict);
 }

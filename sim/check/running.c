@@ -4,6 +4,7 @@
 #include "sim/check/running.h"
 
 #include "base/check.h"
+#include "node/data/group.h"
 #include "sim/check/machines.h"
 #include "sim/world/host.h"
 #include "sim/world/net.h"
@@ -141,10 +142,53 @@ static void see_dots(struct running *run, uint32_t node, const struct key *key,
 
         sight.value_hash = users_value_number(delta->versions[i].value);
         issued_see(&run->issued, &sight, &run->verdict);
-        if (!run->knobs.at[KNOB_REDIS] && // EXPIRE rewrites a value with the stamp that it had
+        if (!bucket_is_redis(key->bucket) && // EXPIRE rewrites a value with the stamp that it had
             sight.dot.actor == store_mint(host_store(run->sim, node), key->shard).actor)
             issued_stamp(&run->issued, &sight, delta->versions[i].stamp, &run->verdict);
     }
+}
+
+static uint64_t clock_mix(uint64_t hash, const struct clock *clock)
+{
+    for (uint32_t i = 0; i < clock->count; i++)
+        hash = rng_mix(rng_mix(rng_mix(hash + clock->runs[i].actor) + clock->runs[i].first) +
+                       clock->runs[i].last);
+    return rng_mix(hash);
+}
+
+// Identifies a delta of a key in one process.
+static uint64_t delta_id(const struct store *store, const struct key *key,
+                         const struct delta *delta)
+{
+    uint64_t id = rng_mix(rng_mix(store_life(store) + key->low) + key->high);
+
+    for (uint32_t i = 0; i < delta->count; i++)
+        id = rng_mix(rng_mix(id + delta->versions[i].dot.actor) + delta->versions[i].dot.counter);
+    return clock_mix(clock_mix(id, &delta->context), &delta->dots);
+}
+
+// S10. A store reports only deltas that change it, so an owner must not report one twice. Fallback
+// nodes erase what they have handed off, and can then take it again.
+static void see_redelivery(struct running *run, uint32_t node, const struct key *key,
+                           const struct delta *delta)
+{
+    const struct store *store = host_store(run->sim, node);
+    uint64_t id = delta_id(store, key, delta), slots;
+
+    if (!recorder_is_owner(&run->recorder, node, key))
+        return;
+    if (!table_find(&run->deltas, id)) {
+        table_set(&run->deltas, id, run);
+        return;
+    }
+    slots = slots_of_shard(key->shard, store_shards(store));
+    if ((run->faults && faults_is_victim(run->faults, node) &&
+         verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_DAMAGED, INCIDENT_DISK_LOST, slots)) ||
+        verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_MOVED, INCIDENT_MOVED, slots))
+        return;
+    verdict_add(&run->verdict, VERDICT_REDELIVERED,
+                "a delta changes shard %" PRIu32 " of n%" PRIu32 " for the second time at %" PRIu64,
+                key->shard, node + 1, sim_now_us(run->sim));
 }
 
 static void on_applied(void *data, uint32_t node, const struct key *key, const struct delta *delta)
@@ -153,19 +197,14 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
 
     if (run->moves.newest) {
         users_applied(run->users, node, key, delta);
+        recorder_applied(&run->recorder, node, key, delta);
+        see_redelivery(run, node, key, delta);
         see_dots(run, node, key, delta);
         watched_applied(watchers_checker(run->watchers), key, delta);
         // Dots without a key's name are adopted: the node knew them, and nobody waits for them.
         if (key_is_named(key))
             early_applied(&run->early, run->sim, node, key, delta);
     }
-}
-
-static bool is_owner(struct running *run, uint32_t node, uint32_t shard)
-{
-    int member = topology_member(run->moves.newest, host_member(run->sim, node)->id);
-
-    return topology_rank(run->moves.newest, shard, member) >= 0;
 }
 
 // A rebuild asks owners without a complete copy for what little they have, as it asks guests.
@@ -181,12 +220,14 @@ static void see_unborn(struct running *run, uint32_t node, const struct message 
 {
     struct store_shard shard;
 
-    if (!owners_stay(run) || message->kind != MESSAGE_OBJECT || message->err ||
-        run->moves.newest->shards != 1 ||
-        run->asked_for_little[message->op % ASKED_KEPT] == message->op || !is_owner(run, node, 0))
+    if (message->kind != MESSAGE_OBJECT || message->err ||
+        store_shards(host_store(run->sim, node)) != 1 ||
+        run->asked_for_little[message->op % ASKED_KEPT] == message->op ||
+        !recorder_is_owner(&run->recorder, node, &(struct key){0}))
         return;
     store_shard(host_store(run->sim, node), 0, &shard);
-    if (!shard.born)
+    if (!shard.born &&
+        !verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_MOVED, INCIDENT_MOVED, ALL_SLOTS))
         verdict_add(&run->verdict, VERDICT_STATE,
                     "n%" PRIu32 " answers a read from an incomplete replica", node + 1);
 }
@@ -196,8 +237,8 @@ static void see_context(struct running *run, uint32_t node, const struct key *ke
 {
     bool victim = run->faults && faults_is_victim(run->faults, node);
 
-    if (!owners_stay(run) || !is_owner(run, node, key->shard) ||
-        (victim && (run->knobs.at[KNOB_FAULT_ROT] || run->knobs.at[KNOB_FAULT_HIDE])))
+    if (!recorder_is_owner(&run->recorder, node, key) ||
+        (victim && faults_have_corrupted(run->faults, node)))
         return;
     if (victim)
         contexts_lost(&run->contexts, node);
@@ -226,18 +267,21 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
 
     if (!run->moves.newest)
         return;
+    recorder_message(&run->recorder, from, to, message);
     early_message(&run->early, run->sim, from, message, &run->verdict);
     see_key(run, from, to, message);
     wan_see_message(run, from, to, message);
     see_asked(run, message);
     see_unborn(run, from, message);
-    if (run->faults && faults_victim(run->faults) < 0) // an old disk may bring anything
-        folds_message(&run->folds, run->sim, from, message, &run->verdict);
+    folds_message(&run->folds, run->sim, from, message, &run->verdict);
 }
 
 static void on_topology(void *data, const struct topology *topology)
 {
-    wan_see_topology(data, topology);
+    struct running *run = data;
+
+    recorder_topology(&run->recorder, topology);
+    wan_see_topology(run, topology);
 }
 
 static void on_line(void *data, uint64_t now_us, int node, const char *text)

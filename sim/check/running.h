@@ -9,6 +9,7 @@
 #include "sim/check/inspect.h"
 #include "sim/check/moves.h"
 #include "sim/check/promises.h"
+#include "sim/check/recorder.h"
 #include "sim/check/trial.h"
 #include "sim/check/users.h"
 #include "sim/check/wan.h"
@@ -37,6 +38,8 @@ struct running {
     struct early early;
     struct acks acks;
     struct contexts contexts;
+    struct recorder recorder;
+    struct table deltas;                        // that have changed an owner's replica, by delta_id
     uint64_t healthy_from_us, healthy_until_us; // when no fault can excuse a failed request
     bool whole;                                 // all nodes are up at the end
     uint64_t asked_for_little[ASKED_KEPT]; // by the last bits: ops of reads that take what there is

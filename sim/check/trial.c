@@ -57,6 +57,7 @@ static bool cluster_make(struct running *run)
 
     settings_make(run, &settings);
     run->sim = sim_new(&settings);
+    run->recorder = (struct recorder){.sim = run->sim, .feed_bytes = settings.feed_bytes};
     run->users = users_new(run->sim, &run->knobs, run->trial->seed, &run->history);
     run->counting = counting_new(run->sim, &run->knobs, run->trial->seed, &run->verdict);
     err = sim_init(run->sim, (uint32_t)at[KNOB_SHARDS], replicas);
@@ -341,24 +342,12 @@ static void judge_states(struct running *run)
     states_converged(&run->inspect.states, run->moves.newest->replicas, &run->verdict);
 }
 
-// A node that starts may lead before its link to the old member stands, and decide that write.
-static bool any_is_undecided(const struct replica_states *states)
-{
-    bool any = false;
-
-    for (uint32_t i = 0; i < states->count; i++)
-        any |= states->list[i].undecided;
-    return any;
-}
-
 static void phase_restart(struct running *run)
 {
-    struct buffer before = {0}, after = {0};
-    bool waits = states_waiting(&run->inspect.states) > 0 || any_is_undecided(&run->inspect.states);
-    uint32_t fold = run->moves.newest->fold;
+    struct inspect before = {0};
 
     sim_tell(run->sim, -1, "---- everything starts again from its disks");
-    inspect_digest(&run->inspect, &before);
+    inspect_read(&before, run->sim, run->moves.newest);
     for (uint32_t node = 0; node < run->knobs.at[KNOB_NODES]; node++)
         host_stop(run->sim, node, HOST_POWER_OFF);
     running_settle(run);
@@ -368,45 +357,30 @@ static void phase_restart(struct running *run)
         run->whole = true;
         become_equal(run); // a record that rotted may be met only now
         judge_states(run);
-        inspect_digest(&run->inspect, &after);
-        if (!waits && fold == run->moves.newest->fold &&
-            !slice_equal(buffer_slice(&before), buffer_slice(&after)))
-            verdict_add(&run->verdict, VERDICT_STATE,
-                        "clocks or digests differ after a restart from disk");
+        states_restarted(&before.states, &run->inspect.states, &run->verdict);
     }
-    buffer_done(&before);
-    buffer_done(&after);
+    inspect_done(&before);
 }
 
 // ---- the verdict --------------------------------------------------------------------------------
 
-// One clock is wrong at a time, and the others can say so: a node that is alone, and those that
-// speak as the first release did, go by their own.
-static bool clocks_outvoted(const struct running *run)
-{
-    const uint64_t *at = run->knobs.at;
-    uint64_t members = at[at[KNOB_MOVES_MS] ? KNOB_REPLICAS : KNOB_NODES]; // at least
-
-    if (run->layout.count)
-        members = layout_least(&run->layout);
-    return !at[KNOB_FAULT_CLOCK] || (members > 1 && !at[KNOB_OLD]);
-}
-
 static bool alarms_are_right(const struct running *run)
 {
     bool doubled = run->moves.newest && run->moves.newest->doublings;
+    const struct sim_counts *counts = sim_counts(run->sim);
 
-    return faults_explain_alarms(run->faults, doubled) || sim_counts(run->sim)->lacking_alarms;
+    return (faults_explain_alarms(run->faults, doubled) || counts->lacking_alarms) &&
+           !(counts->alarmed_shards & ~run->recorder.incidents.held[run->faults->victim]);
 }
 
 static void judge_all(struct running *run)
 {
     const uint64_t *at = run->knobs.at;
-    struct judge_settings settings = {
-        .replicas = (uint32_t)at[KNOB_REPLICAS],
-        .expiry_early = clocks_outvoted(run) ? EXPIRY_EARLY_US : TIME_NEVER,
-        .expiry_late = at[KNOB_FAULT_CLOCK] ? TIME_NEVER : EXPIRY_LATE_US,
-        .deadline = 2500000 + UINT64_C(1000) * users_wan_queue_ms(run->users)};
+    struct judge_settings settings = {.replicas = (uint32_t)at[KNOB_REPLICAS],
+                                      .expiry_early = EXPIRY_EARLY_US,
+                                      .expiry_late = EXPIRY_LATE_US,
+                                      .deadline = 2500000 +
+                                                  UINT64_C(1000) * users_wan_queue_ms(run->users)};
 
     for (; settings.region_count < run->layout.count; settings.region_count++)
         settings.regions[settings.region_count] = (struct judge_region){
@@ -418,6 +392,8 @@ static void judge_all(struct running *run)
         judge_final(&run->history, &settings, &run->inspect.states, sim_now_us(run->sim),
                     &run->verdict);
     judge_history(&run->history, &settings, &run->verdict);
+    judge_mutants(&run->history, &settings, &run->inspect.states, sim_now_us(run->sim),
+                  &run->verdict);
     if (sim_counts(run->sim)->digest_alarms &&
         !(alarms_are_right(run) && verdict_exempts(&run->verdict, EXEMPT_DIGEST_ALARM)))
         verdict_add(&run->verdict, VERDICT_STATE,
@@ -463,6 +439,7 @@ static void result_fill(struct running *run, struct trial_result *out)
         out->faults_drawn = run->faults->count;
     }
     memcpy(out->exempted, run->verdict.exempted, sizeof out->exempted);
+    memcpy(out->sensitivity, run->verdict.sensitivity, sizeof out->sensitivity);
     memcpy(out->probes, counts->probes, sizeof out->probes);
     out->probes[PROBE_REGION_READ] = run->verdict.region_reads_judged;
     out->probes[PROBE_REGION_OUTLIVED] = run->verdict.region_losses_judged;
@@ -493,6 +470,8 @@ static void run_done(struct running *run)
     early_done(&run->early);
     acks_done(&run->acks);
     contexts_done(&run->contexts);
+    recorder_done(&run->recorder);
+    table_done(&run->deltas);
 }
 
 void trial_run(const struct trial *trial, struct trial_result *out)
@@ -504,6 +483,7 @@ void trial_run(const struct trial *trial, struct trial_result *out)
         bootstrap_run(trial, &run.knobs, out);
         return;
     }
+    run.verdict.incidents = &run.recorder.incidents;
     run.layout = layout_of_knobs(&run.knobs);
     history_start(&run.history, users_keys(&run.knobs));
     if (cluster_make(&run)) {

@@ -38,6 +38,7 @@ struct trial_result {
     uint64_t burials, folds;             // members declared dead; folds of the clocks
     uint64_t probes[PROBE_COUNT];
     uint64_t exempted[EXEMPTIONS];
+    struct sensitivity sensitivity[MUTANT_APIS];
     char text[TRIAL_TEXT_SIZE]; // the findings, lines
 };
 

@@ -10,11 +10,12 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum {
     COMPARE_PAGES = 8,      // between two comparisons with a replica
     EXPIRY_EARLY_MS = 2000, // nodes may be so far ahead in dropping expired versions
-    FEED_KIB_AMPLE = 16384  // no run writes so much
+    MUTANT_KEYS = 2         // of each consumer
 };
 
 struct ack {
@@ -78,11 +79,15 @@ static bool shows_types(const struct consumer *consumer)
     return !consumer->request.feed.raw && bucket_is_redis(consumer->request.bucket);
 }
 
-// Reading a corrupt record is how its node finds out, so the checker must leave it alone.
-static bool may_be_corrupt(const struct watched_setup *setup, uint32_t node)
+static uint64_t slots_of(const struct consumer *consumer, const struct key *key)
 {
-    return faults_is_victim(setup->faults, node) &&
-           (setup->knobs->at[KNOB_FAULT_ROT] || setup->knobs->at[KNOB_FAULT_HIDE]);
+    return slots_of_shard(key->low, consumer->progress.shards);
+}
+
+static bool is_exempt(const struct consumer *consumer, enum exemption exemption, unsigned incidents,
+                      uint64_t slots)
+{
+    return verdict_exempts_after(consumer->watched->setup.verdict, exemption, incidents, slots);
 }
 
 // ---- versions that leave or arrive --------------------------------------------------------------
@@ -123,19 +128,31 @@ static void loss_check(const struct consumer *consumer, const struct key *key, s
     }
 }
 
-// A version can leave the mirror before the cursor has the write that replaces it: a sibling hides
-// it in a typed view, or the owner is ahead of its clock after a relayed fill. It may then return.
-static bool on_removed(void *data, const struct mirror_key *entry, struct dot dot, bool in_resync)
+static bool is_shown_replaced(const struct consumer *consumer, const struct key *key,
+                              struct dot dot)
+{
+    return replaced_within(&consumer->watched->replaced, key, dot,
+                           &place_of(&consumer->progress, key)->shown);
+}
+
+// A version can leave the mirror before the cursor has the write that replaces it: it expires on
+// one replica, a sibling hides it in a typed view, or the owner is ahead of its clock after a
+// relayed fill. It may then return.
+static bool on_removed(void *data, const struct mirror_key *entry, const struct version *version,
+                       bool in_resync)
 {
     struct consumer *consumer = data;
     const struct watched *watched = consumer->watched;
+    struct dot dot = version->dot;
     bool is_replaced = replaced_anywhere(&watched->replaced, &entry->key, dot);
 
-    if (is_replaced && (shows_types(consumer) || sim_counts(watched->setup.sim)->fills_relayed))
-        return replaced_within(&watched->replaced, &entry->key, dot,
-                               &place_of(&consumer->progress, &entry->key)->shown);
-    if (shows_types(consumer) || is_replaced)
-        return is_replaced;
+    if (version->expires_ms || shows_types(consumer))
+        return is_shown_replaced(consumer, &entry->key, dot);
+    if (is_replaced)
+        return !incidents_any(watched->setup.verdict->incidents, INCIDENT_FILL_RELAYED,
+                              slots_of(consumer, &entry->key)) ||
+               is_shown_replaced(consumer, &entry->key, dot) ||
+               !verdict_exempts(watched->setup.verdict, EXEMPT_FEED_RELAYED_FILL);
     if (in_resync)
         buffer_add(&consumer->drops, &(struct drop){entry, dot}, sizeof(struct drop));
     else
@@ -164,7 +181,7 @@ static void on_returned(void *data, const struct key *key)
 {
     const struct consumer *consumer = data;
 
-    if (!consumer->watched->setup.faults->has_lost_write)
+    if (!is_exempt(consumer, EXEMPT_FEED_LOST_WRITE, INCIDENT_WRITE_LOST, slots_of(consumer, key)))
         report(consumer, key, "returns to an older state without a reset");
 }
 
@@ -218,13 +235,13 @@ void watched_acknowledged(struct watched *watched, const struct key *key, struct
     buffer_add(&watched->acks, &ack, sizeof ack);
 }
 
-// Whether a quorum read itself may miss an acknowledged write, or a mark's time may be wrong.
-static bool marks_are_loose(const struct watched_setup *setup)
+// However wrong its time is, a mark must follow the writes from before the work on it began.
+static bool mark_is_exempt(const struct consumer *consumer, const struct ack *ack)
 {
-    const uint64_t *at = setup->knobs->at;
-
-    return at[KNOB_FAULT_CLOCK] || at[KNOB_BURY] ||
-           (at[KNOB_FAULT_ROLLBACK] && faults_victim(setup->faults) >= 0);
+    return (ack->wall_ms >= consumer->mark_ms_min &&
+            is_exempt(consumer, EXEMPT_FEED_CLOCK, INCIDENT_CLOCK_WRONG, ALL_SLOTS)) ||
+           is_exempt(consumer, EXEMPT_FEED_MARK_LOST_DISK,
+                     INCIDENT_RESTORED | INCIDENT_DECLARED_DEAD, slots_of(consumer, &ack->key));
 }
 
 static void mark_check(struct consumer *consumer, uint64_t time_ms)
@@ -234,46 +251,64 @@ static void mark_check(struct consumer *consumer, uint64_t time_ms)
     size_t count = watched->acks.size / sizeof *acks, *at = &consumer->acks_marked;
 
     consumer->has_final_mark = watched->is_healed;
-    if (marks_are_loose(&watched->setup))
-        return;
-    if (time_ms > sim_wall_ms(watched->setup.sim))
+    if (time_ms > sim_wall_ms(watched->setup.sim) &&
+        !is_exempt(consumer, EXEMPT_FEED_CLOCK, INCIDENT_CLOCK_WRONG, ALL_SLOTS))
         report(consumer, NULL, "a mark has a time in the future");
     for (; *at < count && acks[*at].wall_ms < time_ms; ++*at) {
         const struct ack *ack = &acks[*at];
         const struct cursor_place *place = place_of(&consumer->progress, &ack->key);
 
-        if (place->state != CURSOR_NONE && !clock_contains(&place->done, ack->dot))
+        if (place->state != CURSOR_NONE && !clock_contains(&place->done, ack->dot) &&
+            !mark_is_exempt(consumer, ack))
             report(consumer, NULL,
                    "a mark precedes (%" PRIx64 ",%" PRIu64 "), acknowledged %" PRIu64 " ms earlier",
                    ack->dot.actor, ack->dot.counter, time_ms - ack->wall_ms);
     }
+    consumer->mark_ms_min = consumer->page_ms;
 }
 
 // ---- gaps ---------------------------------------------------------------------------------------
 
-// Hinted handoff of a deleted key has no key name, so that name may be in no owner's log.
-static bool may_lose_names(const struct watched_setup *setup)
+// Owners that did not see a member leave must assume that its disk was lost.
+static bool gap_has_cause(const struct consumer *consumer, enum feed_reason reason, uint64_t slots)
 {
-    const uint64_t *at = setup->knobs->at;
+    const struct incidents *incidents = consumer->watched->setup.verdict->incidents;
+    const unsigned losses = INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD;
 
-    return at[KNOB_FEED_KIB] < FEED_KIB_AMPLE || at[KNOB_FAULT_FULL] || at[KNOB_FAULT_DISK_ERROR] ||
-           at[KNOB_MOVES_MS] || sim_counts(setup->sim)->probes[PROBE_GUESTED];
+    switch (reason) {
+    case FEED_SNAPSHOT:
+        return consumer->request.feed.start == FEED_FROM_SNAPSHOT;
+    case FEED_TRIMMED:
+        return incidents_any(incidents, losses | INCIDENT_LOG_TRIMMED, slots) ||
+               is_exempt(consumer, EXEMPT_FEED_GAP_MOVED, INCIDENT_MOVED | INCIDENT_FILLED,
+                         slots) ||
+               is_exempt(consumer, EXEMPT_FEED_GAP_NAMELESS, INCIDENT_NAMELESS, slots);
+    case FEED_LOST:
+        return incidents_any(incidents, losses, slots) ||
+               is_exempt(consumer, EXEMPT_FEED_GAP_MOVED, INCIDENT_MOVED, slots);
+    default:
+        return !consumer->watched->is_healed;
+    }
 }
 
-// Owners that did not see a member leave must assume that its disk was lost.
-static void gap_check(const struct consumer *consumer, enum feed_reason reason)
+// A shard's halves inherit its gap, so the cause may be anywhere in the shard that the feed began
+// with.
+static void gap_check(const struct consumer *consumer, enum feed_reason reason, uint64_t shard)
 {
-    const struct watched *watched = consumer->watched;
-    const struct watched_setup *setup = &watched->setup;
-    bool has_lost = faults_victim(setup->faults) >= 0 || setup->knobs->at[KNOB_BURY];
-    const bool has_cause[] = {[FEED_SNAPSHOT] = consumer->request.feed.start == FEED_FROM_SNAPSHOT,
-                              [FEED_TRIMMED] = has_lost || may_lose_names(setup),
-                              [FEED_LOST] = has_lost || setup->knobs->at[KNOB_MOVES_MS],
-                              [FEED_UNREACHABLE] = !watched->is_healed};
+    if (!gap_has_cause(consumer, reason,
+                       slots_of_shard(shard, consumer->start.shards ? consumer->start.shards : 1)))
+        report(consumer, NULL,
+               "a gap has the reason \"%s\", but nothing of that kind happened to shard %" PRIu64,
+               feed_reason_names[reason], shard);
+}
 
-    if (!has_cause[reason])
-        report(consumer, NULL, "a gap has the reason \"%s\", but nothing of that kind happened",
-               feed_reason_names[reason]);
+// The first shard that the text of a GAP names.
+static uint64_t gap_shard(struct slice text)
+{
+    char line[256];
+
+    snprintf(line, sizeof line, "%.*s", (int)text.size, (const char *)text.data);
+    return strtoul(line + strcspn(line, "0123456789"), NULL, 10);
 }
 
 void watched_gap(struct watched *watched, const struct consumer *consumer, struct slice text)
@@ -285,7 +320,7 @@ void watched_gap(struct watched *watched, const struct consumer *consumer, struc
         report(consumer, NULL, "GAP although the request allows a resync");
     for (int reason = FEED_TRIMMED; colon && feed_reason_names[reason]; reason++) {
         if (slice_is(slice_of(text.data, (size_t)(colon - text.data)), feed_reason_names[reason])) {
-            gap_check(consumer, (enum feed_reason)reason);
+            gap_check(consumer, (enum feed_reason)reason, gap_shard(text));
             return;
         }
     }
@@ -298,6 +333,9 @@ struct comparison {
     const struct consumer *consumer;
     uint32_t node, shard;
     uint64_t expired_ms; // versions that expire by then may or may not be there
+    bool is_final;
+    struct dot extra;    // the last difference
+    bool is_missing;     // from the mirror, not from the replica
     struct table stored; // the keys that the replica has
     struct arena arena;
 };
@@ -324,24 +362,22 @@ static const struct version *version_extra(const struct comparison *comparison,
 }
 
 // Returns whether they differ.
-static bool versions_compare(struct comparison *comparison, const struct key *key,
-                             const struct object *stored, const struct object *mirrored)
+static bool versions_compare(struct comparison *comparison, const struct object *stored,
+                             const struct object *mirrored)
 {
     const struct version *missing = version_extra(comparison, stored, mirrored);
     const struct version *extra = missing ? missing : version_extra(comparison, mirrored, stored);
 
-    if (extra)
-        report(comparison->consumer, key,
-               "%s (%" PRIx64 ",%" PRIu64 "), although the cursor has caught up with n%" PRIu32,
-               missing ? "lacks" : "keeps", extra->dot.actor, extra->dot.counter,
-               comparison->node + 1);
+    if (extra) {
+        comparison->extra = extra->dot;
+        comparison->is_missing = missing;
+    }
     return extra;
 }
 
 // Compares what a reader and the consumer will see at a time, if nothing more is written.
-static bool views_compare(struct comparison *comparison, const struct key *key,
-                          const struct object *stored, const struct object *mirrored,
-                          uint64_t at_ms)
+static bool views_compare(struct comparison *comparison, const struct object *stored,
+                          const struct object *mirrored, uint64_t at_ms)
 {
     struct version text = {0};
     struct object left, seen, view = {.versions = &text};
@@ -357,25 +393,46 @@ static bool views_compare(struct comparison *comparison, const struct key *key,
     seen.count = seen.count > 0;
     if (seen.count)
         seen.versions[0].expires_ms = 0;
-    return versions_compare(comparison, key, &view, &seen);
+    return versions_compare(comparison, &view, &seen);
 }
 
-static void key_compare(struct comparison *comparison, const struct key *key,
-                        const struct object *stored, const struct object *mirrored)
+static bool key_differs(struct comparison *comparison, const struct object *stored,
+                        const struct object *mirrored, uint64_t expired_ms)
 {
     bool differs;
 
-    if (!shows_types(comparison->consumer)) {
-        (void)versions_compare(comparison, key, stored, mirrored);
-        return;
-    }
-    differs = views_compare(comparison, key, stored, mirrored, comparison->expired_ms);
+    comparison->expired_ms = expired_ms;
+    if (!shows_types(comparison->consumer))
+        return versions_compare(comparison, stored, mirrored);
+    differs = views_compare(comparison, stored, mirrored, expired_ms);
     for (uint32_t i = 0; !differs && i < stored->count; i++) {
         uint64_t expires_ms = stored->versions[i].expires_ms;
 
-        differs = expires_ms && (views_compare(comparison, key, stored, mirrored, expires_ms - 1) ||
-                                 views_compare(comparison, key, stored, mirrored, expires_ms));
+        differs = expires_ms && (views_compare(comparison, stored, mirrored, expires_ms - 1) ||
+                                 views_compare(comparison, stored, mirrored, expires_ms));
     }
+    return differs;
+}
+
+// After a relayed fill, replicas can be ahead of their clocks until they converge.
+static void key_compare(struct comparison *comparison, const struct key *key,
+                        const struct object *stored, const struct object *mirrored)
+{
+    const struct consumer *consumer = comparison->consumer;
+
+    if (!key_differs(comparison, stored, mirrored,
+                     sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS))
+        return;
+    if (!comparison->is_final && is_exempt(consumer, EXEMPT_FEED_RELAYED_FILL,
+                                           INCIDENT_FILL_RELAYED, slots_of(consumer, key)))
+        return;
+    if (!key_differs(comparison, stored, mirrored, UINT64_MAX) &&
+        is_exempt(consumer, EXEMPT_FEED_CLOCK, INCIDENT_CLOCK_TRUSTED, ALL_SLOTS))
+        return;
+    report(consumer, key,
+           "%s (%" PRIx64 ",%" PRIu64 "), although the cursor has caught up with n%" PRIu32,
+           comparison->is_missing ? "lacks" : "keeps", comparison->extra.actor,
+           comparison->extra.counter, comparison->node + 1);
 }
 
 // A feed from now owes no event for what was written before it began.
@@ -405,16 +462,16 @@ static void item_compare(struct comparison *comparison, const struct store_item 
         key_compare(comparison, &key, &item->object, entry ? &entry->object : &(struct object){0});
 }
 
-static void shard_compare(const struct consumer *consumer, uint32_t node, uint32_t shard)
+static void shard_compare(const struct consumer *consumer, uint32_t node, uint32_t shard,
+                          bool is_final)
 {
     const struct watched_setup *setup = &consumer->watched->setup;
-    struct comparison comparison = {.consumer = consumer, .node = node, .shard = shard};
+    struct comparison comparison = {
+        .consumer = consumer, .node = node, .shard = shard, .is_final = is_final};
     struct store_scan scan = {.shard = shard, .items_max = 256, .bytes_max = 1 << 20};
     struct store_page page = {.more = true};
     uint8_t after[TREE_KEY_SIZE];
 
-    comparison.expired_ms =
-        setup->knobs->at[KNOB_FAULT_CLOCK] ? UINT64_MAX : sim_wall_ms(setup->sim) + EXPIRY_EARLY_MS;
     while (page.more &&
            store_scan(host_store(setup->sim, node), &scan, &comparison.arena, &page) == 0) {
         for (uint32_t i = 0; i < page.count; i++)
@@ -446,8 +503,7 @@ static const struct clock *replica_clock(const struct consumer *consumer, uint32
     return state.born && !state.filling && !state.fills ? store_clock(store, shard) : NULL;
 }
 
-// Each call looks at another shard and node. Once a replica has relayed an unfinished fill, others
-// can be ahead of their clocks, and only the final comparison is valid.
+// Each call looks at another shard and node.
 static void exact_check(const struct consumer *consumer)
 {
     const struct watched_setup *setup = &consumer->watched->setup;
@@ -455,17 +511,74 @@ static void exact_check(const struct consumer *consumer)
     uint32_t shard = (uint32_t)(draw % consumer->progress.shards), nodes = sim_nodes(setup->sim);
     const struct cursor_place *place = &consumer->progress.places[shard];
 
-    if (!is_followed(place) || !clock_covers(&place->done, &place->shown) ||
-        sim_counts(setup->sim)->fills_relayed)
+    if (!is_followed(place) || !clock_covers(&place->done, &place->shown))
         return;
     for (uint32_t i = 0; i < nodes; i++) {
         uint32_t node = (uint32_t)(((draw >> 32) + i) % nodes);
         const struct clock *clock = replica_clock(consumer, node, shard);
 
-        if (clock && clock_equal(clock, &place->done) && !may_be_corrupt(setup, node)) {
-            shard_compare(consumer, node, shard);
+        if (clock && clock_equal(clock, &place->done) &&
+            !faults_have_corrupted(setup->faults, node)) {
+            shard_compare(consumer, node, shard, false);
             return;
         }
+    }
+}
+
+// ---- the final mirror and its mutants -----------------------------------------------------------
+
+// The consumer has missed all events of a key, has missed the last one, or gets the last two again.
+static bool mutant_is_rejected(struct consumer *consumer, struct mirror_key *mutant,
+                               enum mutation mutation, uint32_t node)
+{
+    struct watched_setup *setup = &consumer->watched->setup;
+    struct mirror *mirror = &consumer->mirror;
+    const struct mirror_key original = *mutant;
+    struct verdict *verdict = setup->verdict, scratch = verdict_scratch(verdict);
+
+    setup->verdict = &scratch;
+    if (mutation == MUTATION_ERASE) {
+        table_remove(&mirror->by_hash, original.key.high);
+    } else if (mutation == MUTATION_REVERT) {
+        mutant->object = original.previous;
+    } else {
+        mutant->removed = clock_in(&mirror->arena);
+        clock_copy(&mutant->removed, &original.removed);
+        mirror_replace(mirror, mutant, &original.previous);
+        mirror_replace(mirror, mutant, &original.object);
+    }
+    shard_compare(consumer, node, key_shard(&original.key, consumer->progress.shards), true);
+    *mutant = original;
+    table_set(&mirror->by_hash, original.key.high, mutant);
+    setup->verdict = verdict;
+    return verdict_discard(&scratch);
+}
+
+// Whether `object` has a version that `other` lacks, and that has not expired.
+static bool has_lasting_extra(const struct consumer *consumer, const struct object *object,
+                              const struct object *other)
+{
+    struct comparison now = {.expired_ms =
+                                 sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS};
+
+    return version_extra(&now, object, other);
+}
+
+static void key_mutate(struct consumer *consumer, struct mirror_key *entry)
+{
+    const struct watched_setup *setup = &consumer->watched->setup;
+    bool has_value = has_lasting_extra(consumer, &entry->object, &(struct object){0});
+    bool has_changed = has_lasting_extra(consumer, &entry->previous, &entry->object);
+    uint32_t shard = key_shard(&entry->key, consumer->progress.shards), node = 0;
+
+    while (node < sim_nodes(setup->sim) && !replica_clock(consumer, node, shard))
+        node++;
+    if (node == sim_nodes(setup->sim) || !verdict_is_clean(setup->verdict))
+        return;
+    for (enum mutation mutation = 0; mutation < MUTATIONS; mutation++) {
+        if (mutation == MUTATION_ERASE ? has_value : has_changed)
+            verdict_add_mutant(setup->verdict, MUTANT_FEED, mutation,
+                               mutant_is_rejected(consumer, entry, mutation, node));
     }
 }
 
@@ -488,8 +601,11 @@ bool watched_is_final(struct watched *watched, struct consumer *consumer)
     for (uint32_t i = 0; i < cursor->shards * nodes; i++) {
         if (is_followed(&cursor->places[i / nodes]) &&
             replica_clock(consumer, i % nodes, i / nodes))
-            shard_compare(consumer, i % nodes, i / nodes);
+            shard_compare(consumer, i % nodes, i / nodes, true);
     }
+    for (size_t i = 0; i < MUTANT_KEYS && i < consumer->mirror.count; i++)
+        key_mutate(consumer,
+                   consumer->mirror.keys[(rng_mix(consumer->pages) + i) % consumer->mirror.count]);
     return true;
 }
 
@@ -553,11 +669,12 @@ void watched_page(struct watched *watched, struct consumer *consumer, const stru
         if (entry)
             key_check(consumer, entry);
         else if (event->kind == FEED_RESET && !(was_decided && event->reason == FEED_UNREACHABLE))
-            gap_check(consumer, event->reason);
+            gap_check(consumer, event->reason, bits_reverse((uint64_t)event->first << 48));
         else if (event->kind == FEED_MARK)
             mark_check(consumer, event->time_ms);
     }
     drops_check(consumer);
+    consumer->page_ms = sim_wall_ms(watched->setup.sim);
     if (++consumer->pages % COMPARE_PAGES == 0)
         exact_check(consumer);
 }

@@ -3,7 +3,7 @@
 //
 //   converges   After healing, a consumer catches up, and its mirror equals every owner.
 //   exact       Whenever its cursor equals a replica's clock, its mirror equals that replica.
-//               This holds until a replica with a fill clock is the source of another.
+//               This holds for a shard until a replica with a fill clock is the source of another.
 //   monotonic   Between resets, no version returns to the mirror, within the documented limits.
 //   no gap      A GAP or resync has a cause of the kind that it names.
 //   durable     An event shows no version that a crash can undo.
@@ -51,6 +51,8 @@ struct consumer {
     struct buffer drops;    // versions that resyncs have removed in this page
     size_t acks_marked;     // so many of watched.acks precede its last mark
     uint64_t pages;
+    uint64_t page_ms;     // the true time at which the previous page arrived
+    uint64_t mark_ms_min; // the work on the next mark began no earlier
     bool has_final_mark;
 };
 

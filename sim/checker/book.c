@@ -373,6 +373,13 @@ bool book_may_expire(const struct book *book, const struct history_op *op, uint6
     return early >= op->expires || op->expires - early <= time;
 }
 
+bool book_exempts_expiry(const struct book *book, const struct history_op *op, uint64_t time)
+{
+    return op->expires &&
+           incidents_by(book->verdict->incidents, INCIDENT_CLOCK_TRUSTED, ALL_SLOTS, time) &&
+           verdict_exempts(book->verdict, EXEMPT_EARLY_EXPIRY);
+}
+
 // ---- words --------------------------------------------------------------------------------------
 
 const char *book_text(struct book *book, uint32_t op)

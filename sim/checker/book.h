@@ -115,6 +115,9 @@ bool book_meets(const struct book *book, uint32_t write, uint32_t read);
 // Whether the put's value may be gone at `time` because it has expired.
 bool book_may_expire(const struct book *book, const struct history_op *op, uint64_t time);
 
+// The put's value is missing at `time`. Whether that is exempt because it may have expired early.
+bool book_exempts_expiry(const struct book *book, const struct history_op *op, uint64_t time);
+
 // For sentences: valid until book_forget_texts.
 const char *book_text(struct book *book, uint32_t op);
 void book_forget_texts(struct book *book);

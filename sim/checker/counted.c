@@ -15,6 +15,56 @@ static bool has_ended_before(const struct counted_op *op, uint64_t time)
     return op->outcome == HISTORY_ACKNOWLEDGED && op->ended < time;
 }
 
+static bool must_see(const struct counted_op *read, const struct counted_op *write)
+{
+    return has_ended_before(write, read->began) && (read->is_final || (read->firm && write->firm));
+}
+
+// Whether the write began after every put or delete among `ops` had ended, so that none replaces
+// it.
+static bool is_irreplaceable(const struct counted_op *ops, uint32_t count,
+                             const struct counted_op *write)
+{
+    for (const struct counted_op *op = ops; op < ops + count; op++) {
+        if (op != write && op->method != COUNTED_ADD && op->outcome != HISTORY_REFUSED &&
+            !has_ended_before(op, write->began))
+            return false;
+    }
+    return true;
+}
+
+// A lost disk can hide a majority's write until the replicas converge, and destroy a write with
+// W=1. Corruption and the removal of a live member also affect later writes with W=1.
+static bool miss_is_exempt(uint64_t hash, const struct counted_op *write,
+                           const struct counted_op *read, struct verdict *verdict)
+{
+    if (!write->firm)
+        return incidents_on_key(verdict->incidents,
+                                INCIDENT_DISK_LOST | INCIDENT_WRITE_LOST | INCIDENT_DECLARED_DEAD,
+                                hash, 0, TIME_NEVER) &&
+               verdict_exempts(verdict, EXEMPT_LAST_REPLICA_LOST);
+    return !read->is_final &&
+           incidents_on_key(verdict->incidents, INCIDENT_DISK_LOST, hash, write->began,
+                            TIME_NEVER) &&
+           verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK);
+}
+
+// Of two puts, the later timestamp wins. An increment counts only with the put that it was added
+// to.
+static bool base_is_exempt(const struct counter *counter, const struct counted_op *write,
+                           int64_t total, struct verdict *verdict)
+{
+    if (write->method == COUNTED_SET)
+        return incidents_on_key(verdict->incidents, INCIDENT_STAMP_INVERTED, counter->hash, 0,
+                                TIME_NEVER) &&
+               verdict_exempts(verdict, EXEMPT_STAMP_INVERTED);
+    for (uint32_t i = 0; i < counter->count; i++) {
+        if (counter->ops[i].method == COUNTED_SET && (write->total ^ total) & counter_amount(i))
+            return verdict_exempts(verdict, EXEMPT_STALE_INCREMENT);
+    }
+    return false;
+}
+
 // Whoever adds to a text has seen it: it was there when the addition began to be carried out.
 static void judge_replaced(const struct counter *counter, uint64_t total, uint32_t set,
                            struct verdict *verdict)
@@ -30,10 +80,11 @@ static void judge_replaced(const struct counter *counter, uint64_t total, uint32
     }
 }
 
-static void judge_digit(const struct counter *counter, uint32_t op, uint64_t times,
+static void judge_digit(const struct counter *counter, uint32_t op, int64_t total,
                         const struct counted_op *read, struct verdict *verdict)
 {
     const struct counted_op *write = &counter->ops[op];
+    uint64_t times = (uint64_t)total >> DIGIT_BITS * op & DIGIT;
 
     if (times > 1)
         verdict_add(verdict, VERDICT_COUNTED,
@@ -44,8 +95,10 @@ static void judge_digit(const struct counter *counter, uint32_t op, uint64_t tim
         verdict_add(verdict, VERDICT_REFUSED,
                     "counter %" PRIu32 ": write %" PRIu32 " was refused, and is counted",
                     counter->key, op);
-    if (!times && counter->plain && read->firm && write->firm &&
-        has_ended_before(write, read->began))
+    if (!times && write->method != COUNTED_DELETE && must_see(read, write) &&
+        is_irreplaceable(counter->ops, counter->count, write) &&
+        !base_is_exempt(counter, write, total, verdict) &&
+        !miss_is_exempt(counter->hash, write, read, verdict))
         verdict_add(verdict, VERDICT_COUNTED,
                     "counter %" PRIu32 ": write %" PRIu32 " was acknowledged, and is not counted "
                     "at %" PRIu64 " us",
@@ -65,23 +118,10 @@ void counter_judge(const struct counter *counter, int64_t total, const struct co
     for (uint32_t i = 0; i < counter->count; i++) {
         uint64_t times = digits >> DIGIT_BITS * i & DIGIT;
 
-        judge_digit(counter, i, times, read, verdict);
+        judge_digit(counter, i, total, read, verdict);
         if (times && counter->ops[i].method == COUNTED_SET)
             judge_replaced(counter, digits, i, verdict);
     }
-}
-
-// A removal takes away what it has seen: nothing that begins when it has ended.
-static bool may_be_removed(const struct member_ops *member, const struct counted_op *add)
-{
-    for (uint32_t i = 0; i < member->count; i++) {
-        const struct counted_op *op = &member->ops[i];
-
-        if (op->method == COUNTED_DELETE && op->outcome != HISTORY_REFUSED &&
-            !has_ended_before(op, add->began))
-            return true;
-    }
-    return false;
 }
 
 void member_judge(const struct member_ops *member, bool found, const struct counted_op *read,
@@ -93,8 +133,9 @@ void member_judge(const struct member_ops *member, bool found, const struct coun
         const struct counted_op *op = &member->ops[i];
 
         added |= op->method == COUNTED_ADD && op->outcome != HISTORY_REFUSED;
-        if (found || op->method != COUNTED_ADD || !op->firm || !read->firm ||
-            !has_ended_before(op, read->began) || may_be_removed(member, op))
+        if (found || op->method != COUNTED_ADD || !must_see(read, op) ||
+            !is_irreplaceable(member->ops, member->count, op) ||
+            miss_is_exempt(member->hash, op, read, verdict))
             continue;
         verdict_add(verdict, VERDICT_COUNTED,
                     "set %" PRIu32 ": member %" PRIu32 " was added at %" PRIu64
@@ -105,4 +146,47 @@ void member_judge(const struct member_ops *member, bool found, const struct coun
     if (found && !added)
         verdict_add(verdict, VERDICT_INVENTED, "set %" PRIu32 ": no client added member %" PRIu32,
                     member->key, member->member);
+}
+
+// ---- sensitivity --------------------------------------------------------------------------------
+
+// The earliest write that a majority acknowledged and nothing can replace; `count` if there is
+// none.
+static uint32_t victim_choose(const struct counted_op *ops, uint32_t count)
+{
+    uint32_t i = 0;
+
+    while (i < count &&
+           !(ops[i].method != COUNTED_DELETE && ops[i].firm &&
+             ops[i].outcome == HISTORY_ACKNOWLEDGED && is_irreplaceable(ops, count, &ops[i])))
+        i++;
+    return i;
+}
+
+void counter_mutants(const struct counter *counter, int64_t total, const struct counted_op *read,
+                     struct verdict *verdict)
+{
+    uint32_t victim = victim_choose(counter->ops, counter->count);
+    int64_t amount = counter_amount(victim);
+    const int64_t totals[] = {[MUTATION_ERASE] = total - amount,
+                              [MUTATION_REVERT] = total % amount, // without all later writes too
+                              [MUTATION_DUPLICATE] = total + amount};
+
+    for (enum mutation mutation = 0; total & amount && mutation < MUTATIONS; mutation++) {
+        struct verdict scratch = verdict_scratch(verdict);
+
+        counter_judge(counter, totals[mutation], read, &scratch);
+        verdict_add_mutant(verdict, MUTANT_COUNTERS, mutation, verdict_discard(&scratch));
+    }
+}
+
+void member_mutants(const struct member_ops *member, const struct counted_op *read,
+                    struct verdict *verdict)
+{
+    struct verdict scratch = verdict_scratch(verdict);
+
+    if (victim_choose(member->ops, member->count) == member->count)
+        return;
+    member_judge(member, false, read, &scratch);
+    verdict_add_mutant(verdict, MUTANT_COUNTERS, MUTATION_ERASE, verdict_discard(&scratch));
 }

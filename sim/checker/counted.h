@@ -15,7 +15,9 @@ struct counted_op {
     enum history_outcome outcome; // unknown while it is under way
     uint64_t began;
     uint64_t ended;
-    bool firm; // a majority of owners has it; read: has answered
+    bool firm;     // a majority of owners has it; read: has answered
+    bool is_final; // a read after the replicas have converged
+    int64_t total; // that an acknowledged increment returned
 };
 
 enum { COUNTER_OPS_MAX = 31 };
@@ -25,7 +27,8 @@ struct counter {
     uint32_t key;
     struct counted_op ops[COUNTER_OPS_MAX];
     uint32_t count;
-    bool plain; // it is only added to: then nothing may be missing
+    bool plain;    // it is only added to
+    uint64_t hash; // of its key
 };
 
 int64_t counter_amount(uint32_t op); // what the write with this number adds, or sets the key to
@@ -41,9 +44,17 @@ struct member_ops {
     uint32_t member;
     const struct counted_op *ops;
     uint32_t count;
+    uint64_t hash; // of its key
 };
 
 void member_judge(const struct member_ops *member, bool found, const struct counted_op *read,
                   struct verdict *verdict);
+
+// These measure the sensitivity of the two checks on a final read that has passed them. They plant
+// errors in writes that a majority has acknowledged.
+void counter_mutants(const struct counter *counter, int64_t total, const struct counted_op *read,
+                     struct verdict *verdict);
+void member_mutants(const struct member_ops *member, const struct counted_op *read,
+                    struct verdict *verdict);
 
 #endif

@@ -13,6 +13,59 @@
 //   LEVEL   follows from a consistency level that the client chose
 //   BUG     hides an open bug, which a line in tests/seeds_open.txt reproduces
 #define EXEMPTION_MAP(X)                                                                           \
+    X(LAST_REPLICA_LOST, "last-replica-lost", LEVEL,                                               \
+      "a write is lost after as many disks were lost as had acknowledged it")                      \
+    X(QUORUM_LOST_DISK, "quorum-lost-disk", DESIGN,                                                \
+      "a counter, set or Redis read misses a write after its shard has lost a disk")               \
+    X(EARLY_EXPIRY, "early-expiry", DESIGN,                                                        \
+      "a value expires early after a wrong clock that no majority could correct")                  \
+    X(LATE_EXPIRY, "late-expiry", DESIGN, "a value outlives its expiry after a clock was wrong")   \
+    X(STAMP_INVERTED, "stamp-inverted", DESIGN,                                                    \
+      "an earlier write wins after a wrong clock has reversed the key's timestamps")               \
+    X(STALE_INCREMENT, "stale-increment", DESIGN,                                                  \
+      "an increment is applied to an outdated value of its key")                                   \
+    X(REPLICA_MOVED, "replica-moved", DESIGN,                                                      \
+      "a replica is incomplete, or has lost writes, after its shard has changed owners")           \
+    X(REPLICA_DAMAGED, "replica-damaged", DESIGN,                                                  \
+      "a replica has lost writes, or regained old ones, after its disk was damaged")               \
+    X(RESTART_SETTLES, "restart-settles", DESIGN,                                                  \
+      "a restart changes a shard that had orphaned dots or an undecided write")                    \
+    X(RESTART_COMPACTS, "restart-compacts", DESIGN,                                                \
+      "a shard clock grows in a clock compaction that the restart has triggered")                  \
+    X(FEED_LOST_WRITE, "feed-lost-write", LEVEL,                                                   \
+      "a mirrored key reverts after corruption has destroyed the only replica of a write")         \
+    X(FEED_RELAYED_FILL, "feed-relayed-fill", DESIGN,                                              \
+      "a mirror differs for a while after an unfinished transfer of its shard was copied")         \
+    X(FEED_CLOCK, "feed-clock", DESIGN,                                                            \
+      "a mark or a mirrored expiry has a wrong time after a clock was wrong")                      \
+    X(FEED_MARK_LOST_DISK, "feed-mark-lost-disk", DESIGN,                                          \
+      "a mark misses a write after an owner was restored from a backup or declared dead")          \
+    X(FEED_GAP_MOVED, "feed-gap-moved", DESIGN,                                                    \
+      "a gap has no other cause than a move or a full transfer of its shard")                      \
+    X(FEED_GAP_NAMELESS, "feed-gap-nameless", BUG,                                                 \
+      "no log was trimmed, but a delete has reached a replica without its key's name")             \
+    X(REDIS_SLOPPY, "redis-sloppy", LEVEL,                                                         \
+      "a command at a sloppy quorum misses a write during faults")                                 \
+    X(REDIS_LOCAL, "redis-local", LEVEL,                                                           \
+      "a `local` command misses a write to a key that several regions use")                        \
+    X(REDIS_INTERLEAVED, "redis-interleaved", DESIGN,                                              \
+      "no sequential order is found for a key that was written during faults")                     \
+    X(REDIS_REWRITE_RACE, "redis-rewrite-race", DESIGN,                                            \
+      "a command that derives a value undoes a concurrent write during faults")                    \
+    X(REDIS_TWO_TYPES, "redis-two-types", DESIGN,                                                  \
+      "a read before convergence is stale, and the key was written as two types")                  \
+    X(REDIS_TTL_CLOCK, "redis-ttl-clock", DESIGN,                                                  \
+      "a time to live is wrong after it was set or read while a clock was years off")              \
+    X(REDIS_EXPIRE_INCREMENT, "redis-expire-increment", BUG,                                       \
+      "an increment is lost to a change of its key's expiry during faults")                        \
+    X(REDIS_EXPIRE_RACE, "redis-expire-race", BUG,                                                 \
+      "a change of expiry undoes a concurrent write or removal during faults")                     \
+    X(REDIS_EXPIRED_RETURNS, "redis-expired-returns", BUG,                                         \
+      "a value returns after a removal that took it for expired")                                  \
+    X(DYNAMO_EVENTUAL_READ, "dynamo-eventual-read", LEVEL,                                         \
+      "a read without ConsistentRead is stale at `local` or after DeleteTable")                    \
+    X(DYNAMO_INDEX_DROPPED, "dynamo-index-dropped", DESIGN,                                        \
+      "an index misses an item after a call to delete that index")                                 \
     X(REVIVED_RECORD, "revived-record", DESIGN,                                                    \
       "a replaced value is seen after a corrupt data file has exposed deleted records")            \
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \

@@ -146,6 +146,7 @@ static void account(struct ending_up *end)
 {
     struct book *book = end->book;
     struct cover cover;
+    uint32_t followed = 0;
 
     cover_init(&cover, book, &end->arena);
     for (uint32_t i = 0; i < book->count; i++) {
@@ -157,8 +158,13 @@ static void account(struct ending_up *end)
             place_account(end, book->places[op]);
         cover_add(&cover, book, op, place_account, end);
     }
-    for (uint32_t i = 0; i < end->found_count; i++)
-        cover_add(&cover, book, book->named[end->found[i]].op, place_account, end);
+    for (uint32_t place = 0; place <= book->named_count; place++) {
+        for (; followed < end->found_count; followed++)
+            cover_add(&cover, book, book->named[end->found[followed]].op, place_account, end);
+        if (place < book->named_count && !end->accounted[place] &&
+            book_exempts_expiry(book, book_op(book, book->named[place].op), end->now))
+            place_account(end, place);
+    }
 }
 
 static void lost_tell(struct ending_up *end, uint32_t op, uint32_t over)
@@ -197,8 +203,10 @@ static void lost_judge(struct ending_up *end)
         uint32_t op = book->named[i].op;
         const struct history_op *it = book_op(book, op);
 
-        if (it->method != HISTORY_PUT || !op_is_acknowledged_write(it) ||
-            !book_survives(book, op, end->now))
+        if (it->method != HISTORY_PUT || !op_is_acknowledged_write(it))
+            continue;
+        if (!book_survives(book, op, end->now) &&
+            (end->accounted[i] || verdict_exempts(book->verdict, EXEMPT_LAST_REPLICA_LOST)))
             continue;
         book->verdict->writes_judged++;
         book->verdict->region_losses_judged += book_loses_region(book, op, end->now);

@@ -79,4 +79,8 @@ void judge_history(const struct history *history, const struct judge_settings *s
 void judge_final(const struct history *history, const struct judge_settings *settings,
                  const struct replica_states *states, uint64_t now, struct verdict *verdict);
 
+// Measures the sensitivity of judge_final on a few keys. Does nothing if the verdict has findings.
+void judge_mutants(const struct history *history, const struct judge_settings *settings,
+                   const struct replica_states *states, uint64_t now, struct verdict *verdict);
+
 #endif

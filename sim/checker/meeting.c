@@ -218,7 +218,9 @@ static void values_judge(struct sweep *sweep, const struct meeting *meeting)
         bool excused = is_excused(sweep, meeting, place, &for_ever);
 
         if (!excused && sweep->copies[place] >= meeting->enough &&
-            sweep->marks[place] != sweep->mark && !shows_another(meeting))
+            sweep->marks[place] != sweep->mark && !shows_another(meeting) &&
+            !book_exempts_expiry(sweep->book, book_op(sweep->book, sweep->book->named[place].op),
+                                 meeting->it->ended))
             value_missed(sweep, meeting, place);
         if (!for_ever && sweep->copies[place])
             sweep->live[kept++] = place;

@@ -96,7 +96,8 @@ static bool is_known(const struct sessions *sessions, uint32_t read, uint32_t pl
     }
     return write->method == HISTORY_DELETE || (it->latest_only && it->sibling_count > 0) ||
            book_may_expire(book, write, it->ended) ||
-           (over != NOBODY && book_op(book, over)->began <= it->ended);
+           (over != NOBODY && book_op(book, over)->began <= it->ended) ||
+           book_exempts_expiry(book, write, it->ended);
 }
 
 struct test {

@@ -93,7 +93,9 @@ static void judge_late(struct book *book, const struct history_op *read, uint32_
     const struct history_op *put = book_op(book, book->named[place].op);
     uint64_t late = book->settings->expiry_late;
 
-    if (put->expires && late < TIME_NEVER - put->expires && put->expires + late < read->began)
+    if (put->expires && late < TIME_NEVER - put->expires && put->expires + late < read->began &&
+        !(incidents_by(book->verdict->incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS, read->ended) &&
+          verdict_exempts(book->verdict, EXEMPT_LATE_EXPIRY)))
         verdict_add(book->verdict, VERDICT_RETURNED, "%s shows what expired at %" PRIu64 ": %s",
                     where, put->expires, book_text(book, book->named[place].op));
 }

@@ -168,9 +168,7 @@ void states_check(const struct replica_states *states, struct verdict *verdict)
 struct comparison {
     const struct replica_state *a;
     const struct replica_state *b;
-    enum verdict_kind kind;
     struct verdict *verdict;
-    bool lasting; // versions with an expiry do not count
     bool differ;
 };
 
@@ -181,7 +179,7 @@ static void difference(struct comparison *comparison, uint32_t key, const char *
     const struct replica_state *b = comparison->b;
 
     comparison->differ = true;
-    verdict_add(comparison->verdict, comparison->kind,
+    verdict_add(comparison->verdict, VERDICT_DIVERGED,
                 "shard %" PRIu32 " key %" PRIu32 ", node %" PRIu32 " against node %" PRIu32
                 ": %s (%" PRIx64 ",%" PRIu64 ")",
                 a->shard, key, a->node, b->node, what, dot.actor, dot.counter);
@@ -210,15 +208,13 @@ static void versions_compare(struct comparison *comparison, const struct replica
 
         if (order == 0 && !version_is_same(it, &b->versions[n]))
             difference(comparison, key, "value, stamp or expiry differ of version", it->dot);
-        else if (order && !(comparison->lasting && it->expires_ms))
+        else if (order && !it->expires_ms)
             difference(comparison, key,
                        order < 0 ? "only the first has version" : "only the second has version",
                        it->dot);
         i += order <= 0;
         n += order >= 0;
     }
-    if (!comparison->lasting && !clock_equal(&a->rest, &b->rest))
-        difference(comparison, key, "the rests differ", (struct dot){0});
 }
 
 static void objects_compare(struct comparison *comparison)
@@ -258,7 +254,7 @@ static void clocks_compare(struct comparison *comparison)
         clock_subtract(&more, a->clock);
     }
     comparison->differ = true;
-    verdict_add(comparison->verdict, comparison->kind,
+    verdict_add(comparison->verdict, VERDICT_DIVERGED,
                 "shard %" PRIu32 ": the clocks differ, node %" PRIu32 " has (%" PRIx64 ",%" PRIu64
                 "), node %" PRIu32 " has not",
                 a->shard, first ? a->node : b->node, more.runs[0].actor, more.runs[0].first,
@@ -266,22 +262,46 @@ static void clocks_compare(struct comparison *comparison)
     clock_done(&more);
 }
 
-bool states_same(const struct replica_state *before, const struct replica_state *after,
-                 struct verdict *verdict)
-{
-    struct comparison comparison = {before, after, VERDICT_REDELIVERED, verdict, false, false};
-    const struct clock none = {0};
+// ---- restarts -----------------------------------------------------------------------------------
 
-    clocks_compare(&comparison);
-    objects_compare(&comparison);
-    if (!clock_equal(before->dot_log ? before->dot_log : &none,
-                     after->dot_log ? after->dot_log : &none)) {
-        comparison.differ = true;
-        verdict_add(verdict, VERDICT_REDELIVERED,
-                    "node %" PRIu32 " shard %" PRIu32 ": the dot logs differ", before->node,
-                    before->shard);
+// Once an actor has retired, the owners adopt its orphaned dots. A node that starts may also lead
+// before it has a link to an old member, and decide an open write.
+static bool restart_is_exempt(const struct replica_states *before, const struct replica_state *old,
+                              const struct replica_state *now, struct verdict *verdict)
+{
+    bool has_same_versions = old->digest == now->digest;
+
+    if (!clock_covers(now->clock, old->clock))
+        return false;
+    if (has_same_versions && clock_folded(now->clock) > clock_folded(old->clock))
+        return verdict_exempts(verdict, EXEMPT_RESTART_COMPACTS);
+    for (const struct replica_state *one = before->list; one < before->list + before->count;
+         one++) {
+        if (one->shard == old->shard && (one->undecided || (one->has_rests && has_same_versions)))
+            return verdict_exempts(verdict, EXEMPT_RESTART_SETTLES);
     }
-    return !comparison.differ;
+    return false;
+}
+
+void states_restarted(const struct replica_states *before, const struct replica_states *after,
+                      struct verdict *verdict)
+{
+    const struct replica_state *end = after->list + after->count;
+
+    for (const struct replica_state *old = before->list; old < before->list + before->count;
+         old++) {
+        const struct replica_state *now = after->list;
+
+        while (now < end && (now->node != old->node || now->shard != old->shard))
+            now++;
+        if (now < end && ((old->digest == now->digest && clock_equal(old->clock, now->clock)) ||
+                          restart_is_exempt(before, old, now, verdict)))
+            continue;
+        verdict_add(verdict, VERDICT_STATE,
+                    "node %" PRIu32 " shard %" PRIu32
+                    ": clocks or digests differ after a restart from disk",
+                    old->node, old->shard);
+    }
 }
 
 // ---- convergence --------------------------------------------------------------------------------
@@ -305,17 +325,6 @@ static bool rest_waits(const struct replica_states *states, const struct clock *
     for (uint32_t i = 0; i < rest->count; i++)
         waits &= life_goes_on(states, rest->runs[i].actor);
     return waits;
-}
-
-uint32_t states_waiting(const struct replica_states *states)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < states->count; i++) {
-        for (uint32_t j = 0; j < states->list[i].object_count; j++)
-            count += rest_waits(states, &states->list[i].objects[j].object->rest);
-    }
-    return count;
 }
 
 static void settled_check(const struct replica_states *states, const struct replica_state *state,
@@ -352,7 +361,7 @@ static void settled_check(const struct replica_states *states, const struct repl
 static void owners_compare(const struct replica_state *first, const struct replica_state *next,
                            struct verdict *verdict)
 {
-    struct comparison comparison = {first, next, VERDICT_DIVERGED, verdict, true, false};
+    struct comparison comparison = {first, next, verdict, false};
 
     clocks_compare(&comparison);
     objects_compare(&comparison);

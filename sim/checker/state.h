@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // States of replicas, as the driver reads them from the stores, and what must hold of them: in each
 // at any time (the invariants), between the owners after convergence (L1, L2), and before and
-// after a message that came again (S10).
+// after a restart.
 #ifndef SIM_CHECKER_STATE_H
 #define SIM_CHECKER_STATE_H
 
@@ -28,6 +28,7 @@ struct replica_state {
     uint64_t digest;             // over (key, dots); see version_digest
     uint64_t unknown;            // keys whose record is damaged
     bool undecided; // a leader left a write open, and no other can begin: an old member is there
+    bool has_rests; // some key has an extra context, possibly one that is not among `objects`
     bool counted;   // the next two are told
     uint64_t keys;  // objects with a version, as the store counts them
     uint64_t dots;  // entries of the dot log, as the store counts them
@@ -55,12 +56,9 @@ void states_check(const struct replica_states *states, struct verdict *verdict);
 void states_converged(const struct replica_states *states, uint32_t owners,
                       struct verdict *verdict);
 
-// Objects that have such a rest: they change when those lives have ended.
-uint32_t states_waiting(const struct replica_states *states);
-
-// S10: the same replica before and after something that must not change it. Compares everything but
-// node and digest. False, and a finding, when they differ.
-bool states_same(const struct replica_state *before, const struct replica_state *after,
-                 struct verdict *verdict);
+// Converged replicas have the same clocks and digests after all nodes have restarted. Objects are
+// not examined.
+void states_restarted(const struct replica_states *before, const struct replica_states *after,
+                      struct verdict *verdict);
 
 #endif

@@ -46,6 +46,28 @@ bool verdict_exempts(struct verdict *verdict, enum exemption exemption)
     return true;
 }
 
+bool verdict_exempts_after(struct verdict *verdict, enum exemption exemption, unsigned incidents,
+                           uint64_t slots)
+{
+    return incidents_any(verdict->incidents, incidents, slots) &&
+           verdict_exempts(verdict, exemption);
+}
+
+bool verdict_discard(struct verdict *scratch)
+{
+    bool has_findings = !verdict_is_clean(scratch);
+
+    verdict_done(scratch);
+    return has_findings;
+}
+
+void verdict_add_mutant(struct verdict *verdict, enum mutant_api api, enum mutation mutation,
+                        bool is_noticed)
+{
+    verdict->sensitivity[api].planted[mutation] += 1;
+    verdict->sensitivity[api].noticed[mutation] += is_noticed;
+}
+
 uint64_t verdict_count(const struct verdict *verdict)
 {
     uint64_t count = 0;

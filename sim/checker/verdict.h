@@ -21,8 +21,7 @@
 //   S8  erased       a delete leaves what it has not seen      as S1 and S3: the same loss, when
 //                                                              a delete is the suspect
 //   S9  superfluous  of two siblings none has seen the other   history and states
-//   S10 redelivered  a message that comes again changes        two states (states_same): no
-//                    nothing                                   history shows it (`check` sees L1)
+//   S10 redelivered  a delta that comes again changes nothing  stores, as they apply it
 //   S11 refused      "certainly had no effect" is true         history and states
 //   S12 placed       N copies of each shard on distinct        topologies (placed_check)
 //                    members, hosts, zones
@@ -54,6 +53,7 @@
 
 #include "base/buffer.h"
 #include "sim/checker/exemption.h"
+#include "sim/checker/incidents.h"
 
 #define VERDICT_MAP(X)                                                                             \
     X(VERDICT_LOST, "S1 lost")                                                                     \
@@ -112,6 +112,23 @@ enum verdict_guarantee {
     GUARANTEES
 };
 
+// A mutant is a copy of a clean run's results with one error planted in it. The share of mutants
+// that a checker rejects is its sensitivity. Mutants are chosen without regard to exemptions.
+enum mutant_api {
+    MUTANT_NATIVE,
+    MUTANT_COUNTERS,
+    MUTANT_REDIS,
+    MUTANT_DYNAMO,
+    MUTANT_FEED,
+    MUTANT_APIS
+};
+enum mutation { MUTATION_ERASE, MUTATION_REVERT, MUTATION_DUPLICATE, MUTATIONS };
+
+struct sensitivity {
+    uint64_t planted[MUTATIONS];
+    uint64_t noticed[MUTATIONS];
+};
+
 struct verdict {
     uint64_t counts[VERDICT_KINDS];
     // What was looked at: a verdict that is clean because nothing was judged proves nothing.
@@ -126,7 +143,9 @@ struct verdict {
     struct verdict_rate rates[GUARANTEES];
     uint64_t exempted[EXEMPTIONS]; // violations that were tolerated
     uint64_t disabled;             // the set of exemptions that must not be used
-    struct buffer text;            // a line for each finding kept, not terminated by 0
+    struct incidents *incidents;   // that justify exemptions; NULL: none
+    struct sensitivity sensitivity[MUTANT_APIS];
+    struct buffer text; // a line for each finding kept, not terminated by 0
 };
 
 // A zeroed verdict is empty and ready. Checkers add to it.
@@ -139,6 +158,22 @@ void verdict_add(struct verdict *verdict, enum verdict_kind kind, const char *fo
 // Call this last, for a violation that a recorded event explains. Counts the use of the exemption,
 // or returns false if it is disabled.
 bool verdict_exempts(struct verdict *verdict, enum exemption exemption);
+
+// The same, if one of these kinds of incident has occurred in these slots.
+bool verdict_exempts_after(struct verdict *verdict, enum exemption exemption, unsigned incidents,
+                           uint64_t slots);
+
+// An empty verdict with the same exemptions and incidents, for findings that may not count.
+static inline struct verdict verdict_scratch(const struct verdict *verdict)
+{
+    return (struct verdict){.disabled = verdict->disabled, .incidents = verdict->incidents};
+}
+
+// Frees a scratch verdict, and returns whether it had findings.
+bool verdict_discard(struct verdict *scratch);
+
+void verdict_add_mutant(struct verdict *verdict, enum mutant_api api, enum mutation mutation,
+                        bool is_noticed);
 
 // "S1 lost"
 const char *verdict_kind_text(enum verdict_kind kind);

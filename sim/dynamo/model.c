@@ -214,7 +214,6 @@ static void read_check(const struct history *history, const struct model_access 
     bool is_empty = read->saw == SAW_EMPTY;
     const struct model_access *missed;
 
-    history->verdict->reads_judged++;
     if (is_call(read->saw)) {
         missed = replacement(history, read);
         if (missed)
@@ -365,19 +364,49 @@ static bool all_sightings_check(struct model *model)
     return are_right;
 }
 
+// Whether a call to delete a table or an index had begun when the read ended.
+static bool may_be_deleted(struct model *model, uint32_t target, const struct model_access *read)
+{
+    struct history history = history_of(model, target);
+
+    return may_have(&history, EFFECT_ERASE, 0, read->ended);
+}
+
+static bool staleness_is_exempt(struct model *model, const struct model_access *read)
+{
+    uint32_t table =
+        read->target < REGISTER_TABLE ? REGISTER_TABLE + read->target / MODEL_KEYS : read->target;
+
+    if (read->effect == EFFECT_MISS)
+        return read->is_in_new_index && may_be_deleted(model, REGISTER_INDEX, read) &&
+               verdict_exempts(model->verdict, EXEMPT_DYNAMO_INDEX_DROPPED);
+    return read->effect == EFFECT_GLANCE &&
+           (read->is_local || may_be_deleted(model, table, read)) &&
+           verdict_exempts(model->verdict, EXEMPT_DYNAMO_EVENTUAL_READ);
+}
+
+static void freshness_check(struct model *model, struct history history,
+                            const struct model_access *read)
+{
+    void (*examine)(const struct history *, const struct model_access *) =
+        read->effect == EFFECT_MISS ? miss_check : read_check;
+    struct verdict scratch = verdict_scratch(model->verdict);
+
+    history.verdict = &scratch;
+    examine(&history, read);
+    history.verdict = model->verdict;
+    model->verdict->reads_judged += read->effect == EFFECT_READ;
+    if (verdict_discard(&scratch) && !staleness_is_exempt(model, read))
+        examine(&history, read);
+}
+
 static void register_judge(struct model *model, uint32_t target)
 {
     struct history history = history_of(model, target);
-    struct history index = history_of(model, REGISTER_INDEX);
 
     for (uint32_t i = 0; i < history.count; i++) {
-        const struct model_access *one = &history.list[i];
-
-        if (one->effect == EFFECT_READ)
-            read_check(&history, one);
-        if (one->effect == EFFECT_MISS &&
-            !(one->is_in_new_index && may_have(&index, EFFECT_ERASE, 0, one->ended)))
-            miss_check(&history, one);
+        if (history.list[i].effect >= EFFECT_READ)
+            freshness_check(model, history, &history.list[i]);
     }
     order_check(&history);
 }

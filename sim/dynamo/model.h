@@ -63,6 +63,7 @@ struct model_access {
     uint32_t group;       // that a write sets, or that an index was asked for; 0: none
     bool is_update;       // a write that builds on the item
     bool is_in_new_index; // a miss in the index of REGISTER_INDEX
+    bool is_local;        // a read at the level `local`
     bool is_atomic;       // part of a transaction; the same `call` again is a retry with its token
     // the model's own
     uint64_t shown; // when the first call ended that saw this write; 0: never
@@ -81,6 +82,9 @@ void model_add_item(struct model *model, uint32_t target, const struct model_ite
 
 // Adds a finding for each result that the model does not allow.
 void model_judge(struct model *model);
+
+// Measures the sensitivity of model_judge, which has run. Does nothing if there are findings.
+void model_mutants(const struct model *model);
 
 void model_clear(struct model *model);
 

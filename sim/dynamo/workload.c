@@ -454,7 +454,10 @@ static void on_crashed(void *data, uint32_t node)
 
 static void on_judge(void *data)
 {
-    model_judge(&((struct play *)data)->caller.model);
+    struct play *play = data;
+
+    model_judge(&play->caller.model);
+    model_mutants(&play->caller.model);
 }
 
 const struct frontend_workload dynamo_workload = {.create = on_create,

@@ -457,6 +457,14 @@ write reported as not applied must leave no trace.
 *--keep* _LIST_
 	Keep only the faults with these numbers.
 
+*--exemptions*, *--no-exempt* _NAME_
+	List the violations that the checkers tolerate, or report those of this name
+	or kind (design, level or bug). *--no-exempt* is repeatable.
+
+*--min-sensitivity* _PERCENT_
+	Exit with 8 unless the native, counter, Redis, DynamoDB and feed checkers each
+	notice this share of the errors that a campaign plants in its results.
+
 *--jobs* _COUNT_
 	Number of processes (all cores).
 
@@ -471,7 +479,8 @@ write reported as not applied must leave no trace.
 *--format* _FORMAT_
 	text, or json: one object with seeds, bad_seeds, simulated_hours, seconds,
 	faults, messages, operations, acknowledged, reads_judged, writes_judged,
-	promises_tested, probes (counts of rare events that the runs should cover) and
+	promises_tested, probes (counts of rare events that the runs should cover),
+	exemptions (kind, uses and runs of each), sensitivity (planted and noticed) and
 	bad, a list of seed, findings, faults, replay (a command) and
 	text.
 

@@ -47,6 +47,7 @@ struct redis_op {
 struct redis_key {
     uint32_t number;
     enum redis_role role;
+    uint64_t hash;     // for incidents
     bool is_lock;      // it receives only ROW_LOCK commands, and neither disks nor clocks fail
     struct buffer ops; // struct redis_op, in the order in which they ended
 };
@@ -65,7 +66,7 @@ static inline bool redis_op_writes(const struct redis_op *op)
 // ---- order.c: on a healthy cluster
 
 // The writes are linearizable, and each read sees a state that includes every write acknowledged
-// before it began. Keys that were written under faults are skipped, except for locks.
+// before it began. Keys that were written under faults are exempt, except for locks.
 void redis_check_order(const struct redis_key *key, struct verdict *verdict);
 
 // For `local` clients outside the home region, before both checks. The leader at home does not take
@@ -74,17 +75,28 @@ void redis_allow_remote_leader(struct redis_key *key);
 
 // ---- truth.c: under faults
 
+// The levels that the clients have chosen.
 struct redis_rules {
-    bool quorums_meet; // the database is strict, and no disk is lost
-    bool skews_clocks;
+    bool is_sloppy;     // fallback nodes count towards quorums
+    bool spans_regions; // the clients use `local` in several regions
 };
 
 // Every reply can be explained by the writes that were not refused.
 void redis_check_truth(const struct redis_key *key, const struct redis_rules *rules,
                        struct verdict *verdict);
 
-// Whether a read at the time of `read` may find the key, and whether it must.
-void redis_key_bounds(const struct redis_key *key, const struct redis_rules *rules,
-                      const struct redis_op *read, bool *out_may, bool *out_must);
+// Whether a read at the time of `read` may find the key, and whether it must. The exemptions that
+// are disabled in the verdict do not apply.
+struct redis_bounds {
+    bool may, must;
+};
+struct redis_bounds redis_key_bounds(const struct redis_key *key, const struct redis_rules *rules,
+                                     const struct redis_op *read, const struct verdict *verdict);
+
+// ---- mutants.c
+
+// Measures the sensitivity of both checkers on a key that has passed them.
+void redis_mutants(const struct redis_key *key, const struct redis_rules *rules,
+                   struct verdict *verdict);
 
 #endif

@@ -2,7 +2,9 @@
 #include "sim/redis/keys.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
+enum { MUTANT_SHARE = 3 };                 // one pair of keys in so many is mutated
 enum { WRITES_MIN = 6, LISTING_ROWS = 3 }; // KEYS, SCAN and DBSIZE; the flushes follow them
 
 // Under faults, a busy key soon has a write of unknown outcome, which explains almost any reply. A
@@ -47,8 +49,7 @@ static struct redis_target *pair_new(struct redis_run *run, bool is_brief)
     }
     if (is_brief) {
         make_brief(run, pair);
-    } else if (target.key.role == ROLE_TEXT && run->rules.quorums_meet &&
-               !run->rules.skews_clocks && rng_below(rng, 3)) {
+    } else if (target.key.role == ROLE_TEXT && run->has_locks && rng_below(rng, 3)) {
         make_lock(pair);
     } else if (target.key.role == ROLE_COUNTER && rng_below(rng, 3) == 0) {
         pair->only_counts = pair->is_common = true;
@@ -140,11 +141,11 @@ static void judge_size(struct redis_run *run, const struct redis_op *read)
     int64_t least = 0, most = 0;
 
     for (uint32_t i = 0; i < run->target_count; i++) {
-        bool may, must;
+        struct redis_bounds bounds =
+            redis_key_bounds(&run->targets[i].key, &run->rules, read, run->frontend->setup.verdict);
 
-        redis_key_bounds(&run->targets[i].key, &run->rules, read, &may, &must);
-        most += may;
-        least += must;
+        most += bounds.may;
+        least += bounds.must;
     }
     if (read->result.number < least || read->result.number > most)
         verdict_add(run->frontend->setup.verdict, VERDICT_REDIS,
@@ -156,12 +157,20 @@ static void judge_size(struct redis_run *run, const struct redis_op *read)
 void redis_keys_judge(struct redis_run *run)
 {
     const struct redis_op *sizes = (const void *)run->sizes.data;
+    struct verdict *verdict = run->frontend->setup.verdict;
 
     for (uint32_t i = 0; i < run->target_count; i++) {
+        struct redis_key *key = &run->targets[i].key;
+        char name[16];
+
+        snprintf(name, sizeof name, "k%" PRIu32, key->number);
+        key->hash = incidents_hash(verdict->incidents, "$redis.0", name);
         if (run->frontend->setup.is_remote)
-            redis_allow_remote_leader(&run->targets[i].key);
-        redis_check_truth(&run->targets[i].key, &run->rules, run->frontend->setup.verdict);
-        redis_check_order(&run->targets[i].key, run->frontend->setup.verdict);
+            redis_allow_remote_leader(key);
+        redis_check_truth(key, &run->rules, verdict);
+        redis_check_order(key, verdict);
+        if (i / 2 % MUTANT_SHARE == 0 && verdict_is_clean(verdict))
+            redis_mutants(key, &run->rules, verdict);
     }
     for (size_t i = 0; i < run->sizes.size / sizeof *sizes; i++)
         judge_size(run, &sizes[i]);

@@ -19,7 +19,8 @@
 
 enum {
     CLOCK_SLACK_US = 300000, // nodes learn each other's clocks from messages, which take time
-    STEPS_MAX = 200000
+    STEPS_MAX = 200000,
+    EXEMPT_STEPS_MAX = 200 // if the key need not have an order
 };
 
 struct order_state {
@@ -85,6 +86,7 @@ static int op_compare(const void *a, const void *b)
 // False if the key was written under faults, other than as a lock.
 static bool collect(const struct redis_key *key, struct buffer *out)
 {
+    bool is_promised = true;
     uint32_t count;
     const struct redis_op *ops = redis_ops(key, &count);
 
@@ -97,13 +99,13 @@ static bool collect(const struct redis_key *key, struct buffer *out)
                                  .ended = lapse_ended(op)};
 
         if (redis_op_writes(op) && !op->is_calm && !(key->is_lock && op->is_of_lock))
-            return false;
+            is_promised = false;
         if (is_checked(key, op))
             buffer_add(out, op, sizeof *op);
         if (redis_op_writes(op) && op->ttl_ms)
             buffer_add(out, &lapse, sizeof lapse);
     }
-    return true;
+    return is_promised;
 }
 
 static bool is_bound(const struct redis_key *key, const struct redis_op *op)
@@ -154,7 +156,7 @@ static enum linear_step step(void *data, uint32_t at, uint32_t choice, void *byt
 }
 
 static void search(const struct redis_key *key, struct redis_op *ops, uint32_t count,
-                   struct verdict *verdict)
+                   bool is_promised, struct verdict *verdict)
 {
     static const struct order_state absent;
     struct linear_op *intervals = memory_new(count * sizeof *intervals);
@@ -179,15 +181,23 @@ static void search(const struct redis_key *key, struct redis_op *ops, uint32_t c
         if (ops[i].is_in_block && intervals[i].after)
             ops[intervals[i].after - 1].block_goes_on = ops[intervals[i].after - 1].is_in_block;
     }
+    if (!is_promised && !(verdict->disabled >> EXEMPT_REDIS_INTERLEAVED & 1))
+        history.steps_max = EXEMPT_STEPS_MAX;
     result = linear_search(&history, &stuck);
+    free(intervals);
+    if (!is_promised &&
+        (result == LINEAR_FOUND || verdict_exempts(verdict, EXEMPT_REDIS_INTERLEAVED)))
+        return;
     *(result == LINEAR_GAVE_UP ? &verdict->orders_given_up : &verdict->orders_judged) += count;
     if (result == LINEAR_IMPOSSIBLE)
         verdict_add(verdict, VERDICT_REDIS,
                     "k%" PRIu32 " has no sequential order %s: command %" PRIu32
                     " (%s) does not fit",
-                    key->number, key->is_lock ? "as a lock" : "on a healthy cluster",
+                    key->number,
+                    key->is_lock  ? "as a lock"
+                    : is_promised ? "on a healthy cluster"
+                                  : "under faults",
                     ops[stuck].command, ops[stuck].text);
-    free(intervals);
 }
 
 static bool may_compare_and_set(const struct redis_key *key, const struct redis_op *op)
@@ -218,8 +228,10 @@ void redis_allow_remote_leader(struct redis_key *key)
 void redis_check_order(const struct redis_key *key, struct verdict *verdict)
 {
     struct buffer ops = {0};
+    bool is_promised = collect(key, &ops);
 
-    if (collect(key, &ops) && ops.size)
-        search(key, (void *)ops.data, (uint32_t)(ops.size / sizeof(struct redis_op)), verdict);
+    if (ops.size)
+        search(key, (void *)ops.data, (uint32_t)(ops.size / sizeof(struct redis_op)), is_promised,
+               verdict);
     buffer_done(&ops);
 }

@@ -7,6 +7,7 @@
 #include "node/data/typed.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -78,14 +79,42 @@ static uint32_t count_found(const struct redis_renames *renames, uint32_t in, ui
     return count;
 }
 
-// With a wrong wall clock, an old value of the target that only a fallback node had can win.
+// Whether one of these incidents has affected a key of the round.
+static bool round_had(const struct redis_renames *renames, unsigned kinds)
+{
+    const struct incidents *incidents = renames->run->frontend->setup.verdict->incidents;
+
+    for (uint32_t key = 0; key < KEYS; key++) {
+        char name[32];
+
+        snprintf(name, sizeof name, "r%" PRIu32 ".%" PRIu32, renames->at, key);
+        if (incidents_on_key(incidents, kinds, incidents_hash(incidents, "$redis.1", name), 0,
+                             UINT64_MAX))
+            return true;
+    }
+    return false;
+}
+
+// A command of the round has missed an acknowledged write.
+static bool miss_is_exempt(const struct redis_renames *renames)
+{
+    const struct redis_rules *rules = &renames->run->rules;
+    struct verdict *verdict = renames->run->frontend->setup.verdict;
+
+    return !renames->rounds[renames->at].is_calm &&
+           ((rules->spans_regions && verdict_exempts(verdict, EXEMPT_REDIS_LOCAL)) ||
+            (rules->is_sloppy && verdict_exempts(verdict, EXEMPT_REDIS_SLOPPY)) ||
+            (round_had(renames, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD) &&
+             verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)));
+}
+
+// With a wrong wall clock, an old value of the target that the command has missed can win.
 static bool target_may_win(const struct redis_renames *renames)
 {
-    const struct round *round = &renames->rounds[renames->at];
-    const struct redis_rules *rules = &renames->run->rules;
-
-    return round->kind == REDIS_STRING && rules->skews_clocks && !rules->quorums_meet &&
-           !round->is_calm && count_found(renames, TARGET, TARGET);
+    return renames->rounds[renames->at].kind == REDIS_STRING &&
+           count_found(renames, TARGET, TARGET) && round_had(renames, INCIDENT_STAMP_INVERTED) &&
+           miss_is_exempt(renames) &&
+           verdict_exempts(renames->run->frontend->setup.verdict, EXEMPT_STAMP_INVERTED);
 }
 
 static const char *check_source(const struct redis_renames *renames, uint32_t source)
@@ -94,7 +123,6 @@ static const char *check_source(const struct redis_renames *renames, uint32_t so
     uint32_t size = round->sizes[source];
     uint32_t stayed = count_found(renames, source, source);
     uint32_t moved = count_found(renames, TARGET, source);
-    bool is_exact = round->is_calm || renames->run->rules.quorums_meet;
 
     for (uint32_t i = 0; i < size + (source == 0 && round->is_added); i++) {
         if (!renames->found[source][source][i] && !renames->found[TARGET][source][i] &&
@@ -105,7 +133,8 @@ static const char *check_source(const struct redis_renames *renames, uint32_t so
     }
     if (!round->won[source] && !round->is_unknown[source] && (stayed < size || moved))
         return "entries have moved although every attempt was refused";
-    if (round->won[source] && is_exact && ((stayed && !round->copies) || moved < size))
+    if (round->won[source] && ((stayed && !round->copies) || moved < size) &&
+        !miss_is_exempt(renames))
         return "entries have not moved although the command succeeded";
     return NULL;
 }
@@ -130,7 +159,7 @@ static const char *check_round(const struct redis_renames *renames)
         return "no command succeeded on a healthy cluster";
     if (winners + unknown == 0 && kept < round->sizes[TARGET])
         return "the target has lost entries although every attempt was refused";
-    if (winners && kept && (round->is_calm || renames->run->rules.quorums_meet))
+    if (winners && kept && !miss_is_exempt(renames))
         return "the target has kept its old entries";
     return NULL;
 }

@@ -18,6 +18,7 @@ struct redis_run {
     // What the seed chooses.
     struct redis_rules rules;
     bool is_strict;
+    bool has_locks; // some keys are used as locks, which need intact disks and clocks
     bool flushes;
     bool flushes_all;  // then nothing is renamed, because FLUSHALL would remove those keys
     bool checks_users; // authentication is on from FRONTEND_HEALTHY onwards

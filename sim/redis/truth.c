@@ -6,7 +6,8 @@
 //   may    the write was not refused, began before the reply, and was not certainly removed
 //   must   the write was acknowledged before the command began, and nothing can have removed it
 //
-// Removals and "must" apply only where the command has to see every acknowledged write.
+// A reply is first checked without exemptions. If it fails, it is checked with all of them, and
+// those that it cannot do without are counted.
 #include "sim/redis/history.h"
 
 #include "node/data/typed.h"
@@ -20,7 +21,9 @@ struct sight {
     const struct redis_op *ops, *end;
     const struct redis_op *by;
     uint32_t element;
-    bool is_firm; // it has to see every acknowledged write
+    const struct incidents *incidents;
+    uint64_t allowed; // the set of exemptions that apply
+    bool has_two_types;
 };
 
 // ---- what a write does --------------------------------------------------------------------------
@@ -73,22 +76,101 @@ static bool is_script_expiry(const struct redis_op *op)
            (op->action.verb == VERB_EXPIRE || (op->action.verb == VERB_ADD && op->action.ttl));
 }
 
+static bool resets_ttl(const struct redis_op *op)
+{
+    return op->action.verb == VERB_PUT && op->action.kind == REDIS_STRING && !op->action.keeps_ttl;
+}
+
+// ---- exemptions ---------------------------------------------------------------------------------
+
+static bool allows(const struct sight *sight, enum exemption exemption)
+{
+    return sight->allowed >> exemption & 1;
+}
+
+static bool key_had(const struct sight *sight, unsigned incidents, uint64_t from, uint64_t to)
+{
+    return incidents_on_key(sight->incidents, incidents, sight->key->hash, from, to);
+}
+
+static bool stamps_may_be_inverted(const struct sight *sight)
+{
+    return allows(sight, EXEMPT_STAMP_INVERTED) &&
+           key_had(sight, INCIDENT_STAMP_INVERTED, 0, sight->by->ended);
+}
+
+// A long time to live lasts for days, so only a clock that is off by more can end it.
 static bool sets_near_expiry(const struct sight *sight, const struct redis_op *op)
 {
-    return op->ttl_ms || (op->action.ttl && sight->rules->skews_clocks);
+    if (op->ttl_ms || !op->action.ttl || !key_had(sight, INCIDENT_CLOCK_FAR, 0, sight->by->ended))
+        return op->ttl_ms;
+    return allows(sight, EXEMPT_EARLY_EXPIRY) &&
+           key_had(sight, INCIDENT_CLOCK_TRUSTED, 0, sight->by->ended);
+}
+
+// Whether a command may miss a write that was acknowledged before it began. Even at a sloppy
+// quorum, a removal reads from a majority of the owners. A member that is declared dead may keep
+// running.
+static bool may_miss(const struct sight *sight, const struct redis_op *op,
+                     const struct redis_op *write)
+{
+    if (op->is_final || (op->is_faultless && (op == sight->by || write->is_faultless)))
+        return false;
+    if (sight->rules->spans_regions && allows(sight, EXEMPT_REDIS_LOCAL))
+        return true;
+    if (sight->rules->is_sloppy && allows(sight, EXEMPT_REDIS_SLOPPY) &&
+        (op == sight->by || op->action.verb != VERB_REMOVE ||
+         key_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
+        return true;
+    return allows(sight, EXEMPT_QUORUM_LOST_DISK) &&
+           (key_had(sight, INCIDENT_DISK_LOST, write->began, op->ended) ||
+            key_had(sight, INCIDENT_DECLARED_DEAD, 0, op->ended));
+}
+
+// An increment or a member is added without a read of other replicas, except by a script.
+static bool is_blind(const struct redis_op *op)
+{
+    return !op->is_calm && !op->is_script && (is_increment(op) || op->action.shape == SHAPE_NEW);
+}
+
+// Whether the reply has to reflect this write.
+static bool must_see(const struct sight *sight, const struct redis_op *write)
+{
+    const struct redis_op *by = sight->by;
+
+    return write->ended < by->began && !may_miss(sight, by, write) &&
+           !(is_blind(by) && allows(sight, EXEMPT_STALE_INCREMENT)) &&
+           !(sight->has_two_types && !by->is_final && allows(sight, EXEMPT_REDIS_TWO_TYPES));
+}
+
+// Whether a rewrite may undo a write that it has not read.
+static bool may_race(const struct sight *sight, const struct redis_op *rewrite,
+                     const struct redis_op *write)
+{
+    if (rewrite->is_calm && write->is_calm)
+        return false;
+    if (rewrite->action.verb == VERB_EXPIRE)
+        return allows(sight, is_increment(write) ? EXEMPT_REDIS_EXPIRE_INCREMENT
+                                                 : EXEMPT_REDIS_EXPIRE_RACE);
+    return allows(sight, EXEMPT_REDIS_REWRITE_RACE);
 }
 
 // ---- may ----------------------------------------------------------------------------------------
 
 // Under faults, a write that read the element before a removal can bring the old value back. A
 // counter also counts on both sides of a partition, where the removal may not have arrived.
-static bool may_be_undone(const struct sight *sight, const struct redis_op *removal)
+static bool may_be_undone(const struct sight *sight, const struct redis_op *removal,
+                          const struct redis_op *write)
 {
+    if (removal->action.verb == VERB_REMOVE &&
+        !key_had(sight, INCIDENT_DELETE_RACED, write->began, sight->by->ended))
+        return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
-        uint64_t until = is_increment(op) ? sight->by->ended : removal->ended;
-
-        if (touches(sight, op) && rewrites(op) && op->ended >= removal->began &&
-            op->began <= until && !(op->is_calm && removal->is_calm))
+        if (!rewrites(op) || !touches(sight, op) || op->ended < removal->began ||
+            op->began > sight->by->ended)
+            continue;
+        if (op->began <= removal->ended || is_increment(op) ? may_race(sight, op, removal)
+                                                            : may_miss(sight, op, removal))
             return true;
     }
     return false;
@@ -115,12 +197,11 @@ static bool has_found(const struct sight *sight, const struct redis_op *removal)
 static bool may_have_expired(const struct sight *sight, const struct redis_op *write,
                              const struct redis_op *removal)
 {
-    bool resets_ttl = write->action.verb == VERB_PUT && write->action.kind == REDIS_STRING &&
-                      !write->action.keeps_ttl;
-
+    if (!allows(sight, EXEMPT_REDIS_EXPIRED_RETURNS))
+        return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (sets_near_expiry(sight, op) && may_apply(op) && op->began <= removal->ended &&
-            (op->ended >= write->began || !resets_ttl))
+            (op->ended >= write->began || !resets_ttl(write)))
             return true;
     }
     return false;
@@ -129,20 +210,21 @@ static bool may_have_expired(const struct sight *sight, const struct redis_op *w
 static bool supersedes(const struct sight *sight, const struct redis_op *op,
                        const struct redis_op *write)
 {
-    if (!touches(sight, op) || !(op->is_faultless || sight->rules->quorums_meet))
+    if (!touches(sight, op) || may_miss(sight, op, write) ||
+        (sight->has_two_types && op->action.kind))
         return false;
     if (op->action.verb == VERB_REMOVE)
         return has_found(sight, op) || !may_have_expired(sight, write, op);
-    return op->action.verb == VERB_PUT && !sight->rules->skews_clocks;
+    return op->action.verb == VERB_PUT && !stamps_may_be_inverted(sight);
 }
 
 static bool may_show(const struct sight *sight, const struct redis_op *write)
 {
     if (!creates(sight, write) || write->began > sight->by->ended)
         return false;
-    for (const struct redis_op *op = sight->ops; sight->is_firm && op < sight->end; op++) {
-        if (op->began > write->ended && op->ended < sight->by->began &&
-            supersedes(sight, op, write) && !may_be_undone(sight, op))
+    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
+        if (op->began > write->ended && supersedes(sight, op, write) && must_see(sight, op) &&
+            !may_be_undone(sight, op, write))
             return false;
     }
     return true;
@@ -150,73 +232,114 @@ static bool may_show(const struct sight *sight, const struct redis_op *write)
 
 // ---- must ---------------------------------------------------------------------------------------
 
+// Whether the counter in a reply has the bit of this write.
+static bool counts(const struct sight *sight, const struct redis_op *reply,
+                   const struct redis_op *write)
+{
+    int64_t total = 0;
+
+    (void)typed_integer(slice_of_text(reply->result.values[sight->element]), &total);
+    return (total + redis_bit_of(0) / 2) & redis_bit_of(write->action.index);
+}
+
+static bool counts_removed(const struct sight *sight, const struct redis_op *increment,
+                           const struct redis_op *removal)
+{
+    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
+        if (op->action.verb != VERB_REMOVE && op->began <= removal->ended && touches(sight, op) &&
+            (op->action.verb == VERB_EXPIRE || is_script_expiry(op) ||
+             counts(sight, increment, op)))
+            return true;
+    }
+    return false;
+}
+
 // An increment is added to the value that its coordinator has. Under faults that value may already
 // have been replaced, deleted or given a new expiry, and then the increment is lost with it. The
 // increment's reply reveals the first two cases.
 //
-// A script's increment replaces nothing. Its expiry replaces only what it has read from a majority,
+// A script's increment replaces nothing. An expiry replaces only what it has read from a majority,
 // which includes every increment that the owners had acknowledged before it began.
 static bool may_have_missed(const struct sight *sight, const struct redis_op *increment,
                             const struct redis_op *op)
 {
-    int64_t total = 0;
-
     if (!is_increment(increment) || increment->is_calm)
         return false;
-    if (is_script_expiry(op))
-        return op->began <= increment->ended || !sight->rules->quorums_meet;
-    if (is_increment(op))
+    if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
+        return allows(sight, EXEMPT_REDIS_EXPIRE_INCREMENT) &&
+               (op->began <= increment->ended || may_miss(sight, op, increment));
+    if (is_increment(op) || !allows(sight, EXEMPT_STALE_INCREMENT))
         return false;
-    (void)typed_integer(slice_of_text(increment->result.values[sight->element]), &total);
     if (op->action.verb == VERB_REMOVE)
-        return total != increment->action.amount;
-    return op->action.verb == VERB_EXPIRE ||
-           !((total + redis_bit_of(0) / 2) & redis_bit_of(op->action.index));
+        return counts_removed(sight, increment, op);
+    return !counts(sight, increment, op) && counts(sight, sight->by, op) &&
+           (op->began <= increment->ended || may_miss(sight, op, increment));
 }
 
-// A write that only fallback nodes have acknowledged can be missed by a later rewrite, which then
-// wins by its timestamp. EXPIRE keeps the timestamp of a string, but a counter that was created by
-// increments has the timestamp of the last one. A script's expiry gives a string a new timestamp.
+// EXPIRE keeps the timestamp of a string, so it cannot win over a later put. But a counter that was
+// created by increments has the timestamp of the last one, and a script's expiry takes a new one.
+static bool keeps_stamp(const struct sight *sight, const struct redis_op *op)
+{
+    return op->action.verb == VERB_EXPIRE && !op->is_script && sight->key->role != ROLE_MIXED &&
+           !(sight->by->action.numeric >> sight->element & 1);
+}
+
+// A later rewrite that has missed a write wins by its timestamp.
 static bool may_overtake(const struct sight *sight, const struct redis_op *op,
                          const struct redis_op *write)
 {
-    return !write->is_faultless && !sight->rules->quorums_meet && write->action.verb == VERB_PUT &&
-           (is_script_expiry(op) ||
-            (!is_increment(op) &&
-             (op->action.verb != VERB_EXPIRE || sight->by->action.numeric >> sight->element & 1)));
+    return !is_increment(write) && (is_script_expiry(op) || !is_increment(op)) &&
+           may_miss(sight, op, write);
+}
+
+// Later writes inherit a time to live. A plain SET ends it, unless a later write misses that SET.
+static bool may_inherit_ttl(const struct sight *sight, const struct redis_op *write,
+                            const struct redis_op *source)
+{
+    if (!resets_ttl(write) || source->ended >= write->began)
+        return true;
+    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
+        if (may_apply(op) && !resets_ttl(op) && op->ended >= write->began &&
+            op->began <= sight->by->ended && may_race(sight, op, write))
+            return true;
+    }
+    return false;
 }
 
 // With `mark`, replacing the value counts as well as removing the element.
 static bool may_erase(const struct sight *sight, const struct redis_op *op,
                       const struct redis_op *write, bool mark)
 {
-    bool skews = sight->rules->skews_clocks;
+    bool skews;
 
     if (op->began > sight->by->ended || !may_apply(op))
         return false;
-    if (sets_near_expiry(sight, op)) // later writes inherit a time to live
+    if (sets_near_expiry(sight, op) && may_inherit_ttl(sight, write, op))
         return true;
+    if (op->action.kind && op->action.kind != write->action.kind && op->ended >= write->began)
+        return true; // SET replaces a key of any type
     if (op == write || !touches(sight, op))
         return false;
     if ((mark || op->action.verb == VERB_REMOVE) && may_have_missed(sight, write, op))
         return true;
     if (op->action.verb == VERB_REMOVE)
         return op->ended >= write->began && op != sight->by;
-    if (!mark || (op->ended < write->began && !skews))
+    skews = stamps_may_be_inverted(sight);
+    if (!mark || ((op->ended < write->began || keeps_stamp(sight, op)) && !skews))
         return false;
     if (op->action.verb == VERB_PUT || op->action.verb == VERB_OVERLAY ||
         may_overtake(sight, op, write))
         return true;
     // Under faults the later of two concurrent rewrites wins. But increments are merged with each
     // other, and conditional writes are ordered among themselves.
-    return !(op->is_calm && write->is_calm) && (op->began <= write->ended || skews) &&
+    return may_race(sight, op, write) && (op->began <= write->ended || skews) &&
            !(is_increment(op) && is_increment(write)) &&
            !(op->is_conditional && write->is_conditional);
 }
 
 static bool must_show(const struct sight *sight, const struct redis_op *write, bool mark)
 {
-    if (!sight->is_firm || !creates(sight, write) || write->ended >= sight->by->began)
+    if (!creates(sight, write) || !must_see(sight, write))
         return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (may_erase(sight, op, write, mark))
@@ -324,7 +447,8 @@ static const char *check_count(int64_t count, unsigned may, unsigned must)
 static const char *check_ttl(const struct sight *sight)
 {
     int64_t units = sight->by->result.number;
-    bool is_known = units <= 0 || sight->rules->skews_clocks;
+    bool is_known = units <= 0 || (allows(sight, EXEMPT_REDIS_TTL_CLOCK) &&
+                                   key_had(sight, INCIDENT_CLOCK_FAR, 0, sight->by->ended));
 
     for (const struct redis_op *op = sight->ops; op < sight->end; op++)
         is_known |= op->action.ttl == units && may_apply(op);
@@ -373,24 +497,19 @@ static const char *check_reply(struct sight *sight)
     }
 }
 
-// An increment or a member is added on both sides of a partition, so its reply may be out of date.
-// A script always reads from a majority.
-static bool needs_quorum(const struct redis_op *op)
-{
-    return op->is_script || (!is_increment(op) && op->action.shape != SHAPE_NEW);
-}
-
 static struct sight sight_of(const struct redis_key *key, const struct redis_rules *rules,
-                             const struct redis_op *by)
+                             const struct verdict *verdict)
 {
-    struct sight sight = {.key = key, .rules = rules, .by = by};
+    struct sight sight = {
+        .key = key, .rules = rules, .incidents = verdict->incidents, .allowed = ~verdict->disabled};
+    unsigned kinds = 0;
     uint32_t count;
 
     sight.ops = redis_ops(key, &count);
     sight.end = count ? sight.ops + count : sight.ops;
-    sight.is_firm = key->role != ROLE_MIXED &&
-                    (by->is_calm || by->is_final ||
-                     ((by->is_faultless || rules->quorums_meet) && needs_quorum(by)));
+    for (const struct redis_op *op = sight.ops; op < sight.end; op++)
+        kinds |= op->action.verb < VERB_REMOVE && may_apply(op) ? 1u << op->action.kind : 0;
+    sight.has_two_types = __builtin_popcount(kinds) > 1;
     return sight;
 }
 
@@ -400,7 +519,8 @@ static const char *check_alike(const struct sight *sight)
     const struct redis_op *by = sight->by;
 
     for (const struct redis_op *op = sight->ops; by->is_final && op < by; op++) {
-        if (op->action.ttl && sight->rules->skews_clocks)
+        if (op->action.ttl && allows(sight, EXEMPT_LATE_EXPIRY) &&
+            key_had(sight, INCIDENT_CLOCK_WRONG, 0, by->ended))
             return NULL; // it may run out at any time
         if (op->is_final && op->outcome == OUTCOME_ANSWERED && op->text == by->text &&
             !redis_results_agree(&by->action, &op->result, &by->result))
@@ -409,37 +529,62 @@ static const char *check_alike(const struct sight *sight)
     return NULL;
 }
 
-void redis_check_truth(const struct redis_key *key, const struct redis_rules *rules,
-                       struct verdict *verdict)
+static const char *check_allowing(struct sight *sight, uint64_t exemptions)
 {
-    uint32_t count;
-    const struct redis_op *ops = redis_ops(key, &count);
+    const char *why;
 
-    for (uint32_t i = 0; i < count; i++) {
-        struct sight sight = sight_of(key, rules, &ops[i]);
-        const char *why;
+    sight->allowed = exemptions;
+    why = check_reply(sight);
+    return why ? why : check_alike(sight);
+}
 
-        if (ops[i].outcome != OUTCOME_ANSWERED)
-            continue;
-        verdict->reads_judged += sight.is_firm && ops[i].action.shape != SHAPE_OK;
-        verdict->writes_judged += may_apply(&ops[i]);
-        why = check_reply(&sight);
-        why = why ? why : check_alike(&sight);
-        if (!why)
-            continue;
-        verdict_add(verdict, VERDICT_REDIS, "k%" PRIu32 ": command %" PRIu32 " (%s) %s",
-                    key->number, ops[i].command, ops[i].text, why);
-        return;
+// Counts a minimal set of exemptions with which the reply passes. It prefers early rows of the
+// table.
+static void exemptions_count(struct sight *sight, struct verdict *verdict)
+{
+    uint64_t needed = ~verdict->disabled;
+
+    for (int i = EXEMPTIONS; i-- > 0;) {
+        uint64_t fewer = needed & ~(UINT64_C(1) << i);
+
+        if (check_allowing(sight, fewer))
+            (void)verdict_exempts(verdict, (enum exemption)i);
+        else
+            needed = fewer;
     }
 }
 
-void redis_key_bounds(const struct redis_key *key, const struct redis_rules *rules,
-                      const struct redis_op *read, bool *out_may, bool *out_must)
+void redis_check_truth(const struct redis_key *key, const struct redis_rules *rules,
+                       struct verdict *verdict)
 {
-    struct sight sight = sight_of(key, rules, read);
+    struct sight sight = sight_of(key, rules, verdict);
+
+    for (sight.by = sight.ops; sight.by < sight.end; sight.by++) {
+        const char *why;
+
+        if (sight.by->outcome != OUTCOME_ANSWERED)
+            continue;
+        verdict->reads_judged += sight.by->action.shape != SHAPE_OK;
+        verdict->writes_judged += may_apply(sight.by);
+        if (!check_allowing(&sight, 0))
+            continue;
+        why = check_allowing(&sight, ~verdict->disabled);
+        if (why) {
+            verdict_add(verdict, VERDICT_REDIS, "k%" PRIu32 ": command %" PRIu32 " (%s) %s",
+                        key->number, sight.by->command, sight.by->text, why);
+            return;
+        }
+        exemptions_count(&sight, verdict);
+    }
+}
+
+struct redis_bounds redis_key_bounds(const struct redis_key *key, const struct redis_rules *rules,
+                                     const struct redis_op *read, const struct verdict *verdict)
+{
+    struct sight sight = sight_of(key, rules, verdict);
     unsigned may, must;
 
+    sight.by = read;
     bounds(&sight, &may, &must);
-    *out_may = may;
-    *out_must = must;
+    return (struct redis_bounds){may, must};
 }

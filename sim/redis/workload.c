@@ -183,8 +183,9 @@ static void *create(struct frontend *frontend)
     run->epoch_ms = host_wall_ms(setup->sim, 0);
     // A write that only a fallback node and a lost disk have acknowledged may be lost.
     run->is_strict = (rng_below(rng, 4) || setup->loses_disks) && !setup->has_old_nodes;
-    run->rules = (struct redis_rules){.quorums_meet = run->is_strict && !setup->loses_disks,
-                                      .skews_clocks = setup->skews_clocks};
+    run->rules = (struct redis_rules){.is_sloppy = !run->is_strict};
+    run->has_locks =
+        run->is_strict && !setup->loses_disks && !setup->skews_clocks && !run->rules.spans_regions;
     run->flushes = rng_below(rng, 4) == 0;
     run->flushes_all = run->flushes && rng_below(rng, 3) == 0;
     run->checks_users = rng_below(rng, 5) == 0 && !setup->has_old_nodes;

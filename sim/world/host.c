@@ -11,6 +11,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 // A Tuesday in November 2023.
 #define WALL_MS UINT64_C(1700000000000)
@@ -44,8 +45,11 @@ static void action_log(struct sim *sim, const struct host *host, const struct ac
         probe_hit(sim, PROBE_DAMAGE_SEEN);
     if (strstr(action->text, "shards have lost records"))
         sim->counts.lacking_alarms += 1;
-    if (action->level == LOG_ALARM && strstr(action->text, "has seen the same writes and holds"))
+    if (action->level == LOG_ALARM && strstr(action->text, "has seen the same writes and holds")) {
         sim->counts.digest_alarms += 1;
+        sim->counts.alarmed_shards |= UINT64_C(1)
+                                      << strtoul(action->text + strlen("shard"), NULL, 10) % 64;
+    }
     if (action->level == LOG_ALARM && strstr(action->text, "no other replica has") &&
         sim->settings.calls.write_lost)
         sim->settings.calls.write_lost(sim->settings.data, host->index);

@@ -307,12 +307,10 @@ static void note_kind(struct sim *sim, const struct message *message)
         probe_hit(sim, PROBE_NAMED);
 }
 
-// A page from an unfinished transfer can carry the effects of dots that are in neither side's shard
-// clock. A write that a fallback node coordinates first appears in a page of hinted handoff.
+// A write that a fallback node coordinates first appears in a page of hinted handoff.
 static void note_page(struct sim *sim, uint32_t from, const struct message *message)
 {
     const struct store *store = host_store(sim, from);
-    bool is_relayed = false;
 
     if (!store || message->err ||
         (message->kind != MESSAGE_SYNCED && message->kind != MESSAGE_FILLED))
@@ -323,9 +321,7 @@ static void note_page(struct sim *sim, uint32_t from, const struct message *mess
         store_shard(store, shard, &state);
         if (!state.born && store_clock(store, shard)->count)
             probe_hit(sim, PROBE_GUESTED);
-        is_relayed |= state.born && state.fills;
     }
-    sim->counts.fills_relayed += is_relayed;
 }
 
 static void note_traffic(struct sim *sim, const struct message *message, size_t bytes)

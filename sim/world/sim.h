@@ -196,13 +196,13 @@ struct sim_counts {
     uint64_t corrupted;
     uint64_t corrupt_accepted; // must stay 0
     uint64_t digest_alarms;    // replicas that knew the same held something else; must stay 0
+    uint64_t alarmed_shards;   // of those alarms: a bit for each shard number modulo 64
     uint64_t lacking_alarms;   // trees that had lost records before there were sums
     uint64_t alarms;
     uint64_t requests;
     uint64_t replies;
     uint64_t starts;
-    uint64_t stops;         // processes that stopped by themselves: their disk failed
-    uint64_t fills_relayed; // pages sent by a complete replica that had a fill clock
+    uint64_t stops; // processes that stopped by themselves: their disk failed
     uint64_t probes[PROBE_COUNT];
     struct sim_traffic traffic[SIM_TRAFFIC_KINDS];
 };

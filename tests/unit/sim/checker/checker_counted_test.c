@@ -53,7 +53,10 @@ static void a_text_replaces(void **state)
     (void)state;
     expect(&counter, 0x14, VERDICT_COUNTED, 0);
     expect(&counter, 0x15, VERDICT_COUNTED, 1); // what was there before is added to it
-    expect(&counter, 0x11, VERDICT_COUNTED, 0); // it is gone again
+    expect(&counter, 0x11, VERDICT_COUNTED, 1); // the put is lost
+    expect(&counter, 0x04, VERDICT_COUNTED, 0); // the increment had missed the put
+    counter.ops[2].total = 0x14;
+    expect(&counter, 0x04, VERDICT_COUNTED, 1);
     counter.ops[0].ended = 3;
     expect(&counter, 0x15, VERDICT_COUNTED, 0); // it may have come behind it
 }

@@ -119,7 +119,6 @@ static void good_states_are_good(void **state)
     states_check(&world->states, &world->verdict);
     states_converged(&world->states, NODES, &world->verdict);
     assert_int_equal(verdict_count(&world->verdict), 0);
-    assert_true(states_same(&world->list[0], &world->list[0], &world->verdict));
 }
 
 static void counts_are_wrong(void **state)
@@ -247,9 +246,7 @@ static void what_is_left_over(void **state)
     clock_add(&world->objects[0][0].rest, (struct dot){9, 9});
     states_converged(&world->states, NODES, &world->verdict);
     assert_int_equal(verdict_count(&world->verdict), 0); // a life that goes on may bring it
-    assert_int_equal(states_waiting(&world->states), 1);
     clock_add(&world->objects[0][0].rest, (struct dot){99, 9});
-    assert_int_equal(states_waiting(&world->states), 0);
     world->list[0].undecided = true; // until older members are gone
     states_converged(&world->states, NODES, &world->verdict);
     assert_int_equal(verdict_count(&world->verdict), 0);
@@ -284,21 +281,22 @@ static void guest_that_is_left(void **state)
     expect(&world->verdict, VERDICT_GUEST, "node 3 owns no part of shard 0 and holds 1 dots");
 }
 
-static void redelivery_that_changes_something(void **state)
+static void a_restart_keeps_clocks_and_digests(void **state)
 {
     struct world *world = *state;
+    struct replica_state old = world->list[0], now = old;
+    struct replica_states before = {&old, 1}, after = {&now, 1};
 
-    assert_true(states_same(&world->list[0], &world->list[1], &world->verdict));
-    clock_add(&world->objects[1][0].rest, (struct dot){9, 9});
-    assert_false(states_same(&world->list[0], &world->list[1], &world->verdict));
-    expect(&world->verdict, VERDICT_REDELIVERED, "the rests differ");
-    clock_done(&world->objects[1][0].rest);
-    clock_add(&world->logs[1], (struct dot){1, 1});
-    assert_false(states_same(&world->list[0], &world->list[1], &world->verdict));
-    expect(&world->verdict, VERDICT_REDELIVERED, "the dot logs differ");
-    world->list[2].object_count = 1; // here an expiring version counts
-    assert_false(states_same(&world->list[0], &world->list[2], &world->verdict));
-    expect(&world->verdict, VERDICT_REDELIVERED, "only the first has version (2,2)");
+    old.clock = &(struct clock){0};
+    states_restarted(&before, &after, &world->verdict);
+    expect(&world->verdict, VERDICT_STATE, "differ after a restart");
+    old.has_rests = true; // adoption explains a larger clock, but no other digest
+    states_restarted(&before, &after, &world->verdict);
+    assert_true(verdict_is_clean(&world->verdict));
+    assert_int_equal(world->verdict.exempted[EXEMPT_RESTART_SETTLES], 1);
+    now.digest += 1;
+    states_restarted(&before, &after, &world->verdict);
+    expect(&world->verdict, VERDICT_STATE, "differ after a restart");
 }
 
 // ---- dots ---------------------------------------------------------------------------------------
@@ -480,7 +478,7 @@ int main(void)
         TEST(expiring_versions_need_not_be_everywhere),
         TEST(what_is_left_over),
         TEST(guest_that_is_left),
-        TEST(redelivery_that_changes_something),
+        TEST(a_restart_keeps_clocks_and_digests),
         TEST(dots_issued_twice),
         TEST(planned_tables_are_in_order),
         TEST(copies_on_one_member_host_or_zone),

@@ -103,7 +103,7 @@ static const struct {
     {"found nothing", {PUT(DONE, 1, 2), SEE(READ, SAW_EMPTY, 5, 6)}},
     {NULL, {DELETE(UNKNOWN, 1, 2), PUT(DONE, 3, 4), SEE(READ, SAW_EMPTY, 5, 6)}},
     {"after its deletion", {PUT(DONE, 1, 2), DELETE(DONE, 3, 4), SEE(READ, SAW_SOME, 5, 6)}},
-    {NULL, {PUT(DONE, 1, 2), DELETE(DONE, 3, 4), SEE(GLANCE, 1, 5, 6)}},
+    {"stale", {PUT(DONE, 1, 2), DELETE(DONE, 3, 4), SEE(GLANCE, 1, 5, 6)}},
     {"no effect", {PUT(REFUSED, 1, 2), SEE(READ, 1, 5, 6)}},
     {NULL, {PUT(UNKNOWN, 1, 2), SEE(READ, 1, 5, 6)}},
     {"not written by then", {PUT(DONE, 7, 8), SEE(READ, 1, 5, 6)}},

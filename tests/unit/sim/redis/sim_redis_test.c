@@ -109,12 +109,15 @@ static void record(struct redis_target *pair, enum cluster cluster, const struct
 static bool is_accepted(enum redis_role role, enum cluster cluster, const struct event_row *events)
 {
     struct redis_target pair[2] = {{.key.role = role}, {.key.role = role}};
-    struct redis_rules rules = {.quorums_meet = cluster != SLOPPY};
-    struct verdict verdict = {0};
+    struct redis_rules rules = {.is_sloppy = cluster == SLOPPY};
+    struct incidents incidents = {0};
+    struct verdict verdict = {.incidents = &incidents};
     bool is_clean;
 
     pair->key.is_lock = cluster == STRICT && strcmp(events->command, SCRIPT_TAKE) == 0;
     pair->is_volatile = strcmp(events->command, "set $k $v px $u") == 0;
+    if (cluster == SLOPPY)
+        incidents_add(&incidents, INCIDENT_FALLBACK, ALL_SLOTS, events->ended);
     for (; events->command; events++)
         record(pair, cluster, events);
     if (cluster == REMOTE)
@@ -278,6 +281,32 @@ static void a_removal_does_not_find_an_expired_value(void **state)
     assert_false(is_accepted(ROLE_TEXT, STRICT, events));
 }
 
+static void a_plain_set_ends_an_earlier_time_to_live(void **state)
+{
+    struct event_row events[] = {{"set $k $v px $u", 1, 2, "+OK"},
+                                 {"set $k $v", 3, 4, "+OK"},
+                                 {"get $k", 2000000, 2000001, "_"},
+                                 {0}};
+
+    (void)state;
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
+    events[1].command = "set $k $v keepttl";
+    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
+}
+
+static void a_key_of_two_types_keeps_its_last_write(void **state)
+{
+    struct event_row events[] = {{"hsetnx $k $f $v", 1, 2, ":1"},
+                                 {"set $k $v", 3, 4, "+OK"},
+                                 {"get $k", HEALED, HEALED + 1, "_"},
+                                 {0}};
+
+    (void)state;
+    assert_false(is_accepted(ROLE_MIXED, STRICT, events));
+    events[2].reply = "+B";
+    assert_true(is_accepted(ROLE_MIXED, STRICT, events));
+}
+
 static void a_lock_has_one_holder_under_faults(void **state)
 {
     struct event_row events[] = {{SCRIPT_TAKE, 1, 4, ":1"}, {SCRIPT_TAKE, 2, 3, ":1"}, {0}, {0}};
@@ -334,6 +363,8 @@ int main(void)
         cmocka_unit_test(only_a_sloppy_write_can_be_missed_by_a_later_rewrite),
         cmocka_unit_test(a_removal_sees_what_was_acknowledged),
         cmocka_unit_test(a_removal_does_not_find_an_expired_value),
+        cmocka_unit_test(a_plain_set_ends_an_earlier_time_to_live),
+        cmocka_unit_test(a_key_of_two_types_keeps_its_last_write),
         cmocka_unit_test(a_lock_has_one_holder_under_faults),
         cmocka_unit_test(a_script_keeps_acknowledged_increments),
         cmocka_unit_test(nothing_comes_between_the_commands_of_a_block),

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// The events of a run that can justify an exemption, by shard or by key. For each kind, only the
+// times of the first and the last event are kept.
+//
+// Shards double, so a set of shards is a mask of 64 slots, and a key's slot is its hash modulo 64.
+#ifndef SIM_CHECKER_INCIDENTS_H
+#define SIM_CHECKER_INCIDENTS_H
+
+#include "base/arena.h"
+#include "base/table.h"
+
+enum incident {
+    INCIDENT_DISK_LOST = 1 << 0, // a disk that has held the shard was erased, restored or corrupted
+    INCIDENT_RESTORED = 1 << 1,  // it was restored from an older backup
+    INCIDENT_WRITE_LOST = 1 << 2, // its node reported that the only replica of a write is corrupt
+    INCIDENT_DECLARED_DEAD = 1 << 3, // a member that has held the shard was declared dead
+    INCIDENT_MOVED = 1 << 4,         // the shard's owners changed
+    INCIDENT_FILLED = 1 << 5,        // a replica received a full shard transfer
+    INCIDENT_FILL_RELAYED = 1 << 6,  // a replica with an unfinished transfer was a source
+    INCIDENT_NAMELESS = 1 << 7,      // a replica applied dots without the name of their key
+    INCIDENT_LOG_TRIMMED = 1 << 8, // a change log neared its bound, or its disk was full or failed
+    INCIDENT_CLOCK_WRONG = 1 << 9, // this concerns all shards, as do the next two
+    INCIDENT_CLOCK_FAR = 1 << 10,  // it was wrong by years
+    INCIDENT_CLOCK_TRUSTED = 1 << 11,  // no majority could correct it
+    INCIDENT_FALLBACK = 1 << 12,       // a fallback node took a value of the key
+    INCIDENT_STAMP_INVERTED = 1 << 13, // after a wrong clock, the key's timestamps went back
+    INCIDENT_DELETE_RACED = 1 << 14    // a delete missed a value of the key, or a value followed it
+};
+
+enum { INCIDENT_KINDS = 15, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
+
+#define ALL_SLOTS UINT64_MAX
+
+struct incident_times {
+    unsigned kinds; // that have occurred
+    uint64_t first[INCIDENT_KINDS];
+    uint64_t last[INCIDENT_KINDS];
+};
+
+// Zero it before use.
+struct incidents {
+    uint64_t hash_seed;
+    uint64_t held[INCIDENT_NODES_MAX]; // the slots that each node has ever owned or stored
+    struct incident_times slots[INCIDENT_SLOTS];
+    struct table keys; // struct incident_times, by hash
+    struct arena arena;
+};
+
+void incidents_done(struct incidents *incidents);
+
+// The slots of a shard, or of the shard that has this key hash.
+uint64_t slots_of_shard(uint64_t shard, uint32_t shards);
+
+// The hash (`low` in struct key) of a string, set or hash in a typed bucket.
+uint64_t incidents_hash(const struct incidents *incidents, const char *bucket, const char *name);
+
+// `kinds` is a set of enum incident. Times must not decrease.
+void incidents_add(struct incidents *incidents, unsigned kinds, uint64_t slots, uint64_t now);
+void incidents_add_key(struct incidents *incidents, unsigned kinds, uint64_t hash, uint64_t now);
+
+// Whether any of these kinds has occurred in these slots by that time. Accepts NULL.
+bool incidents_by(const struct incidents *incidents, unsigned kinds, uint64_t slots, uint64_t time);
+
+static inline bool incidents_any(const struct incidents *incidents, unsigned kinds, uint64_t slots)
+{
+    return incidents_by(incidents, kinds, slots, UINT64_MAX);
+}
+
+// Whether any may have affected the key or its shard within an interval. Accepts NULL.
+bool incidents_on_key(const struct incidents *incidents, unsigned kinds, uint64_t hash,
+                      uint64_t from, uint64_t to);
+
+#endif
