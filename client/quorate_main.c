@@ -246,9 +246,9 @@ enum { COMMANDS = sizeof commands / sizeof commands[0] };
 // Commands of two words, by the first: what they are about.
 static const struct group {
     const char *name, *text;
-} groups[] = {{"counter", "replicated counters"},     {"set", "replicated sets"},
-              {"hash", "replicated hashes"},          {"bucket", "properties and contents"},
-              {"cluster", "membership and topology"}, {0}};
+} groups[] = {{"counter", "replicated counters"}, {"set", "replicated sets"},
+              {"hash", "replicated hashes"},      {"bucket", "properties and contents"},
+              {"cluster", "the topology"},        {0}};
 
 // What stands behind the group's name; NULL: it is none of the group.
 static const char *word_of(const struct command *command, const struct group *group)
@@ -354,7 +354,7 @@ static bool group_usage(const char *name, FILE *to)
         const char *word = word_of(&commands[i], group);
 
         if (word)
-            (void)fprintf(to, "  %-8s%-19s%.*s\n", word, commands[i].arguments,
+            (void)fprintf(to, "  %-9s%-18s%.*s\n", word, commands[i].arguments,
                           (int)strcspn(commands[i].text, "\v"), commands[i].text);
     }
     return true;
