@@ -354,7 +354,7 @@ static bool group_usage(const char *name, FILE *to)
         const char *word = word_of(&commands[i], group);
 
         if (word)
-            (void)fprintf(to, "  %-9s%-18s%.*s\n", word, commands[i].arguments,
+            (void)fprintf(to, "  %-9s%-19s%.*s\n", word, commands[i].arguments,
                           (int)strcspn(commands[i].text, "\v"), commands[i].text);
     }
     return true;
