@@ -20,30 +20,33 @@ void users_values_done(struct values *values)
     free(values->list);
 }
 
-static uint8_t filler(uint64_t number, size_t at)
-{
-    return (uint8_t)(rng_mix(number) >> at % 8 * 8);
-}
-
 void users_value_write(uint64_t number, uint64_t most, struct buffer *out)
 {
     size_t size = NUMBER_BYTES + (size_t)(rng_mix(number + 77) % (most - NUMBER_BYTES + 1));
+    size_t end = out->size + size;
+    uint64_t filler = rng_mix(number);
 
     buffer_add_u64(out, number);
-    for (size_t i = NUMBER_BYTES; i < size; i++)
-        buffer_add_u8(out, filler(number, i));
+    while (out->size < end)
+        buffer_add_u64(out, filler);
+    out->size = end;
 }
 
 uint64_t users_value_number(struct slice value)
 {
+    uint8_t filler[NUMBER_BYTES];
+    size_t rest, first;
     uint64_t number;
 
     if (value.size < NUMBER_BYTES)
         return VALUE_GARBAGE;
     number = bytes_u64(value.data);
-    for (size_t i = NUMBER_BYTES; i < value.size; i++) {
-        if (value.data[i] != filler(number, i))
-            return VALUE_GARBAGE;
-    }
+    bytes_put_u64(filler, rng_mix(number));
+    rest = value.size - NUMBER_BYTES;
+    first = rest < NUMBER_BYTES ? rest : NUMBER_BYTES;
+    // The filler repeats, so the rest equals itself shifted by one filler.
+    if (memcmp(value.data + NUMBER_BYTES, filler, first) != 0 ||
+        memcmp(value.data + NUMBER_BYTES, value.data + NUMBER_BYTES + first, rest - first) != 0)
+        return VALUE_GARBAGE;
     return number;
 }
