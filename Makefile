@@ -70,6 +70,7 @@ $(if $(UNIT),+$(Q)$(MAKE) CFG=asan $(if $(T),$(UNIT),cfg-tests))
 endef
 define build_system
 $(if $(SYSTEM)$(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS)),+$(Q)$(MAKE) CFG=release cfg-programs cfg-library $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests $(LONGEST)))
+$(if $(filter %sim_asserts_test.sh,$(SYSTEM)),+$(Q)$(MAKE) CFG=asan cfg-simulator)
 $(if $(filter %plants_test.sh,$(SYSTEM)),+$(Q)$(MAKE) CFG=plant cfg-simulator)
 endef
 # What clang refuses is reported by tests/check/clang.sh, beside the tests.
@@ -182,6 +183,7 @@ soak: deps ## run long campaigns: QUORATE_SOAK_SEEDS=50000 simulator seeds, ROUN
 	$(Q)$(MAKE) all
 	$(Q)$(MAKE) CFG=release cfg-helpers
 	$(Q)$(MAKE) CFG=plant cfg-simulator
+	$(Q)$(MAKE) CFG=asan cfg-simulator
 	$(Q)$(MAKE) CFG=release $(call programs,release,campaign)
 	$(Q)THOROUGH=yes tests/run.sh $(call programs,release,campaign) $(wildcard tests/campaign/*_test.sh)
 	$(Q)QUORATE_BIN=$(BIN) tests/soak.sh

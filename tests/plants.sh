@@ -46,7 +46,7 @@ loss=500000,reads=0,open=2,roam=100,disk-us=50,empty=100"
 }
 
 knobs() {
-    printf page-keys=0,step-bytes=0,
+    printf mix=0,page-keys=0,step-bytes=0,
     [[ $1 == regions-* ]] || printf regions=0,
     [[ $1 == feed-* ]] || printf watchers=0,
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,

@@ -170,13 +170,13 @@ static void check_options_read(struct check_options *options, int argc, char **a
                 "see earlier writes, "
                 "and replicas converge.\vThe seed determines the whole run; --show prints its "
                 "knobs. A failing run "
-                "is shrunk and printed as a command that reproduces it. With --set redis=4 or "
-                "--set dynamo=4, the "
-                "clients use that API.\n\n"
+                "is shrunk and printed as a command that reproduces it. Runs mix the native, Redis "
+                "and DynamoDB APIs. Knobs that cannot be combined are a usage error.\n\n"
                 "Exit status: 0 all guarantees held; 2 usage error; 8 a guarantee was violated, or "
                 "a checker is below --min-sensitivity.",
         .tables = {{.rows = rows, .into = options}}};
     struct knobs_set *set = &options->setup.trial.set;
+    struct buffer why = {0};
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
 
     *options = (struct check_options){.setup.jobs = cores < 1          ? 1
@@ -186,6 +186,8 @@ static void check_options_read(struct check_options *options, int argc, char **a
     option_defaults(rows, options);
     (void)option_read_line(&line, argc, argv);
     set->is[KNOB_NODES] |= set->to[KNOB_NODES] > 0;
+    if (knobs_set_check(set, &why))
+        option_fail(line.program, &why);
     if (options->setup.virtual_us && options->setup.last == SEEDS_DEFAULT)
         options->setup.last = SEED_MAX; // as many as it takes
 }

@@ -164,6 +164,8 @@ static void start_node(void *data, uint64_t number)
     unknown_empty(faults, node);
     if (node != faults->victim)
         faults->restarted_us = now_us;
+    if (faults->upgraded >> node & 1)
+        host_upgrade(faults->sim, node);
     err = host_start(faults->sim, node);
     if (err)
         start_failed(faults, node, err);
@@ -224,6 +226,7 @@ static bool fault_cuts(const struct faults *faults, const struct fault *fault, u
     case FAULT_HALVES:
         return (side >> from & 1) != (side >> to & 1);
     case FAULT_ISOLATE:
+    case FAULT_CUT_OFF:
         return from == one || to == one;
     case FAULT_BRIDGE:
         return from != one && to != one && (side >> from & 1) != (side >> to & 1);
@@ -404,6 +407,10 @@ static void begin_process(struct faults *faults, const struct fault *fault, uint
     case FAULT_POWER:
         take_down(faults, node, HOST_POWER_OFF, until_us);
         break;
+    case FAULT_RESTART:
+        faults->upgraded |= (fault->draw >> 32 & 1) << node;
+        host_terminate(faults->sim, node);
+        break;
     case FAULT_ALL_DOWN:
         for (uint32_t i = 0; i < faults->nodes; i++)
             take_down(faults, i, fault->draw >> i & 1 ? HOST_KILLED : HOST_POWER_OFF, until_us);
@@ -457,9 +464,10 @@ static void begin(struct faults *faults, struct fault *fault)
     uint32_t node = (uint32_t)(fault->draw % faults->nodes);
     uint32_t other = (uint32_t)((fault->draw >> 8) % faults->nodes);
 
-    if (fault->kind <= FAULT_PAUSE) {
+    if (fault->kind <= FAULT_PAUSE || fault->kind == FAULT_RESTART) {
         begin_process(faults, fault, node);
-    } else if (fault->kind <= FAULT_RING || fault->kind == FAULT_WAN_CUT) {
+    } else if (fault->kind <= FAULT_RING || fault->kind == FAULT_WAN_CUT ||
+               fault->kind == FAULT_CUT_OFF) {
         cuts(faults, fault, true);
     } else if (fault->kind == FAULT_REGION_DOWN || fault->kind == FAULT_REGION_LOST) {
         region_fail(faults, fault);

@@ -65,6 +65,8 @@ struct faults {
     bool is_recent;         // it was of the last seconds before that
     uint64_t restarted_us;  // when another node was last started anew
     uint64_t calm_until_us; // until then no fault begins
+    uint64_t overtime_us; // for which faults go on after all clients but the watchers have stopped
+    uint64_t upgraded;    // the nodes that run the current release from their next start
     bool ended;
     uint64_t happened;
     uint64_t down_until_us[SIM_NODES_MAX];

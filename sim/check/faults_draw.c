@@ -5,7 +5,7 @@
 enum { SECOND_US = 1000000 };
 
 // Times as long between two of this kind, by its weight, as between any two of the others.
-enum { HIDE_RARER = 10, WAN_CUT_RARER = 6, REGION_DOWN_RARER = 20 };
+enum { HIDE_RARER = 10, WAN_CUT_RARER = 6, REGION_DOWN_RARER = 20, RESTART_RARER = 15 };
 
 static enum fault_kind kind_draw(const struct knobs *knobs, struct rng *rng, uint64_t total)
 {
@@ -69,6 +69,19 @@ static void region_faults_draw(struct faults *faults)
         1000 + rng_below(&rng, 2000 * at[KNOB_FAULT_LENGTH_MS]);
 }
 
+// The partition begins in the second half of the phase, which leaves the first to the other faults.
+static void cut_off_draw(struct faults *faults, struct rng *rng)
+{
+    enum { LONGER_US = 15 * SECOND_US };
+    uint64_t phase_us = faults->setup.knobs->at[KNOB_SECONDS] * SECOND_US;
+    struct fault fault = {.kind = FAULT_CUT_OFF, .draw = rng_u64(rng)};
+
+    fault.at_us = phase_us / 2 + rng_below(rng, phase_us / 2);
+    fault.length_us = phase_us - fault.at_us + LONGER_US;
+    faults->list[faults->count++] = fault;
+    faults->overtime_us = LONGER_US;
+}
+
 // Trees that hide records have a series of their own, behind the others: those keep their numbers.
 void faults_draw(struct faults *faults)
 {
@@ -86,4 +99,9 @@ void faults_draw(struct faults *faults)
     rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x41de));
     own_series_draw(faults, &rng, FAULT_HIDE, HIDE_RARER);
     region_faults_draw(faults);
+    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x7e43));
+    own_series_draw(faults, &rng, FAULT_RESTART, RESTART_RARER);
+    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0xc0ff));
+    if (at[KNOB_FAULT_CUT_OFF] && faults->count < FAULTS_MAX)
+        cut_off_draw(faults, &rng);
 }

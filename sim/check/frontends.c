@@ -11,7 +11,6 @@ static const struct {
     const struct frontend_workload *workload;
 } workloads[] = {
     {KNOB_REDIS, &redis_workload},
-
     {KNOB_DYNAMO, &dynamo_workload},
 };
 
@@ -26,13 +25,12 @@ static bool has_faults(const struct knobs *knobs)
 
 // Redis commands on one key take turns, each for several round trips. With many clients and slow
 // links, the last in the queue rightly times out.
-static bool keeps_up(const struct knobs *knobs)
+static bool has_short_queues(const struct knobs *knobs)
 {
     enum { QUEUE_DELAY_US_MAX = 80000 };
 
-    return machines_keep_up(knobs) &&
-           knobs->at[KNOB_REDIS] * (knobs->at[KNOB_DELAY_US] + knobs->at[KNOB_WAN_US]) <=
-               QUEUE_DELAY_US_MAX;
+    return knobs->at[KNOB_REDIS] * (knobs->at[KNOB_DELAY_US] + knobs->at[KNOB_WAN_US]) <=
+           QUEUE_DELAY_US_MAX;
 }
 
 struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uint64_t seed,
@@ -50,14 +48,20 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .loses_disks = knobs_destroy(knobs),
                                    .skews_clocks = at[KNOB_FAULT_CLOCK],
                                    .has_old_nodes = at[KNOB_OLD],
-                                   .keeps_up = keeps_up(knobs),
+                                   .has_0_2_nodes = at[KNOB_OLD_0_2],
+                                   .has_short_queues = has_short_queues(knobs),
+                                   .keeps_up = machines_keep_up(knobs) && has_short_queues(knobs),
+                                   .is_local = at[KNOB_LOCAL_DEFAULT],
+                                   .is_everywhere = at[KNOB_EVERYWHERE],
+                                   .is_shared = at[KNOB_NATIVE] || at[KNOB_COUNTING],
                                    .is_fast = machines_are_fast(knobs)};
+    struct frontend *list = NULL;
 
-    setup.is_remote = at[KNOB_LOCAL_DEFAULT] && !(setup.nodes & layout_of_knobs(knobs).nodes[0]);
+    setup.is_remote = at[KNOB_LOCAL_DEFAULT] && setup.nodes & ~layout_of_knobs(knobs).nodes[0];
     for (size_t i = 0; i < sizeof workloads / sizeof *workloads; i++) {
         setup.clients = (uint32_t)at[workloads[i].clients];
-        if (setup.clients && workloads[i].workload)
-            return frontend_new(&setup, workloads[i].workload);
+        if (setup.clients)
+            list = frontend_new(&setup, workloads[i].workload, list);
     }
-    return NULL;
+    return list;
 }

@@ -4,6 +4,7 @@
 #include "sim/check/knobs.h"
 
 #include "base/check.h"
+#include "base/err.h"
 #include "base/option.h"
 #include "base/rng.h"
 #include "sim/check/regions.h"
@@ -21,7 +22,8 @@ static const struct knob_row {
 #undef X
 #undef KNOB_FAULT
 
-enum { OPERATIONS_MOST = 10000 };
+// Native operations under faults, if those clients are alone and if they share the run.
+enum { OPERATIONS_MOST = 10000, OPERATIONS_SHARED = 1000 };
 
 const char *knob_name(enum knob knob)
 {
@@ -46,6 +48,13 @@ static const struct {
     unsigned count;
     uint64_t values[8];
 } choices[KNOBS] = {
+    [KNOB_MIX] = {1, {1}},
+    [KNOB_NATIVE] = {4, {0, 1, 1, 1}},
+    [KNOB_REDIS] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
+    [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
+    [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
+    [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},
+    [KNOB_ROLLING] = {4, {0, 0, 1, 2}},
     [KNOB_OPEN] = {5, {0, 0, 0, 1, 2}},
     [KNOB_WATCHERS] = {8, {0, 0, 0, 0, 0, 1, 2, 3}},
     [KNOB_FEED_KIB] = {6, {1, 4, 64, 16384, 16384, 16384}},
@@ -119,6 +128,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_REGIONS: // a fifth of the runs
         return rng_below(&rng, 5) ? 0 : 2 + rng_below(&rng, 2);
     case KNOB_OLD:
+    case KNOB_OLD_0_2:
+    case KNOB_OLD_0_3:
         return rng_below(&rng, 8) ? 0 : 1 + rng_below(&rng, rows[knob].most);
     case KNOB_SECONDS:
         return 5 + rng_below(&rng, 56);
@@ -132,10 +143,9 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return rng_below(&rng, 2) ? 0 : 2 + rng_below(&rng, 5);
     case KNOB_COUNTING:
         return rng_below(&rng, 3) ? 0 : 1 + rng_below(&rng, 4);
-    case KNOB_REDIS: // only on request, so that a seed keeps its meaning
-    case KNOB_DYNAMO:
-    case KNOB_BOOTSTRAP:
-    case KNOB_PROCESSES:
+    case KNOB_PROCESSES: // an eighth of the runs
+        return rng_below(&rng, 8) ? 0 : 2 + (rng_below(&rng, 4) == 0);
+    case KNOB_BOOTSTRAP: // only on request
         return 0;
     case KNOB_BURST:
         return rng_below(&rng, 2);
@@ -191,25 +201,33 @@ static void suit_processes(uint64_t *at)
     at[KNOB_OLD] = 0;
 }
 
+// Release 0.1 cannot follow topology changes. Regions, processes and the feed need release 0.3.
+static void releases_reconcile(uint64_t *at)
+{
+    uint64_t all = (UINT64_C(1) << at[KNOB_NODES]) - 1;
+
+    at[KNOB_OLD] &= at[KNOB_MOVES_MS] ? 0 : all;
+    at[KNOB_OLD_0_2] &= at[KNOB_REGIONS] || at[KNOB_PROCESSES] ? 0 : all & ~at[KNOB_OLD];
+    at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
+    if (at[KNOB_OLD_0_3]) // it forwards requests to a node that is stopping
+        at[KNOB_ROLLING] = 0;
+    if (at[KNOB_OLD])
+        at[KNOB_FOLD_MS] = 0;
+    if (at[KNOB_OLD] || at[KNOB_OLD_0_2])
+        at[KNOB_WATCHERS] = at[KNOB_ROLLING] = 0;
+}
+
 static void reconcile(struct knobs *knobs)
 {
     uint64_t *at = knobs->at;
     uint64_t majority;
 
-    if (at[KNOB_DYNAMO])
-        at[KNOB_REDIS] = 0;
-    if (at[KNOB_PROCESSES] < 2 || at[KNOB_BOOTSTRAP])
-        at[KNOB_PROCESSES] = 0;
-    else
+    if (at[KNOB_PROCESSES] && !at[KNOB_REGIONS])
         suit_processes(at);
-    at[KNOB_OLD] &= (UINT64_C(1) << at[KNOB_NODES]) - 1;
+    releases_reconcile(at);
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
-    if (at[KNOB_MOVES_MS]) // the first release cannot follow
-        at[KNOB_OLD] = 0;
-    else
+    if (!at[KNOB_MOVES_MS])
         at[KNOB_BURY] = 0;
-    if (at[KNOB_OLD])
-        at[KNOB_FOLD_MS] = at[KNOB_WATCHERS] = 0;
     if (!at[KNOB_WATCHERS])
         at[KNOB_FEED_KIB] = 0;
     else if (!at[KNOB_FEED_KIB])
@@ -230,9 +248,12 @@ static void reconcile(struct knobs *knobs)
     }
     if (at[KNOB_BURY]) // else it might be the only owner that has a write
         at[KNOB_SLOPPY] = 0;
-    at[KNOB_R] = at[KNOB_REPLICAS] + 1 - at[KNOB_W];
+    if (at[KNOB_R] + at[KNOB_W] <= at[KNOB_REPLICAS] || at[KNOB_R] > at[KNOB_REPLICAS])
+        at[KNOB_R] = at[KNOB_REPLICAS] + 1 - at[KNOB_W];
     if (at[KNOB_BURY] && at[KNOB_R] < 2) // one that is not dead, and unaware, would answer alone
         at[KNOB_R] = 2;
+    if (at[KNOB_W] == at[KNOB_REPLICAS] || at[KNOB_R] == at[KNOB_REPLICAS] || at[KNOB_REPLICAS] < 3)
+        at[KNOB_ROLLING] = 0; // no replica can be spared
     // In the end all must be served, also when they ask one node.
     while (at[KNOB_FIGHTERS] && at[KNOB_OPERATIONS] < 2 * (at[KNOB_CLIENTS] + at[KNOB_FIGHTERS]))
         at[KNOB_OPERATIONS] *= 2;
@@ -313,6 +334,20 @@ static void suit_frontend(struct knobs *knobs, uint64_t seed)
     }
 }
 
+// Native clients that share a run with a front end pause for longer, so that it costs no more.
+static void suit_shared(struct knobs *knobs, const struct knobs *drawn)
+{
+    uint64_t *at = knobs->at;
+
+    at[KNOB_KEYS] = drawn->at[KNOB_KEYS];
+    at[KNOB_FIGHTERS] = drawn->at[KNOB_FIGHTERS];
+    at[KNOB_COUNTING] = drawn->at[KNOB_COUNTING];
+    at[KNOB_SEGMENT_KIB] = 1024;
+    while (at[KNOB_SECONDS] * 1000000 * (at[KNOB_CLIENTS] + at[KNOB_FIGHTERS]) >
+           OPERATIONS_SHARED * at[KNOB_THINK_US])
+        at[KNOB_THINK_US] *= 2;
+}
+
 // What a Redis reply must show is known best while no disk is lost, and most wrong replies need a
 // partition. Faults are further apart than a request's timeout, so that clients make progress.
 static void suit_redis(struct knobs *knobs, uint64_t seed)
@@ -334,25 +369,129 @@ static void suit_redis(struct knobs *knobs, uint64_t seed)
         fix(knobs, parted, sizeof parted / sizeof *parted);
 }
 
-void knobs_draw(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
+static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 {
-    for (int knob = 0; knob < KNOBS; knob++)
-        knobs->at[knob] = draw_one((enum knob)knob, seed);
-    fill_up(knobs, seed);
-    shorten(knobs);
-    if (set->to[KNOB_REDIS] || set->to[KNOB_DYNAMO])
-        suit_frontend(knobs, seed);
-    if (set->to[KNOB_REDIS] && !set->to[KNOB_DYNAMO])
-        suit_redis(knobs, seed);
-    faults_off(knobs, seed, set);
     for (int knob = 0; knob < KNOBS; knob++) {
         if (set->is[knob])
             knobs->at[knob] = set->to[knob];
     }
-    regions_reconcile(knobs, seed, set);
-    reconcile(knobs);
+}
+
+// Decides which clients the run has, and adapts the other knobs to them.
+static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
+{
+    static const enum knob mixed[] = {KNOB_NATIVE,        KNOB_REDIS,        KNOB_DYNAMO,
+                                      KNOB_PROCESSES,     KNOB_OLD_0_2,      KNOB_OLD_0_3,
+                                      KNOB_EVERYWHERE,    KNOB_SPEED_UP,     KNOB_ROLLING,
+                                      KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF};
+    bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
+    struct knobs chosen;
+
+    for (size_t i = 0; !mixes && i < sizeof mixed / sizeof *mixed; i++)
+        knobs->at[mixed[i]] = 0;
+    chosen = *knobs;
+    set_apply(&chosen, set);
+    if (!knobs_use_frontend(&chosen))
+        return;
+    suit_frontend(knobs, seed);
+    if (chosen.at[KNOB_REDIS])
+        suit_redis(knobs, seed);
+    if (chosen.at[KNOB_NATIVE])
+        suit_shared(knobs, &chosen);
+}
+
+// A bootstrap has no clients and draws its own faults, so only the knobs of machines apply to it.
+static bool has_effect(const struct knobs *knobs, enum knob knob)
+{
+    bool is_native = (knob >= KNOB_CLIENTS && knob <= KNOB_FIGHTERS) ||
+                     (knob >= KNOB_FOUGHT && knob <= KNOB_RETRIES) || knob == KNOB_LOCAL ||
+                     knob == KNOB_EACH;
+
+    if (!knobs->at[KNOB_BOOTSTRAP])
+        return knobs->at[KNOB_NATIVE] || !is_native;
+    return knob == KNOB_BOOTSTRAP || knob == KNOB_REPLICAS || knob == KNOB_SHARDS ||
+           knob == KNOB_HOSTS || (knob >= KNOB_SEGMENT_KIB && knob <= KNOB_GOSSIP_MS) ||
+           (knob >= KNOB_LOSS && knob <= KNOB_CORRUPT);
+}
+
+static bool is_honoured(const struct knobs *knobs, enum knob knob, uint64_t value)
+{
+    if ((knob == KNOB_REGIONS || knob == KNOB_PROCESSES) && value == 1)
+        value = 0;
+    if (!value) // the processes of a node always share its host label
+        return !knobs->at[knob] || knob == KNOB_COPIES ||
+               (knob == KNOB_HOSTS && knobs->at[KNOB_PROCESSES]);
+    return knobs->at[knob] == value && has_effect(knobs, knob);
+}
+
+enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set *set)
+{
+    uint64_t *at = knobs->at;
+    enum knob lost = KNOBS;
+
+    knobs->origin = origin;
     for (int knob = 0; knob < KNOBS; knob++)
-        check(knobs->at[knob] >= rows[knob].least && knobs->at[knob] <= rows[knob].most);
+        at[knob] = draw_one((enum knob)knob, origin);
+    fill_up(knobs, origin);
+    shorten(knobs);
+    clients_choose(knobs, origin, set);
+    faults_off(knobs, origin, set);
+    set_apply(knobs, set);
+    at[KNOB_NATIVE] |= !knobs_use_frontend(knobs);
+    if (at[KNOB_PROCESSES] < 2)
+        at[KNOB_PROCESSES] = 0;
+    regions_reconcile(knobs, origin, set);
+    reconcile(knobs);
+    for (int knob = 0; knob < KNOBS; knob++) {
+        check(at[knob] >= rows[knob].least && at[knob] <= rows[knob].most);
+        if (set->is[knob] && !is_honoured(knobs, (enum knob)knob, set->to[knob]))
+            lost = (enum knob)knob;
+    }
+    return lost;
+}
+
+void knobs_draw(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
+{
+    struct rng rng;
+
+    rng_init(&rng, seed);
+    while (knobs_try(knobs, seed, set) != KNOBS)
+        seed = rng_u64(&rng);
+}
+
+static bool can_run(const struct knobs_set *set)
+{
+    enum { DRAWS = 20000 };
+    struct knobs knobs;
+
+    for (uint64_t origin = 0; origin < DRAWS; origin++) {
+        if (knobs_try(&knobs, origin, set) == KNOBS)
+            return true;
+    }
+    return false;
+}
+
+// The sentence names only the settings without which the rest could run.
+int knobs_set_check(const struct knobs_set *set, struct buffer *why)
+{
+    struct knobs_set conflict = *set;
+    const char *before = "no run can have";
+
+    if (can_run(set))
+        return 0;
+    for (int knob = 0; knob < KNOBS; knob++) {
+        struct knobs_set without = conflict;
+
+        without.is[knob] = false;
+        without.to[knob] = 0;
+        if (!set->is[knob] || !can_run(&without)) {
+            conflict = without;
+            continue;
+        }
+        buffer_add_format(why, "%s %s=%" PRIu64, before, rows[knob].name, set->to[knob]);
+        before = " with";
+    }
+    return ERR_INVALID;
 }
 
 // ---- reading ------------------------------------------------------------------------------------

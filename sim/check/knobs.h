@@ -10,6 +10,7 @@
 
 // X(NAME, name on the command line, least, most, what it is)
 #define KNOB_MAP(X)                                                                                \
+    X(MIX, "mix", 0, 1, "0: APIs, processes, older nodes and restarts only on request")            \
     X(NODES, "nodes", 1, 9, "nodes")                                                               \
     X(REPLICAS, "replicas", 1, 7, "replication factor, N")                                         \
     X(HOSTS, "hosts", 0, 9, "host labels that the nodes share in turn; 0: each has its own")       \
@@ -20,18 +21,22 @@
     X(WAN_KIB, "wan-kib", 0, 1048576, "repair from other regions, in KiB/s; 0: the default")       \
     X(LOCAL, "local", 0, 100, "percent of operations at the level local")                          \
     X(LOCAL_DEFAULT, "local-default", 0, 1, "1: the default levels of buckets are local")          \
+    X(EVERYWHERE, "everywhere", 0, 1, "1: with local-default, Redis clients use all regions")      \
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
     X(OLD, "old", 0, 511, "bit mask of the nodes that behave as release 0.1")                      \
+    X(OLD_0_2, "old-0.2", 0, 511, "bit mask of the nodes that behave as release 0.2")              \
+    X(OLD_0_3, "old-0.3", 0, 511, "bit mask of the nodes that behave as release 0.3")              \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
     X(KEYS, "keys", 1, 4096, "keys")                                                               \
-    X(CLIENTS, "clients", 1, 64, "clients")                                                        \
+    X(NATIVE, "native", 0, 1, "0: no native clients, only those of Redis or DynamoDB")             \
+    X(CLIENTS, "clients", 1, 64, "native clients")                                                 \
     X(OPEN, "open", 0, 64, "how many of the clients do not wait for replies")                      \
     X(FIGHTERS, "fighters", 0, 64, "additional clients that use only compare-and-set")             \
     X(COUNTING, "counting", 0, 64, "clients that update counters and a set")                       \
-    X(REDIS, "redis", 0, 16, "Redis clients, in place of all native ones")                         \
-    X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients, in place of all others")                         \
+    X(REDIS, "redis", 0, 16, "Redis clients")                                                      \
+    X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients")                                                 \
     X(BOOTSTRAP, "bootstrap", 0, 5, "founders of an unattended bootstrap, instead of clients")     \
     X(WATCHERS, "watchers", 0, 8, "consumers of the change feed, beside any other clients")        \
     X(FEED_KIB, "feed-kib", 0, 16384, "bound of a node's change log, if there are watchers")       \
@@ -76,6 +81,8 @@
     X(BURY, "bury", 0, 1, "1: one topology change declares a live node dead")                      \
     X(FOLD_MS, "fold-ms", 0, 3600000, "time between requested clock compactions; 0: none")         \
     X(FOLD_RUNS, "fold-runs", 0, 64, "retired actors that trigger a clock compaction")             \
+    X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \
+    X(ROLLING, "rolling", 0, 100, "graceful restarts of a healthy cluster under load")             \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \
     X(REORDER, "reorder", 0, 1000000, "reordered messages per million")                            \
@@ -110,7 +117,9 @@
     X(HIDE, "hide", "a data file hides records, and may show them again")                          \
     X(WAN_CUT, "wan-cut", "links between regions are cut")                                         \
     X(REGION_DOWN, "region-down", "a region loses power")                                          \
-    X(REGION_LOST, "region-lost", "a region loses all its disks")
+    X(REGION_LOST, "region-lost", "a region loses all its disks")                                  \
+    X(RESTART, "restart", "a process stops gracefully, and may return upgraded")                   \
+    X(CUT_OFF, "cut-off", "for over 15 s, a node reaches its clients but no peer")
 
 #define KNOB_OF_FAULT(name, text, what) KNOB_FAULT(name, text, what)
 
@@ -132,6 +141,7 @@ enum knob {
 
 struct knobs {
     uint64_t at[KNOBS];
+    uint64_t origin; // what they were drawn from; usually the seed
 };
 
 // What is set by hand: values over those drawn.
@@ -142,7 +152,15 @@ struct knobs_set {
     bool faults[KNOBS]; // by knob: the weights, and LOSS, DUPLICATE, REORDER, CORRUPT
 };
 
-// All knobs of a seed. The same ones for the same seed and `set`.
+// Draws all knobs from `origin`, applies `set` and makes them fit each other. Returns a knob of
+// `set` that has lost its value or has no effect in the result, or KNOBS if there is none.
+enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set *set);
+
+// ERR_INVALID and a sentence if no run can have all the values of `set`.
+int knobs_set_check(const struct knobs_set *set, struct buffer *why);
+
+// All knobs of a seed, the same ones for the same seed and `set`. A draw that conflicts with `set`
+// is repeated, so `set` must pass knobs_set_check.
 void knobs_draw(struct knobs *knobs, uint64_t seed, const struct knobs_set *set);
 
 const char *knob_name(enum knob knob);
@@ -162,7 +180,7 @@ bool knobs_copies_valid(uint64_t digits);
 // Whether a disk may be corrupted or lost, or a member declared dead.
 bool knobs_destroy(const struct knobs *knobs);
 
-// Whether the clients use the Redis or the DynamoDB API.
+// Whether some clients use the Redis or the DynamoDB API.
 static inline bool knobs_use_frontend(const struct knobs *knobs)
 {
     return knobs->at[KNOB_REDIS] || knobs->at[KNOB_DYNAMO];

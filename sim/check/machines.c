@@ -11,23 +11,15 @@ static uint32_t tree_job_us(const uint64_t *at)
                                                                  : (uint32_t)at[KNOB_TREE_US];
 }
 
-// Host labels are shared in turn, so the first processes of all nodes come first.
-static const char *const *process_names(uint64_t nodes)
-{
-    static const char *const of_3[] = {"n1",   "n2",   "n3",   "n1.2", "n2.2",
-                                       "n3.2", "n1.3", "n2.3", "n3.3"};
-    static const char *const of_4[] = {"n1", "n2", "n3", "n4", "n1.2", "n2.2", "n3.2", "n4.2"};
-
-    return nodes == 3 ? of_3 : of_4;
-}
-
 void machines_make(const struct knobs *knobs, struct sim_settings *out)
 {
     const uint64_t *at = knobs->at;
 
     out->host_labels = (uint32_t)at[KNOB_HOSTS];
-    if (at[KNOB_PROCESSES])
-        out->names = process_names(at[KNOB_HOSTS]);
+    out->has_processes = at[KNOB_PROCESSES];
+    out->host_span = at[KNOB_REGIONS] ? (uint32_t)at[KNOB_PROCESSES] : 0;
+    out->previous_nodes = at[KNOB_OLD_0_2];
+    out->nodes_0_3 = at[KNOB_OLD_0_3];
     out->segment_bytes = at[KNOB_SEGMENT_KIB] << 10;
     out->memtable_bytes = at[KNOB_MEMTABLE_KIB] << 10;
     out->memtable_keys = (uint32_t)at[KNOB_MEMTABLE_KEYS];
@@ -58,15 +50,26 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->gossip_us = (uint32_t)at[KNOB_GOSSIP_MS] * 1000;
 }
 
+void machines_speed_up(const struct knobs *knobs, struct sim *sim, bool is_on)
+{
+    enum { FAST_TREE_US = 100, FAST_TAIL_US = 5000 };
+
+    if (is_on && !machines_keep_up(knobs))
+        sim_set_delays(sim, FAST_TREE_US, FAST_TAIL_US);
+    else
+        sim_set_delays(sim, tree_job_us(knobs->at), (uint32_t)knobs->at[KNOB_TAIL_US]);
+}
+
 bool machines_keep_up(const struct knobs *knobs)
 {
     const uint64_t *at = knobs->at;
     bool slow = at[KNOB_TREE_US] > 1000;
     uint64_t keys = at[KNOB_KEYS] + (at[KNOB_FIGHTERS] ? at[KNOB_FOUGHT] : 0);
+    bool has_more_keys = at[KNOB_COUNTING] || knobs_use_frontend(knobs);
 
     return at[KNOB_TAIL_US] <= 100000 && at[KNOB_MEMTABLE_KIB] >= (slow ? 256 : 32) &&
            (at[KNOB_MEMTABLE_KEYS] >= (slow ? 100 : 8) ||
-            (at[KNOB_MEMTABLE_KEYS] > keys && !at[KNOB_COUNTING])); // which has keys of its own
+            (at[KNOB_MEMTABLE_KEYS] > keys && !has_more_keys));
 }
 
 bool machines_are_fast(const struct knobs *knobs)

@@ -15,4 +15,7 @@ bool machines_keep_up(const struct knobs *knobs);
 // Whether handing a shard over takes much less time than a request may.
 bool machines_are_fast(const struct knobs *knobs);
 
+// Gives machines that do not keep up fast checkpoints and links, or their own again.
+void machines_speed_up(const struct knobs *knobs, struct sim *sim, bool is_on);
+
 #endif

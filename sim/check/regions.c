@@ -13,6 +13,11 @@ static uint32_t majority(uint32_t copies)
     return copies / 2 + 1;
 }
 
+static uint32_t processes_of(const struct knobs *knobs)
+{
+    return knobs->at[KNOB_PROCESSES] ? (uint32_t)knobs->at[KNOB_PROCESSES] : 1;
+}
+
 // ---- the layout ---------------------------------------------------------------------------------
 
 // Whether the decimal digits give 1..REPLICAS_MAX replicas to each of two or three regions.
@@ -40,14 +45,14 @@ static uint32_t copies_total(const struct layout *layout, const uint32_t *copies
 }
 
 // Nodes that own no replica of a shard are dealt out in turn.
-static void nodes_deal(struct layout *layout, uint32_t nodes)
+static void nodes_deal(struct layout *layout, uint32_t members, uint32_t processes)
 {
-    uint32_t spare = nodes - copies_total(layout, layout->copies);
+    uint32_t spare = members / processes - copies_total(layout, layout->copies);
     uint32_t first = 0;
 
     for (uint32_t region = 0; region < layout->count; region++) {
-        uint32_t size =
-            layout->copies[region] + spare / layout->count + (region < spare % layout->count);
+        uint32_t size = processes * (layout->copies[region] + spare / layout->count +
+                                     (region < spare % layout->count));
 
         layout->nodes[region] = ((UINT64_C(1) << size) - 1) << first;
         first += size;
@@ -80,7 +85,7 @@ struct layout layout_of_knobs(const struct knobs *knobs)
     if (!knobs->at[KNOB_REGIONS])
         return layout;
     check(digits_read(knobs->at[KNOB_COPIES], &layout));
-    nodes_deal(&layout, (uint32_t)knobs->at[KNOB_NODES]);
+    nodes_deal(&layout, (uint32_t)knobs->at[KNOB_NODES], processes_of(knobs));
     last = layout.count - 1;
     for (uint32_t region = 0; region < layout.count; region++) {
         bool gained = knobs->at[KNOB_GAIN] && region == last;
@@ -162,8 +167,7 @@ static uint64_t regions_count(const struct knobs *knobs, const struct knobs_set 
     bool shaped =
         set->is[KNOB_NODES] || set->is[KNOB_REPLICAS] || set->to[KNOB_OLD] || set->to[KNOB_HOSTS];
 
-    if (knobs->at[KNOB_BOOTSTRAP] || knobs->at[KNOB_PROCESSES] > 1 ||
-        (set->is[KNOB_REGIONS] && set->to[KNOB_REGIONS] < 2))
+    if (knobs->at[KNOB_BOOTSTRAP] || (set->is[KNOB_REGIONS] && set->to[KNOB_REGIONS] < 2))
         return 0;
     if (set->to[KNOB_COPIES])
         return set->to[KNOB_COPIES] >= 100 ? 3 : 2;
@@ -177,13 +181,15 @@ static uint64_t digits_draw(const struct knobs *knobs, uint64_t seed, const stru
     uint64_t count = knobs->at[KNOB_REGIONS];
     uint64_t digits = usual[count - 2][draw_of(seed, 0xc091e5, 8)];
     uint64_t total = digits / 100 + digits / 10 % 10 + digits % 10;
+    uint64_t nodes =
+        (set->is[KNOB_NODES] ? set->to[KNOB_NODES] : LAYOUT_NODES_MAX) / processes_of(knobs);
 
     if (set->is[KNOB_REPLICAS])
         total = set->to[KNOB_REPLICAS];
-    else if (!set->is[KNOB_NODES] || total <= set->to[KNOB_NODES])
+    else if (total <= nodes)
         return digits;
-    if (set->is[KNOB_NODES] && total > set->to[KNOB_NODES])
-        total = set->to[KNOB_NODES];
+    if (total > nodes)
+        total = nodes;
     digits = 0;
     for (uint64_t region = 0; region < count; region++)
         digits = digits * 10 + (total < count ? 1 : total / count + (region < total % count));
@@ -197,6 +203,24 @@ bool knobs_copies_valid(uint64_t digits)
     return digits == 0 || digits_read(digits, &layout);
 }
 
+// Each replica needs a node of its own, and the knob `nodes` counts their processes.
+static void nodes_reconcile(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
+{
+    uint64_t *at = knobs->at;
+    uint64_t nodes = at[KNOB_REPLICAS] + draw_of(seed, 0x59a4e, 4);
+
+    if (at[KNOB_REPLICAS] * at[KNOB_PROCESSES] > LAYOUT_NODES_MAX)
+        at[KNOB_PROCESSES] = 0;
+    if (set->is[KNOB_NODES])
+        nodes = at[KNOB_NODES] / processes_of(knobs);
+    if (nodes < at[KNOB_REPLICAS])
+        nodes = at[KNOB_REPLICAS];
+    if (nodes > LAYOUT_NODES_MAX / processes_of(knobs))
+        nodes = LAYOUT_NODES_MAX / processes_of(knobs);
+    at[KNOB_NODES] = nodes * processes_of(knobs);
+    at[KNOB_HOSTS] = at[KNOB_PROCESSES] ? nodes : 0;
+}
+
 static void shape_reconcile(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     uint64_t *at = knobs->at;
@@ -206,13 +230,8 @@ static void shape_reconcile(struct knobs *knobs, uint64_t seed, const struct kno
         at[KNOB_COPIES] = digits_draw(knobs, seed, set);
     check(digits_read(at[KNOB_COPIES], &layout));
     at[KNOB_REPLICAS] = copies_total(&layout, layout.copies);
-    if (!set->is[KNOB_NODES])
-        at[KNOB_NODES] = at[KNOB_REPLICAS] + draw_of(seed, 0x59a4e, 4);
-    if (at[KNOB_NODES] < at[KNOB_REPLICAS])
-        at[KNOB_NODES] = at[KNOB_REPLICAS];
-    if (at[KNOB_NODES] > LAYOUT_NODES_MAX)
-        at[KNOB_NODES] = LAYOUT_NODES_MAX;
-    at[KNOB_OLD] = at[KNOB_HOSTS] = 0;
+    nodes_reconcile(knobs, seed, set);
+    at[KNOB_OLD] = 0;
     if (!set->is[KNOB_SECONDS] && at[KNOB_REPLICAS] > 4) // each operation costs more
         at[KNOB_SECONDS] = (at[KNOB_SECONDS] + 1) / 2;
     if (set->to[KNOB_GAIN] && !set->is[KNOB_MOVES_MS] && !at[KNOB_MOVES_MS])
@@ -220,7 +239,7 @@ static void shape_reconcile(struct knobs *knobs, uint64_t seed, const struct kno
     if (!at[KNOB_MOVES_MS] || at[KNOB_REPLICAS] - layout.copies[layout.count - 1] < 2)
         at[KNOB_GAIN] = 0;
     if (at[KNOB_MOVES_MS]) // numeric levels would not follow the replica counts
-        at[KNOB_W] = at[KNOB_WEAK] = 0;
+        at[KNOB_R] = at[KNOB_W] = at[KNOB_WEAK] = 0;
 }
 
 // A lost region is the only loss of its run. Half of the runs that draw it keep the other kinds.
@@ -239,44 +258,58 @@ static void losses_reconcile(struct knobs *knobs, uint64_t seed, const struct kn
         knobs->at[others[i]] = 0;
 }
 
-// The Redis checkers expect every acknowledged write to survive, and reads to see it. A local read
-// sees a conditional write only if every global majority overlaps the region's. 0: no region fits.
+// The Redis checkers expect every acknowledged write to survive, so clients avoid a region that may
+// lose a `local` write. If they use one region, reads must also see conditional writes, for which
+// every global majority has to overlap the region's. 0: no region fits.
 static uint64_t region_for_redis(const struct knobs *knobs, uint64_t seed)
 {
     struct layout layout = layout_of_knobs(knobs);
     uint32_t total = copies_total(&layout, layout.copies);
+    uint64_t nodes = 0;
 
     for (uint32_t i = 0; i < layout.count; i++) {
         uint32_t region = (i + (uint32_t)draw_of(seed, 0x4ed15, layout.count)) % layout.count;
 
-        if (layout.least[region] >= (knobs_destroy(knobs) ? 2 : 1) &&
-            total - majority(total) < majority(layout.least[region]) &&
-            !(knobs->at[KNOB_FAULT_REGION_LOST] && (int)region == layout.losable))
+        if (layout.least[region] < (knobs_destroy(knobs) ? 2 : 1) ||
+            (knobs->at[KNOB_FAULT_REGION_LOST] && (int)region == layout.losable))
+            continue;
+        if (knobs->at[KNOB_EVERYWHERE])
+            nodes |= layout.nodes[region];
+        else if (total - majority(total) < majority(layout.least[region]))
             return layout.nodes[region];
     }
-    return 0;
+    return nodes;
 }
 
 uint64_t regions_client_nodes(const struct knobs *knobs, uint64_t seed)
 {
-    return knobs->at[KNOB_LOCAL_DEFAULT] ? region_for_redis(knobs, seed)
-                                         : (UINT64_C(1) << knobs->at[KNOB_NODES]) - 1;
+    return knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS]
+               ? region_for_redis(knobs, seed)
+               : (UINT64_C(1) << knobs->at[KNOB_NODES]) - 1;
 }
 
 void regions_reconcile(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob own[] = {
-        KNOB_COPIES,           KNOB_GAIN,          KNOB_WAN_US,
-        KNOB_WAN_KIB,          KNOB_LOCAL,         KNOB_EACH,
-        KNOB_LOCAL_DEFAULT,    KNOB_FAULT_WAN_CUT, KNOB_FAULT_REGION_DOWN,
-        KNOB_FAULT_REGION_LOST};
+    static const enum knob own[] = {KNOB_COPIES,
+                                    KNOB_GAIN,
+                                    KNOB_WAN_US,
+                                    KNOB_WAN_KIB,
+                                    KNOB_LOCAL,
+                                    KNOB_EACH,
+                                    KNOB_LOCAL_DEFAULT,
+                                    KNOB_FAULT_WAN_CUT,
+                                    KNOB_FAULT_REGION_DOWN,
+                                    KNOB_FAULT_REGION_LOST,
+                                    KNOB_EVERYWHERE};
 
     knobs->at[KNOB_REGIONS] = regions_count(knobs, set);
     if (knobs->at[KNOB_REGIONS]) {
         shape_reconcile(knobs, seed, set);
         losses_reconcile(knobs, seed, set);
-        if (knobs->at[KNOB_DYNAMO] || (knobs->at[KNOB_REDIS] && !region_for_redis(knobs, seed)))
+        if ((knobs->at[KNOB_DYNAMO] && !knobs->at[KNOB_MIX] && !set->is[KNOB_LOCAL_DEFAULT]) ||
+            (knobs->at[KNOB_REDIS] && !region_for_redis(knobs, seed)))
             knobs->at[KNOB_LOCAL_DEFAULT] = 0;
+        knobs->at[KNOB_EVERYWHERE] &= knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS];
         return;
     }
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)

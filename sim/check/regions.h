@@ -44,7 +44,7 @@ void layout_settings(const struct knobs *knobs, struct layout_network *network,
 // The plan step "copies a=3,b=2" for the first regions, without those that have 0.
 void layout_add_copies(const struct layout *layout, const uint32_t *copies, struct buffer *steps);
 
-// The nodes that Redis and DynamoDB clients use: one region's, if the defaults are local.
+// The nodes that Redis and DynamoDB clients use: perhaps not all, if Redis is `local`.
 uint64_t regions_client_nodes(const struct knobs *knobs, uint64_t seed);
 
 struct users;

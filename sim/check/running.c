@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "node/data/group.h"
+#include "sim/check/liveness.h"
 #include "sim/check/machines.h"
 #include "sim/world/host.h"
 #include "sim/world/net.h"
@@ -68,6 +69,9 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
                         acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict));
     see_acknowledged(run, ticket, &told);
     see_led(run, ticket, reply);
+    if (told.level && reply->err && !reply_tells_present(reply))
+        liveness_see_failure(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),
+                             &told.key);
     users_reply(run->users, ticket, reply);
 }
 

@@ -24,7 +24,7 @@ struct running {
     struct sim *sim;
     struct users *users;
     struct counting *counting;
-    struct frontend *frontend; // NULL: the clients use the native API
+    struct frontend *frontend; // a list; NULL: all clients use the native API
     struct watchers *watchers; // NULL: none
     struct faults *faults;
     struct history history;

@@ -45,12 +45,14 @@ static uint64_t knob_now(const struct trial *trial, enum knob knob)
 static bool try_knob(struct shrinking *work, enum knob knob, uint64_t value)
 {
     struct trial trial = *work->trial;
+    struct knobs knobs;
 
-    if (value >= knob_now(&trial, knob))
+    knobs_draw(&knobs, trial.seed, &trial.set);
+    if (value >= knobs.at[knob])
         return false;
     trial.set.is[knob] = true;
     trial.set.to[knob] = value;
-    return attempt(work, &trial);
+    return knobs_try(&knobs, knobs.origin, &trial.set) == KNOBS && attempt(work, &trial);
 }
 
 // Halves the way to the least value that still fails, as far as that is monotonous.
@@ -132,7 +134,7 @@ uint64_t shrink(const struct shrink_setup *setup, struct trial *trial, struct tr
         uint64_t to;
     } simpler[] = {{KNOB_LOSS, 0},    {KNOB_DUPLICATE, 0}, {KNOB_REORDER, 0}, {KNOB_CORRUPT, 0},
                    {KNOB_TTL, 0},     {KNOB_WEAK, 0},      {KNOB_RETRIES, 0}, {KNOB_OPEN, 0},
-                   {KNOB_TAIL_US, 0}, {KNOB_BURST, 0}};
+                   {KNOB_TAIL_US, 0}, {KNOB_BURST, 0},     {KNOB_ROLLING, 0}};
     struct shrinking work = {.setup = setup, .trial = trial, .result = result};
 
     lower_knob(&work, KNOB_SECONDS, 1);

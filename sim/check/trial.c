@@ -4,20 +4,19 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "sim/check/bootstrap.h"
+#include "sim/check/liveness.h"
 #include "sim/check/machines.h"
 #include "sim/check/running.h"
 #include "sim/checker/gauge.h"
 #include "sim/checker/judge.h"
 #include "sim/checker/placed.h"
 #include "sim/world/host.h"
-#include "sim/world/net.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 enum {
     SECOND_US = 1000000,
-    CORE_SECONDS = 3, // of asking a healed core
     ROUND_US = 3000000,
     CONVERGE_ROUNDS = 100,
     ASKED_TIMES = 4,           // see rounds_max
@@ -98,12 +97,6 @@ static void pass(struct running *run, uint64_t us)
 
 // ---- the phases ---------------------------------------------------------------------------------
 
-static void enter(struct running *run, enum frontend_phase phase)
-{
-    if (run->frontend)
-        frontend_enter(run->frontend, phase);
-}
-
 static bool knobs_are_faultless(const struct knobs *knobs)
 {
     bool faultless = !knobs->at[KNOB_BURY] && !knobs->at[KNOB_OLD];
@@ -115,93 +108,23 @@ static bool knobs_are_faultless(const struct knobs *knobs)
 
 static void phase_faults(struct running *run)
 {
-    enter(run, FRONTEND_PREPARE);
+    frontend_enter(run->frontend, FRONTEND_PREPARE);
     sim_tell(run->sim, -1, "---- clients under faults");
     if (knobs_are_faultless(&run->knobs))
         run->healthy_until_us = sim_now_us(run->sim) + run->knobs.at[KNOB_SECONDS] * SECOND_US;
     faults_begin(run->faults);
-    enter(run, FRONTEND_FAULTS);
-    if (!run->frontend)
+    frontend_enter(run->frontend, FRONTEND_FAULTS);
+    if (run->knobs.at[KNOB_NATIVE])
         users_start(run->users);
     counting_begin(run->counting);
     moves_begin(&run->moves, run->faults->victim, &run->faults->lost);
     pass(run, run->knobs.at[KNOB_SECONDS] * SECOND_US);
     counting_end(run->counting);
     moves_end(&run->moves);
-    enter(run, FRONTEND_STOP);
-}
-
-// So many nodes may stay away that each shard still has enough owners; the victim of a lost disk
-// first, because nobody else may be away then.
-static uint64_t core_choose(struct running *run)
-{
-    const uint64_t *at = run->knobs.at;
-    uint64_t most = at[KNOB_W] > at[KNOB_R] ? at[KNOB_W] : at[KNOB_R];
-    uint64_t away = at[KNOB_REPLICAS] - most;
-    uint64_t mask = (UINT64_C(1) << at[KNOB_NODES]) - 1;
-    int victim = faults_victim(run->faults);
-    struct rng rng;
-
-    rng_init(&rng, rng_mix(rng_mix(run->trial->seed) ^ 0xc04e));
-    if (run->faults->lost)
-        return away >= run->layout.copies[run->layout.losable] ? mask & ~run->faults->lost : mask;
-    if (victim >= 0)
-        return away ? mask & ~(UINT64_C(1) << victim) : mask;
-    for (away = rng_below(&rng, away + 1); away > 0; away--) {
-        uint64_t node = rng_below(&rng, at[KNOB_NODES]);
-
-        if (mask & (mask - 1))
-            mask &= ~(UINT64_C(1) << node);
-    }
-    return mask;
-}
-
-static bool core_must_serve(const struct running *run)
-{
-    // A place that changes hands may need the word of somebody who is held down.
-    return owners_stay(run) && machines_keep_up(&run->knobs);
-}
-
-// A slowed link can delay a message by 100 s. It is not healthy until that message has arrived.
-static void settle_after_faults(struct running *run)
-{
-    uint64_t due_us = net_due_us(run->sim);
-
-    running_settle(run);
-    if (due_us <= sim_now_us(run->sim))
-        return;
-    sim_run(run->sim, due_us);
-    running_settle(run);
-}
-
-static void phase_core(struct running *run)
-{
-    uint64_t core = core_choose(run);
-
-    if (run->frontend && run->knobs.at[KNOB_LOCAL_DEFAULT]) // the clients need their region
-        core |= run->frontend->setup.nodes;
-    sim_tell(run->sim, -1, "---- a core is healed");
+    frontend_enter(run->frontend, FRONTEND_STOP);
     run->users->stopped = true;
-    for (uint32_t node = 0; node < run->knobs.at[KNOB_NODES]; node++) {
-        if (!(core >> node & 1))
-            faults_hold(run->faults, node, true);
-    }
-    faults_end(run->faults);
-    watchers_relax(run->watchers);
-    settle_after_faults(run);
-    if (run->frontend) {
-        run->frontend->nodes &= core;
-        enter(run, FRONTEND_CORE);
-        run->frontend->nodes = run->frontend->setup.nodes;
-        return;
-    }
-    run->users->nodes = core;
-    run->users->within = core_must_serve(run);
-    users_start(run->users);
-    pass(run, CORE_SECONDS * SECOND_US);
-    run->users->stopped = true;
-    running_settle(run);
-    run->users->within = false;
+    if (run->faults->overtime_us)
+        pass(run, run->faults->overtime_us);
 }
 
 static bool all_are_up(struct running *run)
@@ -249,7 +172,7 @@ static void become_equal(struct running *run)
 // Lives that have ended are known to all by now: what they had added is folded.
 static void count_once_more(struct running *run)
 {
-    enter(run, FRONTEND_HEALTHY);
+    frontend_enter(run->frontend, FRONTEND_HEALTHY);
     counting_begin(run->counting);
     pass(run, run->knobs.at[KNOB_COUNTING] ? SECOND_US : 0);
     counting_end(run->counting);
@@ -257,7 +180,7 @@ static void count_once_more(struct running *run)
     become_equal(run);
     if (all_are_up(run))
         counting_look(run->counting);
-    enter(run, FRONTEND_FINAL);
+    frontend_enter(run->frontend, FRONTEND_FINAL);
 }
 
 // Who is declared dead twice erases what only it had. Where it joins again in the same life, keys
@@ -282,6 +205,10 @@ static void phase_converge(struct running *run)
     running_settle(run);
     become_equal(run);
     buried_restart(run);
+    if (run->knobs.at[KNOB_ROLLING] && all_are_up(run) && !differences(run)) {
+        liveness_check_rolling(run);
+        become_equal(run);
+    }
     count_once_more(run);
     running_settle(run);
     become_equal(run); // dots of ended lives enter the clocks after a while of calm
@@ -289,7 +216,7 @@ static void phase_converge(struct running *run)
 
 static void phase_wan(struct running *run)
 {
-    if (!run->layout.count || run->frontend || !all_are_up(run) || differences(run))
+    if (!run->layout.count || !run->knobs.at[KNOB_NATIVE] || !all_are_up(run) || differences(run))
         return;
     wan_phase(run);
     running_settle(run);
@@ -423,9 +350,9 @@ static void result_fill(struct running *run, struct trial_result *out)
                                  .conflicts = run->verdict.conflicts,
                                  .ordered = run->verdict.orders_judged,
                                  .not_ordered = run->verdict.orders_given_up};
-    if (run->frontend) {
-        out->operations = run->frontend->operations;
-        out->done = run->frontend->done;
+    for (const struct frontend *one = run->frontend; one; one = one->next) {
+        out->operations += one->operations;
+        out->done += one->done;
     }
     if (run->moves.newest) {
         out->records = run->moves.newest->epoch - 1;
@@ -488,7 +415,7 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     history_start(&run.history, users_keys(&run.knobs));
     if (cluster_make(&run)) {
         phase_faults(&run);
-        phase_core(&run);
+        liveness_check_core(&run);
         phase_converge(&run);
         phase_wan(&run);
         phase_feed(&run);

@@ -279,13 +279,13 @@ static enum history_outcome outcome_of(int err)
 }
 
 // Whether others than owners could help: where all nodes own everything there are none, and remote
-// owners get none.
+// owners get none. The Redis workload may make all buckets strict.
 static bool has_stand_ins(const struct users *users, const struct asked *asked)
 {
     const uint64_t *at = users->knobs->at;
 
     return !asked->op.strict && !asked->op.owners && at[KNOB_NODES] > at[KNOB_REPLICAS] &&
-           !users->layout.count;
+           !users->layout.count && !at[KNOB_REDIS];
 }
 
 static void finish(struct users *users, struct asked *asked, int err, const struct reply *reply)

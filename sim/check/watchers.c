@@ -157,13 +157,14 @@ bool watchers_reply(struct watchers *watchers, uint64_t ticket, const struct rep
 static void filter_choose(struct watcher *watcher, const struct knobs *knobs, struct request *out)
 {
     const uint64_t *at = knobs->at;
-    bool is_typed = at[KNOB_REDIS] || (at[KNOB_COUNTING] && one_in(watcher, 2));
+    bool is_redis = at[KNOB_REDIS] && (!at[KNOB_NATIVE] || one_in(watcher, 2));
+    bool is_typed = is_redis || (at[KNOB_COUNTING] && one_in(watcher, 2));
 
-    if (at[KNOB_DYNAMO] || one_in(watcher, 2))
+    if ((!at[KNOB_NATIVE] && !is_redis) || one_in(watcher, 2))
         return;
-    out->bucket = slice_of_text(!is_typed ? "b" : at[KNOB_REDIS] ? "$redis.0" : "$redis.1");
+    out->bucket = slice_of_text(!is_typed ? "b" : is_redis ? "$redis.0" : "$redis.1");
     out->feed.raw = one_in(watcher, 2);
-    if (at[KNOB_KEYS] > 1 && (at[KNOB_REDIS] || !is_typed) && one_in(watcher, 2))
+    if (at[KNOB_KEYS] > 1 && (is_redis || !is_typed) && one_in(watcher, 2))
         out->feed.prefix = slice_of_text("k1");
 }
 

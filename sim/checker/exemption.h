@@ -69,7 +69,9 @@
     X(REVIVED_RECORD, "revived-record", DESIGN,                                                    \
       "a replaced value is seen after a corrupt data file has exposed deleted records")            \
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \
-      "replicas with equal clocks differ after a data file has hidden records of the shard")
+      "replicas with equal clocks differ after a data file has hidden records of the shard")       \
+    X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
+      "a request fails while a new owner of its shard awaits handoff from a node that is down")
 
 enum exemption {
 #define X(name, ...) EXEMPT_##name,

@@ -69,6 +69,7 @@ static struct model_access access_of(const struct call *call, uint32_t target,
                                  .outcome =
                                      effect <= EFFECT_ERASE ? outcome_of(call) : OUTCOME_DONE,
                                  .saw = saw,
+                                 .is_local = call->is_local,
                                  .began = call->began,
                                  .ended = call->ended};
 }
@@ -113,8 +114,9 @@ static uint32_t item_note(struct call *call, struct model *model, uint32_t targe
 
 static enum model_effect read_effect(const struct call *call, uint32_t table)
 {
-    return table == MODEL_STABLE || (call->is_consistent && !call->index) ? EFFECT_READ
-                                                                          : EFFECT_GLANCE;
+    return (table == MODEL_STABLE && !call->is_local) || (call->is_consistent && !call->index)
+               ? EFFECT_READ
+               : EFFECT_GLANCE;
 }
 
 // The item with this key in a list of items, or of their keys.
@@ -199,7 +201,7 @@ static void listed_note(struct call *call, struct model *model, uint32_t key, bo
     if (item || (!call->index && is_asked_for))
         add(call, model, target, read_effect(call, call->table),
             item_note(call, model, target, item));
-    else if (call->index && call->table == MODEL_STABLE)
+    else if (call->index && call->table == MODEL_STABLE && !call->is_local)
         model_add_access(model, &miss);
 }
 

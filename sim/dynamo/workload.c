@@ -74,7 +74,8 @@ static uint32_t node_draw(struct play *play)
         const struct node *machine = host_node(sim, node);
         const struct topology *topology = machine ? node_topology(machine) : NULL;
 
-        if (topology && topology_member(topology, host_member(sim, node)->id) >= 0)
+        if (topology && (play->phase != FRONTEND_ROLLING || play->frontend->nodes >> node & 1) &&
+            topology_member(topology, host_member(sim, node)->id) >= 0)
             break;
         node = (node + 1) % sim_nodes(sim);
     }
@@ -229,6 +230,14 @@ static struct call call_draw(struct play *play)
 
 // ---- rounds -------------------------------------------------------------------------------------
 
+static bool must_succeed(const struct play *play)
+{
+    const struct frontend_setup *setup = &play->frontend->setup;
+
+    return play->phase == FRONTEND_ROLLING || play->phase == FRONTEND_ROLLED ||
+           (play->phase == FRONTEND_HEALTHY && setup->keeps_up && !setup->has_old_nodes);
+}
+
 static void burst_next(void *data, const struct call *before)
 {
     struct burst *burst = data;
@@ -236,16 +245,15 @@ static void burst_next(void *data, const struct call *before)
     const struct frontend_setup *setup = &play->frontend->setup;
     struct call call;
 
-    if (burst->phase != play->phase)
+    if (burst->phase != play->phase && burst->phase != FRONTEND_ROLLING)
         return;
     // A write that races DeleteTable may end with an unknown outcome even without faults.
-    if (before && play->phase == FRONTEND_HEALTHY && setup->keeps_up && !setup->has_old_nodes &&
-        call_failed_with(before, "InternalServerError", "") &&
+    if (before && must_succeed(play) && call_failed_with(before, "InternalServerError", "") &&
         !call_failed_with(before, "", "was deleted"))
         verdict_add(setup->verdict, VERDICT_UNANSWERED,
                     "call %" PRIu32 ": %s failed on a healthy cluster", before->number,
                     before->kind->operation);
-    if (!burst->left--) {
+    if (!burst->left-- || play->phase == FRONTEND_ROLLED) {
         play->open--;
         return;
     }
@@ -368,11 +376,25 @@ static void calm_step(void *data, uint64_t phase)
         later(play, pause_us, calm_step);
 }
 
+static void round_while_rolling(void *data, uint64_t phase)
+{
+    struct play *play = data;
+
+    (void)phase;
+    if (!play->open && play->phase == FRONTEND_ROLLING)
+        round_begin(play);
+    play->is_busy = play->open > 0;
+    if (play->is_busy)
+        later(play, 1 + draw(play, ROUND_CALM_US / 2), round_while_rolling);
+}
+
 static void on_phase(void *data, enum frontend_phase phase)
 {
     struct play *play = data;
 
     play->phase = phase;
+    if (phase == FRONTEND_ROLLED)
+        return;
     play->open = play->tries = 0;
     play->rounds = phase == FRONTEND_FINAL ? 0 : CALM_ROUNDS;
     play->is_busy = true;
@@ -387,7 +409,9 @@ static void on_phase(void *data, enum frontend_phase phase)
         audit_begin(&play->audit, &play->caller, node_draw(play));
     if (phase == FRONTEND_FINAL)
         items_check(play);
-    if (phase >= FRONTEND_CORE)
+    if (phase == FRONTEND_ROLLING)
+        round_while_rolling(play, phase);
+    else if (phase >= FRONTEND_CORE)
         calm_step(play, phase);
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #define PHASE_US_MAX UINT64_C(900000000)
+#define NUMBERS_EACH (UINT64_C(1) << 40) // so that no two front ends use the same ticket
 
 // A call or a request in flight.
 struct pending {
@@ -121,7 +122,9 @@ void frontend_reply(struct frontend *frontend, uint64_t ticket, const struct rep
 {
     struct pending pending;
 
-    if (pending_take(frontend, ticket & ~SIM_TICKET_LOCAL, &pending))
+    while (frontend && !pending_take(frontend, ticket & ~SIM_TICKET_LOCAL, &pending))
+        frontend = frontend->next;
+    if (frontend)
         pending.answer(pending.call.data, pending.call.number, reply);
 }
 
@@ -129,23 +132,32 @@ void frontend_reply(struct frontend *frontend, uint64_t ticket, const struct rep
 
 bool frontend_resume(struct frontend *frontend, uint32_t node)
 {
-    return frontend->workload->resume && frontend->workload->resume(frontend->data, node);
+    bool any = false;
+
+    for (; frontend; frontend = frontend->next)
+        any |= frontend->workload->resume && frontend->workload->resume(frontend->data, node);
+    return any;
 }
 
 void frontend_closed(struct frontend *frontend, uint32_t node)
 {
-    frontend->lives[node] += 1;
-    frontend->workload->crashed(frontend->data, node);
+    for (; frontend; frontend = frontend->next) {
+        frontend->lives[node] += 1;
+        frontend->workload->crashed(frontend->data, node);
+    }
 }
 
-void frontend_enter(struct frontend *frontend, enum frontend_phase phase)
+void frontend_restrict(struct frontend *frontend, uint64_t nodes)
+{
+    for (; frontend; frontend = frontend->next)
+        frontend->nodes = frontend->setup.nodes & nodes;
+}
+
+static void phase_await(struct frontend *frontend, enum frontend_phase phase)
 {
     struct sim *sim = frontend->setup.sim;
     uint64_t until_us = sim_now_us(sim) + PHASE_US_MAX;
 
-    frontend->workload->phase(frontend->data, phase);
-    if (phase == FRONTEND_FAULTS || phase == FRONTEND_STOP)
-        return;
     while (frontend->workload->is_busy(frontend->data)) {
         if (sim_step(sim, until_us))
             continue;
@@ -155,20 +167,33 @@ void frontend_enter(struct frontend *frontend, enum frontend_phase phase)
     }
 }
 
+void frontend_enter(struct frontend *frontend, enum frontend_phase phase)
+{
+    for (struct frontend *one = frontend; one; one = one->next)
+        one->workload->phase(one->data, phase);
+    if (phase == FRONTEND_FAULTS || phase == FRONTEND_STOP || phase == FRONTEND_ROLLING)
+        return;
+    for (; frontend; frontend = frontend->next)
+        phase_await(frontend, phase);
+}
+
 void frontend_judge(struct frontend *frontend)
 {
-    frontend->workload->judge(frontend->data);
+    for (; frontend; frontend = frontend->next)
+        frontend->workload->judge(frontend->data);
 }
 
 struct frontend *frontend_new(const struct frontend_setup *setup,
-                              const struct frontend_workload *workload)
+                              const struct frontend_workload *workload, struct frontend *next)
 {
     struct frontend *frontend = memory_new(sizeof *frontend);
 
     frontend->setup = *setup;
     frontend->nodes = setup->nodes ? setup->nodes : (UINT64_C(1) << sim_nodes(setup->sim)) - 1;
     frontend->workload = workload;
-    rng_init(&frontend->rng, rng_mix(rng_mix(setup->seed) ^ 0xf407));
+    frontend->next = next;
+    frontend->next_number = next ? next->next_number + NUMBERS_EACH : 0;
+    rng_init(&frontend->rng, rng_mix(rng_mix(setup->seed) ^ 0xf407) + frontend->next_number);
     frontend->data = workload->create(frontend);
     return frontend;
 }
@@ -180,6 +205,7 @@ void frontend_free(struct frontend *frontend)
 
     if (!frontend)
         return;
+    frontend_free(frontend->next);
     frontend->workload->destroy(frontend->data);
     while ((pending = table_next(&frontend->pending, &at)))
         free(pending);

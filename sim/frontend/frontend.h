@@ -21,6 +21,8 @@ enum frontend_phase {
     FRONTEND_FAULTS,  // faults and topology changes, for `seconds`
     FRONTEND_STOP,    // clients start nothing new, and the faults end
     FRONTEND_CORE,    // waits; only `nodes` are up, and they include a quorum of every shard
+    FRONTEND_ROLLING, // a node outside `nodes` restarts gracefully, and no request may fail
+    FRONTEND_ROLLED,  // waits; clients start nothing new. Both phases recur for each restart.
     FRONTEND_HEALTHY, // waits; all nodes are up and in sync, and no fault occurs
     FRONTEND_FINAL    // waits; replicas have converged again, and clients read the final state
 };
@@ -39,9 +41,14 @@ struct frontend_setup {
     bool loses_disks;   // one node's disk may be corrupted, restored or emptied, or declared dead
     bool skews_clocks;  // one node's wall clock may be wrong
     bool has_old_nodes; // some nodes run release 0.1, so typed buckets are refused
-    bool keeps_up;      // disks and links are fast enough that a healthy node must not time out
-    bool is_fast;       // the same holds while replicas move
-    bool is_remote;     // the clients use `local` in a region other than home
+    bool has_0_2_nodes; // some start as release 0.2, which has no key locks
+    bool has_short_queues; // commands that take turns on one key do not time out on fast machines
+    bool keeps_up;         // disks and links are fast enough that a healthy node must not time out
+    bool is_fast;          // the same holds while replicas move
+    bool is_remote;        // the clients use `local` in a region other than home
+    bool is_local;         // the default levels are `local`
+    bool is_everywhere;    // Redis clients use `local` in several regions
+    bool is_shared;        // native clients use the cluster too
 };
 
 struct frontend;
@@ -63,9 +70,10 @@ struct frontend_workload {
 
 struct frontend {
     struct frontend_setup setup;
-    uint64_t nodes;      // that may be up, a bit for each
-    uint64_t operations; // started; the workload counts these two
-    uint64_t done;       // acknowledged
+    uint64_t nodes;        // that may be up, a bit for each
+    uint64_t operations;   // started; the workload counts these two
+    uint64_t done;         // acknowledged
+    struct frontend *next; // another workload of the same run
     // private
     const struct frontend_workload *workload;
     void *data;
@@ -112,11 +120,14 @@ uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
 // The client has disconnected: the request gets no answer. A ticket that was answered is ignored.
 void frontend_abandon(struct frontend *frontend, uint32_t node, uint64_t ticket);
 
-// ---- for the run
+// ---- for the run: these apply to the whole list of front ends, which may be empty
 
 struct frontend *frontend_new(const struct frontend_setup *setup,
-                              const struct frontend_workload *workload);
+                              const struct frontend_workload *workload, struct frontend *next);
 void frontend_free(struct frontend *frontend); // after sim_free
+
+// From now on, clients use only these of their nodes.
+void frontend_restrict(struct frontend *frontend, uint64_t nodes);
 
 // Begins a phase and, if the phase waits, lets time pass until the workload has finished it.
 void frontend_enter(struct frontend *frontend, enum frontend_phase phase);

@@ -442,9 +442,10 @@ write reported as not applied must leave no trace.
 
 *--set* _NAME=VALUE,..._
 	Override knobs that the seed would choose. *--knobs* lists them, and *--show*
-	prints each seed's values. With *redis=*_N_ or *dynamo=*_N_, that many Redis
-	or DynamoDB clients replace the native ones, and their replies are checked
-	against a model of that API. With *bootstrap=*_N_, that many founders form
+	prints each seed's values. Values that cannot be combined are a usage error.
+	Runs mix native, Redis and DynamoDB clients; with *mix=0*, they have only
+	those that *redis=*_N_ or *dynamo=*_N_ asks for, or else native
+	ones. With *bootstrap=*_N_, that many founders form
 	their cluster unattended, and the run checks that no second one forms.
 
 *--failures* _COUNT_

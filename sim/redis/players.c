@@ -18,6 +18,7 @@ enum {
     FAULT_BEATS = 100, // in the phase with faults
     CORE_ROUNDS = 3,   // pipelines of each client
     HEALTHY_ROUNDS = 60,
+    ROLLING_PAUSE_US = 200000,
     JITTER_US = 600,
     RETRY_US = 300000,
     COUNT_LAG_US = 2000000,    // for which a node may reuse its count of keys
@@ -81,11 +82,13 @@ static bool must_succeed(const struct redis_player *player)
 
     if (player->is_dropped || run->ports.overloaded_us >= player->began)
         return false;
+    if (run->phase == FRONTEND_ROLLING || run->phase == FRONTEND_ROLLED)
+        return setup->has_short_queues;
     if (run->phase == FRONTEND_CORE)
         return player->began >= run->phase_began_us && setup->keeps_up && !setup->has_moves &&
-               !setup->has_old_nodes && !setup->loses_disks;
+               !setup->has_0_2_nodes && !setup->has_old_nodes && !setup->loses_disks;
     return setup->is_fast ? redis_is_faultless(run, player->began)
-                          : redis_is_calm(run, player->began);
+                          : redis_is_steady(run, player->began);
 }
 
 // Outside the home region, a compare-and-set can come between the writes of a command. It can
@@ -117,7 +120,8 @@ static enum redis_outcome conclude(struct redis_player *player, struct redis_com
         op->began = player->began;
         op->ended = outcome == OUTCOME_UNKNOWN ? UINT64_MAX : redis_now_us(run);
         op->is_final = run->phase == FRONTEND_FINAL;
-        op->is_faultless = redis_is_faultless(run, player->began);
+        op->is_faultless =
+            redis_is_faultless(run, player->began) && !run->frontend->setup.is_everywhere;
         // A command that was abandoned may still be running when this phase ends.
         op->is_calm = redis_is_calm(run, player->began) &&
                       (outcome != OUTCOME_UNKNOWN || run->phase == FRONTEND_HEALTHY);
@@ -258,6 +262,8 @@ static void schedule(struct redis_player *player)
 
     if (run->phase == FRONTEND_FAULTS && !player->cursor)
         at_us += beat_us(run) - at_us % beat_us(run);
+    if (run->phase == FRONTEND_ROLLING)
+        at_us += rng_below(&run->rng, ROLLING_PAUSE_US);
     if (run->phase == FRONTEND_FINAL && player->has_failed)
         at_us += RETRY_US;
     sim_call(run->frontend->setup.sim, at_us + rng_below(&run->rng, JITTER_US), play, player, 0);
@@ -329,7 +335,8 @@ static void add_commands(struct redis_player *player)
     if (is_multi)
         (void)redis_client_add(&player->client,
                                slice_of_text(player->mode == MODE_EXEC ? "exec" : "discard"));
-    if (is_multi && player->count > 1 && !player->run->frontend->setup.has_old_nodes)
+    if (is_multi && player->count > 1 && !player->run->frontend->setup.has_old_nodes &&
+        !player->run->frontend->setup.has_0_2_nodes)
         mark_block(player);
     if (player->mode == MODE_DISCARD)
         record_discarded(player);
@@ -398,13 +405,14 @@ static void add_final(struct redis_player *player)
     }
 }
 
-// The counts of INFO are estimates if a member is missing.
+// The counts of INFO are estimates if a member is missing or older than release 0.3.
 static bool count_is_due(const struct redis_player *player)
 {
     const struct frontend_setup *setup = &player->run->frontend->setup;
 
     return player->run->phase == FRONTEND_FINAL && player->final_key >= player->run->target_count &&
-           !player->has_counted && !setup->loses_disks && !setup->has_old_nodes;
+           !player->has_counted && !setup->has_0_2_nodes && !setup->loses_disks &&
+           !setup->has_old_nodes;
 }
 
 static void count_keys(void *data, uint64_t number)
@@ -448,7 +456,7 @@ static void play(void *data, uint64_t number)
     player->began = redis_now_us(run);
     if (run->phase == FRONTEND_FINAL)
         add_final(player);
-    else if (run->phase != FRONTEND_STOP && player->rounds-- > 0)
+    else if (run->phase != FRONTEND_STOP && run->phase != FRONTEND_ROLLED && player->rounds-- > 0)
         add_random(player);
     player->has_failed = false;
     if (player->client.count) {

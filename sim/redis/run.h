@@ -45,17 +45,24 @@ static inline bool redis_is_faultless(const struct redis_run *run, uint64_t sinc
 {
     const struct frontend_setup *setup = &run->frontend->setup;
 
-    return setup->keeps_up && !setup->has_old_nodes && since_us >= run->phase_began_us &&
+    return setup->keeps_up && !setup->has_old_nodes && !setup->has_0_2_nodes &&
+           since_us >= run->phase_began_us &&
            (run->phase == FRONTEND_HEALTHY ||
             (run->phase == FRONTEND_FAULTS && !setup->has_faults));
 }
 
-// Whether commands have been atomic since that time. A command can lose its key's lock when a node
-// is overloaded or the key's first owner changes.
-static inline bool redis_is_calm(const struct redis_run *run, uint64_t since_us)
+// Whether each key has kept its lock since that time. A command can lose the lock when a node is
+// overloaded or the key's first owner changes.
+static inline bool redis_is_steady(const struct redis_run *run, uint64_t since_us)
 {
     return redis_is_faultless(run, since_us) && run->ports.overloaded_us < since_us &&
            (run->phase == FRONTEND_HEALTHY || !run->frontend->setup.has_moves);
+}
+
+// Whether commands have been atomic since that time. At `local`, each region has its own locks.
+static inline bool redis_is_calm(const struct redis_run *run, uint64_t since_us)
+{
+    return redis_is_steady(run, since_us) && !run->frontend->setup.is_everywhere;
 }
 
 static inline uint64_t redis_now_us(const struct redis_run *run)

@@ -57,7 +57,8 @@ static void start_clients(void *data, uint64_t has_waited)
     struct redis_run *run = data;
 
     run->busy -= (uint32_t)has_waited;
-    if (run->phase == FRONTEND_PREPARE || run->phase == FRONTEND_STOP)
+    if (run->phase == FRONTEND_PREPARE || run->phase == FRONTEND_STOP ||
+        run->phase == FRONTEND_ROLLED)
         return;
     if (run->phase == FRONTEND_FINAL && run->frontend->setup.has_old_nodes)
         return; // nothing can be read
@@ -183,12 +184,13 @@ static void *create(struct frontend *frontend)
     run->epoch_ms = host_wall_ms(setup->sim, 0);
     // A write that only a fallback node and a lost disk have acknowledged may be lost.
     run->is_strict = (rng_below(rng, 4) || setup->loses_disks) && !setup->has_old_nodes;
-    run->rules = (struct redis_rules){.is_sloppy = !run->is_strict};
+    run->rules =
+        (struct redis_rules){.is_sloppy = !run->is_strict, .spans_regions = setup->is_everywhere};
     run->has_locks =
         run->is_strict && !setup->loses_disks && !setup->skews_clocks && !run->rules.spans_regions;
     run->flushes = rng_below(rng, 4) == 0;
-    run->flushes_all = run->flushes && rng_below(rng, 3) == 0;
-    run->checks_users = rng_below(rng, 5) == 0 && !setup->has_old_nodes;
+    run->flushes_all = run->flushes && rng_below(rng, 3) == 0 && !setup->is_shared;
+    run->checks_users = rng_below(rng, 5) == 0 && !setup->has_old_nodes && !setup->is_shared;
     run->bulks = rng_below(rng, 4) ? 0 : 2;
     run->players = redis_players_new(run);
     run->renames = redis_renames_new(run);

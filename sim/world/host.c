@@ -514,7 +514,31 @@ void host_resume(struct sim *sim, uint32_t node)
     rumor_refresh(sim);
 }
 
+void host_upgrade(struct sim *sim, uint32_t node)
+{
+    check(sim->hosts[node].state == HOST_DOWN && node < 64);
+    sim->settings.previous_nodes &= ~(UINT64_C(1) << node);
+    sim->settings.nodes_0_3 &= ~(UINT64_C(1) << node);
+}
+
 // ---- beginning and end --------------------------------------------------------------------------
+
+static void member_name(const struct sim_settings *settings, uint32_t index, struct member *member)
+{
+    uint32_t span = settings->host_span ? settings->host_span : 1;
+    uint32_t labels = settings->host_labels ? settings->host_labels : settings->nodes;
+    uint32_t label = index / span % labels;
+    uint32_t process = index / span / labels * span + index % span;
+
+    snprintf(member->host, sizeof member->host, "h%u", label + 1);
+    if (settings->names)
+        snprintf(member->name, sizeof member->name, "%s", settings->names[index]);
+    else if (settings->has_processes && process)
+        snprintf(member->name, sizeof member->name, "n%u.%u", label + 1, process + 1);
+    else
+        snprintf(member->name, sizeof member->name, "n%u",
+                 (settings->has_processes ? label : index) + 1);
+}
 
 void host_init(struct sim *sim, uint32_t index)
 {
@@ -531,15 +555,11 @@ void host_init(struct sim *sim, uint32_t index)
     host->member.id = sim->settings.is_scripted ? 0x1000 + index : seed | 1;
     sim->ids[index] = host->member.id;
     host->member.weight = 100;
-    snprintf(host->member.name, sizeof host->member.name, "n%u", index + 1);
-    snprintf(host->member.host, sizeof host->member.host, "h%u",
-             (sim->settings.host_labels ? index % sim->settings.host_labels : index) + 1);
+    member_name(&sim->settings, index, &host->member);
     snprintf(host->member.client_address, sizeof host->member.client_address, "10.0.0.%u:7400",
              index + 1);
     snprintf(host->member.peer_address, sizeof host->member.peer_address, "10.0.0.%u:7500",
              index + 1);
-    if (sim->settings.names)
-        snprintf(host->member.name, sizeof host->member.name, "%s", sim->settings.names[index]);
     if (sim->settings.regions)
         snprintf(host->member.region, sizeof host->member.region, "%s",
                  sim->settings.regions[index]);

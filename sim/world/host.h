@@ -41,6 +41,9 @@ void host_terminate(struct sim *sim, uint32_t node);
 void host_pause(struct sim *sim, uint32_t node);
 void host_resume(struct sim *sim, uint32_t node);
 
+// A process that is down will start as the current release.
+void host_upgrade(struct sim *sim, uint32_t node);
+
 // Handling a message or request takes so many times as long (1: as ever); settings.service_us is
 // what it takes.
 void host_slow(struct sim *sim, uint32_t node, uint32_t factor);

@@ -40,6 +40,8 @@
     X(SET_BACK, "a node found out that its disk had gone back")                                    \
     X(EMPTIED, "a disk was emptied")                                                               \
     X(ALL_DOWN, "all processes were down at once")                                                 \
+    X(CORE_SERVED, "a healed quorum had to serve")                                                 \
+    X(ROLLED, "no request was allowed to fail during a graceful restart")                          \
     X(FETCHED, "uncached pages were read")                                                         \
     X(SYNCED, "replicas synchronised")                                                             \
     X(SYNC_STALE, "a sync asked below the floor")                                                  \

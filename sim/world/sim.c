@@ -514,6 +514,12 @@ uint32_t sim_nodes(const struct sim *sim)
     return sim->settings.nodes;
 }
 
+void sim_set_delays(struct sim *sim, uint32_t tree_us, uint32_t tail_us)
+{
+    sim->settings.tree_us = tree_us;
+    sim->settings.delay_tail_us = tail_us;
+}
+
 bool sim_has_old(const struct sim *sim)
 {
     return sim->settings.old_nodes;

@@ -3,7 +3,7 @@
 #
 # The DynamoDB API in simulated clusters, under all faults and topology changes.
 set -u
-output=$(timeout 560 "${QUORATE_BIN:?}/quorate-sim" check --seeds 200 --set dynamo=4 --failures 16 \
+output=$(timeout 560 "${QUORATE_BIN:?}/quorate-sim" check --seeds 200 --set mix=0,dynamo=4 --failures 16 \
     --no-shrink --no-progress)
 status=$?
 if [ $status != 0 ]; then

@@ -5,7 +5,7 @@
 # and the consumers must have received every kind of event.
 set -u
 for run in '8 watchers=2' '4 watchers=4,feed-kib=1' '4 watchers=2,redis=4' '4 watchers=2,dynamo=4'; do
-    timeout 180 "${QUORATE_BIN:?}/quorate-sim" check --seeds "${run% *}" --set "${run#* }" \
+    timeout 180 "${QUORATE_BIN:?}/quorate-sim" check --seeds "${run% *}" --set "mix=0,${run#* }" \
         --no-shrink --no-progress --format json >"${TMPDIR:?}/result" || {
         cat "$TMPDIR/result"
         exit 1

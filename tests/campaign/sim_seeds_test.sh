@@ -3,7 +3,8 @@
 #
 # The simulated runs of tests/seeds.txt, each of which once broke a promise, keep all of them. The
 # cluster stays as it is, its clocks are not folded, fills have large pages, and nobody writes with
-# conditions, where a line does not say otherwise.
+# conditions, where a line does not say otherwise. A line from the default swarm says mix=1 and is
+# replayed as it stands.
 set -u
 sim=${QUORATE_BIN:?}/quorate-sim
 seeds=$(cd "$(dirname "$0")/.." && pwd)/seeds.txt
@@ -11,13 +12,9 @@ cd "${TMPDIR:?}" || exit 1
 
 grep '^--replay' "$seeds" >runs || { echo 'tests/seeds.txt has no seeds' && exit 1; }
 while read -r run; do
-    [[ $run == *moves-ms* ]] || run="$run --set moves-ms=0"
-    [[ $run == *fighters* ]] || run="$run --set fighters=0"
-    [[ $run == *bury* ]] || run="$run --set bury=0"
-    [[ $run == *fold-ms* ]] || run="$run --set fold-ms=0"
-    [[ $run == *page-keys* ]] || run="$run --set page-keys=0"
-    [[ $run == *step-bytes* ]] || run="$run --set step-bytes=0"
-    [[ $run == *hosts* ]] || run="$run --set hosts=0"
+    for knob in mix moves-ms fighters bury fold-ms page-keys step-bytes hosts; do
+        [[ $run == *mix=1* || $run == *$knob* ]] || run="$run --set $knob=0"
+    done
     # shellcheck disable=SC2086
     "$sim" check --no-trace $run >out </dev/null || {
         echo "quorate-sim check $run"

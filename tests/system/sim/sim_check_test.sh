@@ -31,7 +31,7 @@ grep -q 'cluster of\|link to' first.txt || fail 'the trace tells nothing'
 grep -q '^repeat it: quorate-sim check --replay 1 --set ' bad.txt || fail 'no command repeats it'
 
 # Under faults, some Redis keys have no sequential order. Only the exemption makes these runs clean.
-redis() { "$sim" check --seeds 6 --set redis=4,dynamo=0,seconds=3,nodes=3 --faults halves,loss --no-shrink "$@"; }
+redis() { "$sim" check --seeds 6 --set mix=0,redis=4,seconds=3,nodes=3 --faults halves,loss --no-shrink "$@"; }
 redis --min-sensitivity 1 >exempt.txt 2>floor.txt
 [ $? = 8 ] || fail 'a checker without planted errors reaches the floor'
 grep -q 'dynamodb checker noticed 0 of 0' floor.txt || fail "$(cat floor.txt)"
@@ -40,7 +40,8 @@ grep -q '^redis-interleaved  *design  *[1-9]' exempt.txt || fail 'the exemption 
 redis --no-exempt redis-interleaved | grep -q '^repeat it: .* --no-exempt redis-interleaved' ||
     fail 'a disabled exemption still applies'
 
-for wrong in '--no-exempt knots' '--seeds x' '--set nodes=0' '--set knots=1' '--faults knots' '--keep 1-' 'word'; do
+for wrong in '--no-exempt knots' '--seeds x' '--set nodes=0' '--set knots=1' '--faults knots' '--keep 1-' 'word' \
+    '--set old=1,watchers=1'; do
     # shellcheck disable=SC2086
     "$sim" check $wrong 2>wrong.txt
     [ $? = 2 ] || fail "$wrong is taken"

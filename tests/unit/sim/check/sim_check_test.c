@@ -29,7 +29,7 @@ static void a_seed_decides_all_knobs(void **state)
 
 static void runs_are_dealt_as_promised(void **state)
 {
-    static struct knobs_set none;
+    static struct knobs_set unmixed = {.is[KNOB_MIX] = true};
     uint32_t calm = 0;
     uint32_t hot = 0;
     uint32_t fills = 0;
@@ -40,7 +40,7 @@ static void runs_are_dealt_as_promised(void **state)
         struct knobs knobs;
         uint64_t faults = 0;
 
-        knobs_draw(&knobs, seed, &none);
+        knobs_draw(&knobs, seed, &unmixed);
         for (int kind = 0; kind < FAULT_KINDS; kind++)
             faults += knobs.at[KNOB_FAULT_KILL + kind];
         calm += faults == 0;
@@ -52,6 +52,53 @@ static void runs_are_dealt_as_promised(void **state)
     assert_in_range(hot, 800, 1000); // a half, less a tenth for fills
     assert_in_range(fills, 150, 250);
     assert_in_range(two, 500, 800); // a quarter, and a seventh of the rest
+}
+
+static void the_swarm_draws_features_together(void **state)
+{
+    static const enum knob features[] = {KNOB_NATIVE,    KNOB_REDIS,         KNOB_DYNAMO,
+                                         KNOB_PROCESSES, KNOB_REGIONS,       KNOB_WATCHERS,
+                                         KNOB_OLD_0_3,   KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF};
+    enum { FEATURES = sizeof features / sizeof *features, SEEDS = 3000 };
+    static struct knobs_set none;
+    uint32_t pairs[FEATURES * FEATURES] = {0};
+    uint32_t must_serve = 0;
+
+    (void)state;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct knobs knobs;
+
+        knobs_draw(&knobs, seed, &none);
+        must_serve += knobs.at[KNOB_NATIVE] && knobs.at[KNOB_SPEED_UP];
+        for (int i = 0; i < FEATURES * FEATURES; i++)
+            pairs[i] += knobs.at[features[i / FEATURES]] && knobs.at[features[i % FEATURES]];
+    }
+    for (int i = 0; i < FEATURES * FEATURES; i++)
+        assert_true(pairs[i] >= SEEDS / 100);
+    assert_true(must_serve > SEEDS * 2 / 3);
+}
+
+static void settings_hold_or_are_refused(void **state)
+{
+    static const char *const settings[] = {"redis=4",     "dynamo=4",        "regions=3",
+                                           "processes=2", "local-default=1", "bury=0"};
+    static struct knobs_set set;
+    struct buffer why = {0};
+    struct knobs knobs;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        assert_int_equal(knobs_set_read(&set, slice_of_text(settings[i]), &why), 0);
+    assert_int_equal(knobs_set_check(&set, &why), 0);
+    for (uint64_t seed = 0; seed < 100; seed++) {
+        knobs_draw(&knobs, seed, &set);
+        for (int knob = 0; knob < KNOBS; knob++)
+            assert_true(!set.is[knob] || knobs.at[knob] == set.to[knob]);
+    }
+    assert_int_equal(knobs_set_read(&set, slice_of_text("nodes=7"), &why), 0);
+    assert_int_equal(knobs_set_check(&set, &why), ERR_INVALID);
+    assert_true(slice_is(buffer_slice(&why), "no run can have nodes=7 with processes=2"));
+    buffer_done(&why);
 }
 
 static void knobs_are_read(void **state)
@@ -133,12 +180,13 @@ static void short_runs_keep_all_promises_and_repeat(void **state)
     uint64_t acknowledged = 0;
 
     (void)state;
-    trial.set.is[KNOB_SECONDS] = trial.set.is[KNOB_THINK_US] = true;
+    trial.set.is[KNOB_MIX] = trial.set.is[KNOB_SECONDS] = trial.set.is[KNOB_THINK_US] = true;
     trial.set.to[KNOB_SECONDS] = 5;
     trial.set.to[KNOB_THINK_US] = 100000;
     for (trial.seed = 1; trial.seed <= 48; trial.seed++) {
         uint64_t hash;
 
+        trial.set.to[KNOB_MIX] = trial.seed <= 4; // front ends take longer
         trial_run(&trial, &result);
         if (result.findings)
             fail_msg("seed %d: %s", (int)trial.seed, result.text);
@@ -157,6 +205,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_seed_decides_all_knobs),
         cmocka_unit_test(runs_are_dealt_as_promised),
+        cmocka_unit_test(the_swarm_draws_features_together),
+        cmocka_unit_test(settings_hold_or_are_refused),
         cmocka_unit_test(knobs_are_read),
         cmocka_unit_test(a_failing_run_is_made_smaller),
         cmocka_unit_test(kept_faults_are_read),

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/check/liveness.h"
+
+#include "node/data/region.h"
+#include "sim/check/machines.h"
+#include "sim/world/host.h"
+#include "sim/world/net.h"
+
+#include <inttypes.h>
+
+enum {
+    CORE_US = 3000000,  // for which clients use a healed core
+    MARGIN_US = 200000, // of load before a node stops, and after it has returned
+    RESTART_US_MAX = 60000000
+};
+
+static void pass(struct running *run, uint64_t us)
+{
+    sim_run(run->sim, sim_now_us(run->sim) + us);
+}
+
+static void natives_start(struct running *run, uint64_t nodes, bool must_succeed)
+{
+    run->users->nodes = nodes;
+    run->users->within = must_succeed;
+    if (run->knobs.at[KNOB_NATIVE])
+        users_start(run->users);
+}
+
+static void natives_stop(struct running *run)
+{
+    run->users->stopped = true;
+    running_settle(run);
+    run->users->within = false;
+}
+
+// ---- a healed core ------------------------------------------------------------------------------
+
+// So many nodes may stay away that each shard still has enough owners; the victim of a lost disk
+// first, because nobody else may be away then.
+static uint64_t core_choose(struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    uint64_t most = at[KNOB_W] > at[KNOB_R] ? at[KNOB_W] : at[KNOB_R];
+    uint64_t away = at[KNOB_REPLICAS] - most;
+    uint64_t mask = (UINT64_C(1) << at[KNOB_NODES]) - 1;
+    int victim = faults_victim(run->faults);
+    struct rng rng;
+
+    rng_init(&rng, rng_mix(rng_mix(run->trial->seed) ^ 0xc04e));
+    if (run->faults->lost)
+        return away >= run->layout.copies[run->layout.losable] ? mask & ~run->faults->lost : mask;
+    if (victim >= 0)
+        return away ? mask & ~(UINT64_C(1) << victim) : mask;
+    for (away = rng_below(&rng, away + 1); away > 0; away--) {
+        uint64_t node = rng_below(&rng, at[KNOB_NODES]);
+
+        if (mask & (mask - 1))
+            mask &= ~(UINT64_C(1) << node);
+    }
+    return mask;
+}
+
+// A slowed link can delay a message by 100 s. It is not healthy until that message has arrived.
+static void settle_after_faults(struct running *run)
+{
+    uint64_t due_us = net_due_us(run->sim);
+
+    running_settle(run);
+    if (due_us <= sim_now_us(run->sim))
+        return;
+    sim_run(run->sim, due_us);
+    running_settle(run);
+}
+
+void liveness_check_core(struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    uint64_t core = core_choose(run);
+    bool must_serve = at[KNOB_SPEED_UP] || (!at[KNOB_MOVES_MS] && machines_keep_up(&run->knobs));
+
+    if (at[KNOB_REDIS] && at[KNOB_LOCAL_DEFAULT]) // the clients need their regions
+        core |= run->frontend->setup.nodes;
+    sim_tell(run->sim, -1, "---- a core is healed");
+    for (uint32_t node = 0; node < at[KNOB_NODES]; node++) {
+        if (!(core >> node & 1))
+            faults_hold(run->faults, node, true);
+    }
+    faults_end(run->faults);
+    watchers_relax(run->watchers);
+    machines_speed_up(&run->knobs, run->sim, at[KNOB_SPEED_UP]);
+    settle_after_faults(run);
+    frontend_restrict(run->frontend, core);
+    frontend_enter(run->frontend, FRONTEND_CORE);
+    frontend_restrict(run->frontend, UINT64_MAX);
+    if (at[KNOB_NATIVE]) {
+        sim_counts(run->sim)->probes[PROBE_CORE_SERVED] += must_serve;
+        natives_start(run, core, must_serve);
+        pass(run, CORE_US);
+        natives_stop(run);
+    }
+    machines_speed_up(&run->knobs, run->sim, false);
+}
+
+static bool is_held(const struct running *run, const struct member *member)
+{
+    bool any = false;
+
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++)
+        any |= run->faults->held[node] && host_member(run->sim, node)->id == member->id;
+    return any;
+}
+
+void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key)
+{
+    const struct topology *topology;
+    uint32_t shard, needed, up = 0, waiting = 0;
+
+    if (!asked->op.within_reach || run->users->mode != USERS_ANY)
+        return;
+    topology = moves_look(&run->moves);
+    shard = key_shard(key, topology->shards);
+    needed = asked->word || asked->condition || asked->latest ? topology->replicas / 2 + 1
+                                                              : asked->level;
+    needed = needed < topology->replicas ? needed : topology->replicas;
+    for (uint32_t rank = 0; rank < topology->replicas; rank++) {
+        const struct handover *handover = topology_handover(topology, shard, rank);
+        bool waits = false;
+
+        if (is_held(run, &topology->members[topology_owners(topology, shard)[rank]]))
+            continue;
+        for (uint32_t i = 0; handover && i < handover->need_count; i++)
+            waits |= is_held(run, &topology->members[handover->needs[i]]);
+        up += 1;
+        waiting += waits;
+    }
+    if (up < needed ||
+        (up - waiting < needed && verdict_exempts(&run->verdict, EXEMPT_AWAITS_HANDOFF)))
+        asked->op.within_reach = false;
+}
+
+// ---- graceful restarts --------------------------------------------------------------------------
+
+// Whether every level that the clients use is met without the node.
+static bool can_spare(const struct running *run, uint32_t node)
+{
+    const struct topology *topology = run->moves.newest;
+    const uint64_t *at = run->knobs.at;
+    const char *region = host_member(run->sim, node)->region;
+
+    if (run->frontend && at[KNOB_LOCAL_DEFAULT] &&
+        __builtin_popcount(topology_region_ranks(topology, 0, region)) < 3)
+        return false;
+    return topology->replicas > 2 && topology->replicas > at[KNOB_W] &&
+           topology->replicas > at[KNOB_R];
+}
+
+static void restart_under_load(struct running *run, uint32_t node)
+{
+    uint64_t others = ~(UINT64_C(1) << node);
+    uint64_t starts = sim_counts(run->sim)->starts;
+    uint64_t until_us = sim_now_us(run->sim) + RESTART_US_MAX;
+
+    sim_tell(run->sim, -1, "---- n%" PRIu32 " restarts gracefully", node + 1);
+    probe_hit(run->sim, PROBE_ROLLED);
+    frontend_restrict(run->frontend, others);
+    frontend_enter(run->frontend, FRONTEND_ROLLING);
+    natives_start(run, others, true);
+    pass(run, MARGIN_US);
+    host_terminate(run->sim, node);
+    while ((sim_counts(run->sim)->starts == starts || !net_is_linked(run->sim)) &&
+           sim_step(run->sim, until_us))
+        continue;
+    pass(run, MARGIN_US);
+    run->users->stopped = true;
+    frontend_enter(run->frontend, FRONTEND_ROLLED);
+    frontend_restrict(run->frontend, UINT64_MAX);
+    natives_stop(run);
+}
+
+void liveness_check_rolling(struct running *run)
+{
+    struct rng rng;
+
+    rng_init(&rng, rng_mix(rng_mix(run->trial->seed) ^ 0x4011));
+    machines_speed_up(&run->knobs, run->sim, true);
+    pass(run, 2 * (run->knobs.at[KNOB_TAIL_US] + run->knobs.at[KNOB_TREE_US]));
+    for (uint64_t i = 0; i < run->knobs.at[KNOB_ROLLING]; i++) {
+        uint32_t node = (uint32_t)rng_below(&rng, sim_nodes(run->sim));
+
+        // A node with a corrupt disk might come back empty.
+        if (can_spare(run, node) && !faults_is_victim(run->faults, node))
+            restart_under_load(run, node);
+    }
+    machines_speed_up(&run->knobs, run->sim, false);
+}
