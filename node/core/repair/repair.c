@@ -110,6 +110,10 @@ static void budget_follow(struct node *node)
         budget_fill(budget, node->now_us);
         return;
     }
+    if (node->get_us.count + node->put_us.count == budget->before.count) { // no new requests
+        budget_turn(budget, node->now_us, &budget->before);
+        return;
+    }
     both = node->get_us;
     histogram_join(&both, &node->put_us);
     budget_turn(budget, node->now_us, &both);

@@ -101,12 +101,17 @@ bool budget_window_over(const struct budget *budget, uint64_t now_us)
 
 void budget_turn(struct budget *budget, uint64_t now_us, const struct histogram *foreground)
 {
+    static const struct histogram empty;
     struct histogram window;
 
     budget_fill(budget, now_us);
     if (!budget_window_over(budget, now_us))
         return;
     budget->judged_us = now_us;
+    if (foreground->count == budget->before.count) {
+        judge(budget, &empty);
+        return;
+    }
     window = *foreground;
     histogram_subtract(&window, &budget->before);
     budget->before = *foreground;
