@@ -1,24 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/histogram.h"
 
-#include "base/steps.h"
-
-#include <assert.h>
-
-enum { STEP_BITS = 5 };
-
-static_assert(1 << STEP_BITS == HISTOGRAM_STEPS, "steps are a power of two");
-
-static unsigned slot_of(uint64_t value)
-{
-    unsigned slot = steps_slot(value, STEP_BITS);
-
-    return slot < HISTOGRAM_SLOTS ? slot : HISTOGRAM_SLOTS - 1;
-}
-
 void histogram_add(struct histogram *histogram, uint64_t value)
 {
-    histogram->counts[slot_of(value)] += 1;
+    histogram->counts[steps_slot(value, HISTOGRAM_BITS)] += 1;
     histogram->count += 1;
     histogram->sum += value;
     if (value > histogram->max)
@@ -46,19 +31,9 @@ void histogram_subtract(struct histogram *histogram, const struct histogram *ear
 uint64_t histogram_quantile(const struct histogram *histogram, unsigned permille10)
 {
     uint64_t rank = (histogram->count * permille10 + 9999) / 10000;
-    uint64_t seen = 0;
 
-    if (histogram->count == 0)
-        return 0;
-    for (unsigned i = 0; i < HISTOGRAM_SLOTS; i++) {
-        seen += histogram->counts[i];
-        if (seen >= rank && seen > 0) {
-            uint64_t top = steps_top(i, STEP_BITS);
-
-            return top < histogram->max ? top : histogram->max;
-        }
-    }
-    return histogram->max;
+    return histogram->count ? steps_at_rank(histogram->counts, HISTOGRAM_BITS, rank, histogram->max)
+                            : 0;
 }
 
 void histogram_fade(struct histogram *histogram)

@@ -5,9 +5,9 @@
 #ifndef BASE_HISTOGRAM_H
 #define BASE_HISTOGRAM_H
 
-#include <stdint.h>
+#include "base/steps.h"
 
-enum { HISTOGRAM_STEPS = 32, HISTOGRAM_SLOTS = 36 * HISTOGRAM_STEPS + HISTOGRAM_STEPS };
+enum { HISTOGRAM_BITS = 5, HISTOGRAM_SLOTS = STEPS_SLOTS(HISTOGRAM_BITS) };
 
 struct histogram {
     uint64_t counts[HISTOGRAM_SLOTS];

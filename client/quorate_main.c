@@ -44,12 +44,12 @@ static const struct command commands[] = {
      "writes only what has changed. To undo a delete without reverting newer data, use "
      "--if-absent; try --dry-run first. --from-redis copies from a running Redis server, with the "
      "password in REDISCLI_AUTH. --table imports the directory of a DynamoDB export.",
-     OPTIONS_LOAD, 1, 1, command_load, NULL},
+     OPTIONS_LOAD, 0, 1, command_load, &load_table},
     {"dump", "",
      "Export all records to standard output\v"
      "The output is JSON lines, or key<TAB>value lines with --format tsv. Standard error reports "
      "anything that is omitted. Exit code 3 or 4 if records are missing.",
-     OPTIONS_NAME | OPTIONS_DUMP, 0, 0, command_dump, NULL},
+     OPTIONS_NAME, 0, 0, command_dump, &dump_table},
     {"backup list", "DIR",
      "List the restore points of a backup\vEach point has every write that was acknowledged before "
      "its \"complete to\" time, and none from after its own time.",
@@ -81,7 +81,7 @@ static const struct command commands[] = {
      "Keys are listed in byte order, one per line. In a pipe, tabs, line breaks and backslashes "
      "are escaped as \\t, \\n, \\r and \\\\. --after continues after a key. Exit code 3 if too few "
      "nodes answer for a complete list.",
-     OPTIONS_KEYS, 0, 1, command_keys, NULL},
+     OPTIONS_KEYS, 0, 1, command_keys, &keys_table},
     {"watch", "[PREFIX]",
      "Follow the changes of keys that begin with PREFIX\v"
      "Prints the current state of each changed key as a JSON line, at least once. Rapid changes of "
@@ -132,11 +132,11 @@ static const struct command commands[] = {
      "is "
      "interrupted, repeat it to continue.",
      OPTIONS_SHOW, 1, 1, command_bucket_drop, &bucket_drop_table},
-    {"cluster init", "", "Form a cluster from the nodes in the gossip pool", OPTIONS_CLUSTER, 0, 0,
+    {"cluster init", "", "Form a cluster from the nodes in the gossip pool", OPTIONS_SHOW, 0, 0,
      command_cluster_init, &cluster_init_table},
     {"cluster status", "",
-     "Show the members and their health\vExit code 3 if a member is unhealthy.", OPTIONS_STATUS, 0,
-     0, command_cluster_status, NULL},
+     "Show the members and their health\vExit code 3 if a member is unhealthy.", OPTIONS_SHOW, 0, 0,
+     command_cluster_status, &cluster_status_table},
     {"cluster can-stop", "[NODE...]",
      "Check whether nodes can stop safely\v"
      "Exit code 0 if every shard keeps a quorum of caught-up replicas without these nodes, and 3 "
@@ -169,7 +169,7 @@ static const struct command commands[] = {
      "Check that the replicas of each shard agree\v"
      "Queries every member. Exit code 3 if replicas differ, are incomplete or are unreachable; "
      "--wait gives them time to converge.",
-     OPTIONS_VERIFY, 0, 0, command_verify, NULL},
+     OPTIONS_SHOW, 0, 0, command_verify, &verify_table},
     {"top", "",
      "Show the busiest keys, shards, buckets and clients\v"
      "Covers the last 10 to 20 seconds on all members, and says what would help. On a terminal it "

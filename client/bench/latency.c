@@ -1,25 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/bench/latency.h"
 
-#include "base/steps.h"
-
-#include <assert.h>
 #include <inttypes.h>
 
-enum { STEP_BITS = 8, TICKS_PER_HALF = 5 };
-
-static_assert(1 << STEP_BITS == LATENCY_STEPS, "steps are a power of two");
-
-static unsigned slot_of(uint64_t ns)
-{
-    unsigned slot = steps_slot(ns, STEP_BITS);
-
-    return slot < LATENCY_SLOTS ? slot : LATENCY_SLOTS - 1;
-}
+enum { TICKS_PER_HALF = 5 };
 
 void latency_add(struct latency *latency, uint64_t ns)
 {
-    latency->counts[slot_of(ns)] += 1;
+    latency->counts[steps_slot(ns, LATENCY_BITS)] += 1;
     latency->count += 1;
     latency->sum_ns += ns;
     if (ns > latency->max_ns)
@@ -34,18 +22,6 @@ void latency_join(struct latency *latency, const struct latency *from)
     latency->sum_ns += from->sum_ns;
     if (from->max_ns > latency->max_ns)
         latency->max_ns = from->max_ns;
-}
-
-// Goes on from *slot until `rank` values have been passed; *seen are those up to and with *slot.
-static uint64_t walk_to(const struct latency *latency, uint64_t rank, unsigned *slot,
-                        uint64_t *seen)
-{
-    uint64_t top;
-
-    while (*seen < rank && *slot + 1 < LATENCY_SLOTS)
-        *seen += latency->counts[++*slot];
-    top = steps_top(*slot, STEP_BITS);
-    return *slot + 1 == LATENCY_SLOTS || top > latency->max_ns ? latency->max_ns : top;
 }
 
 // How many values a share of them is, rounded up; at least one.
@@ -64,12 +40,7 @@ static uint64_t rank_of(const struct latency *latency, double share)
 
 uint64_t latency_quantile_ns(const struct latency *latency, double share)
 {
-    unsigned slot = 0;
-    uint64_t seen = latency->counts[0];
-
-    if (latency->count == 0)
-        return 0;
-    return walk_to(latency, rank_of(latency, share), &slot, &seen);
+    return steps_at_rank(latency->counts, LATENCY_BITS, rank_of(latency, share), latency->max_ns);
 }
 
 double latency_mean_us(const struct latency *latency)
@@ -97,8 +68,10 @@ void latency_write(const struct latency *latency, struct buffer *out)
     while (latency->count && left * (double)latency->count >= 0.5) {
         for (unsigned tick = 0; tick < TICKS_PER_HALF; tick++) {
             double share = 1 - left + left * tick / (2 * TICKS_PER_HALF);
-            uint64_t ns = walk_to(latency, rank_of(latency, share), &slot, &seen);
+            uint64_t ns = latency_quantile_ns(latency, share);
 
+            while (slot < steps_slot(ns, LATENCY_BITS))
+                seen += latency->counts[++slot];
             line_write(out, ns, share, seen);
         }
         left /= 2;

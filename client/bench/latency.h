@@ -7,12 +7,9 @@
 #define CLIENT_BENCH_LATENCY_H
 
 #include "base/buffer.h"
+#include "base/steps.h"
 
-enum {
-    LATENCY_STEPS = 256,
-    LATENCY_MAGNITUDES = 33,
-    LATENCY_SLOTS = LATENCY_MAGNITUDES * LATENCY_STEPS
-};
+enum { LATENCY_BITS = 8, LATENCY_SLOTS = STEPS_SLOTS(LATENCY_BITS) };
 
 struct latency {
     uint64_t counts[LATENCY_SLOTS];

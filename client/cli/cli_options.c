@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { EXIT_USAGE = 2, WAIT_MS_MAX = 86400000, WINDOW_MAX = 4096 };
+enum { EXIT_USAGE = 2 };
 
 // ---- what is read in its own way ----------------------------------------------------------------
 
@@ -40,20 +40,6 @@ static int read_levels(const struct option_row *row, void *into, const char *tex
     if (cli->properties.r == QUORATE_LEVEL_EACH) // the reads that see such writes
         cli->properties.r = QUORATE_LEVEL_LOCAL;
     return err;
-}
-
-static int read_replicas(const struct option_row *row, void *into, const char *text,
-                         struct buffer *why)
-{
-    const struct option_row number = {.size = sizeof(uint32_t), .min = row->min, .max = row->max};
-    struct cli *cli = into;
-    struct regions regions;
-    const char *wrong = regions_read(slice_of_text(text), &regions);
-
-    cli->region_counts = strchr(text, '=') ? text : NULL;
-    if (!cli->region_counts)
-        return option_number(&number, &cli->cluster.replicas, text, why);
-    return wrong ? option_refuse(why, "%s", wrong) : 0;
 }
 
 static int read_region(const struct option_row *row, void *at, const char *text, struct buffer *why)
@@ -120,18 +106,6 @@ static int read_token(const struct option_row *row, void *into, const char *text
     return 0;
 }
 
-static int read_separator(const struct option_row *row, void *at, const char *text,
-                          struct buffer *why)
-{
-    (void)row;
-    if (strcmp(text, "tab") == 0 || strcmp(text, "\\t") == 0)
-        text = "\t";
-    if (strlen(text) != 1 || strchr("\"\r\n", *text))
-        return option_refuse(why, "give one ASCII character other than a quote, or tab");
-    *(char *)at = *text;
-    return 0;
-}
-
 // The row's mark says all.
 static int read_nothing(const struct option_row *row, void *into, const char *text,
                         struct buffer *why)
@@ -161,15 +135,13 @@ enum {
     READS = OPTIONS_READ | OPTIONS_BENCH,
     WRITES = OPTIONS_WRITE | OPTIONS_BENCH | OPTIONS_LOAD,
     BUCKET = OPTIONS_BUCKET,
-    SHOWS = OPTIONS_SHOW | OPTIONS_BUCKET | OPTIONS_CLUSTER | OPTIONS_PLAN | OPTIONS_STATUS |
-            OPTIONS_VERIFY | OPTIONS_USER,
+    SHOWS = OPTIONS_SHOW | OPTIONS_BUCKET | OPTIONS_PLAN | OPTIONS_USER,
     ASKS = INT32_MAX & ~(OPTIONS_DEMO | OPTIONS_CERT) // whoever asks nodes
 };
 
 static const char *const answers[] = {"no", "yes", NULL};
 static const char *const for_ever[] = {"never", NULL};
 static const char *const blinds[] = {"default", "siblings", "overwrite", NULL};
-static const char *const headers[] = {"", "no", "yes", NULL};
 static const char *const rules[] = {"siblings", "lww", NULL};
 static const char *const shown[] = {"auto", "text", "json", NULL};
 static const char *const values[] = {"auto", "text", "json", "raw", NULL};
@@ -209,10 +181,6 @@ static const struct option_row rows[] = {
      .letter = 'b', .commands = READS | WRITES | OPTIONS_NAME | OPTIONS_EXPIRE | OPTIONS_KEYS},
     {"bucket", "NAME", "Typed bucket, named $redis.NAME ($redis.0)", option_text, AT(bucket),
      .letter = 'b', .commands = OPTIONS_FIELDS | OPTIONS_FIELD_WRITE},
-    {"limit", "COUNT", "Maximum number of keys to list", option_number, AT(limit), NULL, 1, 0x1p64,
-     .commands = OPTIONS_KEYS},
-    {"after", "KEY", "List only keys after this one", option_text, AT(after),
-     .commands = OPTIONS_KEYS},
     {"context", "TOKEN",
      "Causal context from a get; the write replaces the values that get returned",
      .read = read_token, .mark = CLI_SET_CONTEXT, .commands = OPTIONS_WRITE},
@@ -244,55 +212,8 @@ static const struct option_row rows[] = {
     {"default", NULL,
      "Instead of BUCKET: the cluster defaults, for buckets without their own properties", option_on,
      AT(defaults), .commands = OPTIONS_RULES},
-    {"nodes", "COUNT", "Exact number of nodes in the new cluster", option_number, AT(cluster.nodes),
-     NULL, 1, MEMBERS_MAX, .commands = OPTIONS_CLUSTER},
-    {"shards", "COUNT", "Number of shards, a power of two (256)", option_number, AT(cluster.shards),
-     NULL, 1, SHARDS_MAX, .commands = OPTIONS_CLUSTER},
-    {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
-     .read = read_replicas, .min = 1, .max = REPLICAS_MAX, .commands = OPTIONS_CLUSTER},
-    {"admin", "NAME", "Create this user with full permissions, for when access control is on",
-     option_text, AT(admin), .commands = OPTIONS_CLUSTER, .later = true},
-    {"dead", NULL, "remove: the node is permanently lost, with any writes that only it has",
-     option_on, AT(dead), .commands = OPTIONS_PLAN},
-    {"zone", "NAME", "label: the node's zone", option_text, AT(zone), .commands = OPTIONS_PLAN},
-    {"host", "NAME", "label: the node's host", option_text, AT(host), .commands = OPTIONS_PLAN},
-    {"wait", NULL, "commit, show: wait until rebalancing ends", option_on, AT(wait),
-     .commands = OPTIONS_PLAN},
-    {"moves", NULL, "Show which replicas are moving and what they are waiting for", option_on,
-     AT(moves), .commands = OPTIONS_STATUS, .later = true},
-    {"continue-on-error", NULL, "Count failed records and continue", option_on, AT(go_on),
-     .commands = OPTIONS_LOAD},
-    {"window", "COUNT", "Records in flight (64)", option_number, AT(window), NULL, 1, WINDOW_MAX,
-     .commands = OPTIONS_LOAD},
-    {"key", "COLUMN", "CSV or JSON lines: name or number of the key column", option_text,
-     AT(key_column), .commands = OPTIONS_LOAD, .later = true},
-    {"value", "COLUMN", "CSV or JSON lines: name or number of the value column", option_text,
-     AT(value_column), .commands = OPTIONS_LOAD, .later = true},
-    {"header", "yes|no", "Whether the first line names the columns", option_word, AT(header),
-     .words = headers, .min = HEADER_NO, .commands = OPTIONS_LOAD, .later = true},
-    {"separator", "CHAR", "CSV: the character between columns, or tab", read_separator,
-     AT(separator), .commands = OPTIONS_LOAD, .later = true},
     {"if-absent", NULL, "Write only keys that have no value; keep all others", .read = read_nothing,
      .mark = CLI_IF_ABSENT, .commands = OPTIONS_LOAD, .later = true},
-    {"prefix", "TEXT", "Load only keys that begin with TEXT", option_text, AT(prefix),
-     .commands = OPTIONS_LOAD, .later = true},
-    {"dry-run", NULL, "Write nothing; list the keys that would be created or replaced", option_on,
-     AT(dry_run), .commands = OPTIONS_LOAD, .later = true},
-    {"from-redis", "HOST:PORT",
-     "Instead of FILE: copy the strings, hashes and sets of this Redis server", option_text,
-     AT(from_redis), .commands = OPTIONS_LOAD, .later = true},
-    {"table", "NAME", "FILE is an Amazon DynamoDB export; put its items into this table",
-     option_text, AT(table), .commands = OPTIONS_LOAD, .later = true},
-    {"partial", NULL, "Accept a dump, export or copy that is incomplete", option_on, AT(partial),
-     .commands = OPTIONS_LOAD, .later = true},
-    {"no-marks", NULL, "Omit the marks by which load detects a truncated dump", option_on,
-     AT(no_marks), .commands = OPTIONS_DUMP, .later = true},
-    {"shard", "NUMBER", "Verify only this shard", option_number, AT(shard), NULL, 0, SHARDS_MAX - 1,
-     .commands = OPTIONS_VERIFY},
-    {"wait", "TIME", "How long to wait for replicas to converge", option_ms, AT(wait_ms), "2s", 1,
-     WAIT_MS_MAX, .commands = OPTIONS_VERIFY},
-    {"keys", "COUNT", "Differing keys to show per shard", option_number, AT(keys_shown), "10", 0,
-     UINT32_MAX, .commands = OPTIONS_VERIFY},
     {"endpoint", "HOST:PORT",
      "Node to connect to; repeatable (QUORATE_ENDPOINTS, else 127.0.0.1:7400)",
      .read = add_endpoint, .letter = 'e', .commands = ASKS},
@@ -373,7 +294,6 @@ static void finish(struct cli *cli)
                                             .explain = cli->get.explain,
                                             .ttl_ms = given->ttl_ms,
                                             .timeout_ms = cli->timeout_ms};
-    cli->cluster.timeout_ms = cli->timeout_ms;
     finish_tls(cli);
     finish_file(&cli->user, "QUORATE_USER");
     finish_file(&cli->password_file, "QUORATE_PASSWORD_FILE");
@@ -384,11 +304,6 @@ static void check_conditions(const struct cli *cli, const struct command *comman
     unsigned given =
         cli->set & (CLI_SET_CONTEXT | CLI_IF_ABSENT | CLI_IF_PRESENT | CLI_IF_UNCHANGED);
 
-    if (command->options & OPTIONS_LOAD && cli->set & CLI_SET_BLIND && (given || cli->dry_run)) {
-        complain("load: --if-absent and --dry-run read each key first, so they cannot be combined "
-                 "with --blind");
-        exit(EXIT_USAGE);
-    }
     if (given && cli->argument_count > 1 && !(command->options & OPTIONS_VALUE)) {
         complain("%s: a token belongs to one key: give only that key", command->name);
         exit(EXIT_USAGE);
@@ -427,7 +342,6 @@ void cli_read(struct cli *cli, const struct command *command, int argc, char **a
         .tables = {{rows, cli, .commands = command->options, .marks = &cli->set}}};
 
     (void)snprintf(name, sizeof name, "quorate %s", command->name);
-    cli->shard = -1;
     option_defaults(rows, cli);
     if (command->options & OPTIONS_AMOUNT)
         argc = amount_take(cli, argc, argv);
@@ -437,11 +351,7 @@ void cli_read(struct cli *cli, const struct command *command, int argc, char **a
     }
     cli->argument_count = option_read_line(&line, argc, argv);
     cli->arguments = argv + 1;
-    if (cli->from_redis && cli->argument_count) {
-        complain("load: give either FILE or --from-redis");
-        exit(EXIT_USAGE);
-    }
-    if ((cli->argument_count < command->arguments_min && !cli->from_redis) ||
+    if (cli->argument_count < command->arguments_min ||
         cli->argument_count > command->arguments_max) {
         complain("%s %s %s: see quorate %s --help", command->name,
                  cli->argument_count < command->arguments_min ? "is missing an argument; it takes"

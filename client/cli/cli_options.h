@@ -8,6 +8,8 @@
 #include "client/quorate.h"
 #include "net/tls_context.h"
 
+enum { WINDOW_MAX = 4096 }; // requests in flight
+
 enum format {
     FORMAT_AUTO, // a table on a terminal, in a pipe the raw value
     FORMAT_TEXT,
@@ -42,34 +44,6 @@ struct cli {
     unsigned set;
     bool reset;
     struct quorate_bucket properties;
-    // cluster init
-    struct quorate_cluster_options cluster;
-    const char *region_counts; // NULL: --replicas is a number
-    const char *admin;         // NULL: not given
-    // cluster plan, cluster status
-    bool dead;
-    bool wait;
-    bool moves;
-    const char *zone, *host; // NULL: not given
-    // verify
-    int64_t shard; // -1: all
-    uint32_t wait_ms;
-    uint32_t keys_shown;
-    // load, dump
-    bool go_on;
-    uint32_t window;
-    // dump
-    bool no_marks;
-    // load
-    bool partial, dry_run;
-    const char *prefix;                    // NULL: not given
-    const char *from_redis, *table;        // NULL: not given
-    char separator;                        // 0: not given
-    const char *key_column, *value_column; // NULL: not given
-    enum { HEADER_AUTO, HEADER_NO, HEADER_YES } header;
-    // keys
-    uint64_t limit;
-    const char *after; // NULL: not given
     // counter add, hash add
     const char *amount; // a negative one, which is no option; NULL: see the arguments
     // what stands behind the command
@@ -88,26 +62,22 @@ enum {
 
 // Which groups of options a command takes; they also say which formats it has.
 enum {
-    OPTIONS_READ = 1,    // --r --pr --strict --explain --bucket --latest
-    OPTIONS_WRITE = 2,   // --w --pw --strict --explain --bucket --context --if --blind
-    OPTIONS_BUCKET = 4,  // --conflict --r --w --pr --pw --ttl --strict --reset
-    OPTIONS_CLUSTER = 8, // --nodes --shards --replicas --admin
+    OPTIONS_READ = 1,   // --r --pr --strict --explain --bucket --latest
+    OPTIONS_WRITE = 2,  // --w --pw --strict --explain --bucket --context --if --blind
+    OPTIONS_BUCKET = 4, // --conflict --r --w --pr --pw --ttl --strict --reset
     OPTIONS_LOAD = 16,
     OPTIONS_VALUE = 32,           // --literal --if-absent --if-present --ttl
     OPTIONS_NAME = 64,            // --bucket --r
-    OPTIONS_VERIFY = 128,         // --shard --wait --keys
-    OPTIONS_PLAN = 512,           // --dead --zone --host --wait
-    OPTIONS_STATUS = 1024,        // --moves
+    OPTIONS_PLAN = 512,           // --region is a node's
     OPTIONS_SHOW = 2048,          // only those that every command has
     OPTIONS_RULES = 4096,         // --default
     OPTIONS_EXPIRE = 8192,        // --r --w --pw --strict --explain --bucket --ttl
-    OPTIONS_KEYS = 16384,         // --bucket --r --limit --after
+    OPTIONS_KEYS = 16384,         // --bucket --r
     OPTIONS_DEMO = 32768,         // none that other commands have
     OPTIONS_BENCH = 256,          // --r --w --pr --pw --strict --bucket --blind
     OPTIONS_FIELDS = 65536,       // --r --bucket
     OPTIONS_FIELD_WRITE = 131072, // --w --pw --strict --bucket
     OPTIONS_USER = 1 << 24,       // those of user_right_table and user_password_table
-    OPTIONS_DUMP = 1 << 25,       // --no-marks
     OPTIONS_WATCH = 1 << 29,      // only those that ask nodes
     OPTIONS_CERT = 524288,        // none that ask nodes
     OPTIONS_AMOUNT = 262144       // an argument may be a negative number

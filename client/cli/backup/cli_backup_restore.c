@@ -374,8 +374,8 @@ static int restoration_run(struct restoration *restoration)
     quorate_close(restoration->client);
     restoration->client = NULL;
     cli->set = options.overwrite ? 0 : CLI_IF_ABSENT;
-    cli->dry_run = options.dry_run;
-    cli->go_on = options.go_on;
+    load_options.dry_run = options.dry_run;
+    load_options.go_on = options.go_on;
     if (!code)
         code = load_supplied(cli, &restoration->supply);
     if (code && !options.dry_run)

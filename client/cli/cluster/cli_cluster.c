@@ -8,25 +8,55 @@
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/security/cli_user.h"
 #include "net/secret.h"
+#include "node/data/region.h"
 
 #include <inttypes.h>
 
 // ---- init ---------------------------------------------------------------------------------------
 
-static bool if_absent;
+static struct init_options {
+    struct quorate_cluster_options cluster;
+    const char *region_counts; // NULL: --replicas is a number
+    const char *admin;         // NULL: not given
+    bool if_absent;
+} init;
+
+#define AT(field) OPTION_AT(struct init_options, field)
+
+static int read_replicas(const struct option_row *row, void *into, const char *text,
+                         struct buffer *why)
+{
+    const struct option_row number = {.size = sizeof(uint32_t), .min = row->min, .max = row->max};
+    struct init_options *options = into;
+    struct regions regions;
+    const char *wrong = regions_read(slice_of_text(text), &regions);
+
+    options->region_counts = strchr(text, '=') ? text : NULL;
+    if (!options->region_counts)
+        return option_number(&number, &options->cluster.replicas, text, why);
+    return wrong ? option_refuse(why, "%s", wrong) : 0;
+}
 
 static const struct option_row init_rows[] = {
+    {"nodes", "COUNT", "Exact number of nodes in the new cluster", option_number, AT(cluster.nodes),
+     NULL, 1, MEMBERS_MAX},
+    {"shards", "COUNT", "Number of shards, a power of two (256)", option_number, AT(cluster.shards),
+     NULL, 1, SHARDS_MAX},
+    {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
+     .read = read_replicas, .min = 1, .max = REPLICAS_MAX},
+    {"admin", "NAME", "Create this user with full permissions, for when access control is on",
+     option_text, AT(admin), .later = true},
     {"if-absent", NULL, "Succeed if the node already belongs to a cluster", option_on,
-     .size = sizeof if_absent, .later = true},
+     AT(if_absent), .later = true},
     {0},
 };
 
-const struct option_table cluster_init_table = {.rows = init_rows, .into = &if_absent};
+const struct option_table cluster_init_table = {.rows = init_rows, .into = &init};
 
 static void init_shown(struct cli *cli, const struct quorate_topology *topology, bool is_new)
 {
     uint32_t nodes =
-        is_new ? cli->cluster.nodes : nodes_count(topology->members, topology->member_count, true);
+        is_new ? init.cluster.nodes : nodes_count(topology->members, topology->member_count, true);
     struct buffer json = {0};
 
     if (!is_new)
@@ -61,15 +91,16 @@ int command_cluster_init(struct cli *cli)
     bool is_new;
     int code = 0;
 
-    if (cli->cluster.nodes == 0) {
+    if (init.cluster.nodes == 0) {
         complain("cluster init: give --nodes COUNT, the number of nodes in the new cluster");
         return err_exit(ERR_INVALID);
     }
-    if (cli->admin && !password_new(cli->admin, &password))
+    if (init.admin && !password_new(init.admin, &password))
         return err_exit(ERR_INVALID);
+    init.cluster.timeout_ms = cli->timeout_ms;
     client = cli_open(cli);
-    is_new = quorate_cluster_init_regions(client, &cli->cluster, cli->region_counts, &result) == 0;
-    if (if_absent && result->err == ERR_CLUSTER_EXISTS) {
+    is_new = quorate_cluster_init_regions(client, &init.cluster, init.region_counts, &result) == 0;
+    if (init.if_absent && result->err == ERR_CLUSTER_EXISTS) {
         quorate_result_free(result);
         (void)quorate_topology(client, &result);
     }
@@ -78,8 +109,8 @@ int command_cluster_init(struct cli *cli)
     else
         init_shown(cli, result->topology, is_new);
     quorate_result_free(result);
-    if (!code && cli->admin)
-        code = user_make_admin(client, cli->admin, buffer_slice(&password), if_absent);
+    if (!code && init.admin)
+        code = user_make_admin(client, init.admin, buffer_slice(&password), init.if_absent);
     secret_forget(&password);
     quorate_close(client);
     return code;

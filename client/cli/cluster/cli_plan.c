@@ -28,11 +28,17 @@ enum {
 };
 
 static struct plan_options {
-    const char *id; // NULL: not given
-    bool dry_run;
+    const char *id, *zone, *host; // NULL: not given
+    bool dry_run, dead, wait;
 } plan_options;
 
 static const struct option_row plan_rows[] = {
+    {"dead", NULL, "remove: the node is permanently lost, with any writes that only it has",
+     option_on, OPTION_AT(struct plan_options, dead)},
+    {"zone", "NAME", "label: the node's zone", option_text, OPTION_AT(struct plan_options, zone)},
+    {"host", "NAME", "label: the node's host", option_text, OPTION_AT(struct plan_options, host)},
+    {"wait", NULL, "commit, show: wait until rebalancing ends", option_on,
+     OPTION_AT(struct plan_options, wait)},
     {"plan", "ID", "commit: refuse any plan but the one whose preview printed this ID", option_text,
      OPTION_AT(struct plan_options, id), .later = true},
     {"dry-run", NULL, "Preview a step without staging it", option_on,
@@ -235,7 +241,7 @@ static void plan_json(struct cli *cli, const struct preview *plan, const struct 
 
 static int plan_told(struct cli *cli, const struct preview *plan, const struct survey *survey)
 {
-    size_t moving = cli->wait ? 0 : copies_moving(plan->record);
+    size_t moving = plan_options.wait ? 0 : copies_moving(plan->record);
 
     if (*plan->steps && plan->record->epoch <= survey->report.topology->epoch) {
         complain("cluster plan: the cluster has changed and the staged plan is no longer valid: "
@@ -412,13 +418,14 @@ static int commit_report(struct cli *cli, struct quorate_client *client, const s
         output_labelled(&cli->output, "blocked", plan->blocked);
         output_write(&cli->output);
     }
-    code = cli->wait ? moves_await(cli, client, plan->record->epoch) : 0;
+    code = plan_options.wait ? moves_await(cli, client, plan->record->epoch) : 0;
     if (!code && cli->format == FORMAT_JSON) {
         plan_json(cli, plan, survey);
     } else if (!code) {
         output_format(&cli->output, "epoch %" PRIu64 ": ", plan->record->epoch);
         moved_show(&cli->output, plan->record, &forecast);
-        output_format(&cli->output, cli->wait ? "; done\n" : ": quorate cluster status --moves\n");
+        output_format(&cli->output,
+                      plan_options.wait ? "; done\n" : ": quorate cluster status --moves\n");
     }
     return code;
 }
@@ -466,8 +473,9 @@ static bool word_write(const char *word, struct buffer *out)
 // As it was typed: the node reads it, and says what is wrong with it. False: a word is no word.
 static bool step_write(const struct cli *cli, struct buffer *out)
 {
-    const char *const options[][2] = {
-        {" --zone ", cli->zone}, {" --host ", cli->host}, {" --region ", cli->region}};
+    const char *const options[][2] = {{" --zone ", plan_options.zone},
+                                      {" --host ", plan_options.host},
+                                      {" --region ", cli->region}};
     bool is_list =
         strcmp(cli->arguments[0], "join") == 0 || strcmp(cli->arguments[0], "leave") == 0;
     bool words = true;
@@ -484,7 +492,7 @@ static bool step_write(const struct cli *cli, struct buffer *out)
         buffer_add_format(out, "%s", options[i][0]);
         words &= word_write(options[i][1], out);
     }
-    if (cli->dead)
+    if (plan_options.dead)
         buffer_add_format(out, " --dead");
     buffer_add_u8(out, 0);
     return words;
@@ -574,7 +582,7 @@ static int action_run(struct cli *cli, struct quorate_client *client, enum plan_
     else if (action == PLAN_ABORT ? quorate_plan_abort(client, &result)
                                   : quorate_plan_show(client, &result))
         code = complain_result(result);
-    if (!code && cli->wait && action != PLAN_COMMIT) // for what moves already
+    if (!code && plan_options.wait && action != PLAN_COMMIT) // for what moves already
         code = moves_await(cli, client, 0);
     if (!code) {
         struct preview plan = preview_of(result, survey);

@@ -14,6 +14,18 @@
 
 enum { CLOCK_SHOWN_MS = 5000, LINK_LOOKS = 3, LINK_PAUSE_MS = 400 };
 
+static struct cluster_status_options {
+    bool moves;
+} cluster_status_options;
+
+static const struct option_row rows[] = {
+    {"moves", NULL, "Show which replicas are moving and what they are waiting for", option_on,
+     OPTION_AT(struct cluster_status_options, moves), .later = true},
+    {0},
+};
+
+const struct option_table cluster_status_table = {.rows = rows, .into = &cluster_status_options};
+
 // ---- the verdict --------------------------------------------------------------------------------
 
 static void clause_add(struct output *output, const struct name_list *names, const char *state)
@@ -289,7 +301,7 @@ static void notes_text(const struct cluster_report *report, struct note_kind kin
 static void moves_text(struct cli *cli, const struct survey *survey)
 {
     struct output *output = &cli->output;
-    struct moves moves = cli->moves ? cli_moves(survey) : (struct moves){0};
+    struct moves moves = cluster_status_options.moves ? cli_moves(survey) : (struct moves){0};
     size_t moving = copies_moving(survey_record(survey));
 
     for (size_t i = 0; i < moves.count; i++) {
@@ -297,9 +309,9 @@ static void moves_text(struct cli *cli, const struct survey *survey)
         moving_text(&moves.items[i], &output->buffer);
         output_format(output, "\n");
     }
-    if (cli->moves && !moves.count)
+    if (cluster_status_options.moves && !moves.count)
         output_format(output, "no replicas are moving\n");
-    else if (!cli->moves && moving)
+    else if (!cluster_status_options.moves && moving)
         output_format(output, "%zu replica%s moving: quorate cluster status --moves\n", moving,
                       moving == 1 ? " is" : "s are");
 }
@@ -368,7 +380,7 @@ static void status_json(struct cli *cli, const struct survey *survey, const char
 
     json_open(&out, NULL, '{');
     cluster_json_add(&survey->report, true, &out);
-    if (cli->moves) {
+    if (cluster_status_options.moves) {
         struct moves moves = cli_moves(survey);
 
         moves_json(&moves, &out);

@@ -17,6 +17,23 @@
 #include <time.h>
 #include <uv.h>
 
+static struct verify_options {
+    int64_t shard; // -1: all
+    uint32_t wait_ms, keys_shown;
+} verify_options = {.shard = -1};
+
+static const struct option_row rows[] = {
+    {"shard", "NUMBER", "Verify only this shard", option_number,
+     OPTION_AT(struct verify_options, shard), NULL, 0, SHARDS_MAX - 1},
+    {"wait", "TIME", "How long to wait for replicas to converge", option_ms,
+     OPTION_AT(struct verify_options, wait_ms), "2s", 1, 24 * 3600 * 1000},
+    {"keys", "COUNT", "Differing keys to show per shard", option_number,
+     OPTION_AT(struct verify_options, keys_shown), "10", 0, UINT32_MAX},
+    {0},
+};
+
+const struct option_table verify_table = {.rows = rows, .into = &verify_options};
+
 // ---- showing ------------------------------------------------------------------------------------
 
 static uint64_t keys_count(const struct verify *verify, uint64_t *out_seen)
@@ -118,7 +135,7 @@ static void shard_text(struct verify *verify, uint32_t shard)
     const struct shard_copies *copies = &verify->table[shard];
     struct output *output = &verify->cli->output;
     struct shard_keys keys;
-    int err = verify_keys(verify, shard, verify->cli->keys_shown, &keys);
+    int err = verify_keys(verify, shard, verify_options.keys_shown, &keys);
 
     output_format(output, "shard %u: %s", shard, copies->trouble);
     if (err)
@@ -149,7 +166,7 @@ static void shards_text(struct verify *verify)
 static void verdict_text(struct verify *verify)
 {
     struct output *output = &verify->cli->output;
-    uint32_t shards = verify->cli->shard < 0 ? verify->shards : 1;
+    uint32_t shards = verify_options.shard < 0 ? verify->shards : 1;
     uint64_t seen;
     uint64_t keys = keys_count(verify, &seen);
 
@@ -205,7 +222,7 @@ static void keys_json(struct verify *verify, uint32_t shard, struct buffer *out)
     const struct shard_copies *copies = &verify->table[shard];
     struct shard_keys keys;
 
-    (void)verify_keys(verify, shard, verify->cli->keys_shown, &keys);
+    (void)verify_keys(verify, shard, verify_options.keys_shown, &keys);
     json_open(out, "keys", '[');
     for (uint32_t i = 0; i < keys.count; i++) {
         const struct key_differs *item = &keys.items[i];
@@ -256,7 +273,7 @@ static void verify_json(struct verify *verify)
     json_open(&out, NULL, '{');
     json_bool(&out, "equal", verify->differing + verify->unseen == 0);
     json_number(&out, "shards_not_seen", verify->unseen);
-    json_number(&out, "shards", verify->cli->shard < 0 ? verify->shards : 1);
+    json_number(&out, "shards", verify_options.shard < 0 ? verify->shards : 1);
     json_number(&out, "replicas", verify->replicas);
     json_number(&out, "keys", keys);
     json_number(&out, "seen", seen);
@@ -304,7 +321,7 @@ static void table_clear(struct verify *verify)
 
 static bool is_wanted(const struct verify *verify, uint32_t shard)
 {
-    return shard < verify->shards && (verify->cli->shard < 0 || verify->cli->shard == shard);
+    return shard < verify->shards && (verify_options.shard < 0 || verify_options.shard == shard);
 }
 
 static void copy_add(struct verify *verify, uint32_t holder, const struct quorate_copy *from)
@@ -339,7 +356,7 @@ static int refusal_say(const struct verify *verify, const struct quorate_result 
 static int holder_gather(struct verify *verify, uint32_t index)
 {
     struct holder *holder = &verify->holders[index];
-    uint32_t first = verify->cli->shard < 0 ? 0 : (uint32_t)verify->cli->shard;
+    uint32_t first = verify_options.shard < 0 ? 0 : (uint32_t)verify_options.shard;
     bool more = true;
     int code = 0;
 
@@ -464,7 +481,7 @@ static int begin(struct verify *verify)
     } else if (result->topology->epoch == 0) {
         complain("%s: this node belongs to no cluster yet", verify->command);
         code = err_exit(ERR_NO_CLUSTER);
-    } else if (verify->cli->shard >= (int64_t)result->topology->record->shards) {
+    } else if (verify_options.shard >= (int64_t)result->topology->record->shards) {
         complain("verify: shards are numbered 0..%u", result->topology->record->shards - 1);
         code = err_exit(ERR_INVALID);
     } else {
@@ -507,7 +524,7 @@ int verify_look(struct verify *verify)
 static int compare(struct verify *verify)
 {
     const struct timespec pause = {0, PAUSE_MS * 1000000L};
-    uint64_t deadline_ms = now_ms() + verify->cli->wait_ms;
+    uint64_t deadline_ms = now_ms() + verify_options.wait_ms;
 
     for (;;) {
         int code = verify_look(verify);

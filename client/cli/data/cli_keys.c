@@ -11,6 +11,21 @@
 // Where nodes have to look through all that they hold a large page costs as much as a small one.
 enum { PAGE = 1 << 18 };
 
+static struct keys_options {
+    uint64_t limit;
+    const char *after; // NULL: not given
+} keys_options;
+
+static const struct option_row rows[] = {
+    {"limit", "COUNT", "Maximum number of keys to list", option_number,
+     OPTION_AT(struct keys_options, limit), NULL, 1, 0x1p64},
+    {"after", "KEY", "List only keys after this one", option_text,
+     OPTION_AT(struct keys_options, after)},
+    {0},
+};
+
+const struct option_table keys_table = {.rows = rows, .into = &keys_options};
+
 static enum format format_of(const struct cli *cli)
 {
     if (cli->format != FORMAT_AUTO)
@@ -77,10 +92,10 @@ int command_keys(struct cli *cli)
 {
     const char *prefix = cli->argument_count > 0 ? cli->arguments[0] : "";
     struct quorate_keys_options options = {.prefix = quorate_text(prefix),
-                                           .after = quorate_text(cli->after),
+                                           .after = quorate_text(keys_options.after),
                                            .r = cli->get.r,
                                            .timeout_ms = cli->timeout_ms};
-    uint64_t left = cli->limit ? cli->limit : UINT64_MAX;
+    uint64_t left = keys_options.limit ? keys_options.limit : UINT64_MAX;
     struct quorate_client *client = cli_open(cli);
     enum format format = format_of(cli);
     struct buffer last = {0}; // where the page ended
@@ -103,7 +118,8 @@ int command_keys(struct cli *cli)
         quorate_result_free(page);
     }
     buffer_add_u8(&last, 0);
-    if (!code && !any && cli->bucket && !*prefix && !cli->after && cli->output.error_terminal)
+    if (!code && !any && cli->bucket && !*prefix && !keys_options.after &&
+        cli->output.error_terminal)
         complain("keys: bucket %s is empty or does not exist", cli->bucket);
     if (!code && more && left == 0)
         more_say(&last);

@@ -34,6 +34,18 @@ enum { PROGRESS_MS = 200 };
 
 enum slot_state { SLOT_FREE, SLOT_ASKING, SLOT_REFUSED, SLOT_DONE };
 
+static struct dump_options {
+    bool no_marks;
+} dump_options;
+
+static const struct option_row rows[] = {
+    {"no-marks", NULL, "Omit the marks by which load detects a truncated dump", option_on,
+     OPTION_AT(struct dump_options, no_marks), .later = true},
+    {0},
+};
+
+const struct option_table dump_table = {.rows = rows, .into = &dump_options};
+
 // A key that is being read, or was and waits for those before it.
 struct slot {
     struct dump *dump;
@@ -105,7 +117,7 @@ static bool is_wanted(const struct dump *dump, struct quorate_key key)
 
 static bool has_marks(const struct dump *dump)
 {
-    return !dump->take && !is_tsv(dump) && !dump->cli->no_marks;
+    return !dump->take && !is_tsv(dump) && !dump_options.no_marks;
 }
 
 // Takes the line, and leaves an empty buffer in its place.

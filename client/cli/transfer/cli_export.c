@@ -92,7 +92,7 @@ int export_open(struct source *source, const char *path)
     struct stat about;
 
     source->export = export;
-    if (!text_is_printable(slice_of_text(source->cli->table))) {
+    if (!text_is_printable(slice_of_text(load_options.table))) {
         complain("--table: this is not the name of a table");
         return ERR_INVALID;
     }
@@ -140,7 +140,7 @@ static enum source_step item_read(struct source *source, struct slice line)
                       "expected {\"Item\":{...}}, as in a full export in the format DYNAMODB_JSON");
     body->size = 0;
     buffer_add_format(body, "{\"TableName\":");
-    text_add_json(body, slice_of_text(source->cli->table));
+    text_add_json(body, slice_of_text(load_options.table));
     buffer_add_format(body, ",\"Item\":");
     json_write_tree(item, body);
     buffer_add_u8(body, '}');
@@ -153,7 +153,7 @@ static enum source_step item_read(struct source *source, struct slice line)
 
 static enum source_step export_end(struct source *source)
 {
-    if (!source->export->has_manifest || source->done >= source->total || source->cli->partial)
+    if (!source->export->has_manifest || source->done >= source->total || load_options.partial)
         return SOURCE_ENDED;
     source->input.name = source->cli->arguments[0];
     source->input.number = 0;

@@ -74,9 +74,9 @@ void foreign_refuse(struct source *source, const char *what, const char *program
     buffer_add_format(&cure, " | quorate load");
     option_add(&cure, "format", is_csv ? "csv" : NULL);
     option_add(&cure, "bucket", cli->bucket);
-    option_add(&cure, "table", cli->table);
-    option_add(&cure, "key", cli->key_column);
-    option_add(&cure, "value", cli->value_column);
+    option_add(&cure, "table", load_options.table);
+    option_add(&cure, "key", load_options.key_column);
+    option_add(&cure, "value", load_options.value_column);
     (void)snprintf(source->why, sizeof source->why, "%.*s -", (int)cure.size,
                    (const char *)cure.data);
     buffer_done(&cure);

@@ -24,9 +24,9 @@ enum {
 static bool window_is_full(const struct load *load)
 {
     const struct writer *writer = &load->writer;
-    uint32_t window = load->cli->window ? load->cli->window
-                      : writer->is_new  ? LOAD_WINDOW_NEW
-                                        : LOAD_WINDOW;
+    uint32_t window = load_options.window ? load_options.window
+                      : writer->is_new    ? LOAD_WINDOW_NEW
+                                          : LOAD_WINDOW;
 
     return writer->count >= window || writer->bytes >= LOAD_BYTES || writer->crowded;
 }
@@ -43,7 +43,7 @@ static bool is_wanted(const struct load *load)
 {
     struct quorate_bytes key = record_key(&load->source.record).key;
 
-    return source_has_prefix(&load->source, slice_of(key.data, key.size));
+    return source_has_prefix(slice_of(key.data, key.size));
 }
 
 // The node that removes a deleted table reads the description from a strict quorum.
@@ -143,7 +143,7 @@ static void collection_end(struct load *load)
     if (!all->surplus.count)
         return;
     writer_finish(load);
-    if (load->cli->dry_run)
+    if (load_options.dry_run)
         load_report_intent(load, "trim", all->key);
     else if (!load->stop)
         err = collections_trim(all, load->reader);
@@ -231,7 +231,7 @@ static void record_load(struct load *load)
     const struct record *record = &load->source.record;
     struct quorate_bytes bucket = record_key(record).bucket;
 
-    if (record->has_rules && load->cli->prefix)
+    if (record->has_rules && load_options.prefix)
         return; // this load is about some keys
     load->records++;
     if (!is_wanted(load)) {
@@ -321,7 +321,7 @@ static void load_run(struct load *load)
     load->ended = pass_run(load);
     if (load->ended)
         collection_end(load);
-    goes_on = load->cli->go_on || !load->writer.counts.failed;
+    goes_on = load_options.go_on || !load->writer.counts.failed;
     if (goes_on && load->order.client && !load->order.sorter.error)
         sorted_pass_run(load);
     else if (goes_on && load->restore.last_line)
@@ -329,7 +329,7 @@ static void load_run(struct load *load)
     writer_settle(&load->writer);
     writer_finish(load);
     load_report_end(load);
-    if (load->source.is_incomplete && !load->cli->partial && !load->code)
+    if (load->source.is_incomplete && !load_options.partial && !load->code)
         load->code = err_exit(ERR_INVALID);
 }
 
@@ -339,7 +339,7 @@ static int marks_check(const struct load *load)
     struct marks marks;
     char why[160];
 
-    if (load->cli->partial || load->cli->go_on)
+    if (load_options.partial || load_options.go_on)
         return 0;
     source_read_marks(&load->source, &marks);
     if (!marks_show_loss(&marks, why))
@@ -366,13 +366,13 @@ static void writer_prepare(struct load *load)
         writer->get.r = QUORATE_LEVEL_QUORUM;
         writer->get.strict = true;
     }
-    if (cli->table) { // PutItem replaces the item, so repeating it is harmless
+    if (load_options.table) { // PutItem replaces the item, so repeating it is harmless
         writer->import = import_new(writer->client, &load->loop);
         writer->blind = true;
         writer->put.blind = QUORATE_BLIND_OVERWRITE;
     }
     if (load->supply) {
-        writer->is_new = load->supply->is_new && !cli->dry_run;
+        writer->is_new = load->supply->is_new && !load_options.dry_run;
         writer->keeps_expiry = true;
     }
     load_report_begin(load);
@@ -384,7 +384,7 @@ static void export_prepare(struct load *load)
 {
     struct quorate_result *result;
 
-    if (definition_fetch(load->reader, slice_of_text(load->cli->table), &result))
+    if (definition_fetch(load->reader, slice_of_text(load_options.table), &result))
         load_report_failure(load, 0, result->err, result->message);
     else if (result->found)
         load->source.definition = definition_new(result->values[result->value_count - 1].value);
@@ -399,7 +399,7 @@ static int load_all(struct load *load)
     check(uv_loop_init(&load->loop) == 0);
     writer_prepare(load);
     load->reader = cli_open(cli);
-    if (cli->table)
+    if (load_options.table)
         export_prepare(load);
     load_run(load);
     quorate_close(load->reader);
@@ -409,9 +409,9 @@ static int load_all(struct load *load)
     (void)uv_run(&load->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&load->loop) == 0);
     load_report_summary(load);
-    if (cli->dry_run && load->rules.count && !load->rules.sets_none)
+    if (load_options.dry_run && load->rules.count && !load->rules.sets_none)
         complain("dry run: the file's bucket properties would be set where a bucket has none");
-    load->rules.is_dry_run = cli->dry_run;
+    load->rules.is_dry_run = load_options.dry_run;
     code = load->stop ? 0 : rules_apply(&load->rules, cli);
     return load->code ? load->code : code;
 }
@@ -436,7 +436,7 @@ int command_load(struct cli *cli)
     code = err_exit(source_open(&load->source, cli));
     if (!code)
         code = marks_check(load);
-    if (!code && !cli->dry_run && !cli->table)
+    if (!code && !load_options.dry_run && !load_options.table)
         order_begin(&load->order, cli, &load->source.input);
     if (!code)
         code = load_all(load);

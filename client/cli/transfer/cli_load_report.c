@@ -36,7 +36,7 @@ static void load_failed(struct load *load, uint64_t line, int err, const char *w
 
     if (!load->code)
         load->code = code;
-    if (!load->cli->go_on && !((load->supply || load->source.redis) && err == ERR_KIND))
+    if (!load_options.go_on && !((load->supply || load->source.redis) && err == ERR_KIND))
         load->stop = load->writer.stop = true;
     if (load->complaints < LOAD_NAMED_MAX)
         load->failed[load->complaints] = line;
@@ -189,7 +189,7 @@ static void summary_json(struct load *load, const struct summary *summary)
         json_number(&json, "removed", load->removed);
     if (load->source.redis)
         json_number(&json, "unsupported", load->source.unsupported);
-    if (load->cli->dry_run) {
+    if (load_options.dry_run) {
         json_number(&json, "would_create", counts->would_create);
         json_number(&json, "would_replace", counts->would_replace);
     }
@@ -222,12 +222,12 @@ static void summary_text(struct load *load, const struct summary *summary)
     if (counts->unknown)
         output_format(output, ", %" PRIu64 " unknown (failed, but may take effect)",
                       counts->unknown);
-    if (load->cli->dry_run)
+    if (load_options.dry_run)
         output_format(output, "; dry run: would create %" PRIu64 " and replace %" PRIu64,
                       counts->would_create, counts->would_replace);
     if (load->removed)
         output_format(output, "; %s %" PRIu64 " newer members or fields",
-                      load->cli->dry_run ? "would remove" : "removed", load->removed);
+                      load_options.dry_run ? "would remove" : "removed", load->removed);
     output_format(output, "\n");
 }
 
@@ -254,7 +254,7 @@ static void failures_tell(const struct load *load)
     const char *name = load->source.input.name;
     struct buffer lines = {0};
 
-    if (load->complaints == 0 || counts->written + counts->skipped == 0 || load->cli->dry_run)
+    if (load->complaints == 0 || counts->written + counts->skipped == 0 || load_options.dry_run)
         return;
     if (load->source.redis || load->source.export) {
         complain("the load is incomplete: fix the cause and run it again");
@@ -335,7 +335,7 @@ static void repetitions_report(struct load *load)
                            "%" PRIu64
                            " items replaced other items with the same key: check that table %s "
                            "has the partition key and sort key of the exported table",
-                           count, load->cli->table);
+                           count, load_options.table);
     } else if (count) {
         complain("%s: %" PRIu64 " records repeat a key with another value, such as lines %" PRIu64
                  " and %" PRIu64,
@@ -357,14 +357,14 @@ static void end_tell(struct load *load)
         return;
     if (marks_show_loss(&load->source.marks, why)) {
         complain("%s: %s; only the records that are present were processed", name, why);
-        if (!load->cli->partial && !load->code)
+        if (!load_options.partial && !load->code)
             load->code = err_exit(ERR_INVALID);
     } else if (load->records + load->bad_lines == 0) {
         complain(
             "%s: there are no records; a dump that failed at its start can also look like this",
             name);
     } else if (load->source.filtered && load->source.filtered == load->records) {
-        complain("%s: no key begins with %s", name, load->cli->prefix);
+        complain("%s: no key begins with %s", name, load_options.prefix);
     }
 }
 
@@ -390,7 +390,7 @@ void load_report_end(struct load *load)
 
 void load_report_begin(struct load *load)
 {
-    load->writer.would_write = load->cli->dry_run ? record_would_write : NULL;
+    load->writer.would_write = load_options.dry_run ? record_would_write : NULL;
     load->writer.failed = record_failed;
     load->writer.waits = record_waits;
     load->writer.data = load;

@@ -167,7 +167,7 @@ static void batch_read(struct source *source)
     while (redis->elements > 0) {
         struct slice name = element_take(redis);
 
-        if (!source_has_prefix(source, name)) {
+        if (!source_has_prefix(name)) {
             source->filtered++;
             continue;
         }
@@ -502,7 +502,7 @@ int redis_source_open(struct source *source, const char *address)
     else if (redis->before.is_stale)
         source_report_loss(source, "this replica is not synchronized with its master");
     redis_link_done(&redis->link);
-    if (!source->is_incomplete || source->cli->partial)
+    if (!source->is_incomplete || load_options.partial)
         return 0;
     complain("%s: nothing was written", redis->address);
     return ERR_INVALID;

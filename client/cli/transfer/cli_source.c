@@ -12,6 +12,50 @@
 
 enum { LINE_SIZE_MAX = 192 << 20 };
 
+struct load_options load_options;
+
+static int read_separator(const struct option_row *row, void *at, const char *text,
+                          struct buffer *why)
+{
+    (void)row;
+    if (strcmp(text, "tab") == 0 || strcmp(text, "\\t") == 0)
+        text = "\t";
+    if (strlen(text) != 1 || strchr("\"\r\n", *text))
+        return option_refuse(why, "give one ASCII character other than a quote, or tab");
+    *(char *)at = *text;
+    return 0;
+}
+
+#define AT(field) OPTION_AT(struct load_options, field)
+
+static const char *const headers[] = {"", "no", "yes", NULL};
+static const struct option_row rows[] = {
+    {"continue-on-error", NULL, "Count failed records and continue", option_on, AT(go_on)},
+    {"window", "COUNT", "Records in flight (64)", option_number, AT(window), NULL, 1, WINDOW_MAX},
+    {"key", "COLUMN", "CSV or JSON lines: name or number of the key column", option_text,
+     AT(key_column), .later = true},
+    {"value", "COLUMN", "CSV or JSON lines: name or number of the value column", option_text,
+     AT(value_column), .later = true},
+    {"header", "yes|no", "Whether the first line names the columns", option_word, AT(header),
+     .words = headers, .min = HEADER_NO, .later = true},
+    {"separator", "CHAR", "CSV: the character between columns, or tab", read_separator,
+     AT(separator), .later = true},
+    {"prefix", "TEXT", "Load only keys that begin with TEXT", option_text, AT(prefix),
+     .later = true},
+    {"dry-run", NULL, "Write nothing; list the keys that would be created or replaced", option_on,
+     AT(dry_run), .later = true},
+    {"from-redis", "HOST:PORT",
+     "Instead of FILE: copy the strings, hashes and sets of this Redis server", option_text,
+     AT(from_redis), .later = true},
+    {"table", "NAME", "FILE is an Amazon DynamoDB export; put its items into this table",
+     option_text, AT(table), .later = true},
+    {"partial", NULL, "Accept a dump, export or copy that is incomplete", option_on, AT(partial),
+     .later = true},
+    {0},
+};
+
+const struct option_table load_table = {.rows = rows, .into = &load_options};
+
 int source_open_file(struct source *source, const char *path)
 {
     struct buffer why = {0};
@@ -50,18 +94,25 @@ void source_report_loss(struct source *source, const char *format, ...)
     va_end(arguments);
     source->is_incomplete = true;
     complain("%s: %s%s", source->input.name, why,
-             source->cli->partial ? "" : "; --partial accepts this");
+             load_options.partial ? "" : "; --partial accepts this");
 }
 
 // Returns the options that do not apply to the source, if any of them is given.
 static const char *options_misplaced(const struct cli *cli)
 {
-    bool is_for_files = cli->bucket || cli->key_column || cli->value_column || cli->header ||
-                        cli->separator || cli->format == FORMAT_TSV || cli->format == FORMAT_CSV;
+    bool is_for_files = cli->bucket || load_options.key_column || load_options.value_column ||
+                        load_options.header || load_options.separator ||
+                        cli->format == FORMAT_TSV || cli->format == FORMAT_CSV;
 
-    if (cli->from_redis && (is_for_files || cli->table))
+    if (!load_options.from_redis == !cli->argument_count)
+        return "give either FILE or --from-redis: see quorate load --help";
+    if (cli->set & CLI_SET_BLIND && (cli->set & CLI_IF_ABSENT || load_options.dry_run))
+        return "--if-absent and --dry-run read each key first, so they cannot be combined with "
+               "--blind";
+    if (load_options.from_redis && (is_for_files || load_options.table))
         return "--from-redis cannot be combined with --bucket, --table or options for file formats";
-    if (cli->table && (is_for_files || cli->set || cli->put.strict || cli->prefix || cli->dry_run))
+    if (load_options.table && (is_for_files || cli->set || cli->put.strict || load_options.prefix ||
+                               load_options.dry_run))
         return "the only load options for --table are --continue-on-error, --window and --partial";
     return NULL;
 }
@@ -69,16 +120,16 @@ static const char *options_misplaced(const struct cli *cli)
 int source_open(struct source *source, const struct cli *cli)
 {
     *source = (struct source){.cli = cli};
-    source->record.key_name = cli->key_column;
-    source->record.value_name = cli->value_column;
+    source->record.key_name = load_options.key_column;
+    source->record.value_name = load_options.value_column;
     if (options_misplaced(cli)) {
         complain("load: %s", options_misplaced(cli));
         return ERR_INVALID;
     }
-    if (cli->from_redis)
-        return redis_source_open(source, cli->from_redis);
-    return cli->table ? export_open(source, cli->arguments[0])
-                      : source_open_file(source, cli->arguments[0]);
+    if (load_options.from_redis)
+        return redis_source_open(source, load_options.from_redis);
+    return load_options.table ? export_open(source, cli->arguments[0])
+                              : source_open_file(source, cli->arguments[0]);
 }
 
 void source_close(struct source *source)
@@ -130,11 +181,12 @@ static bool wants_table(const struct source *source, struct slice line)
     bool has_tab = memchr(line.data, '\t', line.size) != NULL;
     bool is_csv = is_named_csv(source->input.name);
 
-    if (cli->format == FORMAT_CSV || cli->key_column || cli->value_column || cli->separator)
+    if (cli->format == FORMAT_CSV || load_options.key_column || load_options.value_column ||
+        load_options.separator)
         return true;
     if (cli->format == FORMAT_TSV)
-        return cli->header && !has_tab;
-    return cli->header ? is_csv || !is_tsv_heading(line) : is_csv && !has_tab;
+        return load_options.header && !has_tab;
+    return load_options.header ? is_csv || !is_tsv_heading(line) : is_csv && !has_tab;
 }
 
 // SOURCE_RECORD: go on with this line; SOURCE_LATER: with the next one, or with the same anew.
@@ -152,18 +204,18 @@ static enum source_step lines_learn(struct source *source, struct slice line)
     } else if (wants_table(source, line)) {
         char separator = is_separator_line(line) ? (char)line.data[4] : table_separator(line);
 
-        if (source->cli->separator)
-            separator = source->cli->separator;
-        source->has_separator = source->cli->separator || is_separator_line(line);
+        if (load_options.separator)
+            separator = load_options.separator;
+        source->has_separator = load_options.separator || is_separator_line(line);
         source->kind = SOURCE_TABLE;
         if (!is_separator_line(line))
             lines_reread_as_csv(&source->input, separator ? separator : ',');
         else
             source->input.separator = separator;
         return SOURCE_LATER;
-    } else if (source->cli->header) {
+    } else if (load_options.header) {
         source->kind = SOURCE_TSV;
-        return source->cli->header == HEADER_YES ? SOURCE_LATER : SOURCE_RECORD;
+        return load_options.header == HEADER_YES ? SOURCE_LATER : SOURCE_RECORD;
     } else if (format != FORMAT_TSV && is_tsv_heading(line)) {
         (void)snprintf(source->why, sizeof source->why,
                        "this line looks like a heading: use --header yes to skip it, or --format "
@@ -221,7 +273,7 @@ static enum source_step json_read(struct source *source, struct slice line)
         return SOURCE_BAD;
     }
     if (source->record.bucket_size && !source->cli->bucket && !source->has_buckets &&
-        (source->cli->key_column || source->cli->value_column)) {
+        (load_options.key_column || load_options.value_column)) {
         source->has_buckets = true;
         complain("%s:%llu: each record goes to the bucket that its member \"bucket\" names; "
                  "--bucket puts all records into one",

@@ -16,6 +16,14 @@
 
 enum { SOURCE_WHY_SIZE = 640 };
 
+extern struct load_options {
+    bool go_on, partial, dry_run;
+    uint32_t window;
+    const char *prefix, *from_redis, *table, *key_column, *value_column; // NULL: not given
+    char separator;                                                      // 0: not given
+    enum { HEADER_AUTO, HEADER_NO, HEADER_YES } header;
+} load_options;
+
 enum source_kind { SOURCE_NEW, SOURCE_JSON, SOURCE_TSV, SOURCE_TABLE };
 
 struct source {
@@ -54,9 +62,9 @@ struct source {
 int source_open(struct source *source, const struct cli *cli);
 void source_close(struct source *source);
 
-static inline bool source_has_prefix(const struct source *source, struct slice key)
+static inline bool source_has_prefix(struct slice key)
 {
-    struct slice prefix = slice_of_text(source->cli->prefix ? source->cli->prefix : "");
+    struct slice prefix = slice_of_text(load_options.prefix ? load_options.prefix : "");
 
     return key.size >= prefix.size && slice_equal(slice_of(key.data, prefix.size), prefix);
 }

@@ -29,7 +29,7 @@ static uint32_t width(const struct source *source)
 {
     uint32_t count = csv_count(&source->fields);
 
-    while (source->cli->header != HEADER_NO && count > 0 &&
+    while (load_options.header != HEADER_NO && count > 0 &&
            trimmed(csv_field(&source->fields, count - 1)).size == 0)
         count--;
     return count;
@@ -197,10 +197,9 @@ static void heading_tell(const struct source *source, uint64_t line)
 // Lines before the one that has the names chosen, or more than one column, may be titles.
 static enum source_step title_skip(struct source *source)
 {
-    const struct cli *cli = source->cli;
-    bool may_follow = cli->key_column || cli->value_column || width(source) == 1;
+    bool may_follow = load_options.key_column || load_options.value_column || width(source) == 1;
 
-    if (!may_follow || cli->header == HEADER_NO || source->titles == TITLES_MAX)
+    if (!may_follow || load_options.header == HEADER_NO || source->titles == TITLES_MAX)
         return columns_unchosen(source);
     source->titles++;
     if (csv_count(&source->fields) > source->title_columns)
@@ -226,12 +225,12 @@ static bool are_spaced(const struct source *source)
 static enum source_step heading_guess(struct source *source)
 {
     struct slice key = csv_field(&source->fields, source->key);
-    bool is_heading = source->cli->header == HEADER_YES;
+    bool is_heading = load_options.header == HEADER_YES;
     // A title with empty columns may instead be a record, or a heading that lacks a name.
     bool has_rival = source->title_columns > source->key && source->title_columns > source->value &&
                      !is_usual_key(key);
 
-    if (source->cli->header == HEADER_NO)
+    if (load_options.header == HEADER_NO)
         return SOURCE_RECORD;
     if (is_heading && !source->titles)
         return SOURCE_LATER;
@@ -257,14 +256,13 @@ static enum source_step heading_guess(struct source *source)
 
 static enum source_step columns_learn(struct source *source)
 {
-    const struct cli *cli = source->cli;
     bool is_heading = false;
-    int key = column_chosen(source, cli->key_column, &is_heading);
-    int value = column_chosen(source, cli->value_column, &is_heading);
+    int key = column_chosen(source, load_options.key_column, &is_heading);
+    int value = column_chosen(source, load_options.value_column, &is_heading);
 
-    if (!cli->key_column)
+    if (!load_options.key_column)
         key = column_usual(source, "key", value, 0);
-    if (!cli->value_column)
+    if (!load_options.value_column)
         value = column_usual(source, "value", key, 1);
     if (key == COLUMN_NONE || value == COLUMN_NONE)
         return title_skip(source);
@@ -273,11 +271,11 @@ static enum source_step columns_learn(struct source *source)
     source->columns = csv_count(&source->fields);
     source->key = (uint32_t)key;
     source->value = (uint32_t)value;
-    if (!is_heading && (cli->header == HEADER_NO ||
+    if (!is_heading && (load_options.header == HEADER_NO ||
                         !table_are_usual_names(csv_field(&source->fields, source->key),
                                                csv_field(&source->fields, source->value))))
         return heading_guess(source);
-    if ((!is_heading && cli->header != HEADER_YES) || source->titles)
+    if ((!is_heading && load_options.header != HEADER_YES) || source->titles)
         heading_tell(source, source->input.number);
     return SOURCE_LATER;
 }
@@ -325,7 +323,6 @@ static enum source_step first_lines_read(struct source *source, struct slice lin
 
 enum source_step table_end(struct source *source)
 {
-    const struct cli *cli = source->cli;
 
     if (source->maybe_heading && !source->numbers)
         return heading_unclear(source, source->maybe_heading);
@@ -335,7 +332,7 @@ enum source_step table_end(struct source *source)
         return SOURCE_ENDED;
     (void)bad(
         source,
-        cli->key_column || cli->value_column
+        load_options.key_column || load_options.value_column
             ? "no line has the columns that --key and --value name"
             : "no line has two columns: use --separator, or --header no if the values are empty");
     return SOURCE_WRONG;

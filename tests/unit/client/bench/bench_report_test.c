@@ -50,7 +50,7 @@ static void exact_quantiles(void **state)
             uint64_t exact = values[rank ? rank - 1 : 0];
             uint64_t got = latency_quantile_ns(latency, shares[i]);
 
-            assert_true(got >= exact && got <= exact + exact / LATENCY_STEPS);
+            assert_true(got >= exact && got <= exact + (exact >> LATENCY_BITS));
         }
         assert_int_equal(latency->max_ns, values[COUNT - 1]);
         assert_true(fabs(latency_mean_us(latency) - sum / COUNT / 1000) < 1e-3 * sum / COUNT);
