@@ -13,6 +13,9 @@
 
 struct json;
 
+// This bucket has properties from the start of a full restore until its success. It has no keys.
+#define RULES_RESTORE_MARK "$table.$restore"
+
 // The cluster's defaults stand there under the name "$default", which no bucket can have.
 bool rules_are_for_all(struct quorate_bytes bucket);
 

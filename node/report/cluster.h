@@ -33,6 +33,7 @@ struct cluster_report {
     uint32_t short_count;
     uint64_t backlog; // writes that some owner lacks
     bool is_degraded;
+    bool is_restoring; // set by the caller: a full restore has not ended
 };
 
 // Starts a report in which no member has answered. It borrows the topology, which may be NULL.

@@ -6,6 +6,7 @@
 #include "client/cli/backup/backup_state.h"
 #include "client/cli/backup/backup_users.h"
 #include "client/cli/backup/cli_backup.h"
+#include "client/cli/cli_rules.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_load.h"
 #include "client/cli/transfer/cli_order.h"
@@ -362,6 +363,19 @@ static int restoration_check(struct restoration *restoration)
 
 // ---- restoring ----------------------------------------------------------------------------------
 
+// The mark lets cluster status report a restore that was killed.
+static int mark_set(struct cli *cli, unsigned change)
+{
+    struct quorate_client *client = cli_open(cli);
+    struct quorate_result *result;
+    int code = rules_set(client, quorate_text(RULES_RESTORE_MARK), change,
+                         &(struct quorate_bucket){.strict = true}, &result);
+
+    quorate_result_free(result);
+    quorate_close(client);
+    return code;
+}
+
 static int restoration_run(struct restoration *restoration)
 {
     struct backup_users *users = &restoration->users;
@@ -376,8 +390,12 @@ static int restoration_run(struct restoration *restoration)
     cli->set = options.overwrite ? 0 : CLI_IF_ABSENT;
     load_options.dry_run = options.dry_run;
     load_options.go_on = options.go_on;
+    if (!code && restores_users)
+        code = mark_set(cli, QUORATE_BUCKET_STRICT);
     if (!code)
         code = load_supplied(cli, &restoration->supply);
+    if (!code && restores_users)
+        code = mark_set(cli, QUORATE_BUCKET_RESET);
     if (code && !options.dry_run)
         complain("restore: the restore is incomplete; fix the cause and repeat it%s",
                  is_full() && !options.overwrite ? " with --overwrite" : "");

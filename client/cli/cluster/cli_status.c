@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/cli_rules.h"
 #include "client/cli/cluster/cli_links.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
@@ -54,6 +55,8 @@ static void verdict_text(const struct cluster_report *report, struct output *out
         output_painted(output, COLOUR_YELLOW, "catching up: ");
     else
         output_painted(output, COLOUR_GREEN, "healthy: %s up; ", count_of(nodes, "node").text);
+    if (report->is_restoring)
+        output_format(output, "a restore is running or was interrupted, so keys may be missing; ");
     clause_add(output, &down, "down");
     clause_add(output, &unhealthy, "unhealthy");
     clause_add(output, &behind, "fetching missed writes");
@@ -385,6 +388,7 @@ static void status_json(struct cli *cli, const struct survey *survey, const char
 
         moves_json(&moves, &out);
     }
+    json_bool(&out, "restoring", survey->report.is_restoring);
     if (staged)
         json_lines(&out, "staged", staged);
     else
@@ -402,6 +406,17 @@ static const char *staged_fetch(struct quorate_client *client, const struct clus
         steps = arena_text(report->arena, "%s", result->plan->steps);
     quorate_result_free(result);
     return steps;
+}
+
+static bool has_restore_mark(struct quorate_client *client, const struct cluster_report *report)
+{
+    struct quorate_result *result = NULL;
+    bool is_set = report->topology->epoch && !report->short_count &&
+                  quorate_bucket_show(client, quorate_text(RULES_RESTORE_MARK), &result) == 0 &&
+                  strcmp(result->source, "bucket") == 0;
+
+    quorate_result_free(result);
+    return is_set;
 }
 
 static bool is_any_cut_off(const struct cluster_report *report)
@@ -435,6 +450,8 @@ int command_cluster_status(struct cli *cli)
     if (!code) {
         const char *staged = staged_fetch(client, &survey.report);
 
+        survey.report.is_restoring = has_restore_mark(client, &survey.report);
+        survey.report.is_degraded |= survey.report.is_restoring;
         if (cli->format == FORMAT_JSON)
             status_json(cli, &survey, staged);
         else

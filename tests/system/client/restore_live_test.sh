@@ -105,4 +105,17 @@ says 0 -e "$solo" restore b
 says 0 -e "$solo" bucket show carts --format json
 has '"conflict":"lww"'
 has '"w":"all"'
+
+# ---- an incomplete restore -------------------------------------------------------------------------
+
+export QUORATE_ENDPOINTS=$solo
+soon 0 cluster status
+says 0 counter del admins
+says 0 counter add admins
+says 2 restore b --overwrite
+says 3 cluster status
+has 'a restore is running or was interrupted'
+says 0 counter del admins
+says 0 restore b --overwrite
+soon 0 cluster status
 [ "$failures" = 0 ]
