@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/err.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 struct err_row {
     int number;
     const char *code;
     int exit_code;
+    bool is_unknown;
     const char *text;
 };
 
 static const struct err_row rows[] = {
-#define X(name, number, code, exit_code, text) {number, code, exit_code, text},
+#define X(name, number, exit_code, unknown, text) {number, &#name[4], exit_code, unknown, text},
     ERR_MAP(X)
 #undef X
 };
@@ -51,6 +51,13 @@ int err_exit(int err)
     if (err == 0)
         return 0;
     return row ? row->exit_code : 8;
+}
+
+bool err_outcome_unknown(int err)
+{
+    const struct err_row *row = err ? row_find(err) : NULL;
+
+    return row ? row->is_unknown : err != 0;
 }
 
 int err_of_code(const char *text, unsigned long size)

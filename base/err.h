@@ -6,47 +6,49 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
-// X(name, number, wire code, exit code of the programs, what it means)
+#include <stdbool.h>
+
+// X(name, number, exit code of the programs, outcome unknown, what it means)
 //
-// The wire code is the first word of an error string of the protocol ("TIMEOUT put k: 1 of 2 ...").
-// Numbers travel between peers: never reuse one.
+// The name without ERR_ is the wire code, which is the first word of an error in the protocol
+// ("TIMEOUT put k: 1 of 2 ..."). Numbers travel between peers: never reuse one.
 #define ERR_MAP(X)                                                                                 \
-    X(ERR_INVALID, -1, "INVALID", 2, "malformed or contradictory request")                         \
-    X(ERR_TOO_LARGE, -2, "TOO_LARGE", 2, "a limit was exceeded")                                   \
-    X(ERR_NOT_FOUND, -3, "NOT_FOUND", 1, "not found")                                              \
-    X(ERR_UNAVAILABLE, -4, "UNAVAILABLE", 3, "too few replicas are reachable")                     \
-    X(ERR_TIMEOUT, -5, "TIMEOUT", 4, "not enough answers in time; outcome unknown")                \
-    X(ERR_OVERLOADED, -6, "OVERLOADED", 3, "overloaded: a queue or budget is full")                \
-    X(ERR_DISK_FULL, -7, "DISK_FULL", 3, "the disk is full")                                       \
-    X(ERR_DAMAGED, -8, "DAMAGED", 8, "stored data is corrupt (checksum mismatch)")                 \
-    X(ERR_CONFLICT, -9, "CONFLICT", 6, "the key has siblings, but one value was expected")         \
-    X(ERR_PRECONDITION, -10, "PRECONDITION", 7, "precondition failed")                             \
-    X(ERR_NO_CLUSTER, -11, "NO_CLUSTER", 3, "this node belongs to no cluster yet")                 \
-    X(ERR_CLUSTER_EXISTS, -12, "CLUSTER_EXISTS", 7, "the cluster was already initialised")         \
-    X(ERR_WRONG_CLUSTER, -13, "WRONG_CLUSTER", 8, "the peer belongs to another cluster")           \
-    X(ERR_TOKEN, -14, "TOKEN", 2, "the causal context is malformed or belongs to another key")     \
-    X(ERR_METHOD, -15, "METHOD", 2, "unknown method")                                              \
-    X(ERR_PROTOCOL, -16, "PROTOCOL", 8, "protocol violation")                                      \
-    X(ERR_CONNECT, -17, "CONNECT", 5, "cannot connect")                                            \
-    X(ERR_CLOSED, -18, "CLOSED", 5, "the connection closed before the answer; outcome unknown")    \
-    X(ERR_IO, -19, "IO", 8, "I/O error")                                                           \
-    X(ERR_NOT_SERVING, -20, "NOT_SERVING", 3, "this node has no complete replica of the shard")    \
-    X(ERR_COLLISION, -21, "COLLISION", 8, "another key with the same 128-bit hash is stored")      \
-    X(ERR_SIBLINGS, -22, "SIBLINGS", 3, "too many siblings: write with a token to resolve them")   \
-    X(ERR_READ_ONLY, -23, "READ_ONLY", 8, "the storage is read-only")                              \
-    X(ERR_LOCKED, -24, "LOCKED", 8, "another process holds the data directory")                    \
-    X(ERR_MAP_FULL, -25, "MAP_FULL", 8, "the memory map must grow")                                \
-    X(ERR_AGAIN, -26, "AGAIN", 3, "not ready: more data or more time is needed")                   \
-    X(ERR_SHUTDOWN, -27, "SHUTDOWN", 3, "the node is shutting down")                               \
-    X(ERR_STALE, -28, "STALE", 8, "mismatched topology epoch, actor or format version")            \
-    X(ERR_INTERNAL, -29, "INTERNAL", 8, "internal error in quorate")                               \
-    X(ERR_KIND, -30, "KIND", 2, "the key holds another kind of value")                             \
-    X(ERR_DENIED, -31, "DENIED", 7, "permission denied")                                           \
-    X(ERR_GAP, -32, "GAP", 7, "the change feed cannot continue from this cursor")
+    X(ERR_INVALID, -1, 2, false, "malformed or contradictory request")                             \
+    X(ERR_TOO_LARGE, -2, 2, false, "a limit was exceeded")                                         \
+    X(ERR_NOT_FOUND, -3, 1, false, "not found")                                                    \
+    X(ERR_UNAVAILABLE, -4, 3, false, "too few replicas are reachable")                             \
+    X(ERR_TIMEOUT, -5, 4, true, "not enough answers in time; outcome unknown")                     \
+    X(ERR_OVERLOADED, -6, 3, false, "overloaded: a queue or budget is full")                       \
+    X(ERR_DISK_FULL, -7, 3, false, "the disk is full")                                             \
+    X(ERR_DAMAGED, -8, 8, false, "stored data is corrupt (checksum mismatch)")                     \
+    X(ERR_CONFLICT, -9, 6, false, "the key has siblings, but one value was expected")              \
+    X(ERR_PRECONDITION, -10, 7, false, "precondition failed")                                      \
+    X(ERR_NO_CLUSTER, -11, 3, false, "this node belongs to no cluster yet")                        \
+    X(ERR_CLUSTER_EXISTS, -12, 7, false, "the cluster was already initialised")                    \
+    X(ERR_WRONG_CLUSTER, -13, 8, false, "the peer belongs to another cluster")                     \
+    X(ERR_TOKEN, -14, 2, false, "the causal context is malformed or belongs to another key")       \
+    X(ERR_METHOD, -15, 2, false, "unknown method")                                                 \
+    X(ERR_PROTOCOL, -16, 8, true, "protocol violation")                                            \
+    X(ERR_CONNECT, -17, 5, false, "cannot connect")                                                \
+    X(ERR_CLOSED, -18, 5, true, "the connection closed before the answer; outcome unknown")        \
+    X(ERR_IO, -19, 8, true, "I/O error")                                                           \
+    X(ERR_NOT_SERVING, -20, 3, false, "this node has no complete replica of the shard")            \
+    X(ERR_COLLISION, -21, 8, false, "another key with the same 128-bit hash is stored")            \
+    X(ERR_SIBLINGS, -22, 3, false, "too many siblings: write with a token to resolve them")        \
+    X(ERR_READ_ONLY, -23, 8, false, "the storage is read-only")                                    \
+    X(ERR_LOCKED, -24, 8, true, "another process holds the data directory")                        \
+    X(ERR_MAP_FULL, -25, 8, true, "the memory map must grow")                                      \
+    X(ERR_AGAIN, -26, 3, true, "not ready: more data or more time is needed")                      \
+    X(ERR_SHUTDOWN, -27, 3, false, "the node is shutting down")                                    \
+    X(ERR_STALE, -28, 8, true, "mismatched topology epoch, actor or format version")               \
+    X(ERR_INTERNAL, -29, 8, true, "internal error in quorate")                                     \
+    X(ERR_KIND, -30, 2, false, "the key holds another kind of value")                              \
+    X(ERR_DENIED, -31, 7, false, "permission denied")                                              \
+    X(ERR_GAP, -32, 7, false, "the change feed cannot continue from this cursor")
 
 enum err {
     ERR_NONE = 0,
-#define X(name, number, code, exit_code, text) name = number,
+#define X(name, number, ...) name = number,
     ERR_MAP(X)
 #undef X
 };
@@ -59,6 +61,9 @@ const char *err_text(int err);
 
 // The exit code that a program ends with on this error; 0 for 0.
 int err_exit(int err);
+
+// Whether a write that failed with this error may have taken effect, or may still do so.
+bool err_outcome_unknown(int err);
 
 // The error whose wire code is the first word of `text` (size bytes, not terminated), or
 // ERR_INTERNAL when it is none that we know.

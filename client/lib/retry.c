@@ -47,26 +47,17 @@ static bool was_refused(const struct failure *failure)
             is_among(failure->err, BIT(ERR_OVERLOADED) | BIT(ERR_UNAVAILABLE)));
 }
 
-// Complaints about the request itself, or of the store that would have taken it first: a node makes
-// them before it acts.
-static bool was_wrong(const struct failure *failure)
-{
-    static const uint64_t wrong =
-        BIT(ERR_INVALID) | BIT(ERR_TOO_LARGE) | BIT(ERR_NOT_FOUND) | BIT(ERR_PRECONDITION) |
-        BIT(ERR_CLUSTER_EXISTS) | BIT(ERR_CONFLICT) | BIT(ERR_WRONG_CLUSTER) | BIT(ERR_TOKEN) |
-        BIT(ERR_METHOD) | BIT(ERR_SIBLINGS) | BIT(ERR_DISK_FULL) | BIT(ERR_DAMAGED) |
-        BIT(ERR_COLLISION) | BIT(ERR_READ_ONLY) | BIT(ERR_KIND) | BIT(ERR_DENIED);
-
-    return is_among(failure->err, wrong);
-}
-
 bool failure_is_unknown(const struct failure *failure)
 {
+    // These mean that nothing was written, unless the reply counts an acknowledgement.
+    static const uint64_t refusals = BIT(ERR_OVERLOADED) | BIT(ERR_UNAVAILABLE) |
+                                     BIT(ERR_SHUTDOWN) | BIT(ERR_NOT_SERVING) | BIT(ERR_NO_CLUSTER);
+
     if (!method_writes(failure->method))
         return false;
     if (!failure->answered)
         return failure->sent;
-    return !was_refused(failure) && !was_wrong(failure);
+    return err_outcome_unknown(failure->err) || (failure->acks && is_among(failure->err, refusals));
 }
 
 bool failure_is_retryable(const struct failure *failure)

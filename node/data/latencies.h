@@ -13,7 +13,7 @@ extern const uint32_t latency_steps_us[LATENCY_STEPS]; // 100 us to 10 s
 // By ERR_* without its sign, from 1. A union is as large as its largest member: the numbers may
 // have gaps.
 union latency_errs {
-#define X(name, number, code, exit_code, text) char of_##name[1 - (number)];
+#define X(name, number, ...) char of_##name[1 - (number)];
     ERR_MAP(X)
 #undef X
 };

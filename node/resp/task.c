@@ -273,8 +273,10 @@ static bool is_asked_again(struct task *task, const struct reply *reply)
 
 static void take_error(struct task *task, uint32_t part, const struct reply *reply)
 {
+    bool is_unknown = method_writes(reply->method) && err_outcome_unknown(reply->err);
+
     task->holds_lock = task->lock.mode; // the request may not have reached the lock
-    command_of(task)->is_in_doubt |= method_writes(reply->method) && is_outcome_unknown(reply->err);
+    command_of(task)->is_in_doubt |= is_unknown;
     if (reply->err == ERR_OVERLOADED && is_retried(task, part))
         return;
     // Only the leader reports a failed condition, and it sends the context of what it found.

@@ -163,11 +163,6 @@ void task_fail(struct task *task, int err, struct slice why);
 // has or may have taken effect, the error always reports an unknown outcome.
 void say_failure(struct task *task, int err, struct slice why);
 
-static inline bool is_outcome_unknown(int err)
-{
-    return err == ERR_TIMEOUT || err == ERR_CLOSED;
-}
-
 // To nobody, where only users are served.
 void say_log_in(struct task *task);
 

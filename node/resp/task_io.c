@@ -101,7 +101,7 @@ void say_failure(struct task *task, int err, struct slice why)
     }
     // A value of another type can expire between the steps of an HDEL or SREM.
     if ((err == ERR_KIND ? task->has_changed : task->has_written) ||
-        (task->is_in_doubt && !is_outcome_unknown(err))) {
+        (task->is_in_doubt && !err_outcome_unknown(err))) {
         say_error(task,
                   "ERR INCOMPLETE '%s' may have been applied in part, because one of its steps "
                   "failed (%s); read the keys, or repeat the command",

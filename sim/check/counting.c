@@ -303,7 +303,7 @@ static enum history_outcome outcome_of(int err)
 {
     if (!err)
         return HISTORY_ACKNOWLEDGED;
-    return err == ERR_TIMEOUT || err == ERR_CLOSED ? HISTORY_UNKNOWN : HISTORY_REFUSED;
+    return err_outcome_unknown(err) ? HISTORY_UNKNOWN : HISTORY_REFUSED;
 }
 
 static void asking_free(struct asking *asking)

@@ -275,7 +275,7 @@ static enum history_outcome outcome_of(int err)
 {
     if (!err)
         return HISTORY_ACKNOWLEDGED;
-    return err == ERR_TIMEOUT || err == ERR_CLOSED ? HISTORY_UNKNOWN : HISTORY_REFUSED;
+    return err_outcome_unknown(err) ? HISTORY_UNKNOWN : HISTORY_REFUSED;
 }
 
 // Whether others than owners could help: where all nodes own everything there are none, and remote

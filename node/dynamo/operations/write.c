@@ -241,11 +241,6 @@ static void item_stored(struct operation *op, struct write *write)
         conclude(op, write);
 }
 
-bool write_is_unknown(int err)
-{
-    return err == ERR_TIMEOUT || err == ERR_CLOSED || err == ERR_IO || err == ERR_INTERNAL;
-}
-
 static void item_written(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct write *write = what;
@@ -253,7 +248,7 @@ static void item_written(struct operation *op, void *what, const struct dynamo_a
 
     if (answer->err == ERR_PRECONDITION && ++write->attempts < ATTEMPTS_MAX) {
         attempt(op, write);
-    } else if (write_is_unknown(answer->err)) {
+    } else if (err_outcome_unknown(answer->err)) {
         finish_uncertain(op, write,
                          arena_text(&write->arena, "%s %s", err_code(answer->err),
                                     scope_shown(&write->scope, why)));

@@ -78,9 +78,6 @@ struct entry_move {
 struct entry_move write_entry_move(struct arena *arena, const struct write *write,
                                    const struct table_index *index);
 
-// Whether a write that failed so may still take effect.
-bool write_is_unknown(int err);
-
 // Whether a latest read of the table's description proves that it has been deleted.
 bool write_table_is_gone(struct arena *arena, const struct table *table,
                          const struct dynamo_answer *answer);

@@ -112,7 +112,7 @@ static void committed(struct operation *op, void *what, const struct dynamo_answ
                         "The transaction took too long and was aborted");
     if (answer->err != ERR_PRECONDITION)
         transact_fail(op, transact, answer->err);
-    transact->is_uncertain = write_is_unknown(answer->err);
+    transact->is_uncertain = err_outcome_unknown(answer->err);
     complete(op, transact, transact->is_uncertain ? TRANSACT_PREPARING : TRANSACT_ABORTED);
 }
 
@@ -222,7 +222,7 @@ static void created(struct operation *op, void *what, const struct dynamo_answer
     if (!answer->err) {
         transact->completion.token = arena_copy(&op->arena, answer->token);
         transact_prepare(op, transact, prepared);
-    } else if (write_is_unknown(answer->err)) { // a record that is left would block the retry
+    } else if (err_outcome_unknown(answer->err)) { // a record that is left would block the retry
         transact_reject(op, transact);
         completion_begin(op, &transact->completion);
     } else {

@@ -24,7 +24,7 @@ static void marked(struct operation *op, void *what, const struct dynamo_answer 
         attempt(op, action);
         return;
     }
-    item->may_be_marked = !answer->err || write_is_unknown(answer->err);
+    item->may_be_marked = !answer->err || err_outcome_unknown(answer->err);
     if (answer->err == ERR_PRECONDITION) {
         transact_conflict(action);
     } else if (answer->err) {

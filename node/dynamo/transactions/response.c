@@ -14,7 +14,7 @@ void transact_fail(struct operation *op, struct transact *transact, int err)
     if (!err || transact->err)
         return;
     transact->err = err;
-    transact->why = write_is_unknown(err) ? NULL : op->why;
+    transact->why = err_outcome_unknown(err) ? NULL : op->why;
 }
 
 void transact_cancel(struct transact_action *action, enum fault fault, const char *message)
@@ -181,7 +181,7 @@ static void uncertainty_note(struct operation *op, const struct transact *transa
 
 static void store_fault_note(struct operation *op, const struct transact *transact)
 {
-    int err = write_is_unknown(transact->err) ? ERR_UNAVAILABLE : transact->err;
+    int err = err_outcome_unknown(transact->err) ? ERR_UNAVAILABLE : transact->err;
 
     operation_store_fault(&op->scope, err);
     op->why = arena_text(&op->arena, "%s This request has changed nothing. One step failed: %s",

@@ -270,7 +270,7 @@ static void rng_is_even(void **state)
 static void errors(void **state)
 {
     static const int all[] = {
-#define X(name, number, code, exit_code, text) name,
+#define X(name, number, ...) name,
         ERR_MAP(X)
 #undef X
     };

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 static const int errors[] = {
-#define X(name, number, code, exit_code, text) name,
+#define X(name, number, ...) name,
     ERR_MAP(X)
 #undef X
 };

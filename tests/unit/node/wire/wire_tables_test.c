@@ -48,8 +48,9 @@ static void error_table(void **state)
     char row[64];
 
     (void)state;
-#define X(name, number, code, exit_code, text_)                                                    \
-    snprintf(row, sizeof row, "\n| `%s` | %d | %d |", code, number, exit_code);                    \
+#define X(name, number, exit_code, unknown, text_)                                                 \
+    snprintf(row, sizeof row, "\n| `%s` | %d | %d | %s |", err_code(name), number, exit_code,      \
+             unknown ? "Yes" : "No");                                                              \
     expect_part(&text, row);
     ERR_MAP(X)
 #undef X

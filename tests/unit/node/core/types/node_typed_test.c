@@ -308,7 +308,7 @@ static void crowd_write(struct world *world, struct rng *rng, uint32_t node, uin
     request.strict = true;
     request.timeout_ms = 500;
     err = query(world, node, &request).err;
-    if (err == ERR_TIMEOUT || err == ERR_CLOSED)
+    if (err_outcome_unknown(err))
         crowd[member] = UNKNOWN;
     else if (!err && comes)
         crowd[member] = PRESENT;
