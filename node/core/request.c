@@ -81,8 +81,7 @@ static int data_refusal(struct node *node, const struct request *request, const 
                                request->write.value.size, node->settings.value_size_max);
         return ERR_TOO_LARGE;
     }
-    if (request->bucket.size && request->bucket.data[0] == BUCKET_SYSTEM_PREFIX &&
-        !bucket_is_typed(request->bucket)) {
+    if (bucket_class_of(request->bucket)->is_reserved) {
         *out_text = "bucket names that begin with '$' are reserved";
         return ERR_INVALID;
     }

@@ -2,6 +2,7 @@
 #include "node/data/group.h"
 
 #include "base/err.h"
+#include "node/data/item_mark.h"
 
 static bool begins_with(struct slice bucket, const char *start)
 {
@@ -20,10 +21,22 @@ bool bucket_is_table(struct slice bucket)
     return begins_with(bucket, "$table.") || begins_with(bucket, "$index.");
 }
 
-bool bucket_is_typed(struct slice bucket)
+const struct bucket_class *bucket_class_special(struct slice bucket)
 {
-    return bucket.size && bucket.data[0] == '$' &&
-           (bucket_is_redis(bucket) || bucket_is_table(bucket) || slice_is(bucket, "$tables"));
+    static const struct bucket_class redis = {
+        .is_typed = true, .has_kinds = true, .is_lockable = true};
+    static const struct bucket_class table = {.is_typed = true,
+                                              .is_walkable = true,
+                                              .is_provisional = item_is_mark,
+                                              .committed = item_mark_old};
+    static const struct bucket_class index = {.is_typed = true, .is_walkable = true};
+    static const struct bucket_class catalog = {.is_typed = true}, system = {.is_reserved = true};
+
+    if (bucket_is_redis(bucket))
+        return &redis;
+    if (bucket_is_table(bucket))
+        return begins_with(bucket, "$table.") ? &table : &index;
+    return slice_is(bucket, "$tables") ? &catalog : &system;
 }
 
 void group_encode(struct slice group, struct slice rest, struct buffer *out)

@@ -14,6 +14,7 @@
 #define NODE_DATA_GROUP_H
 
 #include "base/buffer.h"
+#include "node/data/bucket_class.h"
 
 enum {
     GROUP_SIZE_MAX = 2040, // of group and rest together
@@ -24,7 +25,7 @@ enum {
 // What the rest of a record in "$redis." begins with. A text has no rest.
 enum group_kind { GROUP_TEXT = 0, GROUP_HASH = 'h', GROUP_SET = 's' };
 
-bool bucket_is_typed(struct slice bucket); // by its name
+// For front ends and clients. The core and the store use bucket_class_of.
 bool bucket_is_redis(struct slice bucket);
 bool bucket_is_table(struct slice bucket); // "$table." or "$index."
 

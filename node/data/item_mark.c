@@ -8,14 +8,14 @@ static const char tables[] = "$table.";
 
 enum { MAGIC_SIZE = sizeof magic - 1 };
 
-static bool has_magic(struct slice value)
+bool item_is_mark(struct slice value)
 {
     return value.size > MAGIC_SIZE && memcmp(value.data, magic, MAGIC_SIZE) == 0;
 }
 
 bool item_is_marked(struct slice bucket, struct slice value)
 {
-    return has_magic(value) && bucket.size >= sizeof tables &&
+    return item_is_mark(value) && bucket.size >= sizeof tables &&
            memcmp(bucket.data, tables, sizeof tables - 1) == 0;
 }
 
@@ -58,9 +58,20 @@ int item_mark_read(struct slice value, struct item_mark *out)
     mark.attempt = reader_u64(&reader);
     mark.old = image_read(&reader);
     mark.new = reader_u8(&reader) ? image_read(&reader) : mark.old;
-    if (!has_magic(value) || reader.failed || reader_left(&reader) || !mark.record.size)
+    if (!item_is_mark(value) || reader.failed || reader_left(&reader) || !mark.record.size)
         return ERR_DAMAGED;
     *out = mark;
+    return 0;
+}
+
+int item_mark_old(struct slice value, struct slice *out_value, uint64_t *out_expires_ms)
+{
+    struct item_mark mark;
+
+    if (item_mark_read(value, &mark))
+        return ERR_DAMAGED;
+    *out_value = mark.old.value;
+    *out_expires_ms = mark.old.expires_ms;
     return 0;
 }
 

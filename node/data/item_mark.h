@@ -47,10 +47,12 @@ struct transact_record {
 
 // Whether the value of a record in this bucket is a mark.
 bool item_is_marked(struct slice bucket, struct slice value);
+bool item_is_mark(struct slice value); // in the bucket of a table
 
 // The readers return slices of `value`, or ERR_DAMAGED.
 void item_mark_write(const struct item_mark *mark, struct buffer *out);
 int item_mark_read(struct slice value, struct item_mark *out);
+int item_mark_old(struct slice value, struct slice *out_value, uint64_t *out_expires_ms);
 void transact_record_write(const struct transact_record *record, struct buffer *out);
 int transact_record_read(struct slice value, struct transact_record *out);
 

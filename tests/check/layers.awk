@@ -247,6 +247,10 @@ FNR == 1 {
     includes = declares = in_comment = 0
 }
 
+FILENAME ~ /^node\/(core|store)\// && /bucket_is_(redis|table)|item_mark\.h|"\$(redis|table|index)[a-z0-9.]*"\)/ {
+    complain(FILENAME, FNR, "tests for a front end: use a flag or hook of node/data/bucket_class.h")
+}
+
 /^[ \t]*#[ \t]*include[ \t]*"/ {
     includes++
     split($0, quoted, "\"")

@@ -185,8 +185,7 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
     else if (request->bucket.size > BUCKET_SIZE_MAX)
         reply_error(node, origin, request->method, ERR_TOO_LARGE, "a bucket name has 1..255 bytes");
     else if (bucket_key(node, request->bucket, &key) ||
-             (request->bucket.size && request->bucket.data[0] == BUCKET_SYSTEM_PREFIX &&
-              !bucket_is_typed(request->bucket)))
+             bucket_class_of(request->bucket)->is_reserved)
         reply_error(node, origin, request->method, ERR_INVALID,
                     "a bucket name has 1..255 bytes, and only typed buckets begin with '$'");
     else if (request->set && request->bucket_set.reset)

@@ -125,8 +125,7 @@ static void record_count(struct node *node, struct census *census, const struct 
     uint64_t group = bytes_u64_big(item->tree_key), expires_ms;
 
     object_expire(&object, node->expiry_ms);
-    if (object.count == 0 || item->bucket.size == 0 ||
-        (item->bucket.data[0] == BUCKET_SYSTEM_PREFIX && !bucket_is_typed(item->bucket)))
+    if (object.count == 0 || item->bucket.size == 0 || bucket_class_of(item->bucket)->is_reserved)
         return;
     for (uint32_t i = 0; i < object.count; i++)
         size.bytes += object.versions[i].value.size;

@@ -244,7 +244,7 @@ static bool is_asked_for(struct slice wanted, struct slice bucket)
 {
     if (wanted.size && !slice_equal(wanted, bucket))
         return false;
-    return !bucket.size || bucket.data[0] != BUCKET_SYSTEM_PREFIX || bucket_is_typed(bucket);
+    return !bucket_class_of(bucket)->is_reserved;
 }
 
 // Of a typed bucket: what is left of sums whose text is gone is nothing.

@@ -38,7 +38,7 @@ static struct slice listed_name(const struct request *request)
 
     if (request->method == METHOD_CHANGES)
         return request->feed.prefix;
-    if (!bucket_is_redis(request->bucket))
+    if (!bucket_class_of(request->bucket)->has_kinds)
         return request->list.prefix;
     (void)group_decode(request->list.prefix, &group, &rest);
     return group;

@@ -15,7 +15,6 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/era.h"
 #include "node/core/types/api.h"
-#include "node/data/item_mark.h"
 #include "node/data/typed.h"
 
 #include <stdlib.h>
@@ -315,15 +314,15 @@ bool task_suits(struct node *node, struct task *task, const struct object *merge
     return !err;
 }
 
-// A DynamoDB item is written without a read where possible, but must not overwrite a mark.
 static bool is_marked(const struct key *key, const struct object *there)
 {
+    const struct bucket_class *hooks = bucket_class_of(key->bucket);
     struct typed_view view;
 
-    if (!bucket_is_typed(key->bucket))
+    if (!hooks->is_provisional)
         return false;
     typed_view(there->versions, there->count, &view);
-    return item_is_marked(key->bucket, view.text);
+    return hooks->is_provisional(view.text);
 }
 
 const char *task_refusal(struct node *node, const struct task *task, const struct object *merged)

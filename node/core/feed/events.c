@@ -4,7 +4,6 @@
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/read_repair.h"
 #include "node/data/feed/feed_ask.h"
-#include "node/data/item_mark.h"
 #include "node/data/typed_text.h"
 
 int events_append(struct node *node, struct events *events, struct slice bytes, uint32_t keys_max)
@@ -27,8 +26,8 @@ int events_append(struct node *node, struct events *events, struct slice bytes, 
     return 0;
 }
 
-// A Redis key, with the field or member that the record stands for.
-static void redis_name(struct feed_event *event)
+// The group's name, with the field or member that the record stands for.
+static void name_split(struct feed_event *event)
 {
     enum group_kind kind = group_kind_of(event->key);
     struct slice group, rest;
@@ -45,19 +44,18 @@ static void redis_name(struct feed_event *event)
 // has its own event. Returns false if there was no item.
 static bool item_show(struct node *node, struct slice bucket, struct version *version)
 {
-    struct item_mark mark;
+    const struct bucket_class *hooks = bucket_class_of(bucket);
     struct slice text;
 
-    if (!typed_is_text(version->value))
+    if (!hooks->committed || !typed_is_text(version->value))
         return true;
     text = slice_of(version->value.data + 1, version->value.size - 1);
-    if (!item_is_marked(bucket, text) || item_mark_read(text, &mark))
+    if (hooks->committed(text, &text, &version->expires_ms))
         return true;
     node->scratch.size = 0;
-    typed_write_text(mark.old.value, &node->scratch);
+    typed_write_text(text, &node->scratch);
     version->value = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    version->expires_ms = mark.old.expires_ms;
-    return mark.old.value.size > 0;
+    return text.size > 0;
 }
 
 // The one value that a reader sees at a time, if any. Expired versions are removed from `object`.
@@ -118,8 +116,8 @@ static void key_show(struct node *node, struct feed_record *record, bool raw,
 
     event->versions = object.versions;
     event->version_count = object.count;
-    if (!raw && bucket_is_redis(event->bucket))
-        redis_name(event);
+    if (!raw && bucket_class_of(event->bucket)->has_kinds)
+        name_split(event);
     if (!raw && (bucket_is_typed(event->bucket) || rule == CONFLICT_LWW))
         values_show(node, event, &object);
     event->kind = event->version_count ? FEED_PUT : FEED_DELETE;

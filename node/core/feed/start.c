@@ -20,7 +20,7 @@ static const char *options_fault(struct node *node, const struct request *reques
 
     if (bucket.size > BUCKET_SIZE_MAX || request->feed.prefix.size > KEY_SIZE_MAX)
         return "changes: a bucket name has at most 255 bytes, and a prefix at most 2048";
-    if (bucket.size && bucket.data[0] == BUCKET_SYSTEM_PREFIX && !bucket_is_typed(bucket))
+    if (bucket_class_of(bucket)->is_reserved)
         return "changes: bucket names that begin with '$' are reserved";
     if (!bucket.size && request->feed.prefix.size)
         return "changes: a prefix requires a bucket";

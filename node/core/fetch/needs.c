@@ -21,8 +21,9 @@ static uint64_t key_fetch(struct node *node, const struct key *key)
     size_t bytes;
     uint64_t ticket = store_fetch_key(node->store, key, &bytes);
 
-    return ticket || bytes || !bucket_is_redis(key->bucket) ? ticket
-                                                            : store_fetch_glance(node->store, key);
+    return ticket || bytes || !bucket_class_of(key->bucket)->has_kinds
+               ? ticket
+               : store_fetch_glance(node->store, key);
 }
 
 static uint64_t group_fetch(struct node *node, const struct request *request, const struct key *key)

@@ -71,8 +71,8 @@ static void coordinate_in_turn(struct node *node, const struct origin *origin,
 void request_coordinate(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key)
 {
-    if (!node->kv->serves_redis)
-        node->kv->serves_redis = bucket_is_redis(key->bucket);
+    if (!node->kv->serves_locks)
+        node->kv->serves_locks = bucket_class_of(key->bucket)->is_lockable;
     if (lock_applies(node, request))
         coordinate_in_turn(node, origin, request, key);
     else
@@ -101,7 +101,8 @@ static bool may_wait(const struct node *node, const struct forward *forward)
     uint32_t ranks =
         locality_of(node, &forward->request, shard).allowed & ((1u << replicas_count(node)) - 1);
 
-    return (request_is_led(&forward->request) || bucket_is_redis(forward->request.bucket)) &&
+    return (request_is_led(&forward->request) ||
+            bucket_class_of(forward->request.bucket)->is_lockable) &&
            op->origin.kind != ORIGIN_NONE && op_age_us(node, op) < op_time_us(op) / 4 * 3 &&
            owners_reachable_among(node, shard, ranks) > (uint32_t)__builtin_popcount(ranks) / 2;
 }

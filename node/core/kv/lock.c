@@ -160,7 +160,7 @@ static bool needs_claim(const struct node *node, const struct request *request,
 {
     const struct key_lock *lock = table_find(&node->kv->locks, key->low);
 
-    if (!bucket_is_redis(key->bucket))
+    if (!bucket_class_of(key->bucket)->is_lockable)
         return false;
     return request->lock.mode || request->method == METHOD_EXPIRE ||
            (lock && lock->exclusive && method_writes(request->method));
@@ -230,7 +230,7 @@ void locks_upkeep(struct node *node)
     size_t count = 0;
     size_t at = 0;
 
-    if (!node->kv->serves_redis)
+    if (!node->kv->serves_locks)
         return;
     peers = arena_alloc(&node->arena, (node->ops.count + 1) * sizeof *peers);
     while ((op = table_next(&node->ops, &at))) {
@@ -248,9 +248,9 @@ void lock_keep(struct node *node, const struct origin *origin, const struct requ
     uint64_t name = claim_name(origin, request, group);
     struct claim *claim = name ? table_find(&node->kv->claims, name) : NULL;
 
-    if (origin->kind == ORIGIN_NONE || !bucket_is_redis(request->bucket))
+    if (origin->kind == ORIGIN_NONE || !bucket_class_of(request->bucket)->is_lockable)
         return;
-    node->kv->serves_redis = true;
+    node->kv->serves_locks = true;
     if (claim && claim->op.deadline.item.key < node->now_us + IDLE_US)
         op_expire_at(node, &claim->op, node->now_us + IDLE_US);
 }

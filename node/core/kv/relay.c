@@ -116,7 +116,7 @@ static uint32_t first_ranks(const struct node *node, const struct forward *forwa
     uint64_t owners[REPLICAS_MAX];
     uint32_t count;
 
-    if (!forward->was_sent || !bucket_is_redis(forward->request.bucket))
+    if (!forward->was_sent || !bucket_class_of(forward->request.bucket)->is_lockable)
         return ranks;
     count = owners_list(node, poll->key.shard, owners);
     for (uint32_t rank = 0; rank < count; rank++) {

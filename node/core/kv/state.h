@@ -18,7 +18,7 @@ struct kv_state {
     struct table locks;       // group -> struct key_lock (lock.c)
     struct table claims;      // command and group -> struct claim
     uint64_t handover_end_us; // see locks_hand_over
-    bool serves_redis;        // it has coordinated a request for a Redis key
+    bool serves_locks;        // it has coordinated a request in a lockable bucket
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;

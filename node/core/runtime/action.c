@@ -48,8 +48,9 @@ void key_add_shown(struct buffer *out, const struct key *key)
     if (!rest.size)
         return;
     buffer_add_u8(out, ' ');
-    text_add_shown(out,
-                   bucket_is_redis(key->bucket) ? slice_of(rest.data + 1, rest.size - 1) : rest);
+    text_add_shown(out, bucket_class_of(key->bucket)->has_kinds
+                            ? slice_of(rest.data + 1, rest.size - 1)
+                            : rest);
 }
 
 const char *key_title(struct node *node, const struct key *key)

@@ -74,7 +74,8 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
     if (kin_look(node, key, kin_of(node, key), &neighbour))
         return neighbour;
     key_tree(key, tree_key);
-    if (!bucket_is_redis(key->bucket) || store_glance(node->store, tree_key, &node->arena, &page))
+    if (!bucket_class_of(key->bucket)->has_kinds ||
+        store_glance(node->store, tree_key, &node->arena, &page))
         return (struct neighbour){0};
     // Expired records may precede the live ones until the sweep removes them.
     for (;;) {
@@ -100,7 +101,7 @@ void kind_tell(struct node *node, const struct key *key, const struct object *me
 {
     struct neighbour neighbour = neighbour_look(node, key, false);
 
-    if (bucket_is_redis(key->bucket) &&
+    if (bucket_class_of(key->bucket)->has_kinds &&
         !clock_covers(store_clock(node->store, key->shard), &merged->rest) &&
         first_owner_is_another(node, key->shard, RANKS_ALL))
         reply->kv.doubted_key = arena_copy(&node->arena, key->key);

@@ -256,7 +256,7 @@ int ordered_read(struct node *node, const struct key *key, const struct range *r
     struct buffer bytes = {0};
     int err;
 
-    if (!key->key.size && (question.span.reverse || !bucket_is_table(key->bucket)))
+    if (!key->key.size && (question.span.reverse || !bucket_class_of(key->bucket)->is_walkable))
         return ERR_INVALID;
     if (!is_within_shard(node, key, question.span))
         return ERR_STALE;

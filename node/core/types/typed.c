@@ -78,7 +78,8 @@ static const char *order_wrong(const struct request *request)
         return "after must be the cursor from the previous reply";
     if (request->list.counts)
         return "count cannot be combined with ordered, from, to or reverse";
-    if (!request->key.size && (request->list.reverse || !bucket_is_table(request->bucket)))
+    if (!request->key.size &&
+        (request->list.reverse || !bucket_class_of(request->bucket)->is_walkable))
         return "an ordered read needs a key, unless it reads a bucket $table.NAME or $index.NAME "
                "forwards";
     return NULL;
@@ -100,7 +101,7 @@ int ordered_refusal(struct node *node, const char **out_text)
 static const char *record_wrong(const struct request *request)
 {
     struct slice group, rest;
-    bool redis = bucket_is_redis(request->bucket);
+    bool has_kinds = bucket_class_of(request->bucket)->has_kinds;
 
     if (request_is_ordered(request) && order_wrong(request))
         return order_wrong(request);
@@ -112,12 +113,12 @@ static const char *record_wrong(const struct request *request)
     if (group_decode(request->key, &group, &rest))
         return "a key in a typed bucket must consist of the length of the group name, the group "
                "name and a suffix";
-    if (redis && rest.size && rest.data[0] != GROUP_HASH && rest.data[0] != GROUP_SET)
+    if (has_kinds && rest.size && rest.data[0] != GROUP_HASH && rest.data[0] != GROUP_SET)
         return "the suffix of a key must begin with h for a hash field or s for a set member";
-    if (request->method == METHOD_GROUP && request->list.counts && (!redis || rest.size != 1))
+    if (request->method == METHOD_GROUP && request->list.counts && (!has_kinds || rest.size != 1))
         return "count: requires a key in a bucket $redis.NAME with the suffix h for fields or s "
                "for members";
-    if (request->method == METHOD_ADD && redis && rest.size && rest.data[0] == GROUP_SET)
+    if (request->method == METHOD_ADD && has_kinds && rest.size && rest.data[0] == GROUP_SET)
         return "add: a set member cannot be incremented";
     if (request->method == METHOD_PUT && !typed_is_text(request->write.value))
         return "a value in a typed bucket must be a zero byte followed by a string";

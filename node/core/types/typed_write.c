@@ -82,7 +82,7 @@ int found_look(struct node *node, const struct request *request, const struct ke
     record_view(node, stored, &view);
     found.replaced = view.kind != TYPED_NOTHING;
     // A field lives as long as its hash, whoever writes it.
-    if (bucket_is_redis(key->bucket) && group_kind_of(key->key) != GROUP_TEXT)
+    if (bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) != GROUP_TEXT)
         found.expires_ms = view.expires_ms;
     if (asks_kind(request, key, found.replaced)) {
         struct neighbour neighbour = neighbour_look(node, key, true);

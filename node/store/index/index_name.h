@@ -52,7 +52,7 @@ static inline size_t index_names_of(struct arena *arena, struct slice bucket, st
 
     out[0] = index_name_front(arena, bucket, key);
     out[0].size += 1;
-    if (!bucket_is_table(bucket))
+    if (!bucket_class_of(bucket)->is_walkable)
         return 1;
     second = arena_alloc(arena, 1 + SPAN_HALF + out[0].size);
     second[0] = 0;

@@ -11,7 +11,7 @@
 #include "node/store/write/registry.h"
 #include "node/store/write/write_state.h"
 
-enum { RECHECK_MS = 60000, REDIS_DELAY_MS = 2000 };
+enum { RECHECK_MS = 60000, LOCKABLE_DELAY_MS = 2000 };
 
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
@@ -45,9 +45,9 @@ static bool item_is_due(const struct store_item *item, uint64_t wall_ms)
 // would take a record that we have dropped for deleted, and still find the others.
 static uint64_t sweep_time(const struct store_item *item, uint64_t wall_ms)
 {
-    if (!bucket_is_redis(item->bucket))
+    if (!bucket_class_of(item->bucket)->is_lockable)
         return wall_ms;
-    return wall_ms > REDIS_DELAY_MS ? wall_ms - REDIS_DELAY_MS : 0;
+    return wall_ms > LOCKABLE_DELAY_MS ? wall_ms - LOCKABLE_DELAY_MS : 0;
 }
 
 static uint32_t sweep_item(struct store *store, const struct store_item *item, uint64_t wall_ms)
