@@ -26,6 +26,16 @@ int option_put(const struct option_row *row, void *at, uint64_t value)
     return 0;
 }
 
+uint64_t option_get(const struct option_row *row, const void *from)
+{
+    const void *at = (const char *)from + row->at;
+
+    check(row->size == 1 || row->size == 4 || row->size == 8);
+    if (row->size == 1)
+        return *(const uint8_t *)at;
+    return row->size == 4 ? *(const uint32_t *)at : *(const uint64_t *)at;
+}
+
 void option_add_value(const struct option_row *row, uint64_t value, struct buffer *out)
 {
     static const struct unit {

@@ -48,6 +48,7 @@ struct option_row {
     unsigned mark;            // bits that the table's marks get when the option is given
     unsigned commands;        // bits of the commands that have it, as the program counts; 0: all
     bool later;               // came after the first release, see below
+    bool reloads; // a number or word that the running program can take from its file again
 };
 
 // The beginning of a name stands for an option when no other begins so; that is said on stderr. It
@@ -71,6 +72,9 @@ int option_put(const struct option_row *row, void *at, uint64_t value);
 
 // A value of the row as one would type it: "64M", "5m", "100".
 void option_add_value(const struct option_row *row, uint64_t value, struct buffer *out);
+
+// The number or word that the row has read into a struct.
+uint64_t option_get(const struct option_row *row, const void *from);
 
 // Sets one option from its text. ERR_INVALID: `why` gets "name VALUE: " and what would be accepted.
 int option_set(const struct option_row *row, void *into, const char *text, struct buffer *why);

@@ -89,6 +89,7 @@ struct quorate_status {
     /* These two add up over the nodes. Releases before 0.4 report 0. */
     uint64_t client_requests; /* reads and writes of keys that clients sent to this node */
     uint64_t repair_backlog;  /* writes that some owner lacks */
+    uint64_t disk_waits;      /* requests and peer messages that waited for uncached pages */
 };
 
 #endif

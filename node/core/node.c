@@ -414,13 +414,15 @@ uint32_t node_in_flight(const struct node *node)
     return node->client_ops;
 }
 
+const struct node_settings *node_settings_of(const struct node *node)
+{
+    return &node->settings;
+}
+
 void node_retune(struct node *node, const struct node_settings *settings)
 {
-    node->settings.repair_bytes_per_s = settings->repair_bytes_per_s;
-    node->settings.wan_bytes_per_s = settings->wan_bytes_per_s;
-    node->settings.repair_keys_per_s = settings->repair_keys_per_s;
-    node->settings.repair_keys_idle_per_s = settings->repair_keys_idle_per_s;
-    node->settings.slow_us = settings->slow_us;
+    check(settings->self.id == node->settings.self.id);
+    node->settings = *settings;
     repair_rates_apply(node);
 }
 

@@ -101,7 +101,8 @@ const struct latencies *node_latencies(const struct node *node);
 // Valid until the next step.
 void node_figures(const struct node *node, struct figures *out);
 
-// Takes the repair rates and slow_us from `settings`, and ignores the rest.
+// To change limits and rates while the node runs, pass a changed copy of its settings.
+const struct node_settings *node_settings_of(const struct node *node);
 void node_retune(struct node *node, const struct node_settings *settings);
 
 // Whether the disk was found to be set back to an older copy since the node was made.

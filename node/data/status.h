@@ -84,7 +84,8 @@
     X(region_lags, TEXT, "", NONE,                                                                 \
       "a line for each other region: its name, a space, writes it lacks")                          \
     X(client_requests, TOTAL, "", NODE, "reads and writes of keys that clients sent to this node") \
-    X(repair_backlog, U64, "", REPAIR, "writes that some owner lacks; one node counts each write")
+    X(repair_backlog, U64, "", REPAIR, "writes that some owner lacks; one node counts each write") \
+    X(disk_waits, TOTAL, "", NONE, "requests and peer messages that waited for uncached pages")
 
 enum { STATUS_PING = 6 };
 

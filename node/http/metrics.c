@@ -309,8 +309,6 @@ void metrics_write_figures(const struct figures *figures, struct buffer *out)
                "requests that took at least slow-threshold", figures->slow_requests);
     add_single(out, "quorate_data_file_cached", "gauge",
                "1 if all sampled pages of the data file are in the page cache", figures->is_cached);
-    add_single(out, "quorate_disk_waits_total", "counter",
-               "requests and peer messages that waited for uncached pages", figures->disk_waits);
     add_single(out, "quorate_disk_reads_total", "counter",
                "background reads of uncached pages, of up to 128 KiB each", figures->page_reads);
     add_single(out, "quorate_disk_reads_in_flight", "gauge",

@@ -5,8 +5,6 @@
 #include "node/io/auth/keys.h"
 #include "node/io/config/command_line.h"
 
-#include <inttypes.h>
-
 static void complain(const struct buffer *why, const char *what)
 {
     log_warning("SIGHUP: %.*s; keeping the previous %s", (int)why->size, (const char *)why->data,
@@ -67,23 +65,28 @@ void reload_tunables(const struct settings *settings, struct node_settings *to)
 
 static void apply(const struct reload *reload, const struct settings *fresh)
 {
-    struct node_settings tunables = {0};
-    struct buffer rate = {0}, wan = {0};
+    struct node *node = reload->loop->turn.node;
+    struct buffer text = {0};
 
     log_configure(fresh->log_level, fresh->log_json);
-    reload_tunables(fresh, &tunables);
-    if (reload->loop->turn.node)
-        node_retune(reload->loop->turn.node, &tunables);
-    option_add_value(settings_find("repair-rate"), fresh->repair_rate, &rate);
-    option_add_value(settings_find("wan-rate"), fresh->wan_rate, &wan);
-    log_always("SIGHUP: reloaded %s: log-level = %s, log-format = %s, slow-threshold = %" PRIu64
-               "ms, repair-rate = %.*s, repair-keys = %" PRIu64
-               ", wan-rate = %.*s; other settings require a restart",
-               reload->settings->config, log_level_names[fresh->log_level],
-               fresh->log_json ? "json" : "text", fresh->slow_ms, (int)rate.size,
-               (const char *)rate.data, fresh->repair_keys, (int)wan.size, (const char *)wan.data);
-    buffer_done(&rate);
-    buffer_done(&wan);
+    if (node) {
+        struct node_settings changed = *node_settings_of(node);
+
+        reload_tunables(fresh, &changed);
+        node_retune(node, &changed);
+    }
+    for (const struct option_row *row = settings_table; row->text; row++) {
+        if (!row->reloads)
+            continue;
+        buffer_add_format(&text, "%s%s = ", text.size ? ", " : "", row->name);
+        if (row->words)
+            buffer_add_format(&text, "%s", row->words[option_get(row, fresh)]);
+        else
+            option_add_value(row, option_get(row, fresh), &text);
+    }
+    log_always("SIGHUP: reloaded %s: %.*s; other settings require a restart",
+               reload->settings->config, (int)text.size, (const char *)text.data);
+    buffer_done(&text);
 }
 
 // A refusal is logged at every level: the operator is waiting for the outcome.

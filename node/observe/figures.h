@@ -35,7 +35,6 @@ struct figures {
     uint64_t slow_requests;
     struct sibling_counts siblings;
     const struct bucket_totals *buckets; // NULL: not to be shown
-    uint64_t disk_waits; // requests and messages that have waited for uncached pages
     uint64_t page_reads, page_reads_in_flight;
     uint64_t loop_faults;
     bool is_cached; // the whole data file

@@ -22,7 +22,6 @@
 #include "node/core/time/api.h"
 #include "node/core/topology/api.h"
 #include "node/data/standing.h"
-#include "node/data/status.h"
 
 static const struct op_form scan_form; // at the end of this file
 
@@ -116,24 +115,14 @@ void status_request(struct node *node, const struct origin *origin, const struct
     struct status *status = arena_new(&node->arena, sizeof *status);
 
     reply->status = status;
+    *status = node->counts;
     status->id = node->settings.self.id;
     status->name = slice_of_text(node->settings.self.name);
     status->build = slice_of_text(node->settings.build);
     status->durability = slice_of_text(node->settings.durability);
     status->starting = greeted_listens(node);
-    status->replica_reads = node->counts.replica_reads;
-    status->replica_writes = node->counts.replica_writes;
     status->uptime_ms = (node->now_us - node->started_us) / 1000;
     status->in_flight = node->client_ops;
-    status->requests = node->counts.requests;
-    status->requests_refused = node->counts.refused;
-    status->repairs = node->counts.repairs;
-    status->hedges = node->counts.hedges;
-    status->feed_waiting = node->counts.feed_waiting;
-    status->feed_events = node->counts.feed_events;
-    status->feed_gaps = node->counts.feed_gaps;
-    status->feed_resyncs = node->counts.feed_resyncs;
-    status->rebuilt = node->counts.rebuilt;
     status_topology(node, status);
     if (request->method == METHOD_STATUS) {
         status_store(node, status);

@@ -21,7 +21,6 @@
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/data/exposure.h"
-#include "node/data/status.h"
 
 #include <stdlib.h>
 

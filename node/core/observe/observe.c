@@ -6,7 +6,6 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/data/standing.h"
-#include "node/data/status.h"
 
 #include <stdlib.h>
 
@@ -114,7 +113,6 @@ void node_figures(const struct node *node, struct figures *out)
     bool serves[MEMBERS_MAX] = {false};
 
     *out = (struct figures){.slow_requests = node->observe->slow.total,
-                            .disk_waits = node->counts.disk_waits,
                             .page_reads = cache->reads,
                             .page_reads_in_flight = cache->reads_in_flight,
                             .loop_faults = cache->faults,

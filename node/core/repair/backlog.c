@@ -10,7 +10,6 @@
 #include "node/core/shard/table.h"
 #include "node/core/shard/takeover.h"
 #include "node/data/region_report.h"
-#include "node/data/status.h"
 
 enum { KEY_BYTES = 100 }; // of a record, as long as there is none to go by
 

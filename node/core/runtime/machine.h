@@ -25,6 +25,7 @@
 #include "node/data/group.h"
 #include "node/data/latencies.h"
 #include "node/data/speed.h"
+#include "node/data/status.h"
 #include "node/data/typed.h"
 
 // ---- who else is there (peers.c) ----------------------------------------------------------------
@@ -255,12 +256,7 @@ struct node {
     struct histogram get_us; // since the node started
     struct histogram put_us;
     struct latencies latencies;
-    struct {
-        uint64_t requests, refused, repairs, hedges, rebuilt, replica_reads, replica_writes;
-        uint64_t disk_waits;
-        uint64_t feed_events, feed_gaps, feed_resyncs;
-        uint32_t feed_waiting; // requests in flight that may wait for events
-    } counts;
+    struct status counts; // the rows that are counted as things happen; a status begins as a copy
 
     // The state of each subsystem. Only files in its folder can see the definition.
     struct pool *pool; // quorum/

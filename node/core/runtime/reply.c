@@ -64,7 +64,7 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
         buffer_add(&node->claim_events, &event, sizeof event);
     }
     if (reply->err)
-        node->counts.refused += 1;
+        node->counts.requests_refused += 1;
     if (reply->err && origin->kind == ORIGIN_CLIENT)
         latencies_add_failure(&node->latencies, reply->method, reply->err);
     if (origin->kind == ORIGIN_CLIENT) {

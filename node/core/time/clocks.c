@@ -18,7 +18,6 @@
 #include "node/core/time/api.h"
 #include "node/core/time/state.h"
 #include "node/data/process.h"
-#include "node/data/status.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

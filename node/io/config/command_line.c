@@ -404,12 +404,10 @@ int command_line_read_again(const struct settings *running, struct settings *fre
     if (running->dev)
         dev_defaults(&file);
     err = command_line_read_file(running->config, &file, why);
-    fresh->log_level = file.log_level;
-    fresh->log_json = file.log_json;
-    fresh->slow_ms = file.slow_ms;
-    fresh->repair_rate = file.repair_rate;
-    fresh->wan_rate = file.wan_rate;
-    fresh->repair_keys = file.repair_keys;
+    for (const struct option_row *row = settings_table; row->text; row++) {
+        if (row->reloads)
+            (void)option_put(row, (char *)fresh + row->at, option_get(row, &file));
+    }
     settings_done(&file);
     if (!err)
         err = command_line_read_environment(environ, fresh, why);

@@ -164,7 +164,7 @@ static struct counted counted(const struct node *node)
     const struct latency *latency = &node->latencies.done[METHOD_GET];
 
     return (struct counted){.requests = node->counts.requests,
-                            .refused = node->counts.refused,
+                            .refused = node->counts.requests_refused,
                             .done = node->get_us.count,
                             .at_once = latency->counts[0]};
 }

@@ -49,8 +49,8 @@ static void make(const struct status *status, struct buffer *out)
         .named = {{{quoted, 3, 0}, {7, 8}}, {{binary, 1, 0}, {1, 0}}},
         .count = 2,
         .others.counts = {2, 3}};
-    static const struct figures figures = {
-        5, 4, 12, 9, {{1, 2, [SIBLING_STEPS] = 1}, 209}, &buckets, 30, 41, 16, 2, false};
+    static const struct figures figures = {5,        4,  12, 9, {{1, 2, [SIBLING_STEPS] = 1}, 209},
+                                           &buckets, 41, 16, 2, false};
     static struct latencies latencies;
 
     latencies = (struct latencies){0};

@@ -45,12 +45,12 @@ static const struct reply *report_of(struct world *world, uint32_t node, enum me
 
 static void set_threshold(struct world *world, uint64_t us)
 {
-    struct node_settings settings;
+    for (uint32_t node = 0; node < NODES; node++) {
+        struct node_settings settings = *node_settings_of(node_of(world, node));
 
-    node_settings_init(&settings);
-    settings.slow_us = us;
-    for (uint32_t node = 0; node < NODES; node++)
+        settings.slow_us = us;
         node_retune(node_of(world, node), &settings);
+    }
 }
 
 static struct slow_row newest(struct world *world)
