@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rules that keep this simple: `closed` comes from libuv's close callback only, so no call into
 // a connection ever frees it; a connection that is closing makes no further calls to its owner.
-#include "net/stream_tls.h"
+#include "net/stream.h"
 
 #include "base/check.h"
 
+#include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 
@@ -13,6 +15,10 @@ enum {
     FRAME_RATE = 64,  // bytes a millisecond (64 KiB a second) that a long frame must keep up
     KEEP_ALIVE_PROBES = 3
 };
+
+static void stream_flush(struct stream *stream);
+static void stream_offer_later(struct stream *stream); // in the next turn
+static void stream_read_on(struct stream *stream);
 
 void hub_init(struct hub *hub, uv_loop_t *uv, size_t read_size)
 {
@@ -41,7 +47,7 @@ void hub_done(struct hub *hub)
     hub_set_tls(hub, NULL);
 }
 
-void stream_account(struct stream *stream)
+static void stream_account(struct stream *stream)
 {
     size_t now = stream->input.capacity + stream->output.capacity + stream->flying.capacity +
                  stream->late.capacity + (stream->tls ? stream->tls->sealed.capacity : 0);
@@ -53,7 +59,7 @@ void stream_account(struct stream *stream)
     stream->accounted = now;
 }
 
-void stream_touch(struct stream *stream)
+static void stream_touch(struct stream *stream)
 {
     if (stream->is_touched)
         return;
@@ -170,7 +176,7 @@ static void note_rest(struct stream *stream, bool progress)
         stream->input_since_ms = stream->hub->now_ms;
 }
 
-void stream_offer(struct stream *stream, struct slice bytes)
+static void stream_offer(struct stream *stream, struct slice bytes)
 {
     bool shared = bytes.data != stream->input.data;
     size_t taken = stream->calls->take(stream, bytes);
@@ -188,7 +194,7 @@ void stream_offer(struct stream *stream, struct slice bytes)
     stream_account(stream);
 }
 
-void stream_take_end(struct stream *stream, int err)
+static void stream_take_end(struct stream *stream, int err)
 {
     if (err != UV_EOF) {
         stream_close(stream, err);
@@ -206,6 +212,143 @@ void stream_take_end(struct stream *stream, int err)
     else if (!stream->finishing)
         stream_close(stream, UV_EOF);
 }
+
+// --- TLS -----------------------------------------------------------------------------------------
+
+// Who is at the other end, or how to speak to it, is not known yet: nothing is sent.
+static bool stream_is_coming(const struct stream *stream)
+{
+    return stream->undecided || (stream->tls && !stream->tls->is_open && !stream->tls->why[0]);
+}
+
+static void place_of(const struct sockaddr *address, char out[TLS_PLACE_SIZE])
+{
+    const struct sockaddr_in *in = (const struct sockaddr_in *)address; // the port is at one place
+    char text[64] = "";
+
+    (void)uv_ip_name(address, text, sizeof text);
+    (void)snprintf(out, TLS_PLACE_SIZE, address->sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u", text,
+                   ntohs(in->sin_port));
+}
+
+// The first byte has come.
+static void stream_decide(struct stream *stream, uint8_t first)
+{
+    struct sockaddr_storage from;
+
+    stream->undecided = false;
+    if (first == TLS_FIRST_BYTE) {
+        from = stream_peer(stream);
+        stream->tls = tls_accept(stream->hub->tls);
+        place_of((const struct sockaddr *)&from, stream->tls->place);
+        stream->input_since_ms = stream->hub->now_ms;
+    }
+    stream_touch(stream);
+}
+
+// Tells the other side, which may not have noticed; one that we called need not be told for long.
+static void break_off(struct stream *stream)
+{
+    buffer_reset(&stream->output, 0);
+    stream->why = UV_EPROTO;
+    if (!stream->dials) {
+        stream_finish(stream);
+        return;
+    }
+    stream_flush(stream);
+    stream_close(stream, UV_EPROTO);
+}
+
+// At the end of a turn (late) owners take nothing any more: what has come is for the next one, and
+// that it was all shows again when the connection ends. Who has connected may speak at once.
+static void open_sealed(struct stream *stream, struct slice sealed, bool is_late)
+{
+    struct buffer *plain = stream->input.size || is_late ? &stream->input : &stream->hub->opened;
+    struct tls *tls = stream->tls;
+    bool was_open = tls->is_open;
+    int err;
+
+    stream->hub->opened.size = 0;
+    err = tls_open(tls, sealed, plain);
+    if (tls->sealed.size || stream->output.size)
+        stream_touch(stream);
+    if (tls->is_open && !was_open) {
+        stream->input_since_ms = 0;
+        if (stream->dials && stream->calls->connected)
+            stream->calls->connected(stream);
+    }
+    if (is_late)
+        stream_offer_later(stream);
+    else if (plain->size && !stream->closing && !stream->finishing)
+        stream_offer(stream, buffer_slice(plain));
+    if (err && !stream->closing)
+        break_off(stream);
+    else if (tls->is_over && !stream->closing && !is_late)
+        stream_take_end(stream, UV_EOF);
+}
+
+// Takes what the socket brought of a connection with TLS, and offers what it says. A handshake that
+// has no room in this turn waits for the next, and is not read from until then.
+static void stream_take_sealed(struct stream *stream, struct slice bytes)
+{
+    struct hub *hub = stream->hub;
+
+    if (stream->tls->is_open || !hub->shakes_max || hub->shakes++ < hub->shakes_max) {
+        open_sealed(stream, bytes, false);
+        return;
+    }
+    buffer_add(&stream->late, bytes.data, bytes.size);
+    stream->is_shaking = true;
+    TAILQ_INSERT_TAIL(&hub->shaking, stream, shaking);
+    stream->reading = false;
+    uv_read_stop((uv_stream_t *)&stream->handle);
+    stream_account(stream);
+}
+
+// At the end of a turn: goes on with handshakes that wait.
+// Those that came too late for the turn that ends.
+static void hub_shake_hands(struct hub *hub)
+{
+    struct stream *stream;
+
+    hub->shakes = 0;
+    while (hub->shakes < hub->shakes_max && (stream = TAILQ_FIRST(&hub->shaking))) {
+        TAILQ_REMOVE(&hub->shaking, stream, shaking);
+        stream->is_shaking = false;
+        hub->shakes++;
+        if (stream->closing)
+            continue;
+        open_sealed(stream, buffer_slice(&stream->late), true);
+        buffer_done(&stream->late);
+        stream_read_on(stream);
+    }
+    hub->dirty |= !TAILQ_EMPTY(&hub->shaking);
+}
+
+void stream_connect_tls(struct stream *stream, const struct sockaddr *address, const char *host)
+{
+    char place[TLS_PLACE_SIZE];
+
+    check(stream->hub->tls);
+    place_of(address, place);
+    stream->tls = tls_connect(stream->hub->tls, host, place);
+    stream_connect(stream, address);
+}
+
+const char *stream_why(const struct stream *stream)
+{
+    const struct tls *tls = stream->tls;
+
+    if (tls && tls->why[0])
+        return tls->why;
+    if (tls && !tls->is_open && (stream->why == UV_EOF || stream->why == UV_ECONNRESET))
+        return "closed during the TLS handshake: is TLS enabled on that port?";
+    if (stream->why == UV_EOF)
+        return "closed by the peer";
+    return stream->why ? uv_strerror(stream->why) : "closed";
+}
+
+// --- Socket input --------------------------------------------------------------------------------
 
 static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
 {
@@ -235,7 +378,7 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
     stream_offer(stream, buffer_slice(&stream->input));
 }
 
-void stream_read_on(struct stream *stream)
+static void stream_read_on(struct stream *stream)
 {
     int err;
 
@@ -257,7 +400,7 @@ void stream_pause(struct stream *stream)
     stream->reading = false;
 }
 
-void stream_offer_later(struct stream *stream)
+static void stream_offer_later(struct stream *stream)
 {
     stream->hub->dirty = true;
     if (!stream->is_again)
@@ -422,7 +565,7 @@ static bool write_now(struct stream *stream, struct buffer *wire)
     return true;
 }
 
-void stream_flush(struct stream *stream)
+static void stream_flush(struct stream *stream)
 {
     struct buffer *wire;
 

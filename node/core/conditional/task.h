@@ -12,7 +12,7 @@ struct leading;
 
 enum task_state {
     TASK_QUEUED, // behind another one of its key
-    TASK_MOVED,  // its shard has moved away while its write was open (moved.c)
+    TASK_MOVED,  // its shard has moved away while its write was open (leader.c)
     TASK_WAITS,  // for a term
     TASK_READS,
     TASK_ACCEPTS, // the owners do

@@ -16,13 +16,18 @@
 // rounds, so a request waits for at most two batches, however long the queue is.
 #include "node/core/fetch/api.h"
 
-#include "node/core/fetch/kept.h"
-#include "node/core/fetch/needs.h"
+#include "base/check.h"
+#include "node/core/admin/api.h"
+#include "node/core/feed/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/repair/api.h"
+#include "node/core/runtime/machine.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
+#include "node/core/shard/copies.h"
 #include "node/core/types/api.h"
+#include "node/data/message.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -33,6 +38,79 @@ enum {
     MEMORY_SHARE = 2,   // messages wait only while less than this part of the memory is in use
     COOL_DOWN_SHARE = 8 // a message may wait for this part of `repair_cool_down_us`
 };
+
+// A copy of a message that outlives its event, for the kinds that message_fetch knows.
+struct kept_message {
+    struct message message; // its slices and pointers are void
+    struct buffer bytes;    // what they referred to
+};
+
+// A page that was received still has its bytes in `payload`.
+static void message_keep(const struct message *message, struct kept_message *out)
+{
+    *out = (struct kept_message){.message = *message};
+    buffer_reserve(&out->bytes, 1);
+    buffer_add_slice(&out->bytes, message->payload);
+    if (message_has(message, BODY_REPLICA)) {
+        buffer_add_slice(&out->bytes, message->replica.bucket);
+        buffer_add_slice(&out->bytes, message->replica.key);
+        buffer_add_slice(&out->bytes, message->replica.after);
+        for (uint32_t i = 0; i < message->replica.relay_count; i++)
+            buffer_add_u64(&out->bytes, message->replica.relay_to[i]);
+    }
+    if (message->kind == MESSAGE_APPLY)
+        delta_encode(&message->replica.delta, &out->bytes);
+    else if (message->kind == MESSAGE_SYNC)
+        need_encode_sync(message->need, &out->bytes);
+    else if (message->kind == MESSAGE_FILL)
+        need_encode_fill(message->need, &out->bytes);
+}
+
+static const struct need *need_restore(enum message_kind kind, struct reader *reader,
+                                       struct arena *arena)
+{
+    struct need *need = arena_new(arena, sizeof *need);
+
+    check((kind == MESSAGE_SYNC ? need_decode_sync : need_decode_fill)(reader, arena, need) == 0);
+    return need;
+}
+
+static const struct page *page_restore(struct slice encoded, struct arena *arena)
+{
+    struct page *page = arena_new(arena, sizeof *page);
+    struct reader reader = reader_of(encoded);
+
+    check(page_decode(&reader, arena, page) == 0);
+    return page;
+}
+
+// The message, wholly in the arena.
+static const struct message *message_restore(const struct kept_message *kept, struct arena *arena)
+{
+    struct reader reader = reader_of(arena_copy(arena, buffer_slice(&kept->bytes)));
+    struct message *message = arena_alloc(arena, sizeof *message);
+
+    *message = kept->message;
+    message->payload = reader_slice(&reader, message->payload.size);
+    if (message_has(message, BODY_REPLICA)) {
+        struct replica_params *replica = &message->replica;
+        uint64_t *relay_to = arena_alloc(arena, (replica->relay_count + 1) * sizeof *relay_to);
+
+        replica->bucket = reader_slice(&reader, replica->bucket.size);
+        replica->key = reader_slice(&reader, replica->key.size);
+        replica->after = reader_slice(&reader, replica->after.size);
+        for (uint32_t i = 0; i < replica->relay_count; i++)
+            relay_to[i] = reader_u64(&reader);
+        replica->relay_to = relay_to;
+    }
+    if (message->kind == MESSAGE_APPLY)
+        check(delta_decode(&reader, arena, &message->replica.delta) == 0);
+    if (message_has(message, BODY_NEED))
+        message->need = need_restore(message->kind, &reader, arena);
+    if (message_has(message, BODY_PAGE) && message->page)
+        message->page = page_restore(message->payload, arena);
+    return message;
+}
 
 // One message, or the requests for one group, of which the first batch waits for the ticket.
 struct hold {
@@ -61,6 +139,136 @@ void gate_new(struct node *node)
 {
     node->gate = memory_new(sizeof *node->gate);
     TAILQ_INIT(&node->gate->messages);
+}
+
+// ---- what will be read --------------------------------------------------------------------------
+
+// request_fetch and message_fetch start to load the pages, and return a ticket as store_fetch_key
+// does. They accept input that the handler will refuse.
+
+static uint32_t items_max(const struct request *request)
+{
+    return request->list.items_max && request->list.items_max < SCAN_ITEMS_MAX
+               ? request->list.items_max
+               : SCAN_ITEMS_MAX;
+}
+
+// A Redis key without this record may be of another type, which its other records show.
+static uint64_t key_fetch(struct node *node, const struct key *key)
+{
+    size_t bytes;
+    uint64_t ticket = store_fetch_key(node->store, key, &bytes);
+
+    return ticket || bytes || !bucket_class_of(key->bucket)->has_kinds
+               ? ticket
+               : store_fetch_glance(node->store, key);
+}
+
+static uint64_t group_fetch(struct node *node, const struct request *request, const struct key *key)
+{
+    struct range range = {.items_max = items_max(request),
+                          .has_after = request->list.after.size == TREE_KEY_SIZE};
+
+    if (request_is_ordered(request))
+        return ordered_fetch_request(node, request, key, range.items_max);
+    if (range.has_after)
+        memcpy(range.after, request->list.after.data, TREE_KEY_SIZE);
+    return request->list.counts ? store_fetch_tally(node->store, key)
+                                : range_fetch(node, key, &range);
+}
+
+// A shard begins at the same tree key whichever number of shards the client counts with.
+static uint64_t scan_fetch(struct node *node, const struct request *request)
+{
+    uint32_t shards = node->topology->shards;
+    struct store_scan scan = {
+        .shard = request->list.shard, .items_max = items_max(request), .bytes_max = SCAN_BYTES_MAX};
+    uint8_t last[TREE_KEY_SIZE];
+
+    if (request->list.after.size == TREE_KEY_SIZE) {
+        scan.after = request->list.after.data;
+        scan.shard = key_tree_shard(scan.after, shards);
+        key_shard_last(scan.shard, shards, last);
+        if (memcmp(scan.after, last, TREE_KEY_SIZE) == 0)
+            scan.shard = key_shard_behind(scan.shard, shards);
+    }
+    return scan.shard < shards && node_holds(node, scan.shard)
+               ? store_fetch_scan(node->store, &scan, NULL)
+               : 0;
+}
+
+static uint64_t keys_fetch(struct node *node, const struct request *request)
+{
+    const struct store_list list = {.seed = node->topology->seed,
+                                    .bucket = request->bucket,
+                                    .prefix = request->list.prefix,
+                                    .behind = request->list.behind,
+                                    .after = request->list.after,
+                                    .items_max = items_max(request)};
+
+    if (request->list.after.size == TREE_KEY_SIZE) // there is no index
+        return scan_fetch(node, request);
+    if (list.bucket.size == 0 || list.bucket.size > BUCKET_SIZE_MAX ||
+        list.prefix.size > KEY_SIZE_MAX || list.behind.size > KEY_SIZE_MAX ||
+        list.after.size > STORE_PLACE_MAX)
+        return 0;
+    return store_fetch_list(node->store, &list, &node->arena);
+}
+
+// `key` is NULL for a scan, a listing or a count.
+static uint64_t request_fetch(struct node *node, const struct request *request,
+                              const struct key *key)
+{
+    if (!node->topology)
+        return 0;
+    if (request->method == METHOD_SIZES)
+        return census_fetch(node, request);
+    if (!key)
+        return request->method == METHOD_KEYS ? keys_fetch(node, request)
+                                              : scan_fetch(node, request);
+    return request->method == METHOD_GROUP ? group_fetch(node, request, key) : key_fetch(node, key);
+}
+
+static uint64_t replica_fetch(struct node *node, const struct message *message)
+{
+    struct range range = {.items_max = message->replica.items_max,
+                          .has_after = message->replica.after.size == TREE_KEY_SIZE,
+                          .question = message->payload};
+    struct key key;
+    size_t bytes;
+
+    if (range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,
+                     &key))
+        return 0;
+    if (message->kind == MESSAGE_TALLY)
+        return store_fetch_tally(node->store, &key);
+    if (message->kind != MESSAGE_RANGE)
+        return store_fetch_key(node->store, &key, &bytes);
+    if (range.has_after)
+        memcpy(range.after, message->replica.after.data, TREE_KEY_SIZE);
+    return range.question.size ? ordered_fetch(node, &key, &range)
+                               : range_fetch(node, &key, &range);
+}
+
+// CONFIRM has many keys and never waits, so that the cached ones are answered at once (confirm.c).
+static uint64_t message_fetch(struct node *node, uint64_t from, const struct message *message)
+{
+    switch (message->kind) {
+    case MESSAGE_APPLY:
+    case MESSAGE_READ:
+    case MESSAGE_RANGE:
+    case MESSAGE_TALLY:
+        return node->topology ? replica_fetch(node, message) : 0;
+    case MESSAGE_SYNC:
+    case MESSAGE_SYNCED:
+    case MESSAGE_FILL:
+    case MESSAGE_FILLED:
+        return repair_fetch(node, from, message);
+    case MESSAGE_FEED:
+        return source_fetch(node, message);
+    default:
+        return 0;
+    }
 }
 
 // ---- holds --------------------------------------------------------------------------------------
