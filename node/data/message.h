@@ -534,7 +534,7 @@ enum {
     X(TALLIED, "tallied", TALLY, true)           /* the counts (tally.h) */                        \
     X(CONFIRM, "confirm", PAYLOAD, false)        /* do your replicas of these keys match? */       \
     X(CONFIRMED, "confirmed", PAYLOAD, true)     /* which do, and the others (confirm.h) */        \
-    X(FEED, "feed", PAYLOAD, false)              /* send the changes after this cursor */          \
+    X(FEED, "feed", POSITION, false)             /* send the changes after this cursor */          \
     X(FED, "fed", PAYLOAD, true)                 /* the changes (feed/feed_ask.h) */               \
     X(DRAIN, "drain", NONE, false)               /* shutting down: forward no more requests */     \
     X(DRAINED, "drained", NONE, false)           /* agreed; AGAIN: replies are outstanding */      \
@@ -549,7 +549,7 @@ enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };
 enum message_body {
     BODY_NONE, BODY_ACKS, BODY_BALLOT, BODY_PAYLOAD, BODY_TALLY, BODY_REPLICA, BODY_OBJECT,
     BODY_REQUEST, BODY_REPLY, BODY_OFFERS, BODY_NEED, BODY_PAGE, BODY_NAME, BODY_BASE, BODY_BUCKET,
-    BODY_RELEASE, BODY_SHARD, BODY_CLOCK, BODY_ACCESS
+    BODY_RELEASE, BODY_SHARD, BODY_POSITION, BODY_CLOCK, BODY_ACCESS
 };
 // clang-format on
 
@@ -603,6 +603,7 @@ struct message {
         struct slice changed_bucket;
         uint64_t release;  // that all members are known to run; 0: not stated
         uint32_t shard;    // by shard_name
+        uint64_t position; // in the change log, to wait for (core/feed/idle.c); 0: answer now
         uint64_t clock_ms; // since 1970
         uint64_t access_digest;
     };

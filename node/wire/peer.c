@@ -277,6 +277,8 @@ static void write_payload(const struct message *message, struct buffer *out)
 {
     if (message_has(message, BODY_RELEASE))
         buffer_add_varint(out, message->release);
+    else if (message_has(message, BODY_POSITION))
+        buffer_add_varint(out, message->position);
     else if (message_has(message, BODY_SHARD) && !message->err)
         buffer_add_varint(out, message->shard);
     else
@@ -299,6 +301,7 @@ static void write_body(const struct message *message, struct buffer *out)
     case BODY_PAYLOAD:
     case BODY_RELEASE:
     case BODY_SHARD:
+    case BODY_POSITION:
         write_payload(message, out);
         break;
     case BODY_BASE:
@@ -530,6 +533,8 @@ static void read_payload(struct reader *reader, struct message *out)
 
     if (message_has(out, BODY_RELEASE))
         out->release = number;
+    else if (message_has(out, BODY_POSITION))
+        out->position = number;
     else if (message_has(out, BODY_SHARD) && !out->err)
         out->shard = (uint32_t)number;
     else
@@ -552,6 +557,7 @@ static int read_body(struct reader *reader, struct wire_decoder *decoder, struct
     case BODY_PAYLOAD:
     case BODY_RELEASE:
     case BODY_SHARD:
+    case BODY_POSITION:
         read_payload(reader, out);
         break;
     case BODY_BASE:

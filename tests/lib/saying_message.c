@@ -190,6 +190,8 @@ static void record_message(struct saying *saying, enum message_kind kind, struct
         out->access_digest = number(saying);
     else if (kind == MESSAGE_TOPOLOGY)
         out->release = number(saying);
+    else if (kind == MESSAGE_FEED)
+        out->position = number(saying);
     else if (kind == MESSAGE_LED && !out->err)
         out->shard = (uint32_t)number(saying);
     else if (saying_to_the_end(kind) || kind == MESSAGE_PREPARED || kind == MESSAGE_PROMISE ||

@@ -308,6 +308,8 @@ void saying_same_message(const struct message *a, const struct message *b)
         SAME_BYTES(changed_bucket);
     } else if (message_has(a, BODY_RELEASE)) {
         SAME(release);
+    } else if (message_has(a, BODY_POSITION)) {
+        SAME(position);
     } else if (message_has(a, BODY_SHARD)) {
         SAME(shard);
     } else if (message_has(a, BODY_CLOCK)) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The question is a MESSAGE_FEED without shards, whose `ballot` is the position. Release 0.3
+// The question is a MESSAGE_FEED without shards, but with a `position`. Release 0.3
 // answers it at once, which makes the feed poll.
 #include "node/core/feed/idle.h"
 
@@ -48,7 +48,7 @@ void idle_ask(struct node *node, uint64_t asking, const struct request *request,
     feed_ask_encode(&ask, &node->scratch);
     message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     for (size_t at = 0; (place = table_next(&oldest, &at));) {
-        message.ballot = place->hint;
+        message.position = place->hint;
         node_send(node, place->member, &message);
     }
     table_done(&oldest);
@@ -112,6 +112,6 @@ void idle_asked(struct node *node, uint64_t from, const struct message *message,
     idle->filter = op_copy_key(node, op, &(struct key){.bucket = ask->bucket, .key = ask->prefix});
     idle->to = from;
     idle->asking = message->op;
-    idle->position = idle->searched = message->ballot;
+    idle->position = idle->searched = message->position;
     idle_look(node, op);
 }

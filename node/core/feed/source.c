@@ -349,7 +349,7 @@ void source_asked(struct node *node, uint64_t from, const struct message *messag
                   &(struct message){.kind = MESSAGE_FED, .op = message->op, .err = err});
         return;
     }
-    if (message->ballot) {
+    if (message->position) {
         idle_asked(node, from, message, &giving.ask);
         return;
     }
