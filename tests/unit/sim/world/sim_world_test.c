@@ -28,7 +28,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     struct seen *seen = data;
 
     seen->errs[ticket >> SIM_TICKET_METHOD_BITS] = reply->err;
-    seen->found[ticket >> SIM_TICKET_METHOD_BITS] = reply->kv.found;
+    seen->found[ticket >> SIM_TICKET_METHOD_BITS] = reply_kv(reply)->found;
 }
 
 static void on_refused(void *data, uint64_t ticket)

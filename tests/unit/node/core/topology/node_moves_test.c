@@ -37,10 +37,10 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     play->err = reply->err;
     snprintf(play->text, sizeof play->text, "%.*s", (int)reply->text.size,
              (const char *)reply->text.data);
-    play->versions = reply->kv.version_count;
+    play->versions = reply_kv(reply)->version_count;
     play->token.size = 0;
-    buffer_add_slice(&play->token, reply->kv.token);
-    if (reply->kv.version_count)
+    buffer_add_slice(&play->token, reply_kv(reply)->token);
+    if (reply_kv(reply)->version_count)
         snprintf(play->value, sizeof play->value, "%.*s", (int)reply->kv.versions[0].value.size,
                  (const char *)reply->kv.versions[0].value.data);
 }
