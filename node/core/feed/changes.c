@@ -292,7 +292,7 @@ static void poll_finish(struct node *node, struct changes *changes)
         changes_reply(node, &changes->op);
     } else {
         poll_pause(node, changes, pause_us < left_us ? pause_us : left_us);
-        changes->has_caught_up = !has_more(changes) && idle_is_possible(&changes->cursor);
+        changes->has_caught_up = !has_more(changes) && idle_is_possible(node, &changes->cursor);
         changes->pause_us = 2 * pause_us < PAUSE_US_MAX ? 2 * changes->pause_us : PAUSE_US_MAX;
     }
 }
@@ -637,6 +637,15 @@ static void wait_review(struct node *node, struct changes *changes)
         poll_resume(node, changes);
 }
 
+// A long wait whose cursor has caught up does without the first poll.
+static void idle_start(struct node *node, struct changes *changes)
+{
+    changes->epoch = node->topology->epoch;
+    changes->has_caught_up = true;
+    steers_reset(node, changes);
+    wait_review(node, changes);
+}
+
 // ---- answers ------------------------------------------------------------------------------------
 
 static void round_end(struct node *node, struct changes *changes)
@@ -814,6 +823,8 @@ static void changes_begin(struct node *node, const struct origin *origin,
     op_account(node, &changes->op, changes->arena.total);
     if (err)
         changes_fail(node, changes, err, text);
+    else if (kept.feed.wait_ms >= IDLE_HOLD_MS && idle_is_possible(node, &changes->cursor))
+        idle_start(node, changes);
     else
         poll_start(node, changes);
 }

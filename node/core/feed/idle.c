@@ -5,6 +5,7 @@
 
 #include "base/backoff.h"
 #include "node/core/feed/giving.h"
+#include "node/core/feed/steer.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/send.h"
 
@@ -17,16 +18,18 @@ enum {
     OTHERS_BYTES = 64 << 10
 };
 
-bool idle_is_possible(const struct cursor *cursor)
+bool idle_is_possible(const struct node *node, const struct cursor *cursor)
 {
     for (uint32_t shard = 0; shard < cursor->shards; shard++) {
         const struct cursor_place *place = &cursor->places[shard];
 
-        if (place->state && (place->state != CURSOR_LOG || place->stalled_ms ||
-                             !clock_covers(&place->done, &place->shown)))
+        if (place->state &&
+            (place->state != CURSOR_LOG || place->stalled_ms || !place->hint ||
+             !steer_reaches(node, place->member) || !clock_covers(&place->done, &place->shown)))
             return false;
     }
-    return !cursor->goal_ms;
+    return !cursor->goal_ms && cursor->epoch == node->topology->epoch &&
+           cursor->shards == node->topology->shards;
 }
 
 void idle_ask(struct node *node, uint64_t asking, const struct request *request,

@@ -10,8 +10,9 @@
 // An owner forgets the question after this time, so the coordinator repeats it.
 enum { IDLE_HOLD_MS = 3000 };
 
-// Whether every shard has all that its last owner had, and no mark is pending.
-bool idle_is_possible(const struct cursor *cursor);
+// Whether every shard has all that its last owner had, those owners are reachable, the topology is
+// the same, and no mark is pending.
+bool idle_is_possible(const struct node *node, const struct cursor *cursor);
 
 // The coordinator's side: sends the question to the last owner of each shard.
 void idle_ask(struct node *node, uint64_t asking, const struct request *request,
