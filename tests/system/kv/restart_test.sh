@@ -22,6 +22,7 @@ node_start 3 "$QUORATE_BIN/quorate-node"
 nodes_found 8
 soon 0 cluster status
 
+# shellcheck disable=SC2119
 client_begin
 python3 "$load" "$http" "$redis" >"$TMPDIR/load" 2>&1 &
 node_pids[0]=$!

@@ -9,6 +9,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -285,10 +286,40 @@ static void who_reads_nothing_is_cut(void **state)
     hub_sweep(&pair.hub);
     assert_false(pair.a.stream.closing);
     pair.hub.now_ms += 1;
-    hub_sweep(&pair.hub);
+    for (int i = 0; i < 3; i++, pair.hub.now_ms += STALL_MS + 1) // a delayed ACK counts as progress
+        hub_sweep(&pair.hub);
     TURN_UNTIL(&pair, pair.a.closed);
     assert_int_equal(pair.a.stream.why, UV_ETIMEDOUT);
     assert_false(pair.b.stream.closing);
+    pair_close(&pair);
+}
+
+// The loop does not run while the other end reads, so the kernel accepts no more bytes.
+static void a_slow_reader_has_not_stalled(void **state)
+{
+    uint8_t bytes[READ_SIZE];
+    uv_os_fd_t writer, reader;
+    int before, after;
+    struct pair pair;
+
+    (void)state;
+    pair_open(&pair);
+    assert_int_equal(uv_fileno((uv_handle_t *)&pair.a.stream.handle, &writer), 0);
+    assert_int_equal(uv_fileno((uv_handle_t *)&pair.b.stream.handle, &reader), 0);
+    pair.a.stream.stall_ms = STALL_MS;
+    stream_pause(&pair.b.stream);
+    say_pattern(&pair.a, 0, BIG);
+    pair_turn(&pair);
+    hub_sweep(&pair.hub);
+    assert_int_equal(ioctl(writer, TIOCOUTQ, &before), 0);
+    assert_true(before > 0);
+    do {
+        assert_int_not_equal(read(reader, bytes, sizeof bytes), 0);
+        assert_int_equal(ioctl(writer, TIOCOUTQ, &after), 0);
+    } while (after >= before);
+    pair.hub.now_ms += STALL_MS + 1;
+    hub_sweep(&pair.hub);
+    assert_false(pair.a.stream.closing);
     pair_close(&pair);
 }
 
@@ -369,6 +400,7 @@ int main(void)
         cmocka_unit_test(a_paused_connection_is_left_alone),
         cmocka_unit_test(last_words_arrive),
         cmocka_unit_test(who_reads_nothing_is_cut),
+        cmocka_unit_test(a_slow_reader_has_not_stalled),
         cmocka_unit_test(an_unfinished_frame_has_its_time),
         cmocka_unit_test(connecting_fails_and_succeeds),
         cmocka_unit_test(beyond_the_bound_nobody_is_let_in),
