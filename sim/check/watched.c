@@ -267,6 +267,38 @@ static void mark_check(struct consumer *consumer, uint64_t time_ms)
     consumer->mark_ms_min = consumer->page_ms;
 }
 
+// ---- resyncs ------------------------------------------------------------------------------------
+
+void watched_asked(struct consumer *consumer)
+{
+    consumer->acks_asked = consumer->watched->acks.size / sizeof(struct ack);
+}
+
+// A resync must begin with every write that a strict quorum has acknowledged. drops_check then
+// shows that it sweeps none of them. The first snapshot of a bucket may be a `local` read.
+static void reset_check(const struct consumer *consumer, const struct feed_event *reset)
+{
+    const struct ack *acks = (const void *)consumer->watched->acks.data;
+
+    if (reset->reason == FEED_SNAPSHOT && consumer->request.bucket.size &&
+        consumer->watched->setup.moves->newest->regions.count)
+        return;
+    for (size_t i = 0; i < consumer->acks_asked; i++) {
+        const struct cursor_place *place = place_of(&consumer->progress, &acks[i].key);
+        uint64_t hash = bits_reverse(acks[i].key.low) >> 48;
+
+        if (hash < reset->first || hash > reset->last || place->state < CURSOR_SCAN ||
+            clock_contains(&place->done, acks[i].dot) ||
+            is_exempt(consumer, EXEMPT_FEED_MARK_LOST_DISK,
+                      INCIDENT_RESTORED | INCIDENT_DECLARED_DEAD, slots_of(consumer, &acks[i].key)))
+            continue;
+        report(consumer, NULL,
+               "a resync lacks (%" PRIx64 ",%" PRIu64 "), which a strict quorum had acknowledged",
+               acks[i].dot.actor, acks[i].dot.counter);
+        return;
+    }
+}
+
 // ---- gaps ---------------------------------------------------------------------------------------
 
 // Owners that did not see a member leave must assume that its disk was lost.
@@ -666,6 +698,8 @@ void watched_page(struct watched *watched, struct consumer *consumer, const stru
 
         event_tell(consumer, event);
         entry = mirror_apply(&consumer->mirror, event);
+        if (event->kind == FEED_RESET)
+            reset_check(consumer, event);
         if (entry)
             key_check(consumer, entry);
         else if (event->kind == FEED_RESET && !(was_decided && event->reason == FEED_UNREACHABLE))

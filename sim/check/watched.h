@@ -8,6 +8,7 @@
 //   no gap      A GAP or resync has a cause of the kind that it names.
 //   durable     An event shows no version that a crash can undo.
 //   marks       A mark follows every strict quorum write that was acknowledged before its time.
+//   resync      A resync has every strict quorum write that was acknowledged before it.
 //   no delete   A version leaves the mirror only if a write replaced it, or if no replica has it.
 //               In particular, a corrupt record never becomes a delete.
 #ifndef SIM_CHECK_WATCHED_H
@@ -50,6 +51,7 @@ struct consumer {
     struct arena arena;     // of `progress`
     struct buffer drops;    // versions that resyncs have removed in this page
     size_t acks_marked;     // so many of watched.acks precede its last mark
+    size_t acks_asked;      // and so many its last request
     uint64_t pages;
     uint64_t page_ms;     // the true time at which the previous page arrived
     uint64_t mark_ms_min; // the work on the next mark began no earlier
@@ -63,6 +65,9 @@ void watched_done(struct watched *watched);
 // A store is about to apply a delta; a client is told of a strict quorum write. Both accept NULL.
 void watched_applied(struct watched *watched, const struct key *key, const struct delta *delta);
 void watched_acknowledged(struct watched *watched, const struct key *key, struct dot dot);
+
+// The consumer sends a request.
+void watched_asked(struct consumer *consumer);
 
 // Applies a page to the consumer, and checks it.
 void watched_page(struct watched *watched, struct consumer *consumer, const struct reply *reply);

@@ -89,6 +89,7 @@ static void ask(void *data, uint64_t index)
     request.feed.cursor = buffer_slice(&watcher->consumer.cursor);
     watcher->number = NUMBERS + ++watchers->next_number * WATCHERS_MAX + index;
     sim_tell(watchers->sim, -1, "watcher %" PRIu64 " asks n%" PRIu32, index, watcher->home + 1);
+    watched_asked(&watcher->consumer);
     sim_ask(watchers->sim, watcher->home, sim_ticket(watcher->number, METHOD_CHANGES), &request);
     sim_call(watchers->sim,
              sim_now_us(watchers->sim) + UINT64_C(1000) * (request.feed.wait_ms + GIVE_UP_MS),

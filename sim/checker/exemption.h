@@ -39,7 +39,7 @@
     X(FEED_CLOCK, "feed-clock", DESIGN,                                                            \
       "a mark or a mirrored expiry has a wrong time after a clock was wrong")                      \
     X(FEED_MARK_LOST_DISK, "feed-mark-lost-disk", DESIGN,                                          \
-      "a mark misses a write after an owner was restored from a backup or declared dead")          \
+      "a mark or resync misses a write after an owner was restored or declared dead")              \
     X(FEED_GAP_MOVED, "feed-gap-moved", DESIGN,                                                    \
       "a gap has no other cause than a move or a full transfer of its shard")                      \
     X(FEED_GAP_NAMELESS, "feed-gap-nameless", BUG,                                                 \
