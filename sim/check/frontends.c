@@ -14,12 +14,12 @@ static const struct {
     {KNOB_DYNAMO, &dynamo_workload},
 };
 
-static bool has_faults(const struct knobs *knobs)
+static bool has_faults_besides(const struct knobs *knobs, int ignored)
 {
     bool any = knobs->at[KNOB_BURY];
 
     for (int knob = 0; knob < KNOBS; knob++)
-        any |= knob_is_fault((enum knob)knob) && knobs->at[knob];
+        any |= knob_is_fault((enum knob)knob) && knobs->at[knob] && knob != ignored;
     return any;
 }
 
@@ -43,7 +43,9 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .nodes = regions_client_nodes(knobs, seed),
                                    .seconds = (uint32_t)at[KNOB_SECONDS],
                                    .replicas = (uint32_t)at[KNOB_REPLICAS],
-                                   .has_faults = has_faults(knobs),
+                                   .has_faults = has_faults_besides(knobs, KNOBS),
+                                   .has_local_faults =
+                                       has_faults_besides(knobs, KNOB_FAULT_WAN_CUT),
                                    .has_moves = at[KNOB_MOVES_MS],
                                    .loses_disks = knobs_destroy(knobs),
                                    .skews_clocks = at[KNOB_FAULT_CLOCK],

@@ -122,7 +122,6 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
     shard = key_shard(key, topology->shards);
     needed = asked->word || asked->condition || asked->latest ? topology->replicas / 2 + 1
                                                               : asked->level;
-    needed = needed < topology->replicas ? needed : topology->replicas;
     for (uint32_t rank = 0; rank < topology->replicas; rank++) {
         const struct handover *handover = topology_handover(topology, shard, rank);
         bool waits = false;

@@ -17,6 +17,7 @@ enum {
     CALM_ROUNDS = 2,    // in each later phase
     KINDS_MAX = 64,
     PREPARE_TRIES = 10,
+    DEADLINE_US = 10000000,
     ROUND_CALM_US = 1000000,
     AUDIT_PAUSE_US = 10000000, // items expire sooner
     AUDITS_MAX = 30            // the background check of indexes has run several times by then
@@ -35,6 +36,7 @@ struct play {
     uint32_t key;
     bool churns;           // this round only creates and deletes its item, and scans an index
     bool is_transactional; // half of this run's calls are transactions
+    bool has_transacted;   // on the table that is never deleted
     uint32_t tokens;
     uint32_t open;  // bursts, or other calls of this phase, that have not ended
     uint32_t tries; // of this phase
@@ -238,21 +240,55 @@ static bool must_succeed(const struct play *play)
            (play->phase == FRONTEND_HEALTHY && setup->keeps_up && !setup->has_old_nodes);
 }
 
+// Whether the call needs only its own region, which is healthy.
+static bool must_succeed_locally(const struct play *play, const struct call *call)
+{
+    const struct frontend_setup *setup = &play->frontend->setup;
+    bool reads = call->kind->record == result_get || call->kind->record == result_scan ||
+                 call->kind->record == result_query;
+
+    return setup->is_local && setup->has_faults && !setup->has_local_faults && !setup->has_moves &&
+           setup->keeps_up && play->phase == FRONTEND_FAULTS && call->table == MODEL_STABLE &&
+           !call->index &&
+           (reads ? !call->is_consistent : call->kind->record == result_describe_table);
+}
+
+// L4. NULL if the call was answered as well as it had to be.
+static const char *availability_problem(const struct play *play, const struct call *call)
+{
+    struct verdict *verdict = play->frontend->setup.verdict;
+
+    if (must_succeed(play) && call->ended - call->began > DEADLINE_US &&
+        !(play->frontend->setup.clients > 1 && verdict_exempts(verdict, EXEMPT_DYNAMO_NO_DEADLINE)))
+        return "took over ten seconds on a healthy cluster";
+    // A write that races DeleteTable may end with an unknown outcome even without faults.
+    if (!call_failed_with(call, "InternalServerError", "") ||
+        call_failed_with(call, "", "was deleted"))
+        return NULL;
+    if (must_succeed(play))
+        return "failed on a healthy cluster";
+    if (!must_succeed_locally(play, call) ||
+        (call->kind->record == result_describe_table
+             ? verdict_exempts(verdict, EXEMPT_DYNAMO_CUT_DESCRIBE)
+             : play->has_transacted && verdict_exempts(verdict, EXEMPT_DYNAMO_CUT_READ)))
+        return NULL;
+    return "failed in a healthy region";
+}
+
 static void burst_next(void *data, const struct call *before)
 {
     struct burst *burst = data;
     struct play *play = burst->play;
     const struct frontend_setup *setup = &play->frontend->setup;
+    const char *problem;
     struct call call;
 
     if (burst->phase != play->phase && burst->phase != FRONTEND_ROLLING)
         return;
-    // A write that races DeleteTable may end with an unknown outcome even without faults.
-    if (before && must_succeed(play) && call_failed_with(before, "InternalServerError", "") &&
-        !call_failed_with(before, "", "was deleted"))
-        verdict_add(setup->verdict, VERDICT_UNANSWERED,
-                    "call %" PRIu32 ": %s failed on a healthy cluster", before->number,
-                    before->kind->operation);
+    problem = before ? availability_problem(play, before) : NULL;
+    if (problem)
+        verdict_add(setup->verdict, VERDICT_UNANSWERED, "call %" PRIu32 ": %s %s", before->number,
+                    before->kind->operation, problem);
     if (!burst->left-- || play->phase == FRONTEND_ROLLED) {
         play->open--;
         return;
@@ -262,6 +298,8 @@ static void burst_next(void *data, const struct call *before)
         shuttle_draw(burst, &call);
     else if (before && before->token && before->kind->record == result_transact_write)
         transaction_follow(play, before, &call);
+    for (uint32_t i = 0; i < call.action_count; i++)
+        play->has_transacted |= call.actions[i].target / MODEL_KEYS == MODEL_STABLE;
     caller_send(&play->caller, &call, burst_next, burst);
 }
 

@@ -34,10 +34,11 @@ struct frontend_setup {
     uint64_t seed;
     uint64_t nodes; // that clients use, a bit for each; 0: all
     uint32_t clients;
-    uint32_t seconds;   // of FRONTEND_FAULTS
-    uint32_t replicas;  // at the start
-    bool has_faults;    // false: FRONTEND_FAULTS has at most topology changes
-    bool has_moves;     // the topology changes
+    uint32_t seconds;      // of FRONTEND_FAULTS
+    uint32_t replicas;     // at the start
+    bool has_faults;       // false: FRONTEND_FAULTS has at most topology changes
+    bool has_local_faults; // false: the only faults are partitions between regions
+    bool has_moves;        // the topology changes
     bool loses_disks;   // one node's disk may be corrupted, restored or emptied, or declared dead
     bool skews_clocks;  // one node's wall clock may be wrong
     bool has_old_nodes; // some nodes run release 0.1, so typed buckets are refused
