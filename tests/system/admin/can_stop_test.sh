@@ -37,6 +37,16 @@ members
 says 0 load records --timeout 30s
 members --name n1 --format json
 has '"keys":10000,'
+# The status page shows these two as Data and Disk. Each key's bucket is "default".
+SOON_HAS="\"bytes\":$(($(tr -d '\t\n' <records | wc -c) + 7 * 10000))," soon 3 cluster status --format json
+for ((tries = 0; tries < 50; tries++)); do # the files may be growing
+    says 3 cluster status --format json
+    [[ $out =~ \"disk_bytes\":([0-9]+) ]]
+    apart=$((BASH_REMATCH[1] - $(du -cB1 n1/log n1/tree | tail -n 1 | cut -f 1)))
+    ((${apart#-} < 1 << 20)) && break
+    sleep 0.1
+done
+((tries < 50)) || fail "disk_bytes differs from du by $apart"
 says 3 cluster can-stop n1 --format json --timeout 30s
 has '{"can_stop":false,"short_shards":16,"reasons":["n3 is down'
 says 0 cluster can-stop n3 --wait 50s
