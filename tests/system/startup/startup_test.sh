@@ -11,15 +11,15 @@ cd "$(dirname "$0")/../../.." || exit 1
 cd "$TMPDIR" || exit 1
 
 founder=(--bootstrap 'n1,n2' --bootstrap-replicas 2)
-echo root:secret >admin
+echo root:secret >admin.login
 start 1 "${founder[@]}" --bootstrap-shards 4
-start 2 "${founder[@]}" --bootstrap-shards 8 --bootstrap-admin admin
+start 2 "${founder[@]}" --bootstrap-shards 8 --bootstrap-admin admin.login
 await 'n1 refuses to form an open cluster' logged 1 'n2 has bootstrap-admin'
 logged 1 'bootstrap-shards differs' || fail 'no warning about the shards'
 ! logged 1 'bootstrap-replicas differs' || fail 'a warning about equal settings'
 says 3 -e "$(address 1 client)" put k v
 stop 1
-start 1 "${founder[@]}" --bootstrap-shards 8 --bootstrap-admin admin
+start 1 "${founder[@]}" --bootstrap-shards 8 --bootstrap-admin admin.login
 await 'the cluster forms' logged 1 'has formed'
 await 'a running node saves its peers' grep -q ^member n2/ring
 stop 1

@@ -11,11 +11,11 @@ cd "$(dirname "$0")/../../.." || exit 1
 cd "$TMPDIR" || exit 1
 utf16() { sed 's/$/\r/' | iconv -f UTF-8 -t UTF-16; }
 
-printf '\xef\xbb\xbfroot:seven long words\r\n' >admin
+printf '\xef\xbb\xbfroot:seven long words\r\n' >admin.login
 head -c 32 /dev/urandom | base64 | utf16 >key
 echo 'bootstrap-replicas = 1' | utf16 >config
 QUORATE_NODE_CONFIG=$'config \r' QUORATE_NODE_BOOTSTRAP='"n1"' \
-    start 1 --bootstrap-admin admin --gossip-key key --bootstrap-shards 4
+    start 1 --bootstrap-admin admin.login --gossip-key key --bootstrap-shards 4
 await 'the cluster forms' logged 1 'has formed'
 echo 'seven long words' | utf16 >password
 login=(--password-file password --timeout 60s)
