@@ -58,8 +58,10 @@ static void coordinate_in_turn(struct node *node, const struct origin *origin,
     const struct lock_time now = {node->expiry_ms, node->begin_ms};
     struct lock_time time = now;
     struct origin holder = *origin;
+    bool is_admitted = lock_admit(node, &holder, request, key, &time);
 
-    if (!lock_admit(node, &holder, request, key, &time))
+    lock_set_ranks(node, &holder, locality_of(node, request, key->shard).first);
+    if (!is_admitted)
         return;
     node->expiry_ms = time.expiry_ms;
     node->begin_ms = time.begin_ms;

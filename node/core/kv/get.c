@@ -590,6 +590,19 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
     get_begin(node, get, wanted[0], wanted[1]);
 }
 
+// Whether the region's majority depends on an owner that has restarted and may be unable to reply.
+static bool region_is_restarting(const struct node *node, uint32_t shard)
+{
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners), local = owners_local(node, shard);
+    uint32_t restarting = 0;
+
+    for (uint32_t rank = 0; rank < count; rank++)
+        restarting |= (uint32_t)(peer_phase_of(node, owners[rank]) == PEER_RESTARTING) << rank;
+    return local & restarting && 2 * owners_reachable_among(node, shard, local & ~restarting) <=
+                                     (uint32_t)__builtin_popcount(local);
+}
+
 // A quorum, or as many as there are, of owners: nobody stands in.
 void get_start_internal(struct node *node, const struct key *key, struct internal_read read,
                         uint64_t *out_id)
@@ -600,6 +613,8 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
 
     if (reachable > 0 && reachable < quorum)
         quorum = reachable;
+    if (read.may_leave_region && region_is_restarting(node, key->shard))
+        read.is_local = false;
     get->fetched = read.fetched;
     get->may_leave_region = read.may_leave_region;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;

@@ -135,7 +135,6 @@ static struct claim *claim_new(struct node *node, const struct request *request,
     claim->lock = lock_of(node, key);
     claim->name = name;
     claim->shard = key->shard;
-    claim->ranks = locality_of(node, request, key->shard).first;
     claim->is_exclusive = request->lock.mode == LOCK_EXCLUSIVE;
     if (name)
         table_set(&node->kv->claims, name, claim);
@@ -290,6 +289,14 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     if (request->method == METHOD_DELETE && !claim->is_released && !key_is_named(&claim->deleted))
         claim->deleted = op_copy_key(node, &claim->op, key);
     return true;
+}
+
+void lock_set_ranks(struct node *node, const struct origin *origin, uint32_t ranks)
+{
+    struct claim *claim = (struct claim *)op_find(node, origin->claim);
+
+    if (claim)
+        claim->ranks = ranks;
 }
 
 void lock_applied(struct node *node, struct origin *origin)

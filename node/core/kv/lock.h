@@ -20,6 +20,9 @@ bool lock_applies(const struct node *node, const struct request *request);
 bool lock_admit(struct node *node, struct origin *origin, const struct request *request,
                 const struct key *key, struct lock_time *time);
 
+// After lock_admit: the ranks among which the request chooses its first owner, for locks_hand_over.
+void lock_set_ranks(struct node *node, const struct origin *origin, uint32_t ranks);
+
 // The local replica has applied the write of this origin, so the next holder will see it.
 void lock_applied(struct node *node, struct origin *origin);
 
