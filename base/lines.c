@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/foreign.h"
+#include "base/text_file.h"
 #include "base/unpack.h"
 
 #include <errno.h>
@@ -203,4 +204,26 @@ int lines_take(struct lines *lines, size_t size, struct slice *out, struct buffe
     lines->at += size;
     lines->number += 1;
     return explain(lines, 1, why);
+}
+
+int lines_read_all(const char *path, size_t size_max, struct buffer *out, struct buffer *why)
+{
+    struct buffer cause = {0};
+    struct lines lines;
+    int err = lines_open(path, 0, &lines, why);
+
+    if (err)
+        return err;
+    while ((err = fill(&lines)) > 0 && lines.bytes.size <= size_max)
+        continue;
+    if (err > 0)
+        err = fail(&lines, ERR_IO, strerror(EFBIG));
+    buffer_add_format(&cause, "%s: cannot be read: %s", lines.name, lines.problem);
+    if (!err)
+        err = text_file_decode(lines_head(&lines), out, &cause);
+    if (err)
+        buffer_add_slice(why, buffer_slice(&cause));
+    buffer_done(&cause);
+    lines_close(&lines);
+    return err;
 }

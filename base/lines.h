@@ -45,6 +45,9 @@ int lines_next(struct lines *lines, struct slice *out, struct buffer *why);
 // As lines_next, for a file of records of `size` bytes.
 int lines_take(struct lines *lines, size_t size, struct slice *out, struct buffer *why);
 
+// As text_file_read, for a file that may be compressed. The message in `why` names the file.
+int lines_read_all(const char *path, size_t size_max, struct buffer *out, struct buffer *why);
+
 // Reads CSV from now on, beginning with the line that was just taken.
 void lines_reread_as_csv(struct lines *lines, char separator);
 

@@ -4,7 +4,7 @@
 #include "sim/cluster/script.h"
 
 #include "base/err.h"
-#include "base/text_file.h"
+#include "base/lines.h"
 #include "node/data/region.h"
 #include "sim/placement/list.h"
 #include "sim/world/phrase.h"
@@ -283,14 +283,10 @@ static int read_line(struct script *script, uint32_t number, struct slice raw, s
 int script_read(const char *path, struct script *out, struct buffer *why)
 {
     bool is_input = strcmp(path, "-") == 0;
-    struct buffer cause = {0};
     int err;
 
     *out = (struct script){.path = is_input ? "standard input" : path};
-    err = text_file_read(is_input ? NULL : path, FILE_SIZE_MAX, &out->source, &cause);
-    if (err)
-        buffer_add_format(why, "%s: cannot be read: %.*s", out->path, (int)cause.size, cause.data);
-    buffer_done(&cause);
+    err = lines_read_all(path, FILE_SIZE_MAX, &out->source, why);
     for (size_t at = 0, number = 1; !err && at < out->source.size; number++) {
         const char *line = (const char *)out->source.data + at;
         size_t size = strcspn(line, "\n");

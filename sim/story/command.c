@@ -2,8 +2,8 @@
 #include "sim/story/command.h"
 
 #include "base/err.h"
+#include "base/lines.h"
 #include "base/option.h"
-#include "base/text_file.h"
 #include "sim/story/scenario.h"
 
 #include <stdio.h>
@@ -33,10 +33,10 @@ static int play(const char *path, bool trace)
     struct buffer text = {0}, out = {0}, why = {0};
     int code = 0;
 
-    buffer_add_format(&why, "%s: ", path);
-    if (text_file_read(strcmp(path, "-") == 0 ? NULL : path, FILE_SIZE_MAX, &text, &why)) {
+    if (lines_read_all(path, FILE_SIZE_MAX, &text, &why)) {
         code = complain(buffer_slice(&why));
     } else if (!(trace ? scenario_trace : scenario_run)(buffer_slice(&text), &out)) {
+        buffer_add_format(&why, "%s: ", path);
         buffer_add_slice(&why, buffer_slice(&out));
         code = complain(buffer_slice(&why));
     } else if (fwrite(out.data, 1, out.size, stdout) != out.size || fflush(stdout)) {

@@ -47,7 +47,7 @@ says 0 cert init
 utf16 <ca.crt >wide.crt
 says 2 get later --tls-ca wide.crt
 has UTF-16
-out=$(printf '# comment\rat nonsense\r' | "$QUORATE_BIN/quorate-sim" cluster --script - 2>&1) &&
+out=$(printf '# comment\rat nonsense\r' | gzip | "$QUORATE_BIN/quorate-sim" cluster --script - 2>&1) &&
     fail 'a comment hid the script'
 has nonsense
 
