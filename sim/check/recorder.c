@@ -112,15 +112,17 @@ static void writes_note(struct recorder *recorder, const struct key *key, const 
     }
     writes->was_deleted |= !delta->count;
     if (!delta->count && !clock_covers(&delta->context, &writes->versions))
-        note_key(recorder, INCIDENT_DELETE_RACED, key);
+        note_key(recorder, INCIDENT_DELETE_MISSED, key);
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct version *version = &delta->versions[i];
 
         if (clock_contains(&writes->versions, version->dot))
             continue;
         (void)clock_add(&writes->versions, version->dot);
+        incidents_add_version(&recorder->incidents, key->low, version->dot,
+                              sim_now_us(recorder->sim));
         if (writes->was_deleted)
-            note_key(recorder, INCIDENT_DELETE_RACED, key);
+            note_key(recorder, INCIDENT_RECREATED, key);
         if (version->stamp > writes->newest.stamp) {
             writes->newest.stamp = version->stamp;
             writes->newest.value = arena_copy(&recorder->incidents.arena, version->value);
@@ -129,6 +131,18 @@ static void writes_note(struct recorder *recorder, const struct key *key, const 
             note_key(recorder, INCIDENT_STAMP_INVERTED, key);
         }
     }
+}
+
+static void delivery_note(struct recorder *recorder, const struct key *key,
+                          const struct delta *delta)
+{
+    struct clock dots = {0};
+
+    clock_copy(&dots, &delta->dots);
+    for (uint32_t i = 0; i < delta->count; i++)
+        (void)clock_add(&dots, delta->versions[i].dot);
+    incidents_add_delivery(&recorder->incidents, key->low, &dots, sim_now_us(recorder->sim));
+    clock_done(&dots);
 }
 
 void recorder_applied(struct recorder *recorder, uint32_t node, const struct key *key,
@@ -142,6 +156,8 @@ void recorder_applied(struct recorder *recorder, uint32_t node, const struct key
         note(recorder, INCIDENT_LOG_TRIMMED, recorder->incidents.held[node]);
     if (!key_is_named(key))
         note(recorder, INCIDENT_NAMELESS, slots);
+    if (!key_is_named(key) || bucket_is_redis(key->bucket))
+        delivery_note(recorder, key, delta);
     if (!bucket_is_redis(key->bucket))
         return;
     writes_note(recorder, key, delta);

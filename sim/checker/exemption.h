@@ -58,6 +58,8 @@
       "a time to live is wrong after it was set or read while a clock was years off")              \
     X(REDIS_EXPIRE_INCREMENT, "redis-expire-increment", BUG,                                       \
       "an increment is lost to a change of its key's expiry during faults")                        \
+    X(REDIS_SCRIPT_FIELD, "redis-script-field", BUG,                                               \
+      "a script's HINCRBY is lost because a replica lacked the value that the script had read")    \
     X(REDIS_EXPIRE_RACE, "redis-expire-race", BUG,                                                 \
       "a change of expiry undoes a concurrent write or removal during faults")                     \
     X(REDIS_EXPIRED_RETURNS, "redis-expired-returns", BUG,                                         \

@@ -5,9 +5,16 @@
 #include "node/data/group.h"
 #include "node/data/key.h"
 
+struct delivery {
+    struct dot dot;
+    uint64_t first, last;
+    struct delivery *earlier;
+};
+
 void incidents_done(struct incidents *incidents)
 {
     table_done(&incidents->keys);
+    table_done(&incidents->deliveries);
     arena_done(&incidents->arena);
 }
 
@@ -87,4 +94,34 @@ bool incidents_on_key(const struct incidents *incidents, unsigned kinds, uint64_
 {
     return incidents && (times_overlap(&incidents->slots[hash % INCIDENT_SLOTS], kinds, from, to) ||
                          times_overlap(table_find(&incidents->keys, hash), kinds, from, to));
+}
+
+void incidents_add_version(struct incidents *incidents, uint64_t hash, struct dot dot, uint64_t now)
+{
+    struct delivery *delivery = arena_alloc(&incidents->arena, sizeof *delivery);
+
+    *delivery = (struct delivery){dot, now, now, table_find(&incidents->deliveries, hash)};
+    table_set(&incidents->deliveries, hash, delivery);
+}
+
+void incidents_add_delivery(struct incidents *incidents, uint64_t hash, const struct clock *dots,
+                            uint64_t now)
+{
+    for (struct delivery *at = table_find(&incidents->deliveries, hash); at; at = at->earlier) {
+        if (clock_contains(dots, at->dot))
+            at->last = now;
+    }
+}
+
+uint64_t incidents_delivered(const struct incidents *incidents, uint64_t hash, uint64_t from,
+                             uint64_t to)
+{
+    uint64_t last = 0;
+
+    for (const struct delivery *at = table_find(&incidents->deliveries, hash); at;
+         at = at->earlier) {
+        if (at->first >= from && at->first <= to && at->last > last)
+            last = at->last;
+    }
+    return last;
 }

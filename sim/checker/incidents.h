@@ -8,6 +8,7 @@
 
 #include "base/arena.h"
 #include "base/table.h"
+#include "node/data/clock.h"
 
 enum incident {
     INCIDENT_DISK_LOST = 1 << 0, // a disk that has held the shard was erased, restored or corrupted
@@ -24,10 +25,11 @@ enum incident {
     INCIDENT_CLOCK_TRUSTED = 1 << 11,  // no majority could correct it
     INCIDENT_FALLBACK = 1 << 12,       // a fallback node took a value of the key
     INCIDENT_STAMP_INVERTED = 1 << 13, // after a wrong clock, the key's timestamps went back
-    INCIDENT_DELETE_RACED = 1 << 14    // a delete missed a value of the key, or a value followed it
+    INCIDENT_DELETE_MISSED = 1 << 14,  // a delete did not cover all versions of a record of the key
+    INCIDENT_RECREATED = 1 << 15       // a record of the key got a new version after a delete
 };
 
-enum { INCIDENT_KINDS = 15, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
+enum { INCIDENT_KINDS = 16, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
 
 #define ALL_SLOTS UINT64_MAX
 
@@ -42,7 +44,8 @@ struct incidents {
     uint64_t hash_seed;
     uint64_t held[INCIDENT_NODES_MAX]; // the slots that each node has ever owned or stored
     struct incident_times slots[INCIDENT_SLOTS];
-    struct table keys; // struct incident_times, by hash
+    struct table keys;       // struct incident_times, by hash
+    struct table deliveries; // by hash: when each version of the key reached replicas
     struct arena arena;
 };
 
@@ -69,5 +72,15 @@ static inline bool incidents_any(const struct incidents *incidents, unsigned kin
 // Whether any may have affected the key or its shard within an interval. Accepts NULL.
 bool incidents_on_key(const struct incidents *incidents, unsigned kinds, uint64_t hash,
                       uint64_t from, uint64_t to);
+
+// A first replica has applied this version of the key; any replica has applied these dots.
+void incidents_add_version(struct incidents *incidents, uint64_t hash, struct dot dot,
+                           uint64_t now);
+void incidents_add_delivery(struct incidents *incidents, uint64_t hash, const struct clock *dots,
+                            uint64_t now);
+
+// When the last replica applied the versions of the key that were written within an interval.
+uint64_t incidents_delivered(const struct incidents *incidents, uint64_t hash, uint64_t from,
+                             uint64_t to);
 
 #endif

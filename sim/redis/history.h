@@ -30,9 +30,11 @@ struct redis_op {
     const char *text;  // the template of the command
     uint64_t began;
     uint64_t ended;      // UINT64_MAX if the outcome is unknown
+    uint32_t region;     // the first node in the region of the node that was asked
     uint32_t ttl_ms;     // of a short time to live
     bool is_conditional; // it rewrites the value by compare-and-set
     bool is_script;      // or a part of a block
+    bool is_queued;      // by MULTI, so it may have run as a part of a block
     bool is_in_block;    // of a MULTI block on this key alone, which is atomic
     bool block_goes_on;  // order.c: another operation of the block follows
     bool is_of_lock;     // ROW_LOCK
@@ -68,6 +70,8 @@ static inline bool redis_op_writes(const struct redis_op *op)
 // The writes are linearizable, and each read sees a state that includes every write acknowledged
 // before it began. Keys that were written under faults are exempt, except for locks.
 void redis_check_order(const struct redis_key *key, struct verdict *verdict);
+
+bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_op *op);
 
 // For `local` clients outside the home region, before both checks. The leader at home does not take
 // their region's lock, so no operation of a key that had a compare-and-set command stays calm.

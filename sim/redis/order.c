@@ -200,7 +200,7 @@ static void search(const struct redis_key *key, struct redis_op *ops, uint32_t c
                     ops[stuck].command, ops[stuck].text);
 }
 
-static bool may_compare_and_set(const struct redis_key *key, const struct redis_op *op)
+bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_op *op)
 {
     const struct redis_action *action = &op->action;
 
@@ -220,7 +220,7 @@ void redis_allow_remote_leader(struct redis_key *key)
     bool uses_leader = false;
 
     for (size_t i = 0; i < count; i++)
-        uses_leader |= may_compare_and_set(key, &ops[i]);
+        uses_leader |= redis_may_compare_and_set(key, &ops[i]);
     for (size_t i = 0; uses_leader && i < count; i++)
         ops[i].is_calm = false;
 }

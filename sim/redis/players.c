@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "node/data/typed.h"
 #include "sim/redis/keys.h"
+#include "sim/world/host.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -101,6 +102,15 @@ static bool may_be_interrupted(const struct redis_run *run, const struct redis_c
            redis_text_begins(reply->text, "ERR INCOMPLETE");
 }
 
+static uint32_t region_of(const struct sim *sim, uint32_t node)
+{
+    uint32_t first = 0;
+
+    while (strcmp(host_member(sim, first)->region, host_member(sim, node)->region) != 0)
+        first++;
+    return first;
+}
+
 // Sets the outcome and the times of the command's operations.
 static enum redis_outcome conclude(struct redis_player *player, struct redis_command *command,
                                    const struct redis_reply *reply)
@@ -117,6 +127,7 @@ static enum redis_outcome conclude(struct redis_player *player, struct redis_com
     for (struct redis_op *op = command->ops; op < command->ops + command->count; op++) {
         op->outcome = outcome;
         op->result.error = error;
+        op->region = region_of(run->frontend->setup.sim, player->client.node);
         op->began = player->began;
         op->ended = outcome == OUTCOME_UNKNOWN ? UINT64_MAX : redis_now_us(run);
         op->is_final = run->phase == FRONTEND_FINAL;
@@ -147,6 +158,7 @@ static void record_all(struct redis_player *player, const struct redis_reply *re
         const struct redis_reply *item = i < reply->count ? &reply->items[i] : reply;
 
         redis_client_trace(&player->client, i + 1, item);
+        player->commands[i].ops[0].is_queued = true;
         record(player, &player->commands[i], item);
     }
 }

@@ -108,19 +108,54 @@ static bool sets_near_expiry(const struct sight *sight, const struct redis_op *o
            key_had(sight, INCIDENT_CLOCK_TRUSTED, 0, sight->by->ended);
 }
 
+// Compare-and-set uses a global majority, which need not overlap that of a region.
+static bool is_regional(const struct sight *sight, const struct redis_op *op)
+{
+    return !op->is_script && !op->is_queued && !redis_may_compare_and_set(sight->key, op);
+}
+
+// Whether some replica may have lacked the write when the command began. Full shard transfers are
+// not recorded by key, and a lost or moved replica never catches up.
+static bool was_undelivered(const struct sight *sight, const struct redis_op *write,
+                            const struct redis_op *command)
+{
+    return incidents_delivered(sight->incidents, sight->key->hash, write->began, write->ended) >=
+               command->began ||
+           key_had(sight, INCIDENT_FILLED | INCIDENT_MOVED | INCIDENT_DISK_LOST, write->began,
+                   UINT64_MAX);
+}
+
+// Whether the value, or a rewrite of it, was still on its way from another region.
+static bool was_in_transit(const struct sight *sight, const struct redis_op *write,
+                           const struct redis_op *command)
+{
+    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
+        if (op != write && !(rewrites(op) && touches(sight, op) && op->ended >= write->began &&
+                             op->began <= command->ended))
+            continue;
+        if (op->region == command->region && is_regional(sight, op) && is_regional(sight, command))
+            continue;
+        if (was_undelivered(sight, op, command))
+            return true;
+    }
+    return false;
+}
+
 // Whether a command may miss a write that was acknowledged before it began. Even at a sloppy
 // quorum, a removal reads from a majority of the owners. A member that is declared dead may keep
 // running.
 static bool may_miss(const struct sight *sight, const struct redis_op *op,
                      const struct redis_op *write)
 {
+    bool is_removal = op->action.verb == VERB_REMOVE && op != sight->by;
+
     if (op->is_final || (op->is_faultless && (op == sight->by || write->is_faultless)))
         return false;
-    if (sight->rules->spans_regions && allows(sight, EXEMPT_REDIS_LOCAL))
+    if (sight->rules->spans_regions && allows(sight, EXEMPT_REDIS_LOCAL) &&
+        (!is_removal || was_in_transit(sight, write, op)))
         return true;
     if (sight->rules->is_sloppy && allows(sight, EXEMPT_REDIS_SLOPPY) &&
-        (op == sight->by || op->action.verb != VERB_REMOVE ||
-         key_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
+        (!is_removal || key_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
         return true;
     return allows(sight, EXEMPT_QUORUM_LOST_DISK) &&
            (key_had(sight, INCIDENT_DISK_LOST, write->began, op->ended) ||
@@ -163,7 +198,8 @@ static bool may_be_undone(const struct sight *sight, const struct redis_op *remo
                           const struct redis_op *write)
 {
     if (removal->action.verb == VERB_REMOVE &&
-        !key_had(sight, INCIDENT_DELETE_RACED, write->began, sight->by->ended))
+        !key_had(sight, INCIDENT_DELETE_MISSED | INCIDENT_RECREATED, write->began,
+                 sight->by->ended))
         return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (!rewrites(op) || !touches(sight, op) || op->ended < removal->began ||
@@ -210,8 +246,12 @@ static bool may_have_expired(const struct sight *sight, const struct redis_op *w
 static bool supersedes(const struct sight *sight, const struct redis_op *op,
                        const struct redis_op *write)
 {
-    if (!touches(sight, op) || may_miss(sight, op, write) ||
-        (sight->has_two_types && op->action.kind))
+    if (!touches(sight, op) || (sight->has_two_types && op->action.kind))
+        return false;
+    if (op->action.verb == VERB_REMOVE && has_found(sight, op) &&
+        !key_had(sight, INCIDENT_DELETE_MISSED, write->began, op->ended))
+        return true;
+    if (may_miss(sight, op, write))
         return false;
     if (op->action.verb == VERB_REMOVE)
         return has_found(sight, op) || !may_have_expired(sight, write, op);
@@ -254,6 +294,17 @@ static bool counts_removed(const struct sight *sight, const struct redis_op *inc
     return false;
 }
 
+// A script replies with the field that it read from a majority, but adds to what one replica has.
+static bool may_hide_its_base(const struct sight *sight, const struct redis_op *increment,
+                              const struct redis_op *op)
+{
+    return allows(sight, EXEMPT_REDIS_SCRIPT_FIELD) &&
+           (increment->is_script || increment->is_queued) && increment->action.kind == REDIS_HASH &&
+           !is_increment(op) && op->began <= increment->ended &&
+           (op->action.verb == VERB_REMOVE ? may_miss(sight, increment, op)
+                                           : was_undelivered(sight, op, increment));
+}
+
 // An increment is added to the value that its coordinator has. Under faults that value may already
 // have been replaced, deleted or given a new expiry, and then the increment is lost with it. The
 // increment's reply reveals the first two cases.
@@ -268,6 +319,8 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
     if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
         return allows(sight, EXEMPT_REDIS_EXPIRE_INCREMENT) &&
                (op->began <= increment->ended || may_miss(sight, op, increment));
+    if (may_hide_its_base(sight, increment, op))
+        return true;
     if (is_increment(op) || !allows(sight, EXEMPT_STALE_INCREMENT))
         return false;
     if (op->action.verb == VERB_REMOVE)
@@ -280,8 +333,8 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
 // created by increments has the timestamp of the last one, and a script's expiry takes a new one.
 static bool keeps_stamp(const struct sight *sight, const struct redis_op *op)
 {
-    return op->action.verb == VERB_EXPIRE && !op->is_script && sight->key->role != ROLE_MIXED &&
-           !(sight->by->action.numeric >> sight->element & 1);
+    return op->action.verb == VERB_EXPIRE && !op->is_script && !op->is_queued &&
+           sight->key->role != ROLE_MIXED && !(sight->by->action.numeric >> sight->element & 1);
 }
 
 // A later rewrite that has missed a write wins by its timestamp.
@@ -414,6 +467,16 @@ static const char *check_number(const struct sight *sight, const char *value)
     return number ? "shows an increment that was refused, removed or repeated" : NULL;
 }
 
+// A key that accepts all commands is a counter if only increments have formed its final value.
+static bool is_counter(const struct sight *sight, const char *value)
+{
+    int64_t number;
+
+    return sight->by->action.numeric >> sight->element & 1 ||
+           (sight->by->is_final && !sight->has_two_types &&
+            typed_integer(slice_of_text(value), &number));
+}
+
 static const char *check_values(struct sight *sight)
 {
     const struct redis_op *by = sight->by;
@@ -423,8 +486,8 @@ static const char *check_values(struct sight *sight)
         if (!((by->action.elements & by->result.present) >> i & 1))
             continue;
         sight->element = i;
-        why = (by->action.numeric >> i & 1 ? check_number : check_letters)(sight,
-                                                                           by->result.values[i]);
+        why = (is_counter(sight, by->result.values[i]) ? check_number : check_letters)(
+            sight, by->result.values[i]);
     }
     return why;
 }
