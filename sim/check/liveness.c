@@ -111,12 +111,31 @@ static bool is_held(const struct running *run, const struct member *member)
     return any;
 }
 
-void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key)
+// One call of a front end can make more requests at once than a small simulated node admits.
+static bool has_competed(const struct running *run, const struct asked *asked)
+{
+    enum { IN_FLIGHT_US = 1000000 };
+    bool any = false;
+
+    for (const struct frontend *one = run->frontend; one; one = one->next)
+        any |= one->asked_us + IN_FLIGHT_US >= asked->op.began;
+    return any;
+}
+
+void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key,
+                          const struct reply *reply)
 {
     const struct topology *topology;
     uint32_t shard, needed, up = 0, waiting = 0;
 
-    if (!asked->op.within_reach || run->users->mode != USERS_ANY)
+    if (!asked->op.within_reach)
+        return;
+    sim_tell(run->sim, -1, "op %" PRIu64 " fails: %.*s", asked->number, (int)reply->text.size,
+             reply->text.size ? (const char *)reply->text.data : "");
+    if (reply->err == ERR_OVERLOADED && has_competed(run, asked) &&
+        verdict_exempts(&run->verdict, EXEMPT_SHARED_OVERLOAD))
+        asked->op.within_reach = false;
+    if (run->users->mode != USERS_ANY)
         return;
     topology = moves_look(&run->moves);
     shard = key_shard(key, topology->shards);

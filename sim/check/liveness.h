@@ -9,8 +9,9 @@
 void liveness_check_core(struct running *run);
 
 // A native request has failed. It did not have to succeed if a topology change has left its shard
-// without a quorum in the core.
-void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key);
+// without a quorum in the core, or if requests of another API have filled the node.
+void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key,
+                          const struct reply *reply);
 
 // Restarts nodes of a converged cluster gracefully, one at a time, while clients use the others.
 void liveness_check_rolling(struct running *run);

@@ -71,7 +71,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     see_led(run, ticket, reply);
     if (told.level && reply->err && !reply_tells_present(reply))
         liveness_see_failure(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),
-                             &told.key);
+                             &told.key, reply);
     users_reply(run->users, ticket, reply);
 }
 

@@ -104,6 +104,7 @@ uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                           .request = question->request,
                           .who = question->who};
 
+    frontend->asked_us = sim_now_us(frontend->setup.sim);
     host_step(frontend->setup.sim, node, &event);
     return event.ticket;
 }

@@ -74,6 +74,7 @@ struct frontend {
     uint64_t nodes;        // that may be up, a bit for each
     uint64_t operations;   // started; the workload counts these two
     uint64_t done;         // acknowledged
+    uint64_t asked_us;     // when it last passed a request to a node
     struct frontend *next; // another workload of the same run
     // private
     const struct frontend_workload *workload;

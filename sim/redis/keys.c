@@ -54,7 +54,8 @@ static struct redis_target *pair_new(struct redis_run *run, bool is_brief)
     } else if (target.key.role == ROLE_COUNTER && rng_below(rng, 3) == 0) {
         pair->only_counts = pair->is_common = true;
         pair->verbs = 1 << VERB_READ | 1 << VERB_ADD;
-    } else if (run->bulks && target.key.role & (ROLE_HASH | ROLE_SET) && rng_below(rng, 2)) {
+    } else if (run->bulks && run->phase != FRONTEND_ROLLING && // it would overload small nodes
+               target.key.role & (ROLE_HASH | ROLE_SET) && rng_below(rng, 2)) {
         run->bulks -= 1;
         pair->bulk_writes = 2;
         pair->writes_max = WRITES_MIN;
