@@ -20,13 +20,13 @@ struct history {
     bool has_old_cursor;
 };
 
-static void disks_replace(struct world *world, const struct world_node *snapshots)
+static void disks_replace(struct world *world, const struct host *snapshots)
 {
     for (uint32_t i = 0; i < NODES; i++)
         world_crash(world, i);
     world_run(world, SECOND_US);
     for (uint32_t i = 0; i < NODES; i++) {
-        struct world_node *node = world_node(world, i);
+        struct host *node = world_node(world, i);
 
         node->disk->calls->close(node->disk);
         node->tree->calls->close(node->tree);
@@ -55,7 +55,7 @@ static void rollback_is_a_gap(void **state)
 {
     const struct history *history = *state;
     struct consumer *consumer = consumer_new(NODES, NODES, LOG_BYTES);
-    struct world_node snapshots[NODES];
+    struct host snapshots[NODES];
     char truth[KEYS][VALUE_SIZE];
     struct buffer cursor = {0};
 
