@@ -28,6 +28,11 @@ static int result_end(struct collections *all, struct quorate_key key,
     return err;
 }
 
+uint64_t collections_hash(struct quorate_key key)
+{
+    return hash_128(slice_of_bytes(key.key), hash_64(slice_of_bytes(key.bucket))).low;
+}
+
 // Makes the collection the current one, with up to about `limit` of its members as the surplus.
 static int members_read(struct collections *all, struct quorate_client *client,
                         struct quorate_key key, enum group_kind kind, size_t limit)
@@ -62,7 +67,7 @@ int collections_existed(struct collections *all, struct quorate_client *client,
                         struct quorate_key key, enum group_kind kind, bool *out)
 {
     static bool answers[] = {false, true};
-    uint64_t hash = hash_128(slice_of_bytes(key.key), hash_64(slice_of_bytes(key.bucket))).low;
+    uint64_t hash = collections_hash(key);
     bool *answer = table_find(&all->existed, hash);
     int err = answer ? 0 : members_read(all, client, key, kind, 1);
 
@@ -81,13 +86,20 @@ bool collections_is_current(const struct collections *all, const struct record *
            bytes_equal(all->key.key, record_key(record).key);
 }
 
+// The records of two collections with the same sort position alternate. Only the first visit may
+// find a surplus, because a later one would include the members that have just been restored.
 int collections_keep(struct collections *all, struct quorate_client *client,
                      const struct record *record)
 {
     int err = 0;
 
-    if (!collections_is_current(all, record))
-        err = members_read(all, client, record_key(record), record->kind, SIZE_MAX);
+    if (!collections_is_current(all, record)) {
+        uint64_t hash = collections_hash(record_key(record));
+
+        err = members_read(all, client, record_key(record), record->kind,
+                           table_find(&all->visited, hash) ? 0 : SIZE_MAX);
+        table_set(&all->visited, hash, all);
+    }
     (void)table_remove(&all->surplus, hash_64(slice_of(record->bytes.data + record->field_at,
                                                        record->field_size)));
     return err;
@@ -130,6 +142,7 @@ int collections_trim(struct collections *all, struct quorate_client *client)
 void collections_done(struct collections *all)
 {
     table_done(&all->existed);
+    table_done(&all->visited);
     table_done(&all->surplus);
     arena_done(&all->arena);
 }

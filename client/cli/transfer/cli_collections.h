@@ -9,7 +9,7 @@
 
 // Zeroed at first. The functions block, and return 0 or an error whose message is in `why`.
 struct collections {
-    struct table existed; // by the hash of bucket and key
+    struct table existed, visited; // by collections_hash
     // the collection that is being replaced
     struct arena arena;
     struct quorate_key key;
@@ -17,6 +17,8 @@ struct collections {
     struct table surplus; // its members that no record has named yet, by their hashes
     char why[400];
 };
+
+uint64_t collections_hash(struct quorate_key key);
 
 // Whether the collection existed when the load first asked about it.
 int collections_existed(struct collections *all, struct quorate_client *client,

@@ -421,6 +421,7 @@ static void load_free(struct load *load)
     rules_done(&load->rules);
     restore_done(&load->restore);
     collections_done(&load->collections);
+    table_done(&load->lacking);
     sorter_done(&load->keys);
     order_done(&load->order);
     source_close(&load->source);

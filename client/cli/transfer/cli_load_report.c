@@ -100,6 +100,23 @@ static void record_failed(void *data, uint64_t line, struct quorate_key key,
     buffer_done(&why);
 }
 
+// The load cannot tell whether a user removed the member or an earlier load was interrupted.
+static void record_omitted(void *data, struct quorate_key key)
+{
+    struct load *load = data;
+    size_t before = load->lacking.count;
+    struct buffer name = {0};
+
+    table_set(&load->lacking, collections_hash(key), load);
+    if (load->lacking.count == before || before >= LOAD_COMPLAINTS_MAX)
+        return;
+    key_add(&name, key, ' ', false);
+    progress_clear(load);
+    complain("%.*s exists, so its missing members or fields are not added", (int)name.size,
+             (const char *)name.data);
+    buffer_done(&name);
+}
+
 static void record_waits(void *data, const struct quorate_result *result)
 {
     struct load *load = data;
@@ -371,6 +388,10 @@ static void end_tell(struct load *load)
 void load_report_end(struct load *load)
 {
     progress_clear(load);
+    if (load->lacking.count)
+        complain("%zu existing sets or hashes lack members or fields. If an interrupted run wrote "
+                 "them, delete them and repeat the command, or repeat it %s",
+                 load->lacking.count, load->supply ? "with --overwrite" : "without --if-absent");
     if (load->supply)
         return;
     if (load->source.redis && load->writer.counts.replaced)
@@ -392,6 +413,7 @@ void load_report_begin(struct load *load)
 {
     load->writer.would_write = load_options.dry_run ? record_would_write : NULL;
     load->writer.failed = record_failed;
+    load->writer.omitted = record_omitted;
     load->writer.waits = record_waits;
     load->writer.data = load;
     load->started_us = now_us();

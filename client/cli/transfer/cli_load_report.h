@@ -20,6 +20,7 @@ struct load {
     struct writer writer;
     struct restore restore;
     struct order order;
+    struct table lacking; // kept sets and hashes that lack a record, by collections_hash
     struct collections collections;
     struct quorate_client *reader; // blocking, for the reads that decide how records are written
     struct sorter keys; // the hash of each key with that of its value, to find repeated keys

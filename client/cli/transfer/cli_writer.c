@@ -371,6 +371,8 @@ static void get_answered(void *data, const struct quorate_result *result)
         return;
     } else if (delivery->only_compares ||
                (!delivery->is_forced && writer->if_absent && result->found)) {
+        if (!result->found)
+            writer->omitted(writer->data, delivery->key);
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     } else if (writer->would_write) {

@@ -53,6 +53,8 @@ struct writer {
     struct import *import;
     // Not NULL: a dry run. Nothing is written, and this is called instead.
     void (*would_write)(void *data, struct quorate_key key, bool replaces);
+    // A record that is only compared is missing from the cluster.
+    void (*omitted)(void *data, struct quorate_key key);
     void (*failed)(void *data, uint64_t line, struct quorate_key key,
                    const struct quorate_result *result);
     void (*waits)(void *data, const struct quorate_result *result); // once: it is tried again

@@ -54,9 +54,11 @@ says 0 set remove admins bob
 says 0 set add admins $(seq -f eve%g 300)
 says 0 set remove guests cy dee
 says 0 restore b -b '$redis.0' --dry-run
-[[ $out != *admins* ]] || fail "the dry run would change an existing set: $out"
+[[ $out != *$'\t'admins* ]] || fail "the dry run would change an existing set: $out"
 says 0 restore b -b '$redis.0'
 has '2 written'
+has 'admins exists, so its missing members'
+has '1 existing sets or hashes lack'
 members_are guests 'cy dee'
 says 0 restore b -b '$redis.0' --overwrite --dry-run
 has 'would remove 300 '
