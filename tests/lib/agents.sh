@@ -22,6 +22,27 @@ python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && lan
 command -v node >/dev/null && languages+=(node)
 [ "${#languages[@]}" = 3 ] || echo "note: only these clients can be tested here: ${languages[*]}"
 
+# eventually COMMAND...
+eventually() {
+    local deadline=$((SECONDS + 60))
+    until "$@"; do
+        ((SECONDS < deadline)) || { fail "never true: $*" && exit 1; }
+        sleep 0.02
+    done
+}
+
+# each_language COMMAND...: runs COMMAND... LANGUAGE for all languages at the same time.
+each_language() {
+    local language pid pids=() before=${failures:?}
+    for language in "${languages[@]}"; do
+        { "$@" "$language"; [ "$failures" = "$before" ]; } &
+        pids+=($!)
+    done
+    for pid in "${pids[@]}"; do
+        wait "$pid" || fail "$*"
+    done
+}
+
 # agents_start ENDPOINTS: starts an agent for each language, in place of the running ones.
 agents_start() {
     local language program pipe input output folder=$agent_root/tests/system/client

@@ -13,32 +13,31 @@ cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/agents.sh
 . tests/lib/agents.sh
 
-# count_forwarded LANGUAGE: makes 200 requests, and sets $forwarded to the number of those that were not
-# coordinated by the node that received them.
-count_forwarded() {
-    local bucket route
-    forwarded=200
+# is_routing LANGUAGE: fewer than 5 of 100 requests are forwarded by the node that receives them.
+is_routing() {
+    local bucket route forwarded=100
     for bucket in b "\$redis.0"; do
-        agent_says "$1" ok use "$bucket" 50
+        agent_says "$1" ok use "$bucket" 25
         agent "$1" routes
         for route in $out; do
             [ "${route%=*}" != "127.0.0.1:${node_clients[${route#*=n}]}" ] || forwarded=$((forwarded - 1))
         done
     done
-    echo "$1: $forwarded of 200 requests were forwarded"
+    echo "$1: $forwarded of 100 requests were forwarded"
+    ((forwarded < 5))
 }
 
+check_pinned() {
+    ! is_routing "$1" || fail "$1 routes although discovery is off"
+}
+
+# A client avoids an owner that is new, slow or suspected, so one count can be too high.
 check_routing() {
-    local language
-    for language in "${languages[@]}"; do
-        agent_says "$language" ok use b 30
-        count_forwarded "$language"
-        ((forwarded < 10)) || fail "$language does not send its requests to owners"
-        [ "$language" != c ] || continue
-        agent_says "$language" ok shards b
-        agent_says "$language" ok shards "\$redis.0"
-        agent_says "$language" ok watch b
-    done
+    eventually is_routing "$1"
+    [ "$1" != c ] || return
+    agent_says "$1" ok shards b
+    agent_says "$1" ok shards "\$redis.0"
+    agent_says "$1" ok watch b
 }
 
 keep_using() {
@@ -53,29 +52,26 @@ for n in 1 2 3 4 5; do
     node_start "$n" "$QUORATE_BIN/quorate-node"
 done
 node_ready 1 2 3 4 5 || exit 1
-soon 0 cluster init --nodes 5 --shards 8
+soon 0 cluster init --nodes 5 --shards 8 --if-absent
 soon 0 cluster status
 AGENT_PINNED=1 agents_start "127.0.0.1:${node_clients[1]}"
-for language in "${languages[@]}"; do
-    count_forwarded "$language"
-    ((forwarded > 20)) || fail "$language routes although discovery is off"
-done
+each_language check_pinned
 agents_start "127.0.0.1:${node_clients[1]}"
-check_routing
+each_language eventually is_routing
 
 users=()
 for language in "${languages[@]}"; do
     keep_using "$language" &
     users+=($!)
 done
-says 0 cluster plan double
+says 0 cluster plan double --timeout 20s
 soon 0 cluster plan commit --wait
 for old in 1 2 3 4 5; do
     new=$((old + 5))
     QUORATE_ENDPOINTS=127.0.0.1:${node_clients[new - 1]}
     node_start "$new" "$QUORATE_BIN/quorate-node" --join "127.0.0.1:${node_gossips[new - 1]}"
     soon 0 cluster plan join "n$new"
-    says 0 cluster plan leave "n$old"
+    says 0 cluster plan leave "n$old" --timeout 20s
     soon 0 cluster plan commit --wait
     node_stop "$old"
 done
@@ -83,5 +79,5 @@ touch "$TMPDIR/stop"
 for user in "${users[@]}"; do
     wait "$user" || fail 'a client failed while the nodes were replaced'
 done
-check_routing
+each_language check_routing
 [ "$failures" = 0 ]

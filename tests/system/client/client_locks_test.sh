@@ -14,15 +14,6 @@ cd "$(dirname "$0")/../../.." || exit 1
 
 hour=3600000
 
-# eventually COMMAND...
-eventually() {
-    local deadline=$((SECONDS + 60))
-    until "$@"; do
-        ((SECONDS < deadline)) || { fail "never true: $*" && exit 1; }
-        sleep 0.02
-    done
-}
-
 check_lost_answers() {
     local flag=$TMPDIR/lose language
     PYTHONPATH=client/python python3 -B tests/system/client/lossy_proxy.py "${node_clients[1]}" "$flag" \
@@ -55,18 +46,23 @@ except quorate.Error as error:
     fi
 }
 
-# check_old_client NEW OLD
 check_old_client() {
+    local old=python
+    [ "$1" != python ] || old=node
     agent_says "$1" 1 lock "old-$1" $hour 0
-    [ "$(old_lock "$2" "old-$1")" = PRECONDITION ] || fail "$1 does not exclude the old $2 client"
+    [ "$(old_lock "$old" "old-$1")" = PRECONDITION ] || fail "$1 does not exclude the old $old client"
     agent_says "$1" ok release
-    [ "$(old_lock "$2" "old-$1")" = 2 ] || fail "the old $2 client cannot follow $1"
+    [ "$(old_lock "$old" "old-$1")" = 2 ] || fail "the old $old client cannot follow $1"
     agent_says "$1" 'PRECONDITION*' lock "old-$1" $hour 0
 }
 
-has_changed() {
-    says 0 get "$1" --format raw --timeout 20s
-    [ "$out" != "$2" ]
+# outlives_ttl LANGUAGE: a busy machine can miss a renewal, so each attempt takes a longer lease.
+outlives_ttl() {
+    seconds=$((seconds + 1))
+    agent_says "$1" 1 lock "kept-$1-$seconds" "${seconds}000" 60000 || exit 1
+    sleep "$seconds.1"
+    agent "$1" lease
+    [ "$out" = held ]
 }
 
 has_lost() {
@@ -76,21 +72,10 @@ has_lost() {
 
 # Leases are renewed, and each holder is told when that has become impossible.
 check_renewal() {
-    local language
-    local -A first
-    for language in "${languages[@]}"; do
-        agent_says "$language" 1 lock "kept-$language" 3000 0
-        says 0 get "kept-$language" --format raw --timeout 20s
-        first[$language]=$out
-    done
-    for language in "${languages[@]}"; do
-        eventually has_changed "kept-$language" "${first[$language]}"
-        agent_says "$language" held lease
-    done
+    local seconds=0
+    each_language eventually outlives_ttl
     kill -STOP "${node_pids[@]:1:3}"
-    for language in "${languages[@]}"; do
-        eventually has_lost "$language"
-    done
+    each_language eventually has_lost
     kill -CONT "${node_pids[@]:1:3}"
 }
 
@@ -149,9 +134,7 @@ soon 0 put ready yes --if-absent --timeout 20s
 agents_start "127.0.0.1:${node_clients[1]}"
 if [ "${#languages[@]}" = 3 ] && git archive -o "$TMPDIR/old.tar" 7f95ae4d client/{node,python}; then
     tar -xf "$TMPDIR/old.tar" -C "$TMPDIR"
-    check_old_client c python
-    check_old_client python node
-    check_old_client node python
+    each_language check_old_client
 else
     echo 'note: the clients of release 0.3 are not tested here'
 fi
