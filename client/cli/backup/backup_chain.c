@@ -44,7 +44,7 @@ static int generation_survey(struct backup_chain *chain)
 }
 
 // Even after damage, the newest readable label identifies the cluster and proves the key.
-static int label_load(struct backup_chain *chain)
+static int label_load(struct backup_chain *chain, bool *out_was_pruned)
 {
     struct backup_set *set = &chain->set;
 
@@ -52,7 +52,8 @@ static int label_load(struct backup_chain *chain)
         int err = backup_set_read(set, i, &chain->label, NULL, NULL);
 
         chain->label.records = 0;
-        if (!err)
+        if (!err ||
+            (err == ERR_IO && !backup_survey_refresh(set, out_was_pruned) && *out_was_pruned))
             return 0;
         if (err != ERR_DAMAGED) {
             backup_set_complain(set, &set->files[i], set->store.why);
@@ -76,9 +77,13 @@ int backup_chain_open(struct backup_chain *chain, const char *location, const st
         return err_exit(ERR_INVALID);
     }
     code = backup_set_open(&chain->set, location, "backup", keys);
-    if (!code && chain->set.count)
+    for (bool repeats = true; !code && repeats && chain->set.count;) {
+        repeats = false;
         code = generation_survey(chain);
-    return code ? code : label_load(chain);
+        if (!code)
+            code = label_load(chain, &repeats);
+    }
+    return code;
 }
 
 void backup_chain_close(struct backup_chain *chain)

@@ -95,8 +95,10 @@ static int store_report(const struct backup_set *set, int err)
 int backup_set_list(struct backup_set *set)
 {
     struct found_files found = {.set = set};
-    int err = backup_store_list(&set->store, name_visit, &found);
+    int err;
 
+    while ((err = backup_store_list(&set->store, name_visit, &found)) == ERR_AGAIN)
+        found.files.size = found.markers.size = 0;
     free(set->files);
     set->files = (void *)found.files.data;
     set->count = found.files.size / sizeof *set->files;

@@ -137,7 +137,7 @@ void backup_store_close(struct backup_store *store)
 
 // ---- listing ------------------------------------------------------------------------------------
 
-// Returns 0 or an errno.
+// Returns 0 or an errno, which is EAGAIN if a file has been removed meanwhile.
 static int directory_list(const char *path, backup_store_visit *visit, void *data)
 {
     DIR *directory = opendir(path);
@@ -150,12 +150,12 @@ static int directory_list(const char *path, backup_store_visit *visit, void *dat
     for (errno = 0; (entry = readdir(directory)); errno = 0) {
         if (entry->d_name[0] == '.')
             continue;
-        if (fstatat(dirfd(directory), entry->d_name, &about, 0) == 0)
-            visit(data, entry->d_name, (uint64_t)about.st_size);
-        else if (errno != ENOENT)
+        if (fstatat(dirfd(directory), entry->d_name, &about, 0) &&
+            fstatat(dirfd(directory), entry->d_name, &about, AT_SYMLINK_NOFOLLOW))
             break;
+        visit(data, entry->d_name, (uint64_t)about.st_size);
     }
-    error = errno;
+    error = entry && errno == ENOENT ? EAGAIN : errno;
     (void)closedir(directory);
     return error;
 }
@@ -178,9 +178,14 @@ static int remote_list(struct backup_store *store, backup_store_visit *visit, vo
 
 int backup_store_list(struct backup_store *store, backup_store_visit *visit, void *data)
 {
+    int error;
+
     if (store->is_remote)
         return remote_list(store, visit, data);
-    return errno_check(store, directory_list(store->location, visit, data)) ? ERR_INVALID : 0;
+    error = directory_list(store->location, visit, data);
+    if (error == EAGAIN)
+        return ERR_AGAIN;
+    return errno_check(store, error) ? ERR_INVALID : 0;
 }
 
 // ---- reading ------------------------------------------------------------------------------------

@@ -30,6 +30,7 @@ bool backup_location_is_url(const char *location);
 // Sets `why` and returns `err`.
 int backup_store_fail(struct backup_store *store, int err, const char *why);
 
+// ERR_AGAIN: a file has vanished, so the listing may also lack the base that has replaced it.
 typedef void backup_store_visit(void *data, const char *name, uint64_t size);
 int backup_store_list(struct backup_store *store, backup_store_visit *visit, void *data);
 

@@ -64,8 +64,7 @@ static int files_survey(struct backup_set *set, enum backup_survey_scope scope, 
     return 0;
 }
 
-// Replaces the listing only if the surveyed files have changed.
-static int listing_refresh(struct backup_set *set, bool *out_has_changed)
+int backup_survey_refresh(struct backup_set *set, bool *out_has_changed)
 {
     struct backup_entry *files = set->files;
     size_t count = set->count;
@@ -93,7 +92,7 @@ int backup_survey(struct backup_set *set, enum backup_survey_scope scope)
         arena_reset(&set->arena);
         err = files_survey(set, scope, &repeats);
         if (repeats)
-            code = listing_refresh(set, &repeats);
+            code = backup_survey_refresh(set, &repeats);
     }
     for (size_t i = 0; i < set->count; i++) {
         if (set->files[i].fault)

@@ -15,6 +15,10 @@ enum backup_survey_scope {
 // the files meanwhile. Returns 0, even with faults, or the exit code of a reported failure.
 int backup_survey(struct backup_set *set, enum backup_survey_scope scope);
 
+// Lists the files again, but keeps the survey unless one of its files has changed. The set must not
+// be empty. Returns 0, or the exit code of a reported failure.
+int backup_survey_refresh(struct backup_set *set, bool *out_has_changed);
+
 // The newest intact restore point, or NULL.
 const struct backup_entry *backup_survey_newest(const struct backup_set *set);
 

@@ -119,7 +119,7 @@ static void verify_summary(struct cli *cli, const struct backup_set *set,
                       keys->equal, keys->changed, keys->different, keys->undecided);
 }
 
-static int verify_conclude(struct cli *cli, struct backup_set *set)
+static int verify_conclude(struct cli *cli, struct backup_set *set, bool *out_was_pruned)
 {
     const struct backup_entry *newest = backup_survey_newest(set);
     struct backup_comparison keys = {0};
@@ -130,6 +130,11 @@ static int verify_conclude(struct cli *cli, struct backup_set *set)
     code = survey_conclude(set);
     if (options.against_cluster && newest)
         compared = backup_compare(cli, set, (size_t)(newest - set->files), &keys);
+    if (compared == err_exit(ERR_IO) && !keys.is_complete &&
+        !backup_survey_refresh(set, out_was_pruned) && *out_was_pruned) {
+        complain("backup verify: files were pruned meanwhile; starting again");
+        return 0;
+    }
     verify_summary(cli, set, &keys);
     return code ? code : compared;
 }
@@ -139,10 +144,12 @@ int command_backup_verify(struct cli *cli)
     struct backup_set set;
     int code = backup_set_open(&set, cli->arguments[0], NULL, &options.keys);
 
-    if (!code)
+    for (bool repeats = true; !code && repeats;) {
+        repeats = false;
         code = backup_survey(&set, SURVEY_LINES);
-    if (!code)
-        code = verify_conclude(cli, &set);
+        if (!code)
+            code = verify_conclude(cli, &set, &repeats);
+    }
     backup_set_close(&set);
     return code;
 }

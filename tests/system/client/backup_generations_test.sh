@@ -52,7 +52,23 @@ background_until grep -q '^point' background.log
 rm -f b/0000000004.base.zst
 background_until grep -q 'new base' background.log
 background_end TERM || fail "--follow: $(cat background.log)"
+says 0 backup prune b --before 0s
 restores_live b
+
+# ---- backups and verifications during prunes -------------------------------------------------------
+
+: >pruning
+while [ -e pruning ]; do
+    "$quorate" backup prune b --before 0s || exit
+done >background.log 2>&1 &
+node_pids[9]=$!
+for _ in {1..20}; do
+    says 0 backup b
+    is_incremental
+    says 0 backup verify b --against-cluster
+done
+rm pruning
+background_end || fail "prune: $(tail -n 3 background.log)"
 
 # ---- encryption ------------------------------------------------------------------------------------
 

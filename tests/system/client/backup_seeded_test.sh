@@ -3,7 +3,7 @@
 #
 # Backs up a cluster between faults in a seeded order. Every backup that succeeds must restore each key
 # to a state between the two times of its point, and must be incremental unless a fault prevents it.
-#   BACKUP_SEED=1 BACKUP_ROUNDS=1    each round has every fault once
+#   BACKUP_SEED=6 BACKUP_ROUNDS=1    each round has every fault once
 # The steps are called by name.
 # shellcheck disable=SC2317
 set -u
@@ -18,7 +18,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/backup.sh
 cd "${TMPDIR:?}" || exit 1
 
-RANDOM=${BACKUP_SEED:-1}
+RANDOM=${BACKUP_SEED:-6}
 declare -A model=()
 version=0 may_copy=
 
@@ -85,6 +85,7 @@ backup_check() {
     says 0 backup b --format json --file-size $((RANDOM % 2 ? 1 : 1000000))
     rm ticking
     background_end
+    echo "  $out"
     [ -n "$may_copy" ] || is_incremental
     may_copy=
     [[ $out =~ \"time_ms\":([0-9]+),\"complete_ms\":([0-9]+) ]] || exit 1
@@ -135,6 +136,8 @@ step_rollback() {
     local saved changes=(write fold double)
     local undone=${changes[RANDOM % 3]} later=${changes[RANDOM % 3]}
     echo "  undoing $undone, then $later"
+    random_records 500 4 >records # a clock compaction skips shards without new writes
+    soon 0 load -b filler --w all records
     saved=$(declare -p model)
     cluster_kill
     mkdir snapshots && cp -a n[123] snapshots
@@ -151,7 +154,7 @@ step_rollback() {
 }
 
 cluster_start
-nodes_found 2
+nodes_found 8
 solo_start target
 soon 0 bucket set default --conflict lww
 keys_write
