@@ -10,6 +10,7 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
+need curl
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 # shellcheck source=tests/lib/solo.sh
@@ -21,10 +22,12 @@ cd "${TMPDIR:?}" || exit 1
 RANDOM=${BACKUP_SEED:-6}
 declare -A model=()
 version=0 may_copy=
+http_port=$("$QUORATE_BIN/../tests/system/free_port_main")
 
 cluster_start() {
     for n in 1 2 3; do
-        node_start $n "$QUORATE_BIN/quorate-node" --memory 32M --value-max 64K --log-segment 256K
+        node_start $n "$QUORATE_BIN/quorate-node" --memory 32M --value-max 64K --log-segment 256K \
+            --http "127.0.0.1:$((n == 1 ? http_port : 0))"
     done
 }
 
@@ -103,8 +106,21 @@ file_pick() {
 # ---- steps -----------------------------------------------------------------------------------------
 
 step_write() { keys_write; }
-step_fold() { plan fold; }
 step_double() { plan double; }
+
+folds() {
+    curl -s -m 20 "http://127.0.0.1:$http_port/metrics" | sed -n 's/^quorate_folds //p'
+}
+
+# A compaction continues after its plan has been committed.
+step_fold() {
+    local before
+    before=$(folds)
+    plan fold
+    until [[ $(folds) -gt $before ]]; do
+        sleep 0.2
+    done
+}
 
 step_kill() {
     background backup b --follow --file-size 1
