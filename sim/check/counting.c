@@ -171,7 +171,7 @@ static uint32_t counter_new(struct counting *counting)
     counting->counters[key] =
         (struct counter){.key = key,
                          .plain = key % 3 == 0,
-                         .hash = incidents_hash(counting->verdict->incidents, BUCKET, name)};
+                         .hash = incidents_key(counting->verdict->incidents, BUCKET, name, "").low};
     return key;
 }
 
@@ -263,7 +263,7 @@ static void total_judge(struct counting *counting, const struct asking *asking,
 static void members_judge(struct counting *counting, const struct asking *asking)
 {
     struct counted_op read = asking->at;
-    uint64_t hash = incidents_hash(counting->verdict->incidents, BUCKET, "set");
+    uint64_t hash = incidents_key(counting->verdict->incidents, BUCKET, "set", "").low;
 
     for (uint32_t i = 0; i < MEMBERS; i++) {
         const struct buffer *writes = &counting->writes[i];

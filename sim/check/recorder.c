@@ -25,6 +25,7 @@ static void note(struct recorder *recorder, enum incident kind, uint64_t slots)
 static void note_key(struct recorder *recorder, enum incident kind, const struct key *key)
 {
     incidents_add_key(&recorder->incidents, kind, key->low, sim_now_us(recorder->sim));
+    incidents_add_key(&recorder->incidents, kind, key->high, sim_now_us(recorder->sim));
 }
 
 bool recorder_is_owner(const struct recorder *recorder, uint32_t node, const struct key *key)

@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "node/data/group.h"
-#include "node/data/key.h"
 
 struct delivery {
     struct dot dot;
@@ -27,16 +26,17 @@ uint64_t slots_of_shard(uint64_t shard, uint32_t shards)
     return slots;
 }
 
-uint64_t incidents_hash(const struct incidents *incidents, const char *bucket, const char *name)
+struct key incidents_key(const struct incidents *incidents, const char *bucket, const char *name,
+                         const char *rest)
 {
     struct buffer stored = {0};
     struct key key;
 
-    group_encode(slice_of_text(name), slice_of_text(""), &stored);
+    group_encode(slice_of_text(name), slice_of_text(rest), &stored);
     check(key_make(incidents->hash_seed, 1, slice_of_text(bucket), buffer_slice(&stored), &key) ==
           0);
     buffer_done(&stored);
-    return key.low;
+    return (struct key){.low = key.low, .high = key.high};
 }
 
 static void times_add(struct incident_times *times, unsigned kinds, uint64_t now)

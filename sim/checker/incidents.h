@@ -9,6 +9,7 @@
 #include "base/arena.h"
 #include "base/table.h"
 #include "node/data/clock.h"
+#include "node/data/key.h"
 
 enum incident {
     INCIDENT_DISK_LOST = 1 << 0, // a disk that has held the shard was erased, restored or corrupted
@@ -54,8 +55,10 @@ void incidents_done(struct incidents *incidents);
 // The slots of a shard, or of the shard that has this key hash.
 uint64_t slots_of_shard(uint64_t shard, uint32_t shards);
 
-// The hash (`low` in struct key) of a string, set or hash in a typed bucket.
-uint64_t incidents_hash(const struct incidents *incidents, const char *bucket, const char *name);
+// The hashes of a record in a typed bucket (node/data/group.h). `low` is the same for a whole set
+// or hash, and `high` identifies the record.
+struct key incidents_key(const struct incidents *incidents, const char *bucket, const char *name,
+                         const char *rest);
 
 // `kinds` is a set of enum incident. Times must not decrease.
 void incidents_add(struct incidents *incidents, unsigned kinds, uint64_t slots, uint64_t now);

@@ -49,7 +49,8 @@ struct redis_op {
 struct redis_key {
     uint32_t number;
     enum redis_role role;
-    uint64_t hash;     // for incidents
+    uint64_t hash;                           // for incidents
+    uint64_t element_hashes[REDIS_ELEMENTS]; // of the element's record if it has one, else `hash`
     bool is_lock;      // it receives only ROW_LOCK commands, and neither disks nor clocks fail
     struct buffer ops; // struct redis_op, in the order in which they ended
 };

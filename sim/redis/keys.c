@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/redis/keys.h"
 
+#include "node/data/group.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -155,6 +157,22 @@ static void judge_size(struct redis_run *run, const struct redis_op *read)
                     read->command, read->text, read->result.number, least, most);
 }
 
+static void hashes_find(struct redis_key *key, const struct incidents *incidents)
+{
+    char name[16];
+
+    snprintf(name, sizeof name, "k%" PRIu32, key->number);
+    key->hash = incidents_key(incidents, "$redis.0", name, "").low;
+    for (int i = 0; i < REDIS_ELEMENTS; i++) {
+        const char rest[] = {key->role == ROLE_HASH ? GROUP_HASH : GROUP_SET, 'e', (char)('0' + i),
+                             0};
+        bool is_record = key->role & (ROLE_HASH | ROLE_SET) && i != REDIS_BULK;
+
+        key->element_hashes[i] =
+            is_record ? incidents_key(incidents, "$redis.0", name, rest).high : key->hash;
+    }
+}
+
 void redis_keys_judge(struct redis_run *run)
 {
     const struct redis_op *sizes = (const void *)run->sizes.data;
@@ -162,10 +180,8 @@ void redis_keys_judge(struct redis_run *run)
 
     for (uint32_t i = 0; i < run->target_count; i++) {
         struct redis_key *key = &run->targets[i].key;
-        char name[16];
 
-        snprintf(name, sizeof name, "k%" PRIu32, key->number);
-        key->hash = incidents_hash(verdict->incidents, "$redis.0", name);
+        hashes_find(key, verdict->incidents);
         if (run->frontend->setup.is_remote)
             redis_allow_remote_leader(key);
         redis_check_truth(key, &run->rules, verdict);

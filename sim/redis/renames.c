@@ -88,8 +88,8 @@ static bool round_had(const struct redis_renames *renames, unsigned kinds)
         char name[32];
 
         snprintf(name, sizeof name, "r%" PRIu32 ".%" PRIu32, renames->at, key);
-        if (incidents_on_key(incidents, kinds, incidents_hash(incidents, "$redis.1", name), 0,
-                             UINT64_MAX))
+        if (incidents_on_key(incidents, kinds, incidents_key(incidents, "$redis.1", name, "").low,
+                             0, UINT64_MAX))
             return true;
     }
     return false;

@@ -93,10 +93,17 @@ static bool key_had(const struct sight *sight, unsigned incidents, uint64_t from
     return incidents_on_key(sight->incidents, incidents, sight->key->hash, from, to);
 }
 
+// Only for incidents that are recorded by key, not by shard.
+static bool element_had(const struct sight *sight, unsigned incidents, uint64_t from, uint64_t to)
+{
+    return incidents_on_key(sight->incidents, incidents, sight->key->element_hashes[sight->element],
+                            from, to);
+}
+
 static bool stamps_may_be_inverted(const struct sight *sight)
 {
     return allows(sight, EXEMPT_STAMP_INVERTED) &&
-           key_had(sight, INCIDENT_STAMP_INVERTED, 0, sight->by->ended);
+           element_had(sight, INCIDENT_STAMP_INVERTED, 0, sight->by->ended);
 }
 
 // A long time to live lasts for days, so only a clock that is off by more can end it.
@@ -155,7 +162,7 @@ static bool may_miss(const struct sight *sight, const struct redis_op *op,
         (!is_removal || was_in_transit(sight, write, op)))
         return true;
     if (sight->rules->is_sloppy && allows(sight, EXEMPT_REDIS_SLOPPY) &&
-        (!is_removal || key_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
+        (!is_removal || element_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
         return true;
     return allows(sight, EXEMPT_QUORUM_LOST_DISK) &&
            (key_had(sight, INCIDENT_DISK_LOST, write->began, op->ended) ||
@@ -198,8 +205,8 @@ static bool may_be_undone(const struct sight *sight, const struct redis_op *remo
                           const struct redis_op *write)
 {
     if (removal->action.verb == VERB_REMOVE &&
-        !key_had(sight, INCIDENT_DELETE_MISSED | INCIDENT_RECREATED, write->began,
-                 sight->by->ended))
+        !element_had(sight, INCIDENT_DELETE_MISSED | INCIDENT_RECREATED, write->began,
+                     sight->by->ended))
         return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (!rewrites(op) || !touches(sight, op) || op->ended < removal->began ||
@@ -249,7 +256,7 @@ static bool supersedes(const struct sight *sight, const struct redis_op *op,
     if (!touches(sight, op) || (sight->has_two_types && op->action.kind))
         return false;
     if (op->action.verb == VERB_REMOVE && has_found(sight, op) &&
-        !key_had(sight, INCIDENT_DELETE_MISSED, write->began, op->ended))
+        !element_had(sight, INCIDENT_DELETE_MISSED, write->began, op->ended))
         return true;
     if (may_miss(sight, op, write))
         return false;
@@ -294,6 +301,16 @@ static bool counts_removed(const struct sight *sight, const struct redis_op *inc
     return false;
 }
 
+// Whether neither of the two commands need have seen the other.
+static bool may_be_unordered(const struct sight *sight, const struct redis_op *increment,
+                             const struct redis_op *expiry)
+{
+    if (expiry->began > increment->ended)
+        return may_miss(sight, expiry, increment);
+    return expiry->ended >= increment->began || was_undelivered(sight, expiry, increment) ||
+           key_had(sight, INCIDENT_FALLBACK | INCIDENT_DECLARED_DEAD, 0, increment->ended);
+}
+
 // A script replies with the field that it read from a majority, but adds to what one replica has.
 static bool may_hide_its_base(const struct sight *sight, const struct redis_op *increment,
                               const struct redis_op *op)
@@ -318,7 +335,7 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
         return false;
     if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
         return allows(sight, EXEMPT_REDIS_EXPIRE_INCREMENT) &&
-               (op->began <= increment->ended || may_miss(sight, op, increment));
+               may_be_unordered(sight, increment, op);
     if (may_hide_its_base(sight, increment, op))
         return true;
     if (is_increment(op) || !allows(sight, EXEMPT_STALE_INCREMENT))

@@ -3,13 +3,15 @@
 #
 # The campaign of every build: hundreds of seeds of `quorate-sim check`, whole clusters under all
 # faults, no promise broken, at least ten simulated hours, and nothing that a campaign is for left
-# out (the probes).
+# out (the probes). Each checker must notice 95% of the errors that are planted in its results.
 set -u
 sim=${QUORATE_BIN:?}/quorate-sim
 cd "${TMPDIR:?}" || exit 1
 
-timeout 560 "$sim" check --seeds 230 --failures 16 --no-shrink --no-progress >campaign.txt
+timeout 560 "$sim" check --seeds 230 --failures 16 --no-shrink --no-progress \
+    --min-sensitivity 95 >campaign.txt
 status=$?
+sed -n 's/.*%$/note: errors noticed: &/p' campaign.txt
 sed 's/^/note: /' <(tail -n 4 campaign.txt | grep 'seeds\|operations\|never')
 if [ $status != 0 ]; then
     head -n 60 campaign.txt
