@@ -11,7 +11,7 @@
 //
 //   DESIGN  follows from the design, or from a fault that the guarantees exclude
 //   LEVEL   follows from a consistency level that the client chose
-//   BUG     hides an open bug, which a line in tests/seeds_open.txt reproduces
+//   BUG     hides an open bug, and tests/seeds_open.txt says how to reproduce it
 #define EXEMPTION_MAP(X)                                                                           \
     X(LAST_REPLICA_LOST, "last-replica-lost", LEVEL,                                               \
       "a write is lost after as many disks were lost as had acknowledged it")                      \
@@ -60,6 +60,8 @@
       "an increment is lost to a change of its key's expiry during faults")                        \
     X(REDIS_SCRIPT_FIELD, "redis-script-field", BUG,                                               \
       "a script's HINCRBY is lost because a replica lacked the value that the script had read")    \
+    X(REDIS_EXPIREAT_CLOCK, "redis-expireat-clock", BUG,                                           \
+      "an absolute expiry time removes its key at once after one clock was years off")             \
     X(REDIS_EXPIRE_RACE, "redis-expire-race", BUG,                                                 \
       "a change of expiry undoes a concurrent write or removal during faults")                     \
     X(REDIS_EXPIRED_RETURNS, "redis-expired-returns", BUG,                                         \

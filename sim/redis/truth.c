@@ -111,6 +111,9 @@ static bool sets_near_expiry(const struct sight *sight, const struct redis_op *o
 {
     if (op->ttl_ms || !op->action.ttl || !key_had(sight, INCIDENT_CLOCK_FAR, 0, sight->by->ended))
         return op->ttl_ms;
+    if (op->is_absolute && allows(sight, EXEMPT_REDIS_EXPIREAT_CLOCK) &&
+        key_had(sight, INCIDENT_CLOCK_FAR, 0, op->ended))
+        return true;
     return allows(sight, EXEMPT_EARLY_EXPIRY) &&
            key_had(sight, INCIDENT_CLOCK_TRUSTED, 0, sight->by->ended);
 }
