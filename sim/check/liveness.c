@@ -102,13 +102,14 @@ void liveness_check_core(struct running *run)
     machines_speed_up(&run->knobs, run->sim, false);
 }
 
-static bool is_held(const struct running *run, const struct member *member)
+// NULL if the member is down or was declared dead.
+static const struct store *store_of(const struct running *run, const struct member *member)
 {
-    bool any = false;
-
-    for (uint32_t node = 0; node < sim_nodes(run->sim); node++)
-        any |= run->faults->held[node] && host_member(run->sim, node)->id == member->id;
-    return any;
+    for (uint32_t node = 0; member->role != ROLE_DEAD && node < sim_nodes(run->sim); node++) {
+        if (host_member(run->sim, node)->id == member->id)
+            return host_store(run->sim, node);
+    }
+    return NULL;
 }
 
 // One call of a front end can make more requests at once than a small simulated node admits.
@@ -143,12 +144,15 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
                                                               : asked->level;
     for (uint32_t rank = 0; rank < topology->replicas; rank++) {
         const struct handover *handover = topology_handover(topology, shard, rank);
-        bool waits = false;
+        const struct store *store =
+            store_of(run, &topology->members[topology_owners(topology, shard)[rank]]);
+        bool waits;
 
-        if (is_held(run, &topology->members[topology_owners(topology, shard)[rank]]))
+        if (!store)
             continue;
+        waits = handover && shard < store_shards(store) && !store_is_born(store, shard);
         for (uint32_t i = 0; handover && i < handover->need_count; i++)
-            waits |= is_held(run, &topology->members[handover->needs[i]]);
+            waits |= !store_of(run, &topology->members[handover->needs[i]]);
         up += 1;
         waiting += waits;
     }

@@ -83,7 +83,7 @@
     X(SHARED_OVERLOAD, "shared-overload", DESIGN,                                                  \
       "a native request is refused as OVERLOADED within a second of a front end's requests")       \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
-      "a request fails while a new owner of its shard awaits handoff from a node that is down")
+      "a request fails while a new owner of its shard awaits its data, or an absent node")
 
 enum exemption {
 #define X(name, ...) EXEMPT_##name,
