@@ -18,6 +18,7 @@ int command_bucket_show(struct cli *cli);
 int command_bucket_list(struct cli *cli);
 int command_bucket_drop(struct cli *cli);
 int command_cluster_can_stop(struct cli *cli);
+int command_cluster_finalize(struct cli *cli);
 int command_cluster_init(struct cli *cli);
 int command_cluster_plan(struct cli *cli);
 int command_cluster_status(struct cli *cli);

@@ -55,6 +55,7 @@ struct node_settings {
     // Keeps what the change feed relies on: every repair has a dot, and departures are remembered.
     // Only tests and simulations without a feed turn it off.
     bool feeds;
+    bool finalizes;         // a cluster that it forms of nodes of this release starts finalized
     uint32_t features;      // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;      // kept by reference
     const char *durability; // "sync", "interval=1000"; kept by reference

@@ -484,10 +484,11 @@ enum {
     FEATURE_TALLY = 128, // counts the records of a group by itself
     FEATURE_SEALS = 256, // has the cluster's key, and seals contexts once that is switched on
     FEATURE_ACKS = 512,  // takes many acknowledgements in one message
-    FEATURE_CONFIRM = 1024, // compares its copies with those of who coordinates gets
-    FEATURE_ERAS = 2048,    // follows records with eras, and knows folded clocks
-    FEATURE_0_3 = 4096,     // runs release 0.3 or later (core/release.h)
-    FEATURE_DRAIN = 8192,   // takes part in graceful shutdowns (core/kv/shutdown.c)
+    FEATURE_CONFIRM = 1024,      // compares its copies with those of who coordinates gets
+    FEATURE_ERAS = 2048,         // follows records with eras, and knows folded clocks
+    FEATURE_0_3 = 4096,          // runs release 0.3 or later (core/release.h)
+    FEATURE_DRAIN = 8192,        // takes part in graceful shutdowns (core/kv/shutdown.c)
+    FEATURE_0_4 = FEATURE_DRAIN, // runs release 0.4 or later
     FEATURES_ALL = 16383
 };
 

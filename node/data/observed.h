@@ -63,6 +63,7 @@ struct history_point {
 // The requests that clients sent to one node during the last `window_ms`.
 struct load_report {
     uint64_t window_ms;
+    uint64_t disk_free_bytes;          // filled in by the driver; 0: unknown
     struct hot_item *items[HOT_KINDS]; // the busiest first
     uint32_t counts[HOT_KINDS];
     uint32_t history_count;

@@ -40,6 +40,8 @@ struct topology *topology_clone(const struct topology *from)
     topology->since = copy_of(from->since, owners * sizeof *from->since);
     topology->handovers = copy_of(from->handovers, from->handover_count * sizeof *from->handovers);
     topology->rows = copy_of(from->rows, from->shards * sizeof *from->rows);
+    topology->pins = copy_of(from->pins, from->pin_count * sizeof *from->pins);
+    topology->loads = copy_of(from->loads, from->shards * sizeof *from->loads);
     return topology;
 }
 
@@ -52,6 +54,8 @@ void topology_free(struct topology *topology)
     free(topology->since);
     free(topology->handovers);
     free(topology->rows);
+    free(topology->pins);
+    free(topology->loads);
     free(topology);
 }
 
@@ -319,6 +323,18 @@ static bool changes_valid(const struct topology *topology)
     return true;
 }
 
+static bool extension_valid(const struct topology *topology)
+{
+    if (topology->finalized != FINALIZED_RELEASE)
+        return !topology->finalized && !topology->pin_count && !topology->loads;
+    for (uint32_t i = 0; i < topology->pin_count; i++) {
+        if (topology->pins[i].shard >= topology->shards ||
+            (i && topology->pins[i - 1].shard > topology->pins[i].shard))
+            return false;
+    }
+    return topology->first_percent <= FIRST_PERCENT_MAX;
+}
+
 bool topology_valid(const struct topology *topology)
 {
     bool power = topology->shards && (topology->shards & (topology->shards - 1)) == 0;
@@ -340,5 +356,6 @@ bool topology_valid(const struct topology *topology)
         if (!owners_valid(topology, shard))
             return false;
     }
-    return changes_valid(topology) && regions_valid(&topology->regions);
+    return changes_valid(topology) && regions_valid(&topology->regions) &&
+           extension_valid(topology);
 }

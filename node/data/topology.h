@@ -68,6 +68,16 @@ struct regions {
     struct region at[REGIONS_MAX];
 };
 
+// An exception to placement by count: member `to` has a replica that counts towards the share of
+// member `from`. A pin has no effect unless `to` owns the shard or is about to.
+struct pin {
+    uint32_t shard;
+    bool is_manual;    // a balance does not move the replica
+    uint64_t from, to; // member ids
+};
+
+enum { FINALIZED_RELEASE = 4, FIRST_PERCENT_MAX = 1000 };
+
 struct topology {
     uint64_t epoch;         // from 1; 0: none
     uint64_t parent_digest; // of the record before; 0 in epoch 1
@@ -89,6 +99,13 @@ struct topology {
     uint32_t era;            // of the dots that are made now (era.h)
     uint32_t fold;           // the eras before this one are folded: `era`, or the one before
     struct regions regions;
+    // FINALIZED_RELEASE once no member can return to an earlier release. Until then it is 0, as are
+    // all fields below.
+    uint32_t finalized;
+    struct pin *pins; // ascending by shard
+    uint32_t pin_count;
+    uint32_t *loads;        // by shard: requests to each replica in the last sample; NULL: none
+    uint32_t first_percent; // how much more work a first owner did than the others
 };
 
 // A copy on the heap.
@@ -146,7 +163,7 @@ bool topology_valid(const struct topology *topology);
 
 // Canonical encoding; the digest is XXH3-64 of it. The record is valid. Epoch 1 has layout 1, later
 // ones have layout 2, and from the first era on layout 3. Layout 4 wraps one of these in a topology
-// that names regions.
+// that names regions, and layout 5 wraps any other in a finalized one.
 //
 //   u8 layout, varint epoch, u64 parent digest, u64 cluster, u64 seed, varint shards,
 //   varint replicas, 2: varint split, u8 doublings, u64 plan,
@@ -160,6 +177,9 @@ bool topology_valid(const struct topology *topology);
 //   3: all of 2, then varint era, varint fold, per member: u64 folded
 //   4: u8 4, a topology of layout 1, 2 or 3, then its regions: u8 count, per region: name,
 //          u8 copies; per member: region
+//   5: u8 5, a topology of layout 1 to 4, then its extension: u8 finalized, varint pins, per pin:
+//          varint shard, u8 manual, u64 from, u64 to; u8 0 or 1, then with 1: varint first
+//          percent, per shard: varint load
 void topology_encode(const struct topology *topology, struct buffer *out);
 
 // The two parts of layout 4. Clients get them separately, because older ones know only the first.
@@ -167,6 +187,10 @@ void topology_encode(const struct topology *topology, struct buffer *out);
 void topology_encode_without_regions(const struct topology *topology, struct buffer *out);
 void topology_encode_regions(const struct topology *topology, struct buffer *out);
 int topology_decode_regions(struct slice bytes, struct topology *topology);
+
+// The same for the extension of layout 5.
+void topology_encode_extension(const struct topology *topology, struct buffer *out);
+int topology_decode_extension(struct slice bytes, struct topology *topology);
 
 // Into the heap. ERR_PROTOCOL for anything but the canonical encoding of a valid record.
 int topology_decode(struct slice bytes, struct topology **out);

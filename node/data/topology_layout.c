@@ -13,9 +13,16 @@
 #include <assert.h>
 
 // The first record of a cluster, and what clients are sent; all that can change later; eras too.
-enum { LAYOUT_FIRST = 1, LAYOUT_FULL = 2, LAYOUT_ERAS = 3, LAYOUT_REGIONS = 4 };
+enum {
+    LAYOUT_FIRST = 1,
+    LAYOUT_FULL = 2,
+    LAYOUT_ERAS = 3,
+    LAYOUT_REGIONS = 4,
+    LAYOUT_FINALIZED = 5
+};
 
 enum { MEMBER_SIZE_MIN = 8 + 1 + 5 + 1, HANDOVER_SIZE_MIN = 1 + 2 + 1, ROW_SIZE = 2 + 1 };
+enum { PIN_SIZE_MIN = 1 + 1 + 8 + 8 };
 
 static_assert(ADDRESS_SIZE_MAX <= UINT8_MAX, "sizes of texts are one byte");
 
@@ -129,15 +136,36 @@ void topology_encode_regions(const struct topology *topology, struct buffer *out
         text_encode(topology->members[i].region, out);
 }
 
+void topology_encode_extension(const struct topology *topology, struct buffer *out)
+{
+    buffer_add_u8(out, (uint8_t)topology->finalized);
+    buffer_add_varint(out, topology->pin_count);
+    for (uint32_t i = 0; i < topology->pin_count; i++) {
+        buffer_add_varint(out, topology->pins[i].shard);
+        buffer_add_u8(out, topology->pins[i].is_manual);
+        buffer_add_u64(out, topology->pins[i].from);
+        buffer_add_u64(out, topology->pins[i].to);
+    }
+    buffer_add_u8(out, topology->loads != NULL);
+    if (topology->loads)
+        buffer_add_varint(out, topology->first_percent);
+    for (uint32_t shard = 0; topology->loads && shard < topology->shards; shard++)
+        buffer_add_varint(out, topology->loads[shard]);
+}
+
 void topology_encode(const struct topology *topology, struct buffer *out)
 {
     bool has_regions = topology_names_regions(topology);
 
+    if (topology->finalized)
+        buffer_add_u8(out, LAYOUT_FINALIZED);
     if (has_regions)
         buffer_add_u8(out, LAYOUT_REGIONS);
     topology_encode_without_regions(topology, out);
     if (has_regions)
         topology_encode_regions(topology, out);
+    if (topology->finalized)
+        topology_encode_extension(topology, out);
 }
 
 void topology_encode_routes(const struct topology *topology, struct buffer *out)
@@ -341,10 +369,51 @@ int topology_decode_regions(struct slice bytes, struct topology *topology)
     return reader_finished(&reader) && topology_valid(topology) ? 0 : ERR_PROTOCOL;
 }
 
+// A varint within 0..max, 0 (and failed) otherwise.
+static uint32_t bounded_decode(struct reader *reader, size_t max)
+{
+    uint64_t number = reader_varint(reader);
+
+    reader->failed |= number > max;
+    return reader->failed ? 0 : (uint32_t)number;
+}
+
+static void extension_decode(struct reader *reader, struct topology *out)
+{
+    out->finalized = count_decode(reader, FINALIZED_RELEASE);
+    out->pin_count = bounded_decode(reader, reader_left(reader) / PIN_SIZE_MIN);
+    if (out->pin_count)
+        out->pins = memory_new(out->pin_count * sizeof *out->pins);
+    for (uint32_t i = 0; i < out->pin_count; i++) {
+        out->pins[i].shard = bounded_decode(reader, SHARDS_MAX);
+        out->pins[i].is_manual = bounded_decode(reader, 1);
+        out->pins[i].from = reader_u64(reader);
+        out->pins[i].to = reader_u64(reader);
+    }
+    if (!bounded_decode(reader, 1))
+        return;
+    out->first_percent = bounded_decode(reader, FIRST_PERCENT_MAX);
+    out->loads = memory_new(out->shards * sizeof *out->loads);
+    for (uint32_t shard = 0; shard < out->shards; shard++)
+        out->loads[shard] = bounded_decode(reader, UINT32_MAX);
+}
+
+int topology_decode_extension(struct slice bytes, struct topology *topology)
+{
+    struct reader reader = reader_of(bytes);
+
+    if (topology->finalized)
+        return ERR_PROTOCOL;
+    extension_decode(&reader, topology);
+    return reader_finished(&reader) && topology_valid(topology) ? 0 : ERR_PROTOCOL;
+}
+
 static int decode(struct slice bytes, bool routes, struct topology **out)
 {
     struct reader reader = reader_of(bytes);
-    int layout = reader_u8(&reader);
+    int outer = reader_u8(&reader);
+    bool is_finalized = outer == LAYOUT_FINALIZED && !routes;
+    int layout = is_finalized ? reader_u8(&reader) : outer;
     bool has_regions = layout == LAYOUT_REGIONS && !routes;
     struct topology *topology;
 
@@ -356,6 +425,8 @@ static int decode(struct slice bytes, bool routes, struct topology **out)
     parts_decode(&reader, layout, topology);
     if (has_regions && !reader.failed)
         regions_decode(&reader, topology);
+    if (is_finalized && !reader.failed)
+        extension_decode(&reader, topology);
     if (!reader_finished(&reader) || (!routes && layout != layout_of(topology)) ||
         !topology_valid(topology)) {
         topology_free(topology);

@@ -498,6 +498,7 @@ static int start_machine(struct service *service)
     wanted.fill_page_items_shared = FILL_PAGE_ITEMS_SHARED;
     wanted.hedge_us_min = settings->hedge_min_ms * 1000;
     wanted.features = service->hello.features;
+    wanted.finalizes = true;
     wanted.build = version_text();
     wanted.bootstrap = admin_bootstrap(&service->admin, settings);
     wanted.durability = settings->durability.text;

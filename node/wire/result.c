@@ -294,6 +294,7 @@ static const struct shape points = SHAPE(point_fields, history_point);
 
 static const struct field top_fields[] = {
     FIELD_AS("window_ms", U64, reply, load.window_ms),
+    FIELD_AS("disk_free_bytes", U64, reply, load.disk_free_bytes),
     HOT_LIST("keys", HOT_KEYS),
     HOT_LIST("buckets", HOT_BUCKETS),
     HOT_LIST("clients", HOT_CLIENTS),
@@ -408,7 +409,7 @@ static const struct shape record = SHAPE(record_fields, topology);
 enum { RECORD_FIELDS = sizeof record_fields / sizeof *record_fields + 4 };
 
 // Strangers read `owners` and `ids`; our own client reads `record`, from which all the rest
-// follows, and where there is one `changes`: the whole record but for its `regions`.
+// follows, and where there is one `changes`: the whole record but for `regions` and `extension`.
 static void record_write(const struct topology *topology, struct buffer *out)
 {
     struct buffer bytes = {0};
@@ -442,6 +443,12 @@ static void record_write(const struct topology *topology, struct buffer *out)
         write_name(out, "regions");
         write_bin(out, buffer_slice(&bytes));
     }
+    if (topology->finalized) {
+        bytes.size = 0;
+        topology_encode_extension(topology, &bytes);
+        write_name(out, "extension");
+        write_bin(out, buffer_slice(&bytes));
+    }
     buffer_done(&bytes);
 }
 
@@ -452,12 +459,14 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
     struct slice routes = pack_field_raw(fields, "record", SIZE_MAX);
     struct slice whole = pack_field_raw(fields, "changes", SIZE_MAX);
     struct slice regions = pack_field_raw(fields, "regions", SIZE_MAX);
+    struct slice extension = pack_field_raw(fields, "extension", SIZE_MAX);
 
     if (epoch && (!routes.size || decoder->topology ||
                   (whole.size ? topology_decode(whole, &decoder->topology)
                               : topology_decode_routes(routes, &decoder->topology))))
         fields->failed = true;
-    else if (epoch && regions.size && topology_decode_regions(regions, decoder->topology))
+    else if (epoch && ((regions.size && topology_decode_regions(regions, decoder->topology)) ||
+                       (extension.size && topology_decode_extension(extension, decoder->topology))))
         fields->failed = true;
     out->cluster.topology = decoder->topology ? decoder->topology : &none;
 }
@@ -516,7 +525,7 @@ void result_write(const struct reply *reply, struct buffer *out)
     if (reply->cluster.topology && reply->cluster.topology->epoch) {
         pack_map(out, RECORD_FIELDS + (reply->cluster.topology->epoch > 1 ? 1U : 0U) +
                           (topology_names_regions(reply->cluster.topology) ? 1U : 0U) +
-                          shape->count);
+                          (reply->cluster.topology->finalized ? 1U : 0U) + shape->count);
         record_write(reply->cluster.topology, out);
     } else {
         pack_map(out, 1 + shape->count);

@@ -102,6 +102,7 @@ static const struct {
     [KNOB_VALUE_BYTES] = {4, {8, 24, 100, 400}},
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
     [KNOB_UNCACHED] = {8, {0, 0, 0, 0, 0, 0, 5, 50}},
+    [KNOB_BALANCE] = {4, {0, 1, 1, 2}},
     [KNOB_BURY] = {3, {0, 0, 1}},
     [KNOB_FOLD_MS] = {6, {0, 0, 0, 500, 2000, 10000}},
     [KNOB_FOLD_RUNS] = {4, {0, 1, 2, 6}},
@@ -211,6 +212,8 @@ static void releases_reconcile(uint64_t *at)
     at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
     if (at[KNOB_OLD_0_3]) // it forwards requests to a node that is stopping
         at[KNOB_ROLLING] = 0;
+    if (at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || !at[KNOB_MOVES_MS])
+        at[KNOB_BALANCE] = 0;
     if (at[KNOB_OLD])
         at[KNOB_FOLD_MS] = 0;
     if (at[KNOB_OLD] || at[KNOB_OLD_0_2])
@@ -380,10 +383,10 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob mixed[] = {KNOB_NATIVE,        KNOB_REDIS,        KNOB_DYNAMO,
-                                      KNOB_PROCESSES,     KNOB_OLD_0_2,      KNOB_OLD_0_3,
-                                      KNOB_EVERYWHERE,    KNOB_SPEED_UP,     KNOB_ROLLING,
-                                      KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF};
+    static const enum knob mixed[] = {KNOB_NATIVE,        KNOB_REDIS,         KNOB_DYNAMO,
+                                      KNOB_PROCESSES,     KNOB_OLD_0_2,       KNOB_OLD_0_3,
+                                      KNOB_EVERYWHERE,    KNOB_SPEED_UP,      KNOB_ROLLING,
+                                      KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_BALANCE};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

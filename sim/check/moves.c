@@ -3,6 +3,8 @@
 // for may make no sense any more.
 #include "sim/check/moves.h"
 
+#include "node/data/planner/sample.h"
+#include "node/data/planner/step.h"
 #include "node/data/region.h"
 #include "sim/world/host.h"
 
@@ -280,6 +282,56 @@ static bool regions_change(struct moves *moves)
     return true;
 }
 
+// The loads are drawn, with a heavy tail: safety must not depend on what a sample says.
+static void balance_draw(struct moves *moves, struct buffer *out)
+{
+    struct arena arena = {0};
+    struct load_sample sample = {
+        .loads = arena_alloc(&arena, moves->newest->shards * sizeof *sample.loads),
+        .first_percent = (uint32_t)rng_below(&moves->rng, 100)};
+
+    for (uint32_t shard = 0; shard < moves->newest->shards; shard++)
+        sample.loads[shard] = 100000 / (1 + (uint32_t)rng_below(&moves->rng, 20));
+    sample_write_step(&sample, moves->newest, out);
+    arena_done(&arena);
+}
+
+static void move_draw(struct moves *moves, struct buffer *out)
+{
+    const struct topology *newest = moves->newest;
+    uint32_t shard = (uint32_t)rng_below(&moves->rng, newest->shards);
+    uint16_t from = topology_owners(newest, shard)[rng_below(&moves->rng, newest->replicas)];
+    uint16_t others[MEMBERS_MAX];
+    uint32_t count = topology_stand_ins(newest, shard, others);
+    const char *to = count ? newest->members[others[rng_below(&moves->rng, count)]].name
+                           : name_of(moves, node_draw(moves, false));
+
+    if (!count)
+        buffer_add_format(out, "join %s\n", to);
+    buffer_add_format(out, "move %" PRIu32 " %s %s", shard, newest->members[from].name, to);
+}
+
+// False: this change is to be of another kind.
+static bool placement_change(struct moves *moves)
+{
+    uint64_t draw = rng_below(&moves->rng, 20);
+    struct buffer steps = {0};
+
+    if (draw >= 10)
+        return false;
+    if (!moves->newest->finalized)
+        buffer_add_format(&steps, STEP_FINALIZE);
+    else if (draw == 0)
+        buffer_add_format(&steps, "unpin all");
+    else if (draw < 5)
+        move_draw(moves, &steps);
+    else
+        balance_draw(moves, &steps);
+    commit(moves, buffer_slice(&steps));
+    buffer_done(&steps);
+    return true;
+}
+
 static void later(struct moves *moves, enum knob gap_ms, void (*call)(void *data, uint64_t number))
 {
     uint64_t gap_us = rng_below(&moves->rng, 2000 * moves->knobs->at[gap_ms]);
@@ -297,7 +349,8 @@ static void change(void *data, uint64_t number)
     if (moves->ended)
         return;
     (void)moves_look(moves);
-    if (moves->layout.count && regions_change(moves)) {
+    if ((moves->knobs->at[KNOB_BALANCE] && placement_change(moves)) ||
+        (moves->layout.count && regions_change(moves))) {
         later(moves, KNOB_MOVES_MS, change);
         return;
     }

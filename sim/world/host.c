@@ -347,6 +347,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.repair_keys_per_s = sim->settings.repair_keys_per_s;
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
+    settings.finalizes = sim->settings.finalizes;
     settings.fold_lives = sim->settings.fold_lives;
     settings.feeds = sim->settings.feed_bytes > 0;
     settings.siblings_max = sim->settings.siblings_max;

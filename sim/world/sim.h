@@ -93,6 +93,7 @@ struct sim_settings {
     uint64_t wan_bytes_per_s; // 0: as a node has it
     uint64_t repair_keys_per_s;
     uint32_t fill_page_items_shared;
+    bool finalizes;   // node_settings.finalizes
     uint64_t calm_us; // node_settings.repair_cool_down_us
     uint32_t fold_lives;
     // disks

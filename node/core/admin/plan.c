@@ -151,6 +151,18 @@ static const char *regions_too_early(struct node *node, const struct topology *n
                                          : "is down, so its release is unknown: start it");
 }
 
+static const char *finalize_too_early(struct node *node, const struct topology *next)
+{
+    const struct member *member = member_against_finalize(node, next);
+
+    if (!member || next->finalized == node->topology->finalized)
+        return NULL;
+    return arena_text(
+        &node->arena, "finalize needs release 0.4 on every member, and %s %s", member->name,
+        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
+                                         : "is down, so its release is unknown: start it");
+}
+
 static void supervised_list(struct node *node, struct steps *steps)
 {
     struct supervised *list = arena_alloc(&node->arena, (node->peers.count + 1) * sizeof *list);
@@ -178,7 +190,8 @@ static struct planned plan_make(struct node *node, struct slice text)
     supervised_list(node, &steps);
     planned.err =
         steps_apply(&steps, planned.next, &node->arena, &planned.shared_hosts, &planned.why);
-    if (!planned.err && (planned.why = regions_too_early(node, planned.next)))
+    if (!planned.err && ((planned.why = regions_too_early(node, planned.next)) ||
+                         (planned.why = finalize_too_early(node, planned.next))))
         planned.err = ERR_PRECONDITION;
     if (planned.err) {
         topology_free(planned.next);
@@ -203,6 +216,8 @@ static const struct topology *topology_in_arena(struct arena *arena, const struc
     copy.handovers =
         array_copy(arena, from->handovers, from->handover_count * sizeof *from->handovers);
     copy.rows = array_copy(arena, from->rows, from->shards * sizeof *from->rows);
+    copy.pins = array_copy(arena, from->pins, from->pin_count * sizeof *from->pins);
+    copy.loads = array_copy(arena, from->loads, from->shards * sizeof *from->loads);
     return array_copy(arena, &copy, sizeof copy);
 }
 
@@ -369,7 +384,9 @@ static void plan_commit(struct node *node, const struct origin *origin,
         topology_free(planned.next);
         return;
     }
-    planned.next->plan = id;
+    // The stored steps of the last plan would count as staged again under another id.
+    if (!slice_is(steps, STEP_FINALIZE))
+        planned.next->plan = id;
     record_commit(node, origin, request, planned.next);
 }
 

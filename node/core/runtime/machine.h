@@ -31,7 +31,14 @@
 // ---- who else is there (peers.c) ----------------------------------------------------------------
 
 // Releases, as far as nodes can tell them apart (release.c). These numbers are stored and sent.
-enum release { RELEASE_UNKNOWN, RELEASE_0_1, RELEASE_0_2, RELEASE_0_3, RELEASE_OWN = RELEASE_0_3 };
+enum release {
+    RELEASE_UNKNOWN,
+    RELEASE_0_1,
+    RELEASE_0_2,
+    RELEASE_0_3,
+    RELEASE_0_4,
+    RELEASE_OWN = RELEASE_0_4
+};
 
 // Whether a peer coordinates forwarded requests (kv/shutdown.c).
 enum peer_phase {

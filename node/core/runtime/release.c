@@ -56,7 +56,7 @@ void release_update(struct node *node, uint64_t reported)
 {
     const struct topology *topology = node->topology;
     enum release bound = release_of(reported > node->release ? reported : node->release);
-    enum release oldest = RELEASE_OWN;
+    enum release oldest = RELEASE_0_3; // a member may return to it until the cluster is finalized
 
     if (!topology)
         return;
@@ -69,13 +69,15 @@ void release_update(struct node *node, uint64_t reported)
         if (member_counts(node, &topology->members[i]) && runs < oldest)
             oldest = runs;
     }
-    node->release = oldest;
+    node->release = topology->finalized ? release_of(topology->finalized) : oldest;
     release_store(node);
 }
 
 void release_linked(struct node *node, struct peer *peer)
 {
-    if (peer->features & FEATURE_0_3)
+    if (peer->features & FEATURE_0_4)
+        peer->release = RELEASE_0_4;
+    else if (peer->features & FEATURE_0_3)
         peer->release = RELEASE_0_3;
     else
         peer->release = peer->features & FEATURE_TYPES ? RELEASE_0_2 : RELEASE_0_1;
@@ -96,6 +98,17 @@ const struct member *member_before(const struct node *node, enum release release
         down = down ? down : member;
     }
     return down;
+}
+
+const struct member *member_against_finalize(const struct node *node, const struct topology *next)
+{
+    for (uint32_t i = 0; i < next->member_count; i++) {
+        const struct member *member = &next->members[i];
+
+        if (member_counts(node, member) && !peer_has(node, member->id, FEATURE_0_4))
+            return member;
+    }
+    return NULL;
 }
 
 bool node_has_key_locks(const struct node *node)

@@ -9,6 +9,9 @@
 // survives restarts, replaced disks and members that are down. It becomes false again when this
 // node connects to a member that was downgraded. Nodes find out at different moments, so a sender
 // of a new message still checks its receiver with peer_has.
+//
+// RELEASE_0_4 counts only once the cluster is finalized, and then for ever. It is the gate for
+// writing anything that release 0.3 cannot read back.
 static inline bool cluster_runs(const struct node *node, enum release release)
 {
     return node->release >= release;
@@ -17,6 +20,9 @@ static inline bool cluster_runs(const struct node *node, enum release release)
 // The member to name when cluster_runs is false, and NULL when it is true. A reachable member does
 // run an older release, and is preferred. An unreachable one only may.
 const struct member *member_before(const struct node *node, enum release release);
+
+// A member of `next` that is not connected with this release right now; NULL if there is none.
+const struct member *member_against_finalize(const struct node *node, const struct topology *next);
 
 void release_load(struct node *node);
 void release_store(struct node *node); // if it has changed, or the disk refused it before

@@ -6,6 +6,7 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
@@ -200,6 +201,8 @@ static const char *record_make(struct node *node, struct init *init, const struc
     if (plan_regions(&topology, NULL, &init->shared_hosts))
         return "cannot assign the shards: at least as many nodes as the replication factor need a "
                "weight above 0";
+    if (node->settings.finalizes && !member_against_finalize(node, &topology))
+        topology.finalized = FINALIZED_RELEASE;
     *out = cluster_record(node, &topology);
     return NULL;
 }

@@ -310,6 +310,29 @@ static void *twice(void *items, size_t size)
     return items;
 }
 
+void next_set_loads(struct topology *next, const uint32_t *loads, uint32_t first_percent)
+{
+    size_t size = next->shards * sizeof *loads;
+
+    free(next->loads);
+    next->loads = loads ? memcpy(memory_new(size), loads, size) : NULL;
+    next->first_percent = first_percent;
+}
+
+static void placement_double(struct topology *next)
+{
+    if (next->pin_count)
+        next->pins = twice(next->pins, next->pin_count * sizeof *next->pins);
+    for (uint32_t i = next->pin_count; i < 2 * next->pin_count; i++)
+        next->pins[i].shard += next->shards;
+    next->pin_count *= 2;
+    if (!next->loads)
+        return;
+    for (uint32_t shard = 0; shard < next->shards; shard++)
+        next->loads[shard] /= 2;
+    next->loads = twice(next->loads, next->shards * sizeof *next->loads);
+}
+
 bool next_double(struct topology *next)
 {
     size_t places = owners_count(next);
@@ -326,6 +349,7 @@ bool next_double(struct topology *next)
     for (uint32_t i = count; i < 2 * count; i++)
         next->handovers[i].place += (uint32_t)places;
     next->handover_count = 2 * count;
+    placement_double(next);
     next->shards *= 2;
     next->split = next->epoch;
     next->doublings += 1;

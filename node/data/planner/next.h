@@ -42,7 +42,20 @@ void next_replace(struct topology *next, uint16_t member, uint16_t by);
 // Plans anew who owns what, by the members' weights, labels and roles (plan_table), and sets heirs
 // accordingly. Counts from where the present heirs lead, so that what they have received is not
 // moved once more. ERR_INVALID: fewer members could own something than each shard has copies.
+// Pinned replicas stay where they can, and recorded loads are balanced again.
 int next_plan(struct topology *next, uint32_t *out_shared_hosts);
+
+// Records a copy of the loads, which are by shard. NULL: none.
+void next_set_loads(struct topology *next, const uint32_t *loads, uint32_t first_percent);
+
+// The next two need a replication factor that is not changing.
+//
+// Moves a replica, and pins it. Returns NULL, or what is wrong with `to` (draft_obstacle). `place`
+// may have a pending replica, which is then the one that moves.
+const char *next_move(struct topology *next, uint32_t place, uint16_t to);
+
+// Moves replicas to even out the loads that `next` records (balance.h). `is_full` may be NULL.
+void next_balance(struct topology *next, const bool *is_full);
 
 // Places that have changed hands stay as they are; those that were to follow do not, and nobody
 // leaves. But what puts an end to the places of a dead member goes on. False: there is nothing
@@ -61,7 +74,7 @@ void next_ready(struct topology *next, uint32_t shard);
 bool next_resize(struct topology *next);
 bool next_may_resize(const struct topology *next);
 
-// Shards i and i + S have the owners, heirs and needs that shard i had. False: there are
+// Shards i and i + S have the owners, heirs, needs and pins of shard i, and half its load. False: there are
 // SHARDS_MAX.
 bool next_double(struct topology *next);
 

@@ -2,6 +2,7 @@
 // Who is to follow whom, when members have come, are to go or weigh something else.
 #include "base/arena.h"
 #include "base/check.h"
+#include "node/data/planner/balance.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/regional.h"
 
@@ -23,6 +24,14 @@ void next_replace(struct topology *next, uint16_t member, uint16_t by)
             topology_heir_rank(next, shard, by) >= 0)
             continue;
         next_set_heir(next, place, by);
+    }
+    for (uint32_t i = 0; i < next->pin_count; i++) {
+        struct pin *pin = &next->pins[i];
+
+        if (pin->from == next->members[member].id)
+            pin->from = next->members[by].id;
+        if (pin->to == next->members[member].id)
+            pin->to = next->members[by].id;
     }
 }
 
@@ -214,15 +223,59 @@ static void goals_list(const struct topology *next, uint16_t *out)
     }
 }
 
+// Sets the pending replicas and the pins that lead to a draft that came from draft_of_goals.
+static void draft_adopt(struct topology *next, const struct draft *draft)
+{
+    check(copies_wanted(next) == next->replicas);
+    for (uint32_t place = 0; place < draft->places; place++) {
+        uint32_t shard = place / next->replicas;
+        uint16_t goal = draft->owners[place];
+
+        if (topology_rank(next, shard, goal) < 0 && topology_heir_rank(next, shard, goal) < 0)
+            next_set_heir(next, place, goal);
+    }
+    for (uint32_t shard = 0; shard < next->shards; shard++)
+        shard_plan(next, shard, &draft->owners[shard * next->replicas]);
+    draft_save_pins(draft, next);
+}
+
+const char *next_move(struct topology *next, uint32_t place, uint16_t to)
+{
+    struct arena arena = {0};
+    struct draft draft = draft_of_goals(next, &arena);
+    const char *why = draft_obstacle(&draft, place, to);
+
+    if (!why) {
+        draft_move(&draft, place, to);
+        draft.is_manual[place] = true;
+        draft_adopt(next, &draft);
+    }
+    arena_done(&arena);
+    return why;
+}
+
+void next_balance(struct topology *next, const bool *is_full)
+{
+    struct load_sample sample = {next->loads, next->first_percent, is_full};
+    struct arena arena = {0};
+    struct draft draft = draft_of_goals(next, &arena);
+
+    if (balance_draft(&draft, &sample).moves)
+        draft_adopt(next, &draft);
+    arena_done(&arena);
+}
+
 int next_plan(struct topology *next, uint32_t *out_shared_hosts)
 {
     uint32_t places = next->shards * copies_wanted(next);
     struct arena arena = {0};
     struct topology wish = *next;
     uint16_t *goals = arena_alloc(&arena, places * sizeof *goals);
+    struct draft draft;
     int err;
 
     goals_list(next, goals);
+    draft = draft_of(next, goals, copies_wanted(next), &arena);
     wish.replicas = copies_wanted(next);
     wish.owners = arena_alloc(&arena, places * sizeof *wish.owners);
     wish.members = arena_alloc(&arena, next->member_count * sizeof *wish.members);
@@ -231,7 +284,11 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts)
         if (next->members[i].role != ROLE_MEMBER)
             wish.members[i].weight = 0;
     }
-    err = plan_regions(&wish, goals, out_shared_hosts);
+    err = plan_regions(&wish, draft.base, out_shared_hosts);
+    if (!err) {
+        draft_rebase(&draft, wish.owners, &arena);
+        draft_save_pins(&draft, next);
+    }
     if (!err && next->regions.count) {
         next_order_by_region(next);
         next_aim_at_regions(next);
@@ -240,6 +297,8 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts)
         shard_plan(next, shard, &wish.owners[shard * wish.replicas]);
     if (!err)
         rows_plan(next, wish.owners);
+    if (!err && next->loads && !next->copies)
+        next_balance(next, NULL);
     arena_done(&arena);
     return err;
 }
@@ -252,6 +311,19 @@ static bool orphan_is_to_go(const struct topology *next)
             return true;
     }
     return false;
+}
+
+// Drops the pins of cancelled moves. The loads go too, or the next plan would repeat a balance.
+static void placement_abort(struct topology *next)
+{
+    struct arena arena = {0};
+    struct draft draft = draft_of_goals(next, &arena);
+    uint32_t pins = next->pin_count;
+
+    draft_save_pins(&draft, next);
+    if (next->pin_count < pins)
+        next_set_loads(next, NULL, 0);
+    arena_done(&arena);
 }
 
 bool next_abort(struct topology *next)
@@ -271,5 +343,6 @@ bool next_abort(struct topology *next)
         if (next->members[i].role == ROLE_LEAVING)
             next->members[i].role = ROLE_MEMBER;
     }
+    placement_abort(next);
     return any;
 }

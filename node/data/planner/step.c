@@ -9,6 +9,7 @@
 #include "node/data/hash.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/regional.h"
+#include "node/data/planner/sample.h"
 #include "node/data/process.h"
 
 #include <inttypes.h>
@@ -27,6 +28,7 @@ struct applying {
     struct arena *arena;
     const char *why;
     bool moves; // some step may give places to others
+    uint32_t shared_hosts;
 };
 
 static int refuse(struct applying *applying, const char *why)
@@ -372,6 +374,119 @@ static int step_fold(struct applying *applying, const struct words *words)
                         "the cluster has reached the maximum number of clock compactions");
 }
 
+static int step_finalize(struct applying *applying, const struct words *words)
+{
+    (void)words;
+    applying->next->finalized = FINALIZED_RELEASE;
+    return 0;
+}
+
+// ---- placement ----------------------------------------------------------------------------------
+
+static int replicas_place(struct applying *applying)
+{
+    struct topology *next = applying->next;
+    const char *why = regions_refusal(next, applying->arena);
+
+    applying->moves = false;
+    if (why)
+        return refuse(applying, why);
+    if (next_plan(next, &applying->shared_hosts) == 0)
+        return 0;
+    return refuse(
+        applying,
+        arena_text(applying->arena,
+                   "a replication factor of %" PRIu32
+                   " requires that many remaining members with a weight above 0%s",
+                   next->copies ? next->copies : next->replicas,
+                   topology_names_regions(next) ? ", in regions that have replicas" : ""));
+}
+
+// A move or a balance starts from the placement that the steps before it lead to.
+static int placement_prepare(struct applying *applying)
+{
+    const struct topology *next = applying->next;
+    int err = applying->moves ? replicas_place(applying) : 0;
+
+    if (err)
+        return err;
+    if (!next->finalized)
+        return refuse(applying, "release 0.3 cannot read the result: upgrade every member, then "
+                                "run quorate cluster finalize");
+    if (next->copies || (next->regions.count && regions_copies(&next->regions) != next->replicas))
+        return refuse(applying,
+                      "the replication factor is changing: try again when that has finished");
+    return 0;
+}
+
+static int shard_number_read(struct applying *applying, const char *word, uint64_t *out)
+{
+    uint32_t last = applying->next->shards - 1;
+
+    if (text_read_u64(word, 0, last, out) == 0)
+        return 0;
+    return refuse(applying, arena_text(applying->arena, "the shard must be 0..%" PRIu32, last));
+}
+
+static int step_move(struct applying *applying, const struct words *words)
+{
+    struct topology *next = applying->next;
+    const char *why;
+    uint64_t shard;
+    uint16_t from, to;
+    int rank;
+
+    if (placement_prepare(applying) || shard_number_read(applying, words->at[1], &shard) ||
+        member_find(applying, words->at[2], &from) || member_find(applying, words->at[3], &to))
+        return ERR_INVALID;
+    rank = topology_rank(next, (uint32_t)shard, from);
+    if (rank < 0)
+        rank = topology_heir_rank(next, (uint32_t)shard, from);
+    if (rank < 0)
+        return refuse(applying,
+                      arena_text(applying->arena, "%s has no replica of this shard", words->at[2]));
+    why = next_move(next, (uint32_t)shard * next->replicas + (uint32_t)rank, to);
+    return why ? refuse(applying, arena_text(applying->arena, "%s %s", words->at[3], why)) : 0;
+}
+
+static int step_balance(struct applying *applying, const struct words *words)
+{
+    struct load_sample sample;
+    const char *why;
+
+    if (placement_prepare(applying))
+        return ERR_INVALID;
+    why = sample_read(words->at[1], applying->next, applying->arena, &sample);
+    if (why)
+        return refuse(applying, why);
+    next_set_loads(applying->next, sample.loads, sample.first_percent);
+    next_balance(applying->next, sample.is_full);
+    return 0;
+}
+
+static int step_unpin(struct applying *applying, const struct words *words)
+{
+    struct topology *next = applying->next;
+    uint32_t kept = 0;
+    uint64_t shard;
+
+    if (strcmp(words->at[1], "all") == 0) {
+        next->pin_count = 0;
+        next_set_loads(next, NULL, 0);
+        return 0;
+    }
+    if (shard_number_read(applying, words->at[1], &shard))
+        return ERR_INVALID;
+    for (uint32_t i = 0; i < next->pin_count; i++) {
+        if (next->pins[i].shard != shard)
+            next->pins[kept++] = next->pins[i];
+    }
+    if (kept == next->pin_count)
+        return refuse(applying, "no replica of this shard is pinned");
+    next->pin_count = kept;
+    return 0;
+}
+
 // ---- the steps for whole nodes ------------------------------------------------------------------
 
 static int each_process(struct applying *applying, const struct words *words,
@@ -454,6 +569,11 @@ static const struct {
     {"copies", 2, 2, step_copies, "copies NUMBER, or copies REGION=NUMBER,...", true, false},
     {"double", 1, 1, step_double, "double", false, false},
     {"fold", 1, 1, step_fold, "fold", false, false},
+    {"move", 4, 4, step_move, "move SHARD FROM TO", false, false},
+    {STEP_BALANCE, 2, 2, step_balance, "balance SAMPLE, as quorate cluster plan balance stages it",
+     false, false},
+    {"unpin", 2, 2, step_unpin, "unpin SHARD, or unpin all", true, false},
+    {STEP_FINALIZE, 1, 1, step_finalize, STEP_FINALIZE, false, false},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
@@ -493,13 +613,19 @@ static bool words_split(struct arena *arena, struct slice line, struct words *ou
     return true;
 }
 
+static const char *step_shown(struct slice line, struct arena *arena)
+{
+    return samples_omit(arena_text(arena, "%.*s", (int)line.size, (const char *)line.data), arena);
+}
+
 static int step_apply(struct applying *applying, struct slice line)
 {
     struct words words;
     struct buffer text = {0};
     const char *kept;
 
-    if (line.size > STEP_SIZE_MAX || !words_split(applying->arena, line, &words))
+    if (strlen(step_shown(line, applying->arena)) > STEP_SIZE_MAX ||
+        !words_split(applying->arena, line, &words))
         return refuse(applying, "the step is too long");
     if (words.count == 0)
         return 0;
@@ -529,24 +655,6 @@ static struct slice line_take(struct slice *text)
     return line;
 }
 
-static int replicas_place(struct applying *applying, uint32_t *out_shared_hosts)
-{
-    struct topology *next = applying->next;
-    const char *why = regions_refusal(next, applying->arena);
-
-    if (why)
-        return refuse(applying, why);
-    if (next_plan(next, out_shared_hosts) == 0)
-        return 0;
-    return refuse(
-        applying,
-        arena_text(applying->arena,
-                   "a replication factor of %" PRIu32
-                   " requires that many remaining members with a weight above 0%s",
-                   next->copies ? next->copies : next->replicas,
-                   topology_names_regions(next) ? ", in regions that have replicas" : ""));
-}
-
 int steps_apply(const struct steps *steps, struct topology *next, struct arena *arena,
                 uint32_t *out_shared_hosts, const char **out_why)
 {
@@ -561,12 +669,11 @@ int steps_apply(const struct steps *steps, struct topology *next, struct arena *
 
         err = step_apply(&applying, line);
         if (err)
-            applying.why = arena_text(arena, "%.*s: %s", (int)line.size, (const char *)line.data,
-                                      applying.why);
+            applying.why = arena_text(arena, "%s: %s", step_shown(line, arena), applying.why);
     }
-    *out_shared_hosts = 0;
     if (!err && applying.moves)
-        err = replicas_place(&applying, out_shared_hosts);
+        err = replicas_place(&applying);
+    *out_shared_hosts = applying.shared_hosts;
     *out_why = applying.why;
     return err;
 }

@@ -2,7 +2,8 @@
 // What people want of a cluster, one step a line, in the words of the command line:
 //
 //     join n4 · leave n2 · replace n3 n7 · remove n3 --dead · weight n1 200 ·
-//     label n1 --zone b --host h2 · copies 3 · copies eu=3,us=3 · double · fold
+//     label n1 --zone b --host h2 · copies 3 · copies eu=3,us=3 · double · fold ·
+//     move 17 n1 n4 · unpin 17 · balance SAMPLE (sample.h) · finalize
 //
 // A name with blanks stands in double quotes: join "my node". The name of a node stands for all its
 // processes (node/data/process.h).
@@ -20,6 +21,8 @@ enum { STEP_SIZE_MAX = 256, STEPS_SIZE_MAX = 16 << 10 }; // bytes of a step, of 
 // have that id. Releases before 0.4 refuse it as an unknown step, and so commit nothing.
 #define STEP_STAGED  "staged "
 #define STEP_UNKNOWN "unknown step"
+
+#define STEP_FINALIZE "finalize"
 
 // A node that is no member, and that gossip knows of.
 struct joiner {
