@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/planner/sample.h"
+#include "node/data/planner/step.h"
 #include "node/data/region.h"
 #include "node/data/repair.h"
 #include "sim/cluster/regions.h"
@@ -104,15 +106,38 @@ void acts_done(struct play *play)
     free(play->region_names);
     buffer_done(&play->copies);
     free(play->apart_us);
+    free(play->requests);
 }
 
 // ---- changes of the cluster ---------------------------------------------------------------------
+
+// Samples the requests since the previous balance. A simulated cluster does not start finalized.
+static struct slice balance_steps(const struct play *play)
+{
+    struct arena *arena = &play->setup->series->texts;
+    uint32_t shards = play->record->shards;
+    struct load_sample sample = {.loads = arena_new(arena, shards * sizeof *sample.loads)};
+    struct buffer text = {0};
+    struct slice steps;
+
+    for (uint32_t i = 0; i < SHARDS_MAX; i++) {
+        sample.loads[i & (shards - 1)] += play->requests[i];
+        play->requests[i] = 0;
+    }
+    buffer_add_format(&text, STEP_FINALIZE "\n");
+    sample_write_step(&sample, play->record, &text);
+    steps = arena_copy(arena, buffer_slice(&text));
+    buffer_done(&text);
+    return steps;
+}
 
 void acts_plan(const struct play *play, const struct ask *ask, struct request *out)
 {
     request_init(out, METHOD_PLAN);
     out->plan.action = PLAN_COMMIT;
     out->plan.steps = slice_of_text(play->setup->script->acts[ask->key].steps);
+    if (slice_is(out->plan.steps, STEP_BALANCE))
+        out->plan.steps = balance_steps(play);
     out->timeout_ms = PLAN_TIMEOUT_MS;
 }
 
@@ -354,6 +379,7 @@ void acts_begin(struct play *play)
         return;
     for (unsigned i = 0; i < play->setup->script->act_count; i++)
         act_schedule(play, i);
+    play->requests = memory_new(SHARDS_MAX * sizeof *play->requests);
     look(play, 0);
     sample_later(play, 0);
 }

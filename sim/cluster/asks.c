@@ -154,6 +154,9 @@ static void ask_send(struct play *play, uint32_t slot)
     }
     ask->node = target_of(play, ask);
     ask->attempts += 1;
+    if (play->requests)
+        play->requests[workload_key_hash(play->trial->workload, play->key_seed, ask->key) %
+                       SHARDS_MAX] += 1;
     request_fill(play, ask, &request);
     request.key = workload_key_name(play->trial->workload, ask->key, number);
     if (row_has(owners_of_key(play, ask->key), play->owners.replicas, (uint16_t)ask->node))

@@ -76,6 +76,7 @@ struct play {
     const char **region_names;
     struct buffer copies; // of the regions, as text
     uint32_t *apart_us;
+    uint32_t *requests; // of a script, since its last balance: by the low bits of the key's hash
     struct fresh fresh;
     struct workload_draw draw;
     struct rng route_rng;

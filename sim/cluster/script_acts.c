@@ -171,8 +171,8 @@ static int read_other(struct script *script, struct phrase *words, struct act *o
     out->kind = ACT_PLAN;
     if (strcmp(out->word, "join") == 0 || strcmp(out->word, "leave") == 0)
         return read_members(script, words, out, why);
-    if (strcmp(out->word, "double") == 0) {
-        out->steps = "double";
+    if (strcmp(out->word, "double") == 0 || strcmp(out->word, "balance") == 0) {
+        out->steps = out->word;
         return 0;
     }
     if (strcmp(out->word, "copies") == 0)
@@ -188,7 +188,7 @@ static int read_other(struct script *script, struct phrase *words, struct act *o
     buffer_add_format(why, "%s: unknown event; use one of", out->word);
     for (size_t i = 0; i < sizeof act_words / sizeof *act_words; i++)
         buffer_add_format(why, " %s,", act_words[i].name);
-    return option_refuse(why, " heal, rate, join, leave, double, copies");
+    return option_refuse(why, " heal, rate, join, leave, double, copies, balance");
 }
 
 static const char *text_of(struct script *script, const struct phrase *words, uint32_t from)

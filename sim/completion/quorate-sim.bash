@@ -49,7 +49,7 @@ _quorate_sim() {
     esac
     case $previous in
     -s | --scheme)
-        words='all static static-boost modulo ring ring-allocated ring-equal ring-token-equal
+        words='all static static-boost static-balanced modulo ring ring-allocated ring-equal ring-token-equal
             bounded multi-probe maglev jump rendezvous split'
         ;;
     --workload | --distribution) words='uniform zipf zipf-scrambled hotspot latest trace' ;;

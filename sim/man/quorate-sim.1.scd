@@ -95,6 +95,9 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 *static-boost*
 	The same, with extra replicas of the hottest shards.
 
+*static-balanced*
+	Static sharding with shards placed by a sample of their load, as *quorate cluster plan balance* does.
+
 *modulo*
 	Hash modulo the number of nodes.
 
@@ -277,7 +280,7 @@ same as above, and each combination of values is one experiment. All experiments
 run the same node code. A scheme other than *static* is approximated by many small
 shards, each assigned to the owners of its range's midpoint, so only the owner
 table differs. Traces are limited to 2,000,000 keys. Schemes that place keys by
-load (*static-boost*, *bounded*, *split*) are not supported.
+load (*static-boost*, *static-balanced*, *bounded*, *split*) are not supported.
 
 *--rate* _LIST_, *--clients* _LIST_
 	*--rate* is an open loop: operations arrive randomly at this rate, regardless of

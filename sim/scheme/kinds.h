@@ -8,6 +8,7 @@
 
 extern const struct scheme_kind scheme_static;
 extern const struct scheme_kind scheme_static_boost;
+extern const struct scheme_kind scheme_static_balanced;
 extern const struct scheme_kind scheme_modulo;
 extern const struct scheme_kind scheme_ring;
 extern const struct scheme_kind scheme_ring_allocated;

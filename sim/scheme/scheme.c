@@ -14,6 +14,7 @@
 const struct scheme_kind *const scheme_kinds[] = {
     &scheme_static,           // shards
     &scheme_static_boost,     //
+    &scheme_static_balanced,  //
     &scheme_modulo,           // nodes in a row
     &scheme_ring,             // tokens
     &scheme_ring_allocated,   //

@@ -7,8 +7,10 @@
 // Members stand in the planner's list in the order of their numbers, those that left with weight 0:
 // so an owner in the table is a node's number, and the old table remains true when the list grows.
 #include "base/check.h"
+#include "base/rng.h"
 #include "node/data/key.h"
-#include "node/data/topology.h"
+#include "node/data/planner/next.h"
+#include "sim/number/number.h"
 #include "sim/scheme/kinds.h"
 #include "sim/scheme/pick.h"
 
@@ -19,7 +21,7 @@
 static_assert((int)MEMBERS_MAX >= (int)SCHEME_NODES_MAX, "the planner takes every cluster");
 static_assert((int)PLAN_REPLICAS_MAX >= (int)SCHEME_REPLICAS_MAX, "and every number of copies");
 
-// The state of both kinds begins with this.
+// The state of all kinds begins with this.
 struct shards {
     uint16_t *owners; // setup.shards x setup.replicas node numbers; NULL: not planned yet
     bool doubled;     // the rows are those of half as many shards, twice: nobody is to move now
@@ -54,7 +56,7 @@ static void members_fill(const struct scheme *scheme, struct member *members)
     for (uint32_t i = 0; i < scheme->setup.node_count; i++) {
         const struct scheme_node *node = &scheme->nodes[i];
 
-        members[i].id = node->id;
+        members[i].id = i + 1;
         members[i].weight = node->weight;
         if (node->zone != SCHEME_NO_ZONE)
             snprintf(members[i].zone, sizeof members[i].zone, "zone-%u", node->zone);
@@ -395,4 +397,111 @@ const struct scheme_kind scheme_static_boost = {
     .twice = shards_double,
     .metadata = boost_metadata,
     .close = shards_close,
+};
+
+// ---------------------------------------------------------------- placement by load
+//
+// What a cluster does if its operator runs `cluster plan balance` after every change. The node's
+// planner sees only a sample of the requests, whereas the result is judged by the true loads.
+
+enum { SAMPLE_REQUESTS = 300000 }; // 15 seconds at 20,000 a second
+enum { PIN_BYTES = 19, LOAD_BYTES = 2 };
+
+struct balanced {
+    struct boost boost; // for the table and the learned loads
+    struct topology *topology;
+    struct rng rng;
+};
+
+static void balanced_open(struct scheme *scheme)
+{
+    struct balanced *balanced = scheme->state;
+    struct topology *topology = balanced->topology = memory_new(sizeof *topology);
+    size_t places = (size_t)scheme->setup.shards * scheme->setup.replicas;
+
+    *topology = (struct topology){.seed = scheme->setup.seed,
+                                  .shards = scheme->setup.shards,
+                                  .replicas = scheme->setup.replicas,
+                                  .owners = memory_new(places * sizeof *topology->owners),
+                                  .since = memory_new(places * sizeof *topology->since)};
+    balanced_plan(scheme, NULL, topology->owners);
+    rng_init(&balanced->rng, rng_mix(scheme->setup.seed));
+}
+
+// A count with the mean and variance of a Poisson variable. Twelve uniform draws are nearly normal.
+static uint32_t count_draw(struct rng *rng, double mean)
+{
+    double normal = -6, count;
+
+    for (int i = 0; i < 12; i++)
+        normal += (double)(rng_u64(rng) >> 11) * 0x1p-53;
+    count = mean + normal * number_sqrt(mean) + 0.5;
+    return count > 0 ? (uint32_t)count : 0;
+}
+
+static void balanced_sample(struct scheme *scheme)
+{
+    struct balanced *balanced = scheme->state;
+    struct hot_shard *shards = shards_by_load(scheme);
+    uint32_t *loads = memory_new(scheme->setup.shards * sizeof *loads);
+    double total = 0;
+
+    for (uint32_t i = 0; i < scheme->setup.shards; i++)
+        total += shards[i].load;
+    for (uint32_t i = 0; total > 0 && i < scheme->setup.shards; i++)
+        loads[shards[i].shard] =
+            count_draw(&balanced->rng, SAMPLE_REQUESTS * shards[i].load / total);
+    next_set_loads(balanced->topology, loads, 0);
+    free(loads);
+    free(shards);
+}
+
+static void balanced_build(struct scheme *scheme)
+{
+    struct balanced *balanced = scheme->state;
+    struct topology *topology = balanced->topology;
+
+    free(topology->members);
+    topology->member_count = scheme->setup.node_count;
+    topology->members = memory_new(topology->member_count * sizeof *topology->members);
+    members_fill(scheme, topology->members);
+    if (topology->shards < scheme->setup.shards) {
+        check(next_double(topology));
+    } else if (scheme->ranges) {
+        if (scheme->settled)
+            balanced_sample(scheme);
+        check(next_plan(topology, NULL) == 0);
+    }
+    for (uint32_t i = 0; i < topology->handover_count; i++)
+        topology->owners[topology->handovers[i].place] = topology->handovers[i].heir;
+    topology->handover_count = 0;
+    balanced->boost.shards.owners = topology->owners;
+    scheme_map(scheme, shards_ranges(scheme));
+}
+
+static uint64_t balanced_metadata(const struct scheme *scheme)
+{
+    const struct topology *topology = ((const struct balanced *)scheme->state)->topology;
+
+    return shards_metadata(scheme) + (uint64_t)topology->pin_count * PIN_BYTES +
+           (uint64_t)topology->shards * LOAD_BYTES;
+}
+
+static void balanced_close(struct scheme *scheme)
+{
+    topology_free(((struct balanced *)scheme->state)->topology);
+}
+
+const struct scheme_kind scheme_static_balanced = {
+    .name = "static-balanced",
+    .text = "static, with shards placed by their sampled load",
+    .paper = "quorate's own: cluster plan balance",
+    .uses = SCHEME_USES_SHARDS | SCHEME_LEARNS | SCHEME_DOUBLES,
+    .state = sizeof(struct balanced),
+    .open = balanced_open,
+    .build = balanced_build,
+    .observe = boost_observe,
+    .forget = boost_forget,
+    .metadata = balanced_metadata,
+    .close = balanced_close,
 };
