@@ -142,6 +142,12 @@ static const struct command commands[] = {
      "Exit code 0 if every shard keeps a quorum of caught-up replicas without these nodes, and 3 "
      "with the reasons if not. Requires read permission for all buckets.",
      OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table},
+    {"cluster finalize", "",
+     "Complete an upgrade, which rules out a downgrade\v"
+     "Enables the features whose data release 0.3 cannot read. Every member must be up and run "
+     "this "
+     "release. A new cluster starts finalized.",
+     OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL},
     {"cluster plan", "STEP",
      "Change the topology and rebalance\v"
      "Stage steps, review the plan, then commit the steps together. STEP is one of\n"
@@ -153,6 +159,9 @@ static const struct command commands[] = {
      "  label NAME --zone Z --host H  set a node's zone, host or --region\n"
      "  copies NUMBER                 set the replication factor\n"
      "  copies eu=3,us=3,ap=1         set the replicas in each region, home first\n"
+     "  balance                       move replicas to even out the measured load\n"
+     "  move SHARD FROM TO            move one replica and pin it there\n"
+     "  unpin SHARD|all               undo move and balance\n"
      "  double                        double the number of shards\n"
      "  fold                          compact the clocks, which shortens tokens\n"
      "  show                          show the staged steps and their effect\n"

@@ -12,14 +12,14 @@ _quorate() {
         --connections --depth --threads --spread
         --rate --arrivals --warm-up --duration --operations --protocol --wait --floor --check --watch
         --histogram --r --w --pr --pw -c --strict --bucket --blind'
-    local plan='join leave replace remove weight label copies double fold show commit abort'
+    local plan='join leave replace remove weight label copies balance move unpin double fold show commit abort'
     local command='' sub='' word words
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $command:$word in
         :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :user | :access | :bench | :demo | :ping) command=$word ;;
         backup:list | backup:verify | backup:prune | counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
-            hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:status | cluster:can-stop | cluster:plan | cluster:export | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
+            hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:finalize | cluster:status | cluster:can-stop | cluster:plan | cluster:export | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
         esac
     done
     case $previous in
@@ -115,11 +115,12 @@ _quorate() {
             [[ $previous == --strict ]] && words='yes no'
             ;;
         bucket:show) words="--default $common" ;;
-        cluster:) words='init status can-stop plan export' ;;
+        cluster:) words='init status can-stop finalize plan export' ;;
         cluster:plan)
             words="$plan $common"
             [[ $previous == plan ]] || words="--dead --zone --host --wait --plan --dry-run $common"
             ;;
+        cluster:finalize) words=$common ;;
         cluster:can-stop) words="--zone --wait $common" ;;
         cluster:export) words=$common ;;
         cluster:status) words="--moves $common" ;;

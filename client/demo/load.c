@@ -11,6 +11,8 @@ enum {
     TICK_MS = 20, // a read and a write each
     TICKS_A_SECOND = 1000 / TICK_MS,
     KEYS = 500,
+    HOT_KEYS_READ = 5,
+    HOT_READS = 10, // in each tick
     SLOW_US = 150000,
 };
 
@@ -90,6 +92,11 @@ static void on_tick(uv_timer_t *timer)
                       quorate_done(write_done, load));
     (void)snprintf(key, sizeof key, "key%u", load->ticks * 11 % KEYS);
     quorate_get_start(load->client, quorate_key("load", key), NULL, quorate_done(read_done, load));
+    for (int i = 0; load->is_skewed && i < HOT_READS; i++) {
+        (void)snprintf(key, sizeof key, "key%d", i % HOT_KEYS_READ);
+        quorate_get_start(load->client, quorate_key("load", key), NULL,
+                          quorate_done(read_done, load));
+    }
     if (++load->ticks % TICKS_A_SECOND == 0)
         second_end(load);
 }

@@ -18,6 +18,7 @@ struct load {
     struct quorate_client *client; // NULL: off
     uv_timer_t timer;
     uint32_t ticks;
+    bool is_skewed; // adds many reads of a few keys
     struct load_tally second, all;
     int shown; // how the last line said it went
 };

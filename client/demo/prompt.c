@@ -197,23 +197,27 @@ static int word_slow(struct prompt *prompt, const struct words *words, struct bu
 
 static int word_load(struct prompt *prompt, const struct words *words, struct buffer *said)
 {
-    bool on = strcmp(words->items[1], "on") == 0;
+    bool hot = strcmp(words->items[1], "hot") == 0;
+    bool on = hot || strcmp(words->items[1], "on") == 0;
     struct buffer endpoints = {0};
 
     if (!on && strcmp(words->items[1], "off") != 0)
-        return buffer_add_format(said, "expected on or off"), ERR_INVALID;
+        return buffer_add_format(said, "expected on, hot or off"), ERR_INVALID;
     if (on == (prompt->load.client != NULL))
-        return buffer_add_format(said, "the load is already %s", words->items[1]), ERR_INVALID;
+        return buffer_add_format(said, "the load is already %s", on ? "on" : "off"), ERR_INVALID;
     if (!on) {
         load_off(&prompt->load);
         return 0;
     }
     endpoints_add(prompt, PROMPT_ANY, &endpoints);
+    prompt->load.is_skewed = hot;
     load_on(&prompt->load, &prompt->console, (const char *)endpoints.data);
     buffer_done(&endpoints);
     buffer_add_format(
         said,
         "50 reads and 50 writes per second at quorum; a line is printed when the results change");
+    if (hot)
+        buffer_add_format(said, "\nfive hot keys get 500 more reads per second: see top --once");
     return 0;
 }
 
@@ -270,7 +274,7 @@ static const struct own_word own_words[] = {
     {"slow", "NODE TIME", "Delay all of a node's traffic, for example by 200ms",
      "get colour --r all waits for the slow node; get colour --r 1 rarely does", word_slow, 2, 2},
     {"wait", "", "Wait until the nodes have detected your changes", NULL, word_wait, 0, 0},
-    {"load", "on|off", "Run a steady read and write load, and report its results",
+    {"load", "on|hot|off", "Run a steady load, even or skewed, and report its results",
      "now \\kill, \\cut or \\slow something", word_load, 1, 1},
     {"on", "NODE|any", "Send further requests to this node", NULL, word_on, 1, 1},
     {"help", "", "Show this help", NULL, word_help, 0, 0},

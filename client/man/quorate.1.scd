@@ -313,6 +313,10 @@ key's causal context. Colour and progress appear only on terminals.
 
 	_staged_ lists the steps of a plan that has not been committed.
 
+*cluster finalize*
+	Completes an upgrade, and enables the features whose data release 0.3 cannot read. Every member must be
+	up and run this release. No member can be downgraded afterwards. A new cluster starts finalized.
+
 *cluster can-stop* [NODE...] [*--zone*=ZONE] [*--wait*=TIME]
 	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.
 	Otherwise it prints the reasons and exits with 3. A replica is caught up if it has every write that
@@ -333,6 +337,9 @@ key's causal context. Colour and progress appear only on terminals.
 *label* NAME [*--region* REGION] [*--zone* ZONE] [*--host* HOST]: set a node's region, zone and host.++
 *copies* REGION=NUMBER,...: set the replicas in each region. The first region is home.++
 *copies* NUMBER: set the replication factor, 1 to 7. Each shard gains or loses one replica at a time.++
+*balance*: measure the load, and stage few moves that lower the peak, or nothing if the gain is within the noise.++
+*move* SHARD FROM TO: move one replica, and pin it to the member TO.++
+*unpin* SHARD|all: undo *move* and *balance*.++
 *double*: double the number of shards. No data moves until a later step spreads them.++
 *fold*: compact the clocks, which removes retired actors from clocks and tokens once every member is up.++
 *show*: show the staged steps, what will move, and the estimated duration.++

@@ -1,96 +1,80 @@
 // SPDX-License-Identifier: Apache-2.0
-// A member is overloaded if it has a fifth more than its fair load, and chance does not explain
-// that. The advice is about the smallest thing that causes half of the excess: a key, a shard, or
-// the member's shards as a whole.
+// A step is advised only if the planner, run on the measured load, predicts a gain from it.
 #include "node/report/advice.h"
 
 #include "base/text.h"
-#include "node/data/key.h"
+#include "node/data/planner/next.h"
 #include "node/report/names.h"
 
 #include <inttypes.h>
 
-const char *const advice_names[] = {"idle", "balanced", "key", "double", "weight"};
+const char *const advice_names[] = {"idle", "balanced", "key", "double", "balance", "uneven"};
 
-enum { REQUESTS_MIN = 100, DEVIATIONS = 4 };
-static const double overloaded = 1.2; // times the fair load
-static const double dominant = 0.25;  // of all requests: one key, however it is placed
+enum { REQUESTS_MIN = 100 };
+static const double dominant = 0.25;     // of all requests: one key, however it is placed
+static const double doubling_gain = 0.1; // of the peak, at least: a doubling cannot be undone
 
-struct busiest {
-    int member;
-    double load; // requests per second
-    double fair; // the same
-};
-
-// The part of all requests that a member should see. It is never less than an equal part: a member
-// whose weight was lowered to relieve it would otherwise look overloaded for ever.
-static double fair_share(const struct topology *topology, uint32_t member)
+// Each hot key goes to its own half of its shard, and the halves share the remaining load.
+static struct load_sample sample_doubled(const struct top *top, struct arena *arena)
 {
-    double weights = 0, owners = 0, share;
+    const struct top_list *keys = &top->lists[HOT_KEYS];
+    struct load_sample sample = top_sample(top, arena);
+    uint32_t shards = top->topology->shards, *rest = sample.loads;
 
-    for (uint32_t i = 0; i < topology->member_count; i++) {
-        weights += topology->members[i].weight;
-        owners += topology->members[i].weight > 0;
+    sample.loads = arena_new(arena, 2 * sizeof *sample.loads * shards);
+    for (const struct top_item *key = keys->items; key < keys->items + keys->count; key++) {
+        uint32_t load = top_replica_load(top, key->rate);
+        uint64_t hash;
+
+        load = load < rest[key->shard] ? load : rest[key->shard];
+        rest[key->shard] -= load;
+        sample.loads[top_key_hash(top, key, &hash) ? hash & (2 * shards - 1) : key->shard] += load;
     }
-    if (owners == 0)
-        return 1;
-    share = topology->members[member].weight / weights;
-    share = topology->replicas * (share > 1 / owners ? share : 1 / owners);
-    return share < 1 ? share : 1;
+    for (uint32_t shard = 0; shard < 2 * shards; shard++)
+        sample.loads[shard] += rest[shard & (shards - 1)] / 2;
+    return sample;
 }
 
-static struct busiest busiest_of(const struct top *top)
+static struct balance balance_doubled(const struct top *top, struct arena *arena)
 {
-    struct busiest busiest = {0};
+    struct topology *next = topology_next(top->topology);
+    struct balance balance = {0};
 
-    for (uint32_t i = 0; i < top->topology->member_count; i++) {
-        struct busiest one = {(int)i, top->members[i].owned,
-                              fair_share(top->topology, i) * rate_sum(top->total)};
+    if (next_double(next)) {
+        struct load_sample sample = sample_doubled(top, arena);
+        struct draft draft = draft_of_goals(next, arena);
 
-        if (top->reports[i].err) // a member that is down serves no requests
-            continue;
-        if (busiest.fair == 0 || one.load / one.fair > busiest.load / busiest.fair)
-            busiest = one;
+        balance = balance_draft(&draft, &sample);
     }
-    return busiest;
+    topology_free(next);
+    return balance;
 }
 
-static bool is_overloaded(const struct top *top, const struct busiest *busiest)
+// The key that causes more than half of the member's load; NULL if there is none.
+static const struct top_item *key_limiting(const struct top *top, const struct draft *draft,
+                                           uint32_t member)
 {
-    double seconds = (double)top->requests / rate_sum(top->total);
-    double excess = (busiest->load - busiest->fair) * seconds;
+    const struct top_list *keys = &top->lists[HOT_KEYS];
+    double rate = 0;
 
-    return busiest->load > overloaded * busiest->fair &&
-           excess * excess > DEVIATIONS * DEVIATIONS * busiest->fair * seconds;
-}
-
-// The busiest item in a shard of that member, if it causes half of the excess; otherwise NULL.
-static const struct top_item *cause_in(const struct top *top, const struct top_list *list,
-                                       const struct busiest *busiest)
-{
-    double unshared = 1 - busiest->fair / rate_sum(top->total);
-
-    for (uint32_t i = 0; i < list->count; i++) {
-        const struct top_item *item = &list->items[i];
-
-        if (topology_rank(top->topology, item->shard, busiest->member) >= 0)
-            return rate_sum(item->rate) * unshared >= (busiest->load - busiest->fair) / 2 ? item
-                                                                                          : NULL;
+    for (uint32_t place = 0; place < draft->places; place++) {
+        if (draft->owners[place] == member)
+            rate += rate_sum(top->shard_rates[place / draft->replicas]);
+    }
+    for (const struct top_item *key = keys->items; key < keys->items + keys->count; key++) {
+        if (rate_sum(key->rate) > rate / 2 && draft_find(draft, key->shard, (int)member) >= 0)
+            return key;
     }
     return NULL;
 }
 
-// A key that has most of its shard's requests stays as hot in either half of the shard.
-static const struct top_item *key_ruling(const struct top *top, const struct top_item *shard)
+static const struct top_item *key_dominant(const struct top *top)
 {
     const struct top_list *keys = &top->lists[HOT_KEYS];
 
-    for (uint32_t i = 0; i < keys->count; i++) {
-        if (keys->items[i].shard == shard->shard &&
-            rate_sum(keys->items[i].rate) > rate_sum(shard->rate) * 0.75)
-            return &keys->items[i];
-    }
-    return NULL;
+    return keys->count && rate_sum(keys->items[0].rate) >= dominant * rate_sum(top->total)
+               ? &keys->items[0]
+               : NULL;
 }
 
 static double percent(const struct top *top, const struct top_item *item)
@@ -104,72 +88,85 @@ static enum advice about_key(const struct top *top, const struct top_item *key, 
     names_add_key(out, key->names[0], key->names[1]);
     buffer_add_format(out, " in ");
     text_add_shown(out, key->names[0]);
-    buffer_add_format(
-        out,
-        " gets %.0f%% of all requests. Neither weights nor more shards can spread one "
-        "key. %s",
-        percent(top, key),
-        key->rate.reads > key->rate.writes ? "Cache it in the application, or read it with r=1."
-                                           : "Split it into several keys, or batch its writes.");
+    buffer_add_format(out,
+                      " gets %.0f%% of all requests. Neither moves nor more shards can spread one "
+                      "key. %s",
+                      percent(top, key),
+                      key->rate.reads > key->rate.writes
+                          ? "Cache it in the application, or read it with r=1."
+                          : "Split it into several keys, or batch its writes.");
     return ADVICE_KEY;
 }
 
-static enum advice about_shard(const struct top *top, const struct top_item *shard,
-                               struct buffer *out)
+static void gain_add(const struct top *top, const struct balance *balance, bool doubles,
+                     struct buffer *out)
 {
     buffer_add_format(out,
-                      "Shard %" PRIu32 " gets %.0f%% of all requests, for several keys. Doubling "
-                      "the shards splits it, so that its halves can get different owners: quorate "
-                      "cluster plan double",
-                      shard->shard, percent(top, shard));
-    return ADVICE_DOUBLE;
+                      "The busiest member has %.2f times its fair load. %s %" PRIu32
+                      " replica%s would lower that to %.2f: %s%squorate cluster plan balance",
+                      balance->before, doubles ? "Doubling the shards and then moving" : "Moving",
+                      balance->moves, balance->moves == 1 ? "" : "s", balance->after,
+                      top->topology->finalized ? "" : "quorate cluster finalize, then ",
+                      doubles ? "commit quorate cluster plan double, then " : "");
 }
 
-static enum advice about_weight(const struct top *top, const struct busiest *busiest,
-                                struct buffer *out)
+static enum advice about_placement(const struct top *top, struct arena *arena, struct buffer *out)
 {
-    const struct member *member = &top->topology->members[busiest->member];
-    uint32_t weight = (uint32_t)(member->weight * busiest->fair / busiest->load);
+    struct load_sample sample = top_sample(top, arena);
+    struct draft draft = draft_of_goals(top->topology, arena);
+    struct balance balance = balance_draft(&draft, &sample), doubled = {0};
+    const struct top_item *key =
+        balance.is_even ? NULL : key_limiting(top, &draft, balance.busiest);
 
-    buffer_add_format(out,
-                      "%s has %.1f times its fair load, and no single key or shard is the cause. A "
-                      "lower weight moves shards away from it: quorate cluster plan weight ",
-                      member->name, busiest->load / busiest->fair);
-    text_add_quoted(out, member->name);
-    buffer_add_format(out, " %" PRIu32, weight || !member->weight ? weight : 1);
-    return ADVICE_WEIGHT;
-}
-
-static enum advice about_member(const struct top *top, const struct busiest *busiest,
-                                struct buffer *out)
-{
-    const struct top_item *key = cause_in(top, &top->lists[HOT_KEYS], busiest);
-    const struct top_item *shard = cause_in(top, &top->shards, busiest);
-
-    if (!key && shard)
-        key = key_ruling(top, shard);
-    if (key)
-        return about_key(top, key, out);
-    if (shard && top->topology->shards < SHARDS_MAX)
-        return about_shard(top, shard, out);
-    return about_weight(top, busiest, out);
+    if (balance.moves && key) {
+        (void)about_key(top, key, out);
+        buffer_add_u8(out, ' ');
+    }
+    if (balance.moves) {
+        gain_add(top, &balance, false, out);
+        return ADVICE_BALANCE;
+    }
+    if (!balance.is_even)
+        doubled = balance_doubled(top, arena);
+    if (doubled.moves && doubled.after < (1 - doubling_gain) * balance.after) {
+        gain_add(top, &doubled, true, out);
+        return ADVICE_DOUBLE;
+    }
+    if (key || key_dominant(top))
+        return about_key(top, key ? key : key_dominant(top), out);
+    if (balance.is_even) {
+        buffer_add_format(out,
+                          "The load is balanced%s. If the cluster is too slow, see quorate slow, "
+                          "or add nodes.",
+                          top->topology->handover_count ? " once the present moves finish" : "");
+        return ADVICE_BALANCED;
+    }
+    buffer_add_format(
+        out,
+        "%s has %.2f times its fair load, but no move would clearly lower that. Zones "
+        "of unequal size, pins or a few hot keys can be the cause.",
+        top->topology->members[balance.busiest].name, balance.after);
+    return ADVICE_UNEVEN;
 }
 
 enum advice advice_add(const struct top *top, struct buffer *out)
 {
-    const struct top_list *keys = &top->lists[HOT_KEYS];
-    struct busiest busiest;
+    struct arena arena = {0};
+    enum advice advice;
 
     if (top->requests < REQUESTS_MIN) {
         buffer_add_format(out, "There are too few requests to judge the balance.");
         return ADVICE_IDLE;
     }
-    if (keys->count && rate_sum(keys->items[0].rate) >= dominant * rate_sum(top->total))
-        return about_key(top, &keys->items[0], out);
-    busiest = busiest_of(top);
-    if (is_overloaded(top, &busiest))
-        return about_member(top, &busiest, out);
-    buffer_add_format(out, "The load is balanced. If the cluster is too slow, see quorate slow, or "
-                           "add nodes.");
-    return ADVICE_BALANCED;
+    for (uint32_t i = 0; i < top->topology->member_count; i++) {
+        if (!top->reports[i].err || top->topology->members[i].role == ROLE_DEAD)
+            continue;
+        if (key_dominant(top))
+            return about_key(top, key_dominant(top), out);
+        buffer_add_format(out, "The balance cannot be judged without every member's report.");
+        return ADVICE_IDLE;
+    }
+    advice = about_placement(top, &arena, out);
+    arena_done(&arena);
+    return advice;
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/report/top.h"
 
+#include "node/data/bucket_class.h"
+#include "node/data/group.h"
+#include "node/data/planner/sample.h"
+
 #include <stdlib.h>
 
 struct load_report load_report_copy(struct arena *arena, const struct load_report *from)
@@ -151,4 +155,53 @@ void top_merge(const struct topology *topology, const struct member_report *repo
     shards_rank(out, arena);
     for (enum hot_kind kind = 0; kind < HOT_KINDS; kind++)
         out->lists[kind] = items_merge(items_collect(out, kind, arena));
+}
+
+bool top_key_hash(const struct top *top, const struct top_item *key, uint64_t *out)
+{
+    struct buffer name = {0};
+    struct key made = {0};
+    int err;
+
+    if (bucket_is_typed(key->names[0]))
+        group_encode(key->names[1], (struct slice){0}, &name);
+    else
+        buffer_add_slice(&name, key->names[1]);
+    err = key_make(top->topology->seed, top->topology->shards, key->names[0], buffer_slice(&name),
+                   &made);
+    buffer_done(&name);
+    *out = made.low;
+    return !err && made.shard == key->shard;
+}
+
+uint32_t top_replica_load(const struct top *top, struct rate rate)
+{
+    double seconds = top->requests ? (double)top->requests / rate_sum(top->total) : 0;
+
+    return sample_load(rate.reads * seconds, rate.writes * seconds, top->topology->replicas);
+}
+
+// Any owner coordinates a plain request, but the first owner coordinates every write to a typed
+// bucket. That counts as one more request.
+static uint32_t first_percent_of(const struct top *top)
+{
+    const struct top_list *buckets = &top->lists[HOT_BUCKETS];
+    uint64_t all = top_replica_load(top, top->total), led;
+    struct rate typed = {0};
+
+    for (uint32_t i = 0; i < buckets->count; i++) {
+        if (bucket_is_typed(buckets->items[i].names[0]))
+            typed.writes += buckets->items[i].rate.writes;
+    }
+    led = top_replica_load(top, typed);
+    return led < all ? (uint32_t)(100 * led / all) : 100;
+}
+
+struct load_sample top_sample(const struct top *top, struct arena *arena)
+{
+    uint32_t *loads = arena_alloc(arena, top->topology->shards * sizeof *loads);
+
+    for (uint32_t shard = 0; shard < top->topology->shards; shard++)
+        loads[shard] = top_replica_load(top, top->shard_rates[shard]);
+    return (struct load_sample){.loads = loads, .first_percent = first_percent_of(top)};
 }

@@ -5,7 +5,7 @@
 #define NODE_REPORT_TOP_H
 
 #include "node/data/observed.h"
-#include "node/data/topology.h"
+#include "node/data/planner/balance.h"
 
 struct member_report {
     int err; // 0, or why there is no report
@@ -58,5 +58,14 @@ struct top {
 // The result points into the topology, the reports and the arena.
 void top_merge(const struct topology *topology, const struct member_report *reports,
                struct arena *arena, struct top *out);
+
+// The low half of a hot key's hash. False: the report has only the beginning of its name.
+bool top_key_hash(const struct top *top, const struct top_item *key, uint64_t *out);
+
+// The requests that one replica served during the report, for a key or shard with this rate.
+uint32_t top_replica_load(const struct top *top, struct rate rate);
+
+// The input of a balance, in the arena.
+struct load_sample top_sample(const struct top *top, struct arena *arena);
 
 #endif

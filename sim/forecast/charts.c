@@ -54,7 +54,7 @@ static struct chart members_chart(const struct scenarios *all, uint32_t index)
 
     chart.x_title = "replica operations per second";
     chart.y_title = "node";
-    chart.mark_name = index ? "now" : NULL;
+    chart.mark_name = index ? "load today (mark)" : NULL;
     for (uint32_t i = 0; i < MEMBERS_SHOWN && i < left.topology->member_count; i++) {
         uint32_t busiest = load_busiest(&left);
         const struct member *member = &left.topology->members[busiest];

@@ -40,10 +40,15 @@ static bool label_read(const struct json *object, const char *name, char *out, s
 
 static bool topology_read(const struct json *root, struct export *out)
 {
+    struct slice extension = json_member_text(root, "extension");
     struct buffer bytes = {0};
     bool is_read = text_read_base64(json_member_text(root, "topology"), &bytes) == 0 &&
                    topology_decode(buffer_slice(&bytes), &out->topology) == 0;
 
+    bytes.size = 0;
+    if (is_read && extension.size)
+        is_read = text_read_base64(extension, &bytes) == 0 &&
+                  topology_decode_extension(buffer_slice(&bytes), out->topology) == 0;
     buffer_done(&bytes);
     return is_read;
 }

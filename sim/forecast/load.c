@@ -121,28 +121,34 @@ static void fallbacks_add(struct load *load, uint32_t shard, double writes)
     }
 }
 
-static void shard_add(struct load *load, uint64_t hash, struct demand demand)
+struct demand *load_by_shard(const struct export *export, uint32_t shards, struct arena *arena)
 {
-    uint32_t shard = (uint32_t)(hash & (load->topology->shards - 1));
+    struct demand *demands = arena_alloc(arena, shards * sizeof *demands);
+    double part = (double)export->topology->shards / shards;
 
-    load_add(load, topology_owners(load->topology, shard), demand);
-    if (load->has_fallbacks)
-        fallbacks_add(load, shard, demand.writes);
-}
-
-// After a doubling, the two halves of a shard share what its hot keys leave of its load.
-void load_add_all(struct load *load)
-{
-    const struct export *export = load->export;
-    double part = (double)export->topology->shards / load->topology->shards;
-
-    for (uint32_t shard = 0; shard < load->topology->shards; shard++) {
+    for (uint32_t shard = 0; shard < shards; shard++) {
         struct demand whole = export->shards[shard & (export->topology->shards - 1)];
 
-        shard_add(load, shard, (struct demand){whole.reads * part, whole.writes * part});
+        demands[shard] = (struct demand){whole.reads * part, whole.writes * part};
     }
-    for (uint32_t i = 0; i < export->key_count; i++)
-        shard_add(load, export->keys[i].hash, export->keys[i].demand);
+    for (const struct hot_key *key = export->keys; key < export->keys + export->key_count; key++) {
+        demands[key->hash & (shards - 1)].reads += key->demand.reads;
+        demands[key->hash & (shards - 1)].writes += key->demand.writes;
+    }
+    return demands;
+}
+
+void load_add_all(struct load *load)
+{
+    struct arena arena = {0};
+    const struct demand *demands = load_by_shard(load->export, load->topology->shards, &arena);
+
+    for (uint32_t shard = 0; shard < load->topology->shards; shard++) {
+        load_add(load, topology_owners(load->topology, shard), demands[shard]);
+        if (load->has_fallbacks)
+            fallbacks_add(load, shard, demands[shard].writes);
+    }
+    arena_done(&arena);
 }
 
 uint32_t load_busiest(const struct load *load)

@@ -27,6 +27,10 @@ void load_begin(struct load *load, const struct export *export, const struct top
 // Adds requests for keys with these owners, one for each replica.
 void load_add(struct load *load, const uint16_t *owners, struct demand demand);
 
+// The requests for each of so many shards, in the arena. After a doubling, the two halves of a
+// shard share what its hot keys leave of its load.
+struct demand *load_by_shard(const struct export *export, uint32_t shards, struct arena *arena);
+
 // Adds all requests of the export, placed by the topology.
 void load_add_all(struct load *load);
 

@@ -42,6 +42,20 @@ static double change_of(const struct scenarios *all, double peak)
 
 // ---- sentences ----------------------------------------------------------------------------------
 
+static void shard_describe(const struct export *export, struct arena *arena, struct buffer *out)
+{
+    const struct demand *shards = load_by_shard(export, export->topology->shards, arena);
+    const struct demand *hottest = shards;
+
+    for (uint32_t i = 1; i < export->topology->shards; i++) {
+        if (shards[i].reads + shards[i].writes > hottest->reads + hottest->writes)
+            hottest = &shards[i];
+    }
+    buffer_add_format(out, " Shard %td is the hottest, with %.1f%% of all requests.",
+                      hottest - shards,
+                      100 * (hottest->reads + hottest->writes) / requests_of(export));
+}
+
 static void now_describe(const struct scenario *now, struct buffer *out)
 {
     const struct export *export = now->load.export;
@@ -127,6 +141,7 @@ const char *prediction_summary(const struct prediction *prediction)
     const char *text;
 
     now_describe(all->list[0], &out);
+    shard_describe(all->export, all->arena, &out);
     for (uint32_t i = 1; i < all->count; i++) {
         if (all->list[i]->kind == SCENARIO_LOSS) {
             worst = !worst || is_worse(all->list[i], worst) ? all->list[i] : worst;
@@ -228,7 +243,7 @@ static void json_decimal(struct buffer *out, const char *name, double value)
 
 static void scenario_json(const struct scenario *scenario, struct buffer *out)
 {
-    static const char *const kinds[] = {"now", "plan", "add", "double", "loss", "ring"};
+    static const char *const kinds[] = {"now", "plan", "add", "double", "balance", "loss", "ring"};
     const struct load *load = &scenario->load;
     double total = load_total(load);
 

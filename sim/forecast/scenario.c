@@ -3,6 +3,7 @@
 
 #include "base/rng.h"
 #include "node/data/planner/next.h"
+#include "node/data/planner/sample.h"
 #include "node/data/process.h"
 #include "sim/forecast/ring.h"
 
@@ -51,23 +52,70 @@ static uint32_t rebalance(struct topology *next)
     }
 }
 
+// An export does not say how many processes a joining node runs, but it lists them all.
+static struct steps with_processes(struct steps steps, struct arena *arena)
+{
+    struct supervised *list = arena_new(arena, steps.seen_count * sizeof *list);
+
+    steps.supervised = list;
+    for (uint32_t i = 0; i < steps.seen_count; i++) {
+        const struct member *first = &steps.seen[i].member;
+        uint32_t processes = 0;
+
+        for (uint32_t k = 0; k < steps.seen_count; k++)
+            processes += process_number_of(first, &steps.seen[k].member) > 0;
+        if (processes > 1)
+            list[steps.supervised_count++] = (struct supervised){first->name, processes};
+    }
+    return steps;
+}
+
+static void outcome_add(struct scenarios *all, enum scenario_kind kind, const char *name,
+                        struct topology *next)
+{
+    uint32_t moved = rebalance(next);
+    struct scenario *scenario = scenario_add(all, kind, name, next);
+
+    scenario->moved = moved;
+    load_add_all(&scenario->load);
+}
+
+static void balanced_add(struct scenarios *all, const char *name, bool doubles)
+{
+    const struct export *export = all->export;
+    double seconds = (double)export->requests / (export->total.reads + export->total.writes);
+    struct topology *next = topology_next(export->topology);
+    const struct demand *demands;
+    uint32_t *loads;
+
+    if (!next_has_copies(next) || (doubles && !next_double(next))) {
+        topology_free(next);
+        return;
+    }
+    demands = load_by_shard(export, next->shards, all->arena);
+    loads = arena_alloc(all->arena, next->shards * sizeof *loads);
+    for (uint32_t i = 0; i < next->shards; i++)
+        loads[i] =
+            sample_load(demands[i].reads * seconds, demands[i].writes * seconds, next->replicas);
+    next_set_loads(next, loads, 0);
+    next_balance(next, NULL);
+    outcome_add(all, SCENARIO_BALANCE, name, next);
+}
+
 // Returns NULL, or why the steps are impossible.
 static const char *change_add(struct scenarios *all, enum scenario_kind kind, const char *name,
                               const struct steps *steps)
 {
     struct topology *next = topology_next(all->export->topology);
-    struct scenario *scenario;
-    uint32_t shared_hosts, moved;
+    struct steps whole = with_processes(*steps, all->arena);
+    uint32_t shared_hosts;
     const char *why;
 
-    if (steps_apply(steps, next, all->arena, &shared_hosts, &why)) {
+    if (steps_apply(&whole, next, all->arena, &shared_hosts, &why)) {
         topology_free(next);
         return why;
     }
-    moved = rebalance(next);
-    scenario = scenario_add(all, kind, name, next);
-    scenario->moved = moved;
-    load_add_all(&scenario->load);
+    outcome_add(all, kind, name, next);
     return NULL;
 }
 
@@ -75,7 +123,7 @@ static const char *plan_add(struct scenarios *all, const char *plan)
 {
     struct steps steps = all->export->steps;
     struct buffer name = {0};
-    const char *why;
+    const char *why, *shown;
 
     if (plan) {
         char *lines = (char *)arena_text(all->arena, "%s", plan);
@@ -88,8 +136,9 @@ static const char *plan_add(struct scenarios *all, const char *plan)
         steps.text.size--;
     if (!steps.text.size)
         return NULL;
-    for (size_t i = 0; i < steps.text.size; i++) {
-        uint8_t byte = steps.text.data[i];
+    shown = arena_text(all->arena, "%.*s", (int)steps.text.size, (const char *)steps.text.data);
+    for (shown = samples_omit(shown, all->arena); *shown; shown++) {
+        uint8_t byte = (uint8_t)*shown;
 
         buffer_add_u8(&name, byte == '\n' ? ';' : byte < ' ' || byte == 0x7f ? '?' : byte);
     }
@@ -253,6 +302,8 @@ const char *scenarios_make(const struct export *export, const struct scenario_op
     // It is refused only at the maximum number of shards.
     (void)change_add(out, SCENARIO_DOUBLE, "double the shards",
                      &(struct steps){.text = slice_of_text("double")});
+    balanced_add(out, "balance the load", false);
+    balanced_add(out, "double and balance", true);
     outages_add(out);
     ring_add(out, question->seed);
     return NULL;

@@ -7,15 +7,16 @@
 
 #include "sim/forecast/load.h"
 
-enum { RING_DRAWS = 21, SCENARIOS_MAX = 2 * SITES_MAX + 8 };
+enum { RING_DRAWS = 21, SCENARIOS_MAX = 2 * SITES_MAX + 10 };
 
 enum scenario_kind {
     SCENARIO_NOW,
-    SCENARIO_PLAN,   // steps that the user gave or staged
-    SCENARIO_ADD,    // nodes like the busiest ones join
-    SCENARIO_DOUBLE, // twice the shards
-    SCENARIO_LOSS,   // a region, a zone or a node is down
-    SCENARIO_RING    // of RING_DRAWS random rings, the one with the median peak
+    SCENARIO_PLAN,    // steps that the user gave or staged
+    SCENARIO_ADD,     // nodes like the busiest ones join
+    SCENARIO_DOUBLE,  // twice the shards
+    SCENARIO_BALANCE, // placement by load, without and with a doubling
+    SCENARIO_LOSS,    // a region, a zone or a node is down
+    SCENARIO_RING     // of RING_DRAWS random rings, the one with the median peak
 };
 
 struct scenario {

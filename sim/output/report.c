@@ -97,7 +97,7 @@ static void write_head(const struct table *table)
     if (table->ranges)
         cell(table, "th scope=\"col\"", "p5 \xe2\x80\x93 p95");
     if (chart->mark_name)
-        cell(table, "th scope=\"col\"", "minimum");
+        cell(table, "th scope=\"col\"", chart->mark_name);
     buffer_add_format(table->out, "</tr></thead>\n");
 }
 

@@ -6,11 +6,13 @@
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/cluster/cli_balance.h"
 #include "client/cli/cluster/cli_forecast.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/lib/api.h"
+#include "node/data/planner/sample.h"
 #include "node/data/planner/step.h"
 
 #include <inttypes.h>
@@ -56,6 +58,7 @@ struct preview {
     const char *blocked; // lines: the moves that could not finish now
     const struct quorate_record *record;
     uint32_t shared_hosts;
+    const struct topology *topology;
 };
 
 static struct preview preview_of(const struct quorate_result *result, const struct survey *survey)
@@ -63,8 +66,12 @@ static struct preview preview_of(const struct quorate_result *result, const stru
     const struct topology *topology = result_reply_of(result)->cluster.topology;
     const struct quorate_plan *plan = result->plan;
 
-    return (struct preview){steps_id(slice_of_text(plan->steps), topology), plan->steps,
-                            moves_blocked(survey, topology), plan->record, plan->shared_hosts};
+    return (struct preview){steps_id(slice_of_text(plan->steps), topology),
+                            samples_omit(plan->steps, survey->report.arena),
+                            moves_blocked(survey, topology),
+                            plan->record,
+                            plan->shared_hosts,
+                            topology};
 }
 
 // The replication factor once all changes have finished.
@@ -160,6 +167,7 @@ static void preview_show(struct cli *cli, const struct preview *plan, const stru
         output_format(output, "replication factor: %u instead of %u\n", plan->record->copies,
                       plan->record->replicas);
     members_show(output, plan->record);
+    balance_show(output, survey, plan->topology, NULL);
     nodes_warn(plan->record, &output->buffer);
     regions_show_plan(output, plan->record, NULL);
     moved_show(output, plan->record, &forecast);
@@ -233,6 +241,7 @@ static void plan_json(struct cli *cli, const struct preview *plan, const struct 
     if (plan->record->region_count)
         regions_show_plan(&cli->output, plan->record, &json);
     record_json(&json, plan->record);
+    balance_show(&cli->output, survey, plan->topology, &json);
     json_lines(&json, "blocked", plan->blocked);
     if (*plan->steps)
         json_id(&json, "plan", plan->id);
@@ -545,6 +554,21 @@ static int step_preview(struct cli *cli, struct quorate_client *client, struct q
     return code;
 }
 
+// Leaves *out NULL if there is nothing to stage.
+static int balance_add(struct cli *cli, struct quorate_client *client, const struct survey *survey,
+                       struct quorate_result **out)
+{
+    struct buffer step = {0};
+    int code = balance_measure(cli, client, survey, &step);
+
+    if (step.size) {
+        buffer_add_u8(&step, 0);
+        code = step_stage(client, (const char *)step.data, out) ? complain_result(*out) : 0;
+    }
+    buffer_done(&step);
+    return code;
+}
+
 // Any word that is not show, commit or abort begins a step.
 static enum plan_action action_of(const struct cli *cli)
 {
@@ -561,6 +585,8 @@ static const char *usage_error(const struct cli *cli, enum plan_action action)
 
     if (action == PLAN_COMMIT && cli->argument_count > 1)
         return "commit takes no arguments: name a plan with --plan ID";
+    if (cli->argument_count > 1 && strcmp(cli->arguments[0], STEP_BALANCE) == 0)
+        return "balance takes no arguments";
     if (plan_options.id && action != PLAN_COMMIT)
         return "--plan applies only to commit";
     if (plan_options.id && text_read_id(slice_of_text(plan_options.id), &id))
@@ -576,7 +602,9 @@ static int action_run(struct cli *cli, struct quorate_client *client, enum plan_
     struct quorate_result *result = NULL;
     int code = 0;
 
-    if (action == PLAN_ADD)
+    if (action == PLAN_ADD && strcmp(cli->arguments[0], STEP_BALANCE) == 0)
+        code = balance_add(cli, client, survey, &result);
+    else if (action == PLAN_ADD)
         code = plan_options.dry_run ? step_preview(cli, client, &result)
                                     : step_add(cli, client, &result);
     else if (action == PLAN_ABORT ? quorate_plan_abort(client, &result)
@@ -584,7 +612,7 @@ static int action_run(struct cli *cli, struct quorate_client *client, enum plan_
         code = complain_result(result);
     if (!code && plan_options.wait && action != PLAN_COMMIT) // for what moves already
         code = moves_await(cli, client, 0);
-    if (!code) {
+    if (!code && result) {
         struct preview plan = preview_of(result, survey);
 
         code = action == PLAN_COMMIT ? commit_run(cli, client, plan, survey)
@@ -613,5 +641,44 @@ int command_cluster_plan(struct cli *cli)
     code = action_run(cli, client, action, &survey);
     quorate_close(client);
     cli_survey_done(&survey);
+    return code;
+}
+
+static int finalize_send(struct cli *cli)
+{
+    struct quorate_client *client = cli_open(cli);
+    struct quorate_result *result;
+    uint32_t timeout_ms = cli->timeout_ms ? cli->timeout_ms : COMMIT_MS;
+    int err = ask_wait(client, ask_steps(PLAN_COMMIT, STEP_FINALIZE, timeout_ms), &result);
+    int code = 0;
+
+    if (err == ERR_INVALID && strstr(result->message, STEP_UNKNOWN)) {
+        complain("cluster finalize needs release 0.4 on every member: upgrade them first");
+        code = err_exit(ERR_PRECONDITION);
+    } else if (err) {
+        code = complain_result(result);
+    }
+    quorate_result_free(result);
+    quorate_close(client);
+    return code;
+}
+
+int command_cluster_finalize(struct cli *cli)
+{
+    struct buffer json = {0};
+    struct survey survey;
+    int code = cli_survey(cli, &survey);
+
+    if (code)
+        return code;
+    code = survey.report.topology->finalized ? 0 : finalize_send(cli);
+    cli_survey_done(&survey);
+    if (!code && cli->format == FORMAT_JSON) {
+        json_open(&json, NULL, '{');
+        json_bool(&json, "finalized", true);
+        output_object(&cli->output, &json);
+    } else if (!code) {
+        output_format(&cli->output, "finalized: no member can return to a release before 0.4\n");
+    }
     return code;
 }

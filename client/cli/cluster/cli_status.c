@@ -11,6 +11,7 @@
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/cli/security/cli_exposure.h"
+#include "node/data/planner/sample.h"
 #include "node/report/cluster_json.h"
 
 enum { CLOCK_SHOWN_MS = 5000, LINK_LOOKS = 3, LINK_PAUSE_MS = 400 };
@@ -372,6 +373,10 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     notes_text(report, (struct note_kind){"clock", clock_note, NULL}, output);
     notes_text(report, (struct note_kind){"waits", waits_note, NULL}, output);
     security_text(cli, report);
+    if (report->topology->epoch && !report->topology->finalized)
+        output_labelled(output, "upgrade",
+                        "not finalized: once all members are to stay on 0.4, run quorate cluster "
+                        "finalize");
     if (report->topology->epoch)
         moves_text(cli, survey);
     output_labelled(output, "staged", staged ? staged : "(unknown: see quorate cluster plan show)");
@@ -388,6 +393,7 @@ static void status_json(struct cli *cli, const struct survey *survey, const char
 
         moves_json(&moves, &out);
     }
+    json_bool(&out, "finalized", survey->report.topology->finalized);
     json_bool(&out, "restoring", survey->report.is_restoring);
     if (staged)
         json_lines(&out, "staged", staged);
@@ -403,7 +409,7 @@ static const char *staged_fetch(struct quorate_client *client, const struct clus
     const char *steps = report->topology->epoch ? NULL : "";
 
     if (!steps && !report->short_count && quorate_plan_show(client, &result) == 0)
-        steps = arena_text(report->arena, "%s", result->plan->steps);
+        steps = samples_omit(result->plan->steps, report->arena);
     quorate_result_free(result);
     return steps;
 }

@@ -3,10 +3,9 @@
 // Hot keys appear as hashes, so that the file has no user data.
 #include "base/json.h"
 #include "base/text.h"
+#include "client/cli/cli_reports.h"
 #include "client/cli/observe/cli_observe.h"
-#include "client/cli/observe/cli_reports.h"
 #include "client/quorate_plan.h"
-#include "node/data/group.h"
 #include "node/data/standing.h"
 
 #include <inttypes.h>
@@ -82,39 +81,48 @@ static void candidates_add(const struct quorate_topology *topology, struct buffe
 static void hot_keys_add(const struct top *top, struct buffer *out)
 {
     const struct top_list *keys = &top->lists[HOT_KEYS];
-    struct buffer name = {0};
-    struct key key;
+    uint64_t hash;
 
     json_open(out, "hot_keys", '[');
     for (const struct top_item *item = keys->items;
          item < keys->items + keys->count && item < keys->items + HOT_KEYS_MAX; item++) {
-        name.size = 0;
-        if (bucket_is_typed(item->names[0]))
-            group_encode(item->names[1], (struct slice){0}, &name);
-        else
-            buffer_add_slice(&name, item->names[1]);
-        if (key_make(top->topology->seed, top->topology->shards, item->names[0],
-                     buffer_slice(&name), &key) ||
-            key.shard != item->shard) // the report has only the beginning of a long name
+        if (!top_key_hash(top, item, &hash))
             continue;
         json_open_line(out);
-        json_id(out, "hash", key.low);
+        json_id(out, "hash", hash);
         json_name(out, "rates");
         rates_add(out, item->rate);
         json_close(out, '}');
     }
     json_close(out, ']');
-    buffer_done(&name);
+}
+
+// Release 0.3 can read the topology without its extension.
+static void export_topology_add(const struct topology *topology, struct buffer *out)
+{
+    struct topology plain = *topology;
+    struct buffer bytes = {0};
+
+    plain.finalized = plain.pin_count = 0;
+    plain.loads = NULL;
+    topology_encode(&plain, &bytes);
+    buffer_add_format(out, ",\n\"topology\":\"");
+    text_add_base64(out, buffer_slice(&bytes));
+    bytes.size = 0;
+    if (topology->finalized)
+        topology_encode_extension(topology, &bytes);
+    buffer_add_format(out, "\",\n\"extension\":\"");
+    text_add_base64(out, buffer_slice(&bytes));
+    buffer_add_format(out, "\"}\n");
+    buffer_done(&bytes);
 }
 
 static void export_write(const struct sources *sources, struct buffer *out)
 {
-    struct buffer topology = {0};
     struct arena arena = {0};
     struct top top;
 
     reports_top(&sources->loads, &arena, &top);
-    topology_encode(top.topology, &topology);
     json_open(out, NULL, '{');
     json_text(out, "format", "quorate-cluster-export");
     json_number(out, "version", 1);
@@ -129,10 +137,8 @@ static void export_write(const struct sources *sources, struct buffer *out)
         json_comma(out);
         rates_add(out, top.shard_rates[shard]);
     }
-    buffer_add_format(out, "],\n\"topology\":\"");
-    text_add_base64(out, buffer_slice(&topology));
-    buffer_add_format(out, "\"}\n");
-    buffer_done(&topology);
+    json_close(out, ']');
+    export_topology_add(top.topology, out);
     arena_done(&arena);
 }
 

@@ -4,8 +4,8 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/cli_reports.h"
 #include "client/cli/observe/cli_observe.h"
-#include "client/cli/observe/cli_reports.h"
 #include "node/report/names.h"
 #include "node/report/slow.h"
 

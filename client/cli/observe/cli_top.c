@@ -2,8 +2,8 @@
 // top: the busiest keys, shards, buckets, clients and members. On a terminal it is redrawn until it
 // is interrupted.
 #include "base/text.h"
+#include "client/cli/cli_reports.h"
 #include "client/cli/observe/cli_observe.h"
-#include "client/cli/observe/cli_reports.h"
 #include "node/report/advice.h"
 #include "node/report/names.h"
 #include "node/report/top_json.h"

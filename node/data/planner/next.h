@@ -48,8 +48,9 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts);
 // Records a copy of the loads, which are by shard. NULL: none.
 void next_set_loads(struct topology *next, const uint32_t *loads, uint32_t first_percent);
 
-// The next two need a replication factor that is not changing.
-//
+// Whether the replication factor is not changing. The next two functions require that.
+bool next_has_copies(const struct topology *next);
+
 // Moves a replica, and pins it. Returns NULL, or what is wrong with `to` (draft_obstacle). `place`
 // may have a pending replica, which is then the one that moves.
 const char *next_move(struct topology *next, uint32_t place, uint16_t to);

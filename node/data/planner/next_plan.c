@@ -223,10 +223,15 @@ static void goals_list(const struct topology *next, uint16_t *out)
     }
 }
 
+bool next_has_copies(const struct topology *next)
+{
+    return !next->copies && copies_wanted(next) == next->replicas;
+}
+
 // Sets the pending replicas and the pins that lead to a draft that came from draft_of_goals.
 static void draft_adopt(struct topology *next, const struct draft *draft)
 {
-    check(copies_wanted(next) == next->replicas);
+    check(next_has_copies(next));
     for (uint32_t place = 0; place < draft->places; place++) {
         uint32_t shard = place / next->replicas;
         uint16_t goal = draft->owners[place];
@@ -297,7 +302,7 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts)
         shard_plan(next, shard, &wish.owners[shard * wish.replicas]);
     if (!err)
         rows_plan(next, wish.owners);
-    if (!err && next->loads && !next->copies)
+    if (!err && next->loads && next_has_copies(next))
         next_balance(next, NULL);
     arena_done(&arena);
     return err;

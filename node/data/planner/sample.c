@@ -9,6 +9,14 @@
 
 enum { LISTED_MAX = 768 }; // shards; they fit into STEPS_SIZE_MAX
 
+uint32_t sample_load(double reads, double writes, uint32_t replicas)
+{
+    uint32_t quorum = replicas / 2 + 1;
+    double load = writes + reads * quorum / replicas + 0.5;
+
+    return load < UINT32_MAX ? (uint32_t)load : UINT32_MAX;
+}
+
 static int descending(const void *a, const void *b)
 {
     uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;

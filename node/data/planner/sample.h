@@ -12,6 +12,9 @@
 
 #define STEP_BALANCE "balance"
 
+// The requests that one replica serves: every write, and its part of the reads at quorum.
+uint32_t sample_load(double reads, double writes, uint32_t replicas);
+
 // Appends the step. In a large table it lists the busiest shards, and averages the others.
 void sample_write_step(const struct load_sample *sample, const struct topology *topology,
                        struct buffer *out);

@@ -413,7 +413,7 @@ static int placement_prepare(struct applying *applying)
     if (!next->finalized)
         return refuse(applying, "release 0.3 cannot read the result: upgrade every member, then "
                                 "run quorate cluster finalize");
-    if (next->copies || (next->regions.count && regions_copies(&next->regions) != next->replicas))
+    if (!next_has_copies(next))
         return refuse(applying,
                       "the replication factor is changing: try again when that has finished");
     return 0;

@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "node/io/config/settings.h"
 
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,13 +34,25 @@ static const struct reply *reply_sealed(struct loop *loop, const struct reply *r
     return node_seals(loop->turn.node) ? seals_close(&loop->seals, reply) : reply;
 }
 
+// The state machine cannot ask the file system for its free space.
+static void top_reply_send(struct loop *loop, uint64_t ticket, struct reply reply)
+{
+    struct statvfs disk;
+
+    if (statvfs(loop->settings->data, &disk) == 0)
+        reply.load.disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    loop->calls->reply(loop->data, ticket, &reply);
+}
+
 static void act(void *data, const struct action *action)
 {
     struct loop *loop = data;
 
     if (action->kind == ACTION_REPLY)
         audit_reply(&loop->audit, action->ticket, action->reply);
-    if (action->kind == ACTION_REPLY)
+    if (action->kind == ACTION_REPLY && action->reply->method == METHOD_TOP)
+        top_reply_send(loop, action->ticket, *action->reply);
+    else if (action->kind == ACTION_REPLY)
         loop->calls->reply(loop->data, action->ticket, reply_sealed(loop, action->reply));
     else if (action->kind == ACTION_SEND)
         loop->calls->send(loop->data, action->to, &action->message);

@@ -42,7 +42,9 @@ static struct cluster *cluster_new(uint64_t seed)
         traffic_init(&cluster->loads[i], seed * MEMBERS + i, 0);
         traffic_reshard(&cluster->loads[i], SHARDS, 0);
     }
-    cluster->topology = (struct topology){.seed = seed,
+    cluster->topology = (struct topology){.epoch = 1,
+                                          .cluster = 1,
+                                          .seed = seed,
                                           .shards = SHARDS,
                                           .replicas = REPLICAS,
                                           .members = cluster->members,
@@ -208,15 +210,28 @@ static void even_or_little_load_needs_nothing(void **state)
     cluster_free(cluster);
 }
 
+// Follows the advice to balance.
+static void balance_apply(struct cluster *cluster)
+{
+    struct draft draft = draft_of(&cluster->topology, cluster->owners, REPLICAS, &cluster->arena);
+    struct load_sample sample;
+
+    assert_int_equal(merge(cluster), ADVICE_BALANCE);
+    sample = top_sample(&cluster->top, &cluster->arena);
+    assert_has(cluster, arena_text(&cluster->arena, "lower that to %.2f",
+                                   balance_draft(&draft, &sample).after));
+}
+
 static void one_key_dominates(void **state)
 {
     struct cluster *cluster = cluster_with_even_load();
 
     (void)state;
-    for (uint32_t i = 0; i < EVEN / 4; i++)
+    for (uint32_t i = 0; i < EVEN; i++)
         request(cluster, 0x6867666564636261);
+    balance_apply(cluster);
     assert_int_equal(merge(cluster), ADVICE_KEY);
-    assert_has(cluster, "abcdefgh in b gets 19%");
+    assert_has(cluster, "abcdefgh in b gets ");
     cluster_free(cluster);
 }
 
@@ -225,18 +240,19 @@ static void a_shard_with_many_hot_keys_is_split(void **state)
     struct cluster *cluster = cluster_with_even_load();
 
     (void)state;
-    for (uint64_t number = EVEN, count = 0; count < EVEN / 3; number++) {
+    for (uint64_t number = EVEN, count = 0; count < EVEN; number++) {
         if (key_of(cluster, &number).shard != 5)
             continue;
         for (int i = 0; i < 20; i++, count++)
             request(cluster, number);
     }
+    balance_apply(cluster);
     assert_int_equal(merge(cluster), ADVICE_DOUBLE);
-    assert_has(cluster, "Shard 5 gets 26%");
+    assert_has(cluster, "plan double, then quorate cluster plan balance");
     cluster_free(cluster);
 }
 
-static void a_busy_member_gets_a_lower_weight_unless_it_is_meant_to_be_busy(void **state)
+static void a_busy_member_is_relieved(void **state)
 {
     struct cluster *cluster = cluster_with_even_load();
 
@@ -245,13 +261,25 @@ static void a_busy_member_gets_a_lower_weight_unless_it_is_meant_to_be_busy(void
         if (topology_rank(&cluster->topology, key_of(cluster, &number).shard, 2) >= 0)
             request(cluster, number);
     }
-    assert_int_equal(merge(cluster), ADVICE_WEIGHT);
-    assert_has(cluster, "quorate cluster plan weight n3 6");
+    assert_int_equal(merge(cluster), ADVICE_BALANCE);
+    assert_has(cluster, "quorate cluster finalize, then quorate cluster plan balance");
     cluster->reports[2].err = ERR_CONNECT;
-    assert_int_equal(merge(cluster), ADVICE_BALANCED);
+    assert_int_equal(merge(cluster), ADVICE_IDLE);
     cluster->reports[2].err = 0;
-    cluster->members[2].weight = 160;
+    balance_apply(cluster);
     assert_int_equal(merge(cluster), ADVICE_BALANCED);
+    cluster_free(cluster);
+}
+
+static void a_small_zone_gets_no_useless_step(void **state)
+{
+    struct cluster *cluster = cluster_with_even_load();
+
+    (void)state;
+    cluster->members[4].zone[0] = 'b';
+    assert_int_equal(plan_table(&cluster->topology, NULL, NULL), 0);
+    assert_int_equal(merge(cluster), ADVICE_UNEVEN);
+    assert_has(cluster, "n5 has 3.00 times");
     cluster_free(cluster);
 }
 
@@ -306,8 +334,9 @@ int main(void)
         cmocka_unit_test(the_top_ten_follow_a_shift),
         cmocka_unit_test(even_or_little_load_needs_nothing),
         cmocka_unit_test(one_key_dominates),
+        cmocka_unit_test(a_small_zone_gets_no_useless_step),
         cmocka_unit_test(a_shard_with_many_hot_keys_is_split),
-        cmocka_unit_test(a_busy_member_gets_a_lower_weight_unless_it_is_meant_to_be_busy),
+        cmocka_unit_test(a_busy_member_is_relieved),
         cmocka_unit_test(json_has_rates_and_missing_members),
         cmocka_unit_test(partition_keys_are_shown_as_their_values),
     };

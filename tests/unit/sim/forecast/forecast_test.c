@@ -63,6 +63,8 @@ static void text_make(const char *regions, struct buffer *out)
     buffer_add_format(out, "{\"format\":\"quorate-cluster-export\",\"version\":1,\"requests\":9000,"
                            "\"hot_keys\":[{\"hash\":\"0000000000000010\",\"rates\":[600,0]}],"
                            "\"candidates\":[{\"id\":\"0000000000000009\",\"name\":\"spare\","
+                           "\"zone\":\"a\",\"host\":\"h9\",\"weight\":100},"
+                           "{\"id\":\"000000000000000a\",\"name\":\"spare.2\","
                            "\"zone\":\"a\",\"host\":\"h9\",\"weight\":100}],\"members\":[");
     for (int i = 0; i < NODES; i++) {
         buffer_add_format(out, "%s{\"received_per_s\":%d,\"round_trip_us\":[", i ? "," : "",
@@ -140,12 +142,15 @@ static void zones_share_the_load(void **state)
     one = scenario_named(fixture, "double the shards");
     assert_true(one->moved == 0 && one->topology->shards == 2 * SHARDS);
     assert_float_equal(scenario_peak(one), 640, 0.01);
+    one = scenario_named(fixture, "balance the load"); // two shards leave each hot member
+    assert_int_equal(one->moved, 6);
+    assert_float_equal(scenario_peak(one), 580, 0.01);
     one = scenario_named(fixture, "lose zone b");
     assert_true(scenario_peak(one) >= 8 * (10 + 30) + 600);
     assert_float_equal(load_total(&one->load), (3 * writes + 2 * reads), 0.01);
     assert_float_equal(one->load.without_majority, 0, 0);
     one = scenario_named(fixture, "join spare;copies 5");
-    assert_true(one->topology->replicas == 5 && one->topology->member_count == NODES + 1);
+    assert_true(one->topology->replicas == 5 && one->topology->member_count == NODES + 2);
     assert_float_equal(load_total(&one->load), (5 * writes + 3 * reads), 0.01);
     one = scenario_named(fixture, "add 3 nodes");
     assert_true(one->moved > 0 && scenario_peak(one) < 640 && scenario_peak(one) > 400);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/cli/observe/cli_reports.h"
+#include "client/cli/cli_reports.h"
 
 #include "base/err.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What top, slow and cluster export do with the replies of the members.
-#ifndef CLIENT_CLI_OBSERVE_CLI_REPORTS_H
-#define CLIENT_CLI_OBSERVE_CLI_REPORTS_H
+// What top, slow, plan balance and cluster export do with the replies of the members.
+#ifndef CLIENT_CLI_CLI_REPORTS_H
+#define CLIENT_CLI_CLI_REPORTS_H
 
 #include "client/cli/cli_survey.h"
 #include "node/report/top.h"

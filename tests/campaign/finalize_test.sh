@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# A cluster of release 0.3 can be upgraded and downgraded until it is finalized. After that it places
+# shards by load, 0.3 clients still work, and 0.3 nodes refuse its data.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+# shellcheck source=tests/lib/released.sh
+. tests/lib/released.sh
+released_build 7f95ae4d quorate-node quorate
+old=$PWD/build/released/7f95ae4d new=${QUORATE_BIN:?} node_count=4
+# shellcheck source=tests/lib/nodes.sh
+. tests/lib/nodes.sh
+
+# becomes FOLDER NUMBER...
+becomes() {
+    local n
+    for n in "${@:2}"; do
+        node_stop "$n"
+        node_start "$n" "$1/quorate-node"
+        node_ready "$n" || exit 1
+    done
+    soon 0 cluster status
+}
+
+node_start 1 "$new/quorate-node"
+node_start 2 "$old/quorate-node"
+node_start 3 "$old/quorate-node"
+node_ready 1 2 3 || exit 1
+soon 0 cluster init --nodes 3 --replicas 2 --shards 32 -e "127.0.0.1:${node_clients[1]}"
+soon 0 put colour red --w all --blind overwrite
+SOON_HAS='needs release 0.4 on every member' soon 7 cluster finalize
+becomes "$new" 2 3
+has 'run quorate cluster finalize'
+says 7 cluster plan balance
+says 2 cluster plan move 0 n1 n2
+has 'run quorate cluster finalize'
+says 0 cluster plan weight n1 100
+says 0 cluster plan commit --wait
+becomes "$old" 1
+SOON_HAS='needs release 0.4 on every member' soon 7 cluster finalize
+becomes "$new" 1
+soon 0 cluster finalize
+SOON_HAS='"finalized":true*"staged":[]' soon 0 cluster status --format json
+says 0 cluster finalize
+
+# One key gets 40% of the requests, so one of the three members is clearly the idlest.
+says 0 bench c --keys 1000 --distribution hotspot --hot-keys 0.001 --hot-operations 0.4 --operations 20000 \
+    --warm-up 0 --timeout 30s
+says 0 top --once
+has 'quorate cluster plan balance'
+says 0 cluster plan balance
+has 'peak load 1.'
+says 7 cluster plan balance
+has 'other steps are staged'
+says 0 cluster plan commit --wait
+SOON_HAS='nothing was staged' soon 0 cluster plan balance
+says 0 cluster plan weight n1 100 --dry-run
+has $'\n0 of 64 replicas move'
+QUORATE_BIN=$old soon 0 cluster status
+QUORATE_BIN=$old says 0 get colour --r all
+has red
+
+node_start 4 "$old/quorate-node"
+SOON_HAS='too old for this cluster' soon 2 cluster plan join n4
+node_stop 3 4
+node_start 3 "$old/quorate-node"
+wait "${node_pids[3]}" && fail 'release 0.3 accepted a finalized data directory'
+grep -q 'cannot start' "$TMPDIR/n3.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n3.log")"
+node_start 3 "$new/quorate-node"
+soon 0 verify
+
+node_stop 1 2 3
+rm -r "$TMPDIR"/n[123]
+for n in 1 2 3; do
+    node_start $n "$new/quorate-node"
+done
+nodes_found 4
+SOON_HAS='"finalized":true' soon 0 cluster status --format json
+[ "$failures" = 0 ]
