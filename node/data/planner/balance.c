@@ -23,6 +23,7 @@ struct account {
 };
 
 struct search {
+    const struct draft *start;
     struct draft draft;
     const struct load_sample *sample;
     struct account *accounts; // by member
@@ -103,8 +104,10 @@ static void fair_parts_set(struct search *search)
 
 static struct search search_begin(const struct draft *draft, const struct load_sample *sample)
 {
-    struct search search = {
-        .draft = *draft, .sample = sample, .members = draft->topology->member_count};
+    struct search search = {.start = draft,
+                            .draft = *draft,
+                            .sample = sample,
+                            .members = draft->topology->member_count};
     size_t size = draft->places * sizeof *draft->owners;
 
     search.draft.owners = memcpy(arena_alloc(&search.arena, size), draft->owners, size);
@@ -148,6 +151,25 @@ static double lower_bound(const struct search *search)
     return largest > 0 && hottest > largest ? hottest / largest : 1;
 }
 
+// Handoff cannot reorder owners. A member that keeps a shard keeps its rank, and a new owner gets
+// the rank of one that leaves its host (next_plan.c).
+static bool keeps_rank(const struct search *search, uint32_t place, uint16_t member)
+{
+    const struct draft *draft = &search->draft;
+    const uint16_t *present = draft->topology->owners;
+    uint32_t first = place - place % draft->replicas, host = draft->domains[member].host;
+
+    for (uint32_t other = first; other < first + draft->replicas; other++) {
+        bool leaves_host = draft->domains[present[other]].host == host &&
+                           draft->domains[draft->owners[other]].host != host;
+
+        if (other != place &&
+            (leaves_host || present[other] == member || search->start->owners[other] == member))
+            return false;
+    }
+    return true;
+}
+
 // Between nodes with equally many processes, a shard stays in its lane (lanes.c).
 static bool may_take(const struct search *search, uint32_t place, uint16_t member)
 {
@@ -157,7 +179,7 @@ static bool may_take(const struct search *search, uint32_t place, uint16_t membe
     return !search->draft.is_manual[place] &&
            !(search->sample->is_full && search->sample->is_full[member]) &&
            (from->lanes != to->lanes || from->lane == to->lane) &&
-           !draft_obstacle(&search->draft, place, member);
+           !draft_obstacle(&search->draft, place, member) && keeps_rank(search, place, member);
 }
 
 static void coldest_find(struct search *search, uint16_t busiest)

@@ -75,8 +75,8 @@ void next_ready(struct topology *next, uint32_t shard);
 bool next_resize(struct topology *next);
 bool next_may_resize(const struct topology *next);
 
-// Shards i and i + S have the owners, heirs, needs and pins of shard i, and half its load. False: there are
-// SHARDS_MAX.
+// Shards i and i + S have the owners, heirs, needs and pins of shard i, and half its load.
+// False: there are SHARDS_MAX.
 bool next_double(struct topology *next);
 
 // A new era begins, unless the one before the present is still to be folded. False: the last has.

@@ -398,7 +398,7 @@ static void cluster(void **state)
                                 .members = &member,
                                 .member_count = 1,
                                 .owners = owners};
-    struct member_view view = {member, MEMBER_ALIVE, true, true, 2, 1, 0x7777, 0};
+    struct member_view view = {member, MEMBER_ALIVE, true, true, 2, 1, 0x7777, 0, false};
     struct reply reply = {.method = METHOD_TOPOLOGY,
                           .cluster.topology = &topology,
                           .cluster.members = &view,
