@@ -178,7 +178,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (struct sim_calls){.local_reply = on_local_reply, .resume = on_resume, .closed = on_closed};
     sim = sim_new(&settings);
     bench.frontend =
-        frontend_new(&(struct frontend_setup){.sim = sim, .verdict = &verdict}, &workload);
+        frontend_new(&(struct frontend_setup){.sim = sim, .verdict = &verdict}, &workload, NULL);
     check(sim_init(sim, 2, NODES) == 0);
     // The size is part of each seed, so that every prefix of a corpus file is another sequence.
     for (size_t i = 0; i < size && i < STEPS_MAX; i++) {
