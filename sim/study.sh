@@ -6,7 +6,7 @@
 # says which charts are not those of docs/reference/study. The tables of costs are measured, so they
 # differ from run to run. $QUORATE_SIM is the program, build/release/bin/quorate-sim if unset.
 #
-# It takes 400 s of processor time here, on all cores. The same seed gives the same bytes anywhere.
+# It takes 500 s of processor time here, on all cores. The same seed gives the same bytes anywhere.
 set -eu
 
 usage='usage: sim/study.sh FOLDER'
@@ -259,6 +259,17 @@ run cost cost --scheme all --nodes 10,100 --repetitions 5
 for metric in metadata look-up rebuild; do
     table cost nodes metric=$metric
 done
+
+# 9. Placement by measured load.
+aware=static,static-balanced,ring,bounded,split
+run balanced --scheme static,static-balanced,ring --theta 0,0.8,0.99,1.2 --repetitions 30
+chart balanced balance-load-theta
+run aware --scheme $aware --theta 0.99 --nodes 10,30,100 --shards 1024 --repetitions 10
+for subject in load keys; do
+    table aware nodes subject=$subject metric=peak/average copies=all
+done
+run drift growth --scheme $aware --keys 100k --theta 1.2 --repetitions 20 \
+    --steps 'nodes 10; drift 10%; drift 100%; add'
 
 for figure in "$here"/../docs/reference/study/*.svg; do
     cmp -s "$figure" "$out/${figure##*/}" || echo "${figure##*/} is not as in docs/reference/study"

@@ -118,6 +118,7 @@ static enum advice about_placement(const struct top *top, struct arena *arena, s
     const struct top_item *key =
         balance.is_even ? NULL : key_limiting(top, &draft, balance.busiest);
 
+    key = key ? key : key_dominant(top);
     if (balance.moves && key) {
         (void)about_key(top, key, out);
         buffer_add_u8(out, ' ');
@@ -132,8 +133,8 @@ static enum advice about_placement(const struct top *top, struct arena *arena, s
         gain_add(top, &doubled, true, out);
         return ADVICE_DOUBLE;
     }
-    if (key || key_dominant(top))
-        return about_key(top, key ? key : key_dominant(top), out);
+    if (key)
+        return about_key(top, key, out);
     if (balance.is_even) {
         buffer_add_format(out,
                           "The load is balanced%s. If the cluster is too slow, see quorate slow, "

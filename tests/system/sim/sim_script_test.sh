@@ -216,4 +216,7 @@ refused 2 clients -- --script rate.txt --clients 5
 refused 8 /nowhere 'cannot be read' -- --script /nowhere
 refused 8 'cannot write' -- --script one.txt --csv /nowhere/at/all.csv
 
+play balanced --nodes 8 --theta 1.2 --rate 4000 <<<'at 2s balance'
+holds "$(sum balanced moving all 0 2) == 0 && $(sum balanced moving all 2 3) > 0" 'a balance moves replicas'
+
 exit $failed
