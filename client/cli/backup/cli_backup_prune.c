@@ -184,11 +184,29 @@ static int base_write(struct pruning *pruning, size_t index, struct backup_label
     return code;
 }
 
+// A base takes precedence over the files that it replaces, so one that cannot be read is removed.
+static int base_read_back(struct backup_set *set, const struct backup_label *label,
+                          struct backup_line *line)
+{
+    struct backup_entry base = {.number = label->number, .is_base = true};
+    struct backup_name name = backup_set_name(set, &base);
+    const char *names = arena_text(&set->arena, "%s\n", name.text);
+    int err = backup_file_read(&set->store, name.text, label, backup_survey_line, line);
+
+    if (!err)
+        return 0;
+    backup_set_complain(set, &base, set->store.why);
+    if (backup_store_remove(&set->store, slice_of_text(names))) {
+        complain("cannot remove %s/%s: %s; delete it, because it hides the intact files before it",
+                 set->store.location, name.text, set->store.why);
+        backup_set_mark(set, &base, err == ERR_DAMAGED);
+    }
+    return err_exit(err);
+}
+
 static int point_merge(struct pruning *pruning, size_t index, struct backup_line *line)
 {
     struct backup_set *set = &pruning->set;
-    struct backup_entry base = {.number = set->files[index].number, .is_base = true};
-    struct backup_name name = backup_set_name(set, &base);
     struct backup_label label = {0};
     int code =
         read_report(set, &set->files[index], backup_set_read(set, index, &label, NULL, NULL));
@@ -196,8 +214,7 @@ static int point_merge(struct pruning *pruning, size_t index, struct backup_line
     if (!code)
         code = base_write(pruning, index, &label);
     if (!code)
-        code = read_report(
-            set, &base, backup_file_read(&set->store, name.text, &label, backup_survey_line, line));
+        code = base_read_back(set, &label, line);
     backup_label_done(&label);
     return code;
 }
