@@ -53,6 +53,7 @@ class AsyncLease:
         self._ttl = max(0.001, seconds("the lock's ttl", ttl, SECONDS_MAX))
         self._update = Update(client, key, ttl=0, only_if="unchanged", timeout=timeout)
         self._until_ms = 0
+        self._is_given_up = False  # `release` was called; a renewal may still be in flight
         self._is_released = False
         self._keeper: asyncio.Task[None] | None = None
 
@@ -64,7 +65,7 @@ class AsyncLease:
         return self._left() > 0
 
     def _left(self) -> float:
-        return (self._until_ms - now_ms()) / 1000
+        return 0.0 if self._is_given_up else (self._until_ms - now_ms()) / 1000
 
     def _is_transient(self, error: Error) -> bool:
         return error.code not in WRONG - OF_NODE and not self._client._clusters.is_closed
@@ -119,7 +120,7 @@ class AsyncLease:
             try:
                 entry = await self._update.read()
                 fence, until_ms = lease_of(entry)
-                if fence != self.fence or not until_ms:
+                if fence != self.fence or not until_ms or ttl and self._is_given_up:
                     break
                 if await self._store(entry, ttl):
                     return
@@ -156,7 +157,7 @@ class AsyncLease:
         if keeper:
             keeper.cancel()
         if not self._is_released:
-            patience, self._until_ms = min(self._left(), OUTAGE), 0
+            patience, self._is_given_up = min(self._left(), OUTAGE), True
             await self._hold(0, patience)
             self._is_released = True
 

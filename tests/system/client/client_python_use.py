@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import os
 import pickle
@@ -117,6 +118,20 @@ class Use(unittest.TestCase):
             self.assertEqual((await bucket.get("guarded")).json, 8)
 
         asyncio.run(count())
+
+    def test_a_renewal_in_flight_does_not_revive_a_released_lease(self) -> None:
+        async def race() -> None:
+            lease = await quorate.AsyncClient(timeout=20).bucket("race").lock("lock", 600)
+
+            async def renew() -> None:
+                with contextlib.suppress(quorate.PreconditionError):
+                    await lease.renew()
+                self.assertFalse(lease.held)
+
+            await asyncio.gather(renew(), lease.release())
+            self.assertFalse(lease.held)
+
+        asyncio.run(race())
 
     def test_whole_hash_of_several_pages(self) -> None:
         bucket = self.client.bucket("$redis.pages")
