@@ -34,14 +34,29 @@ static const struct reply *reply_sealed(struct loop *loop, const struct reply *r
     return node_seals(loop->turn.node) ? seals_close(&loop->seals, reply) : reply;
 }
 
-// The state machine cannot ask the file system for its free space.
-static void top_reply_send(struct loop *loop, uint64_t ticket, struct reply reply)
+static bool is_top_reply(const struct action *action)
 {
+    if (action->kind == ACTION_REPLY)
+        return action->reply->method == METHOD_TOP;
+    return action->kind == ACTION_SEND && action->message.kind == MESSAGE_FORWARDED &&
+           action->message.reply->method == METHOD_TOP;
+}
+
+// The state machine cannot ask the file system for its free space. A reply that this node only
+// relays already has the free space of the member that it describes.
+static void top_reply_send(struct loop *loop, struct action action)
+{
+    struct reply reply = action.kind == ACTION_REPLY ? *action.reply : *action.message.reply;
     struct statvfs disk;
 
-    if (statvfs(loop->settings->data, &disk) == 0)
+    if (!reply.err && !reply.load.disk_free_bytes && statvfs(loop->settings->data, &disk) == 0)
         reply.load.disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-    loop->calls->reply(loop->data, ticket, &reply);
+    if (action.kind == ACTION_REPLY) {
+        loop->calls->reply(loop->data, action.ticket, &reply);
+    } else {
+        action.message.reply = &reply;
+        loop->calls->send(loop->data, action.to, &action.message);
+    }
 }
 
 static void act(void *data, const struct action *action)
@@ -50,8 +65,8 @@ static void act(void *data, const struct action *action)
 
     if (action->kind == ACTION_REPLY)
         audit_reply(&loop->audit, action->ticket, action->reply);
-    if (action->kind == ACTION_REPLY && action->reply->method == METHOD_TOP)
-        top_reply_send(loop, action->ticket, *action->reply);
+    if (is_top_reply(action))
+        top_reply_send(loop, *action);
     else if (action->kind == ACTION_REPLY)
         loop->calls->reply(loop->data, action->ticket, reply_sealed(loop, action->reply));
     else if (action->kind == ACTION_SEND)
