@@ -128,6 +128,17 @@ bool room_is_owed(const struct node *node, const struct op *op)
     return first && op->origin.kind != ORIGIN_NONE && first->started_us < op->started_us;
 }
 
+// The queue is polled, so it can fill up after a checkpoint has already made room. It then drains
+// at once, and `op` need not be refused.
+static bool room_drain(struct node *node, const struct op *op)
+{
+    if (!room_is_owed(node, op) || node->room_missed_us == node->now_us ||
+        store_refusal(node->store) == ERR_OVERLOADED)
+        return false;
+    op_look_at(node, queue_first(&node->room_queue), node->now_us);
+    return true;
+}
+
 void park_for_room(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct parked *parked = parked_new(node, origin, request);
@@ -137,7 +148,7 @@ void park_for_room(struct node *node, const struct origin *origin, const struct 
     node->room_count += 1;
     if (!room_is_owed(node, op))
         node->room_missed_us = node->now_us;
-    if (room_patience(node, op))
+    if (room_patience(node, op) || room_drain(node, op))
         room_look_later(node, op);
     else
         room_refuse(node, op);
