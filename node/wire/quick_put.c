@@ -34,12 +34,13 @@ static uint8_t *options_write(uint8_t *at, const struct request *request)
 
 bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *out)
 {
-    int options = (request->w != LEVEL_DEFAULT) + request->write.has_token +
-                  (request->write.blind != BLIND_DEFAULT) + (request->timeout_ms != 0);
+    int options;
     uint8_t *at;
 
     if (!is_quick(request))
         return false;
+    options = (request->w != LEVEL_DEFAULT) + request->write.has_token +
+              (request->write.blind != BLIND_DEFAULT) + (request->timeout_ms != 0);
     at = buffer_reserve(out, FRAME_SIZE + request->bucket.size + request->key.size +
                                  request->write.value.size + request->write.token.size);
     *at++ = 0x94;

@@ -85,6 +85,7 @@ static int points_write(uint64_t interval_ms)
         backup_writer_start(&writer, &set.store, &keys);
         backup_writer_add(&writer, buffer_slice(&lines));
         assert_int_equal(backup_set_add(&set, &writer, &label), 0);
+        backup_label_done(&label);
         buffer_done(&lines);
     }
     set_list();
