@@ -46,6 +46,6 @@ for bad in nodes=0 shards=3 replicas=0; do
     refused 2 'line 1' -- cluster.txt
 done
 refused 2 'name a scenario' --
-refused 2 '/nowhere: No such file' -- /nowhere
+refused 2 '/nowhere: cannot be read: No such file' -- /nowhere
 
 exit $failed
