@@ -255,9 +255,12 @@ enum { COMMANDS = sizeof commands / sizeof commands[0] };
 // Commands of two words, by the first: what they are about.
 static const struct group {
     const char *name, *text;
-} groups[] = {{"counter", "replicated counters"}, {"set", "replicated sets"},
-              {"hash", "replicated hashes"},      {"bucket", "properties and contents"},
-              {"cluster", "the topology"},        {0}};
+} groups[] = {{"counter", "replicated counters"},
+              {"set", "replicated sets"},
+              {"hash", "replicated hashes"},
+              {"bucket", "properties and contents"},
+              {"cluster", "nodes"},
+              {0}};
 
 // What stands behind the group's name; NULL: it is none of the group.
 static const char *word_of(const struct command *command, const struct group *group)

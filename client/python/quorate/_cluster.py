@@ -402,7 +402,7 @@ class Cluster:
         finally:
             ask.timer.cancel()
             link.forget(number)
-        if outcome[2] is None:
+        if outcome[2] is None and ask.method != "topology":  # Discovery bypasses the queue.
             self.answered_at = loop.time()
         if ask.is_read and outcome[2] is None:
             self._learn(loop.time() - now)
