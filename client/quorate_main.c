@@ -259,7 +259,7 @@ static const struct group {
               {"set", "replicated sets"},
               {"hash", "replicated hashes"},
               {"bucket", "properties and contents"},
-              {"cluster", "nodes"},
+              {"cluster", ""},
               {0}};
 
 // What stands behind the group's name; NULL: it is none of the group.
@@ -284,7 +284,7 @@ static void group_line(const struct group *group, FILE *to)
             (void)fprintf(to, "%s%s", before, word);
         before = word ? ", " : before;
     }
-    (void)fprintf(to, ": %s\n", group->text);
+    (void)fprintf(to, "%s%s\n", *group->text ? ": " : "", group->text);
 }
 
 static void command_line(const struct command *command, FILE *to)
