@@ -103,26 +103,14 @@ static int block_check(struct store *store, const uint8_t *tree_key, struct sum_
     return err;
 }
 
-// A key that was looked for from the root, and not found, must not be there for who goes from key
-// to key: the tree is asked for it alone.
-static int absence_confirm(struct store *store, const uint8_t *tree_key)
-{
-    struct key_range alone;
-    struct tree_sum sum;
-
-    memcpy(alone.first, tree_key, TREE_KEY_SIZE);
-    memcpy(alone.last, tree_key, TREE_KEY_SIZE);
-    return store->tree->calls->sum(store->tree, &alone, 1, &sum);
-}
-
+// The block is verified after each failed lookup. An earlier proof does not do, because the page
+// may have become corrupt since.
 int absence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
 {
     struct sum_range block;
 
     if (dot_log_is_void(tree_key))
         return 0;
-    if (is_proven(store, tree_key))
-        return absence_confirm(store, tree_key);
     sums_find(store->sums, tree_key, &block);
     if (key_set_has(&store->reads->removed, tree_key))
         return 0;
@@ -153,10 +141,6 @@ int absence_look(struct store *store, struct key_range *range)
     struct sum_range block;
     int err;
 
-    if (is_proven(store, range->first)) {
-        range_pass(range, store->reads->proven.last);
-        return 0;
-    }
     sums_find(store->sums, range->first, &block);
     err = block_check(store, range->first, &block);
     range_pass(range, block.keys.last);

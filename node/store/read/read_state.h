@@ -55,7 +55,7 @@ struct read_state {
     uint8_t last_key[TREE_KEY_SIZE];
     bool last_valid; // until something is written, and to the end of the turn
 
-    // A block that was added up, and as it should be: so it stays until the end of the turn.
+    // The last block that was verified in this turn. Only presence_check relies on it.
     struct key_range proven;
     bool has_proven;
 

@@ -104,8 +104,9 @@ static void what_is_hidden_is_damaged(void **state)
     kit_fill(&kit, KEYS);
     assert_int_equal(read_err(&kit, "nobody"), 0);
     tree_key_of("key7", key);
-    assert_int_equal(presence_check(kit.store, key), 0); // believed until the turn ends
-    lose(&kit, "key7");
+    assert_int_equal(presence_check(kit.store, key), 0);
+    hide(&kit, "key7"); // after its block was verified, in the same turn
+    assert_int_equal(read_err(&kit, "key7"), ERR_DAMAGED);
     assert_int_equal(read_err(&kit, "key8"), 0);
     assert_int_equal(kit_put(&kit, "key7", slice_of_text("over it")), ERR_DAMAGED);
     assert_int_equal(unknown_of(&kit, "key7"), 2); // the key and its block
