@@ -30,6 +30,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
@@ -37,7 +38,10 @@
 
 #include <inttypes.h>
 
-enum { CLIENTLESS_US = 5000000 }; // between looks at a write whose client has gone
+enum {
+    CLIENTLESS_US = 5000000, // between looks at a write whose client has gone
+    SUCCESSOR_US = 250000    // between the reads that a stopping leader sends to its successor
+};
 
 static const struct op_form task_form; // at the end of this file
 static void task_settle(struct node *node, struct op *op);
@@ -48,19 +52,34 @@ static void task_settle(struct node *node, struct op *op);
 // writes. It sends a read of the latest to the new owners instead. Any leader that answers has a
 // newer term, which has applied each open write or made it void for good (term.c). The write is
 // therefore done exactly if the causal context of the answer contains its dot.
+//
+// A stopping leader does the same, because a new term of its own would preempt its successor.
+
+// The owner that leads in place of this stopping node, or 0.
+static uint64_t successor_of(const struct node *node, const struct task *task)
+{
+    return node->draining ? first_owner(node, task->poll.key.shard, UINT32_MAX) : 0;
+}
 
 static void moved_ask(struct node *node, struct task *task)
 {
     struct request wish = task_wish(task);
     struct request *read = arena_alloc(&node->arena, sizeof *read);
     struct message message = {.kind = MESSAGE_FORWARD, .request = read};
+    uint64_t successor = successor_of(node, task);
 
     request_init(read, METHOD_GET);
     read->latest = true;
     read->bucket = wish.bucket;
     read->key = wish.key;
     *read = request_again(node, &task->poll.op, read);
-    round_ask(node, &task->poll, &message, 1); // two owners would compete for the lead
+    if (successor) {
+        message.op = op_asking(&task->poll.op);
+        node_send(node, successor, &message);
+        op_look_at(node, &task->poll.op, node->now_us + SUCCESSOR_US);
+    } else {
+        round_ask(node, &task->poll, &message, 1); // two owners would compete for the lead
+    }
 }
 
 // The task's term has ended, and owners may have accepted its write. Asks the present owners.
@@ -86,7 +105,7 @@ static bool moved_answered(struct node *node, struct task *task, uint64_t from,
         return false;
     if (message->reply->err ||
         token_decode(reply_kv(message->reply)->token, key->bucket, key->key, &seen)) {
-        if (round_answered(node, &task->poll, from, ERR_NOT_SERVING))
+        if (round_answered(node, &task->poll, from, ERR_NOT_SERVING) && !successor_of(node, task))
             moved_ask(node, task);
         return false;
     }
@@ -132,6 +151,7 @@ static void task_fail(struct node *node, struct task *task, int err, const char 
 // its write, that leader is asked first what became of it.
 static void task_elsewhere(struct node *node, struct task *task)
 {
+    const struct leading *leading = term_find(node, task->poll.key.shard);
     struct origin origin = task->poll.op.origin;
 
     if (origin.kind == ORIGIN_NONE) {
@@ -142,7 +162,7 @@ static void task_elsewhere(struct node *node, struct task *task)
 
         task_end(node, task);
         park_restart(node, &origin, &request);
-    } else if (task_is_of(task, term_find(node, task->poll.key.shard))) {
+    } else if (task_is_of(task, leading) && leading->phase != TERM_YIELDS) {
         task_fail(node, task, ERR_TIMEOUT, NULL); // the term goes on, and could still decide it
     } else {
         turn_pass(node, task_step_out(node, task));
@@ -517,7 +537,8 @@ static bool is_due_elsewhere(const struct node *node, const struct task *task,
 
     if (!node_serves(node, task->poll.key.shard))
         return true;
-    return leading && leading->phase == TERM_YIELDS && !task->dot.counter &&
+    return leading && leading->phase == TERM_YIELDS &&
+           (!task->dot.counter || successor_of(node, task)) &&
            (origin->kind != ORIGIN_PEER || peer_knows_shutdown(node, origin->peer)) &&
            !leader_is_self(node, task->poll.key.shard);
 }
