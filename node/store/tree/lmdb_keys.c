@@ -2,10 +2,7 @@
 
 #include "node/store/tree/lmdb_keys.h"
 
-enum {
-    OUT_OF_ORDER_MAX = 4096, // records: more than fit on a page
-    ADDED_MAX = 1 << 24      // keys: more than a block ever has
-};
+enum { OUT_OF_ORDER_MAX = 4096 }; // records: more than fit on a page
 
 static bool is_sound(enum tree_table table, struct slice key, struct slice after)
 {
@@ -32,17 +29,20 @@ int lmdb_keys_sum(MDB_cursor *cursor, const struct key_range *range, uint32_t ke
                   const uint8_t *missed, struct tree_sum *out)
 {
     MDB_val found[2] = {{TREE_KEY_SIZE, (void *)(uintptr_t)range->first}};
-    const struct slice any = {0};
     struct tree_sum sum = {0};
-    int code = lmdb_keys_go(cursor, TREE_OBJECTS, any, MDB_SET_RANGE, found);
+    const struct slice last = slice_of(sum.last, TREE_KEY_SIZE);
+    int code = lmdb_keys_go(cursor, TREE_OBJECTS, (struct slice){0}, MDB_SET_RANGE, found);
 
+    // Callers continue after the last key, so a key that is out of order would make them loop.
+    if (!code && memcmp(found[0].mv_data, range->first, TREE_KEY_SIZE) < 0)
+        code = lmdb_keys_go(cursor, TREE_OBJECTS, slice_of(range->first, TREE_KEY_SIZE), MDB_NEXT,
+                            found);
     while (!code && memcmp(found[0].mv_data, range->last, TREE_KEY_SIZE) <= 0) {
         if (missed && memcmp(found[0].mv_data, missed, TREE_KEY_SIZE) == 0)
             return MDB_KEYEXIST;
         if (!tree_sum_add(&sum, found[0].mv_data, keys_max))
             break;
-        code = sum.count < ADDED_MAX ? lmdb_keys_go(cursor, TREE_OBJECTS, any, MDB_NEXT, found)
-                                     : MDB_CORRUPTED;
+        code = lmdb_keys_go(cursor, TREE_OBJECTS, last, MDB_NEXT, found);
     }
     if (code && code != MDB_NOTFOUND)
         return code;

@@ -4,6 +4,7 @@
 // dies of a signal, writes over its memory (the sanitizers of this build would tell) or hangs.
 #include "base/err.h"
 #include "base/rng.h"
+#include "node/store/memory/state.h"
 #include "node/store/tree/lmdb_fault.h"
 #include "node/store/tree/lmdb_page.h"
 #include "tests/lib/store_kit.h"
@@ -248,17 +249,17 @@ static void test_any_bit(void **state)
     damaged_done(&damaged);
 }
 
-// Gives a key one byte more than it has, wherever the file has it.
-static void key_stretch(struct damaged *damaged, const uint8_t tree_key[TREE_KEY_SIZE])
+// Overwrites the byte at `offset` from the key's 16-bit size, wherever the file has the key.
+static void key_patch(struct damaged *damaged, const uint8_t tree_key[TREE_KEY_SIZE], size_t offset,
+                      uint8_t byte)
 {
     const uint8_t *data = damaged->whole.data;
-    const uint8_t size = TREE_KEY_SIZE + 1;
     uint32_t found = 0;
 
     for (size_t at = 8192; at + TREE_KEY_SIZE <= damaged->whole.size; at++) {
         if (memcmp(data + at, tree_key, TREE_KEY_SIZE) || data[at - 2] != TREE_KEY_SIZE)
             continue;
-        assert_true(files_patch(damaged->tree, at - 2, slice_of(&size, 1)));
+        assert_true(files_patch(damaged->tree, at - 2 + offset, slice_of(&byte, 1)));
         found++;
     }
     assert_true(found > 0);
@@ -284,13 +285,34 @@ static void test_a_key_of_another_size(void **state)
     assert_int_equal(store_close(site->store), 0);
 
     key_tree(&key, tree_key);
-    key_stretch(&damaged, tree_key);
+    key_patch(&damaged, tree_key, 0, TREE_KEY_SIZE + 1);
     assert_int_equal(site_open(site), 0);
     assert_int_equal(site_value_is(site, 7, second_value), ERR_DAMAGED);
     assert_int_equal(store_scan(site->store, &scan, &site->arena, &page), 0);
     assert_int_equal(page.count, keys - 1);
     assert_true(page.broken);
     assert_int_equal(store_close(site->store), 0);
+    damaged_done(&damaged);
+}
+
+// A sum that ended with such a key would send its caller back, for ever.
+static void test_sums_skip_a_key_out_of_order(void **state)
+{
+    struct damaged damaged;
+    struct key_range all = shard_range(0, 1);
+    struct tree_sum sum;
+    struct tree *tree;
+
+    (void)state;
+    damaged_make(&damaged);
+    assert_int_equal(site_open(&damaged.site), 0);
+    tree = damaged.site.store->tree;
+    assert_int_equal(tree->calls->sum(tree, &all, KEYS, &sum), 0);
+    assert_int_equal(sum.count, KEYS);
+    key_patch(&damaged, sum.last, 2, 0);
+    assert_int_equal(tree->calls->sum(tree, &all, KEYS, &sum), 0);
+    assert_int_equal(sum.count, KEYS - 1);
+    assert_int_equal(store_close(damaged.site.store), 0);
     damaged_done(&damaged);
 }
 
@@ -355,6 +377,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_pages_of_zeros),
         cmocka_unit_test(test_any_bit),
         cmocka_unit_test(test_a_key_of_another_size),
+        cmocka_unit_test(test_sums_skip_a_key_out_of_order),
         cmocka_unit_test(test_other_faults_keep_their_way),
     };
 
