@@ -228,11 +228,15 @@ bool context_too_large(const struct store *store, const struct change *change,
 
 bool change_is_nothing(struct store *store, const struct change *change, const struct delta *delta)
 {
+    struct clock kept = clock_in(change->arena);
     struct object next;
 
     if (change->dots.count > 0)
         return false;
     // The clock has all the dots: it stays as it is.
     next = change_result(store, change, delta);
-    return object_same_versions(&change->old, &next) && clock_equal(&change->old.rest, &next.rest);
+    // `next.rest` also gains the dots of versions from a running transfer, which are not new.
+    clock_copy(&kept, &delta->context);
+    clock_intersect(&kept, &next.rest);
+    return object_same_versions(&change->old, &next) && clock_covers(&change->old.rest, &kept);
 }
