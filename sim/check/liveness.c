@@ -123,6 +123,22 @@ static bool has_competed(const struct running *run, const struct asked *asked)
     return any;
 }
 
+// Whether a new owner waits for an absent node, or needs a full transfer at the configured rate.
+static bool awaits_handoff(const struct running *run, const struct store *store, uint32_t shard,
+                           const struct handover *handover)
+{
+    bool has_shard = shard < store_shards(store);
+    bool waits = has_shard && !store_is_born(store, shard);
+
+    for (uint32_t i = 0; i < handover->need_count; i++) {
+        const struct store *source = store_of(run, &run->moves.newest->members[handover->needs[i]]);
+
+        waits |= !source || (has_shard && shard < store_shards(source) &&
+                             !clock_covers(store_clock(store, shard), store_floor(source, shard)));
+    }
+    return waits;
+}
+
 void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key,
                           const struct reply *reply)
 {
@@ -146,15 +162,9 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
         const struct handover *handover = topology_handover(topology, shard, rank);
         const struct store *store =
             store_of(run, &topology->members[topology_owners(topology, shard)[rank]]);
-        bool waits;
 
-        if (!store)
-            continue;
-        waits = handover && shard < store_shards(store) && !store_is_born(store, shard);
-        for (uint32_t i = 0; handover && i < handover->need_count; i++)
-            waits |= !store_of(run, &topology->members[handover->needs[i]]);
-        up += 1;
-        waiting += waits;
+        up += store != NULL;
+        waiting += store && handover && awaits_handoff(run, store, shard, handover);
     }
     if (up < needed ||
         (up - waiting < needed && verdict_exempts(&run->verdict, EXEMPT_AWAITS_HANDOFF)))
