@@ -352,8 +352,10 @@ static int open_node(struct sim *sim, struct host *host)
     settings.feeds = sim->settings.feed_bytes > 0;
     settings.siblings_max = sim->settings.siblings_max;
     settings.operations_max = sim->settings.operations_max;
+    // Real parts have thousands of records. Each costs a round trip, so slow links get larger ones.
     if (sim->settings.indexed)
-        settings.ordered_part_items = 1 + (uint32_t)rng_below(&host->process_rng, 16);
+        settings.ordered_part_items =
+            1 + (uint32_t)rng_below(&host->process_rng, 16) + sim->settings.delay_us / 2000;
     if (sim->settings.wan_bytes_per_s)
         settings.wan_bytes_per_s = sim->settings.wan_bytes_per_s;
     if (sim->settings.hedge_us_min)
