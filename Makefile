@@ -79,7 +79,7 @@ $(if $(filter %/clang.sh,$(CHECKS)),+$(Q)! command -v clang >/dev/null || $(MAKE
 endef
 
 .PHONY: all asan clang tsan demo test test-unit test-system test-s3 check check-static other-system bench \
-        bench-peers bench-scale bench-tls profile fuzz soak plants sim-reference install dist deb clean \
+        bench-peers bench-scale bench-tls profile fuzz soak soak-cluster plants sim-reference install dist deb clean \
         bench-balance bench-members bench-uncached bench-regions bench-grow bench-processes bench-large \
         deps deps-extra help
 
@@ -191,6 +191,10 @@ soak: deps ## run long campaigns: QUORATE_SOAK_SEEDS=50000 simulator seeds, ROUN
 	$(Q)$(MAKE) CFG=release $(call programs,release,campaign)
 	$(Q)THOROUGH=yes tests/run.sh $(call programs,release,campaign) $(wildcard tests/campaign/*_test.sh)
 	$(Q)QUORATE_BIN=$(BIN) tests/soak.sh
+
+soak-cluster: deps ## run all features on five real nodes through an upgrade and faults; MINUTES=90
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers
+	$(Q)QUORATE_BIN=$(BIN) tests/soak/cluster.sh
 
 sim-reference: ## compare the simulator with all published results (takes minutes)
 	$(Q)$(MAKE) all
