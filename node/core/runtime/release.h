@@ -17,6 +17,12 @@ static inline bool cluster_runs(const struct node *node, enum release release)
     return node->release >= release;
 }
 
+// Release 0.1 can read only a cluster's first topology, so nodes do not change that by themselves.
+static inline bool cluster_may_return_to_0_1(const struct node *node)
+{
+    return node->topology->epoch == 1 && !node->topology->finalized;
+}
+
 // The member to name when cluster_runs is false, and NULL when it is true. A reachable member does
 // run an older release, and is preferred. An unreachable one only may.
 const struct member *member_before(const struct node *node, enum release release);

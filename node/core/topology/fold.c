@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // An era is begun by whoever has a clock with too many ended lives. The first member collects the
 // words, since all members are needed anyway, and asks for the record that folds.
-//
-// The first record of a cluster is followed by none unless people say so: the first release could
-// not open the disks any more.
 #include "node/core/topology/fold.h"
 
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/repair_state.h"
@@ -112,14 +110,13 @@ static void era_begin(struct node *node)
         node->cluster->fold.warn_us = 0;
     } else if (missing) {
         missing_warn(node, missing);
-    } else if (node->topology->epoch == 1) {
+    } else if (cluster_may_return_to_0_1(node)) {
         if (node_once_in(node, &node->cluster->fold.advice_us, 24 * WARN_US))
-            node_log(
-                node, LOG_INFO,
-                "causal contexts list up to %" PRIu32
-                " retired actors; `quorate cluster plan fold` compacts them and enables automatic "
-                "clock compaction, after which a downgrade to release 0.1 is impossible",
-                lives);
+            node_log(node, LOG_INFO,
+                     "causal contexts list up to %" PRIu32
+                     " retired actors; `quorate cluster finalize` enables automatic "
+                     "clock compaction, after which a downgrade is impossible",
+                     lives);
     } else if (!repair_all_follow(node)) {
         repair_ask_all(node); // a life that we have not heard of counts as ended
     } else if (!register_running(node)) {

@@ -15,6 +15,7 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/topology/api.h"
@@ -291,9 +292,8 @@ void moves_upkeep(struct node *node)
 {
     struct due due;
 
-    // Nothing else changes by itself before people have changed something, or use a feed.
     vote_regain(node);
-    if (!node->topology || (node->topology->epoch == 1 && !node->cluster->disk_is_wanted))
+    if (!node->topology || (cluster_may_return_to_0_1(node) && !node->cluster->disk_is_wanted))
         return;
     if (node->self < 0)
         remains_erase(node);

@@ -40,12 +40,12 @@ folded() {
     fail "no fold $1: $(tail -n 3 "$TMPDIR"/n?.log)"
 }
 
-for n in 1 2 3; do node_start "$n" "$program"; done
+for n in 1 2 3; do node_start "$n" "$program" --fold-runs 0; done
 nodes_found 1
-restarts
+restarts --fold-runs 0
 "$quorate" put k first --blind overwrite --w all >/dev/null
 old=$(token)
-restarts
+restarts --fold-runs 0
 long=$(token)
 
 "$quorate" bench mixed=50 --check --keys 100 --rate 500 --duration 4 >"$TMPDIR/bench" 2>&1 &
@@ -69,5 +69,13 @@ short=$(token)
 echo "note: a token has ${#long} characters after six restarts, ${#short} after nine and two folds"
 [ "${#short}" -le 24 ] || fail "a token after the second fold: $short"
 [ "$("$quorate" get k)" = 'by n3' ] || fail 'the value is another'
+node_stop 1 2 3
+
+# A new cluster needs no first plan.
+rm -r "$TMPDIR"/n[123]
+for n in 1 2 3; do node_start "$n" "$program"; done
+nodes_found 1
+restarts --fold-runs 1
+folded '[1-9]'
 node_stop 1 2 3
 [ "$failures" -eq 0 ]
