@@ -136,7 +136,7 @@ bench-peers: deps ## benchmark against Redis and etcd (installs both)
 	@tests/deps.sh --peers || true
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/etcd_main \
 	    build/release/tests/system/free_port_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/peers.sh
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/peers.sh $(if $(WRITE),--write)
 
 bench-scale: deps ## benchmark scaling (keys, shards, nodes, values) and overload; PARTS=..., BENCH=full, WRITE=1
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/disk_main

@@ -146,6 +146,9 @@ static void sending(struct stream *stream)
     struct connection *connection = connection_of(stream);
     uint64_t now_ns = uv_hrtime();
 
+    if (connection->fresh_count && connection->setup->speaker->end_batch)
+        connection->setup->speaker->end_batch(&connection->speech, connection->fresh_count,
+                                              &stream->output);
     for (uint32_t i = 0; i < connection->fresh_count; i++)
         connection->sent_ns[connection->fresh[i]] = now_ns;
     connection->fresh_count = 0;
@@ -262,6 +265,7 @@ static void connected(struct stream *stream)
     const struct speaker *speaker = connection->setup->speaker;
 
     rpc_scan_init(&connection->speech.scan, REPLY_FRAME_MAX, REPLY_VALUES_MAX);
+    connection->speech.pipelines = (struct pipelines){0};
     connection->pings = connection->failures > 0 && speaker->ping;
     if (connection->pings)
         speaker->ping(stream_output(stream));

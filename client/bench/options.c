@@ -111,6 +111,8 @@ static const struct option_row rows[] = {
      .words = protocol_words},
     {"wait", "COUNT", "redis: replicas that must acknowledge a write (0: no WAIT)", option_number,
      AT(wait), NULL, 0, REPLICAS_MAX},
+    {"fsync", NULL, "redis: send one WAITAOF after each pipeline, instead of WAIT (Redis 7.2)",
+     option_on, AT(wait_aof)},
     {"floor", "KIND",
      "Measure built-in baseline servers instead of a cluster: echo, fanout or fanout-log",
      option_word, AT(floor), .words = floor_words, .mark = GIVEN_FLOOR},
@@ -174,6 +176,8 @@ static int finish_against(struct bench_options *options)
         return refuse("--load cannot be combined with --floor: baseline servers store no values");
     if (options->wait && !redis)
         return refuse("--wait applies only to --protocol redis; use --w for quorate");
+    if (options->wait_aof && !redis)
+        return refuse("--fsync applies only to --protocol redis");
     if (options->conditional && (redis || options->given & GIVEN_FLOOR))
         return refuse("--conditional requires the quorate protocol");
     if (redis && options->mix.other == OP_RMW)

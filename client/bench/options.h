@@ -45,6 +45,7 @@ struct bench_options {
     // against what
     enum protocol protocol;
     uint32_t wait; // redis
+    bool wait_aof;
     enum floor_kind floor;
     // what is told
     bool check;

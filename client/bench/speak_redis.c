@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // RESP, the protocol of redis and its kin: GET; SET, with WAIT behind it when a write must be on
 // replicas too. Both count as one operation, whose answer is complete with the second reply.
+// With WAITAOF, the operations of a pipeline are complete when the WAITAOF after it is answered.
 #include "client/bench/speaker.h"
 
 #include "base/err.h"
@@ -45,6 +46,11 @@ static void redis_login(const struct login *login, struct buffer *out)
     add_bulk(out, login->password);
 }
 
+static bool waits_for_each(const struct phrases *phrases)
+{
+    return phrases->wait > 0 && !phrases->wait_aof;
+}
+
 static void redis_ask(struct speech *speech, const struct ask *ask, struct buffer *out)
 {
     if (!ask->write) {
@@ -55,11 +61,21 @@ static void redis_ask(struct speech *speech, const struct ask *ask, struct buffe
     buffer_add(out, "*3\r\n$3\r\nSET\r\n", 13);
     add_bulk(out, ask->name);
     add_bulk(out, ask->value);
-    if (speech->phrases->wait == 0)
+    if (!waits_for_each(speech->phrases))
         return;
     buffer_add(out, "*3\r\n$4\r\nWAIT\r\n", 14);
     add_number(out, speech->phrases->wait);
     add_number(out, speech->phrases->wait_ms);
+}
+
+static void redis_end_batch(struct speech *speech, uint32_t count, struct buffer *out)
+{
+    if (!speech->phrases->wait_aof)
+        return;
+    buffer_add_slice(out, slice_of_text("*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n"));
+    add_number(out, speech->phrases->wait);
+    add_number(out, speech->phrases->wait_ms);
+    speech->pipelines.due += count + 1;
 }
 
 // Redis's own words that stand for something else than a wrong request.
@@ -95,18 +111,51 @@ static int part_err(const struct speech *speech, const struct resp_token *part, 
     return 0;
 }
 
+// Looks ahead to the reply to WAITAOF, which is the only array.
+static int pipeline_await(struct speech *speech, struct resp_reader reader)
+{
+    struct pipelines *pipelines = &speech->pipelines;
+    uint32_t count = 0;
+    int64_t local, replicas;
+
+    while (resp_take(&reader).type != '*' && !reader.err) {
+        if (++count == pipelines->due)
+            return ERR_PROTOCOL; // the server has refused WAITAOF
+    }
+    local = resp_take(&reader).number;
+    replicas = resp_take(&reader).number;
+    if (reader.err || !count)
+        return reader.err ? reader.err : ERR_PROTOCOL;
+    pipelines->due -= count + 1;
+    pipelines->ready = count;
+    pipelines->err = local < 1 || replicas < speech->phrases->wait ? ERR_TIMEOUT : 0;
+    return 0;
+}
+
+// The last reply of a pipeline also consumes the reply to WAITAOF.
+static void pipeline_advance(struct pipelines *pipelines, struct resp_reader *reader)
+{
+    enum { WAITAOF_TOKENS = 3 };
+
+    pipelines->ready -= 1;
+    for (int i = 0; !pipelines->ready && i < WAITAOF_TOKENS; i++)
+        (void)resp_take(reader);
+}
+
 static int redis_next(struct speech *speech, struct slice bytes, bool write, struct answer *out)
 {
-    uint32_t wanted = write && speech->phrases->wait > 0 ? 2 : 1;
+    uint32_t wanted = write && waits_for_each(speech->phrases) ? 2 : 1;
     struct resp_reader reader = {.rest = bytes};
     struct resp_token part = {0};
+    struct pipelines *pipelines = &speech->pipelines;
+    int err = pipelines->due && !pipelines->ready ? pipeline_await(speech, reader) : 0;
 
+    if (err)
+        return err;
     // Replies before the last are read again when the last comes later: they are short.
     out->err = 0;
     out->text = slice_of(NULL, 0);
     for (uint32_t i = 0; i < wanted; i++) {
-        int err;
-
         part = resp_take(&reader);
         if (reader.err)
             return reader.err;
@@ -116,6 +165,10 @@ static int redis_next(struct speech *speech, struct slice bytes, bool write, str
             out->text = part.type == '-' ? part.text : slice_of(NULL, 0);
         }
     }
+    if (write && !out->err)
+        out->err = pipelines->err;
+    if (pipelines->ready)
+        pipeline_advance(pipelines, &reader);
     out->size = bytes.size - reader.rest.size;
     out->frame = slice_of(bytes.data, out->size);
     out->found = part.type == '$' && !part.is_null;
@@ -136,5 +189,6 @@ const struct speaker speaker_redis = {.name = "redis",
                                       .in_order = true,
                                       .login = redis_login,
                                       .ask = redis_ask,
+                                      .end_batch = redis_end_batch,
                                       .next = redis_next,
                                       .read = redis_read};

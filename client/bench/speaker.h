@@ -28,15 +28,24 @@ struct phrases {
     uint32_t get_size, put_size, got_size, done_size;
     uint32_t wait;    // redis: replicas that must have a write; 0: no WAIT
     uint32_t wait_ms; // for so long
+    bool wait_aof;    // one WAITAOF follows each pipeline, instead of a WAIT after each write
 };
 
 enum { ANSWER_VALUES_MAX = 128 };
+
+// The state of pipelines that end with WAITAOF.
+struct pipelines {
+    uint32_t due;   // replies that have not been taken, including those to WAITAOF
+    uint32_t ready; // replies whose WAITAOF has been answered
+    int err;        // the result of that WAITAOF
+};
 
 // One connection's side of the conversation.
 struct speech {
     const struct phrases *phrases;
     struct wire_decoder *decoder; // of the thread
     struct rpc_scan scan;         // quorate: the frame that is arriving
+    struct pipelines pipelines;   // redis
 };
 
 // A question. `id` comes back in the answer, unless the protocol answers in order.
@@ -74,6 +83,8 @@ struct speaker {
     bool (*is_starting)(struct speech *speech, const struct answer *answer);
     // Appends the question.
     void (*ask)(struct speech *speech, const struct ask *ask, struct buffer *out);
+    // Appends what follows `count` requests that are sent together. May be NULL.
+    void (*end_batch)(struct speech *speech, uint32_t count, struct buffer *out);
     // The first answer in `bytes`, which is all that has arrived and was not taken. `write` says
     // what the oldest open question is, for protocols that answer in order. ERR_AGAIN when it is
     // not complete; ERR_PROTOCOL when the connection cannot go on.

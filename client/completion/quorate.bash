@@ -10,7 +10,7 @@ _quorate() {
     local bench='a b c d f read write mixed= --workload --keys --distribution --theta --hot-operations
         --hot-keys --value-size --seed --load --load-only --conditional
         --connections --depth --threads --spread
-        --rate --arrivals --warm-up --duration --operations --protocol --wait --floor --check --watch
+        --rate --arrivals --warm-up --duration --operations --protocol --wait --fsync --floor --check --watch
         --histogram --r --w --pr --pw -c --strict --bucket --blind'
     local plan='join leave replace remove weight label copies balance move unpin double fold show commit abort'
     local command='' sub='' word words

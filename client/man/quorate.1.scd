@@ -647,9 +647,10 @@ scans and is not supported.
 	one server that replies at once. _fanout_ is three servers that replicate and reply when two have the
 	request. _fanout-log_ also makes it durable. The difference from a cluster is quorate's own overhead.
 
-*--protocol*=redis, *--wait*=COUNT
+*--protocol*=redis, *--wait*=COUNT, *--fsync*
 	Measure a RESP server with GET and SET. With *--wait*, each SET is followed by a WAIT for COUNT
-	replicas, and the two count as one operation.
+	replicas, and the two count as one operation. With *--fsync*, one WAITAOF follows each pipeline
+	instead, so writes are on disk at the primary and at COUNT replicas.
 
 *--histogram*=FILE
 	Write the latency distribution in the format of HdrHistogram's plotter.

@@ -210,12 +210,12 @@ show_tables() {
     : >"$bench_dir/results"
 }
 
-# bench_page NAME: what was said as the part of that name in the page of measurements.
+# bench_page NAME [PAGE]: replaces the part of that name in the benchmarks page with the output so far.
 bench_page() {
-    local page=docs/reference/benchmarks.md
-    awk -v name="$1" -f tests/bench/page.awk "$output" $page >"$bench_dir/page" ||
+    local page=${2:-docs/reference/benchmarks.md}
+    awk -v name="$1" -f tests/bench/page.awk "$output" "$page" >"$bench_dir/page" ||
         bench_fail "$page has no part $1" /dev/null
-    cat "$bench_dir/page" >$page
+    cat "$bench_dir/page" >"$page"
     echo "wrote \"$1\" in $page"
 }
 

@@ -4,10 +4,11 @@
 # quorate beside Redis (a primary and two replicas) and etcd (three members), on loopback, with the
 # same number of copies, the same values, the same connections, and the same promise when a write is
 # answered. Each round measures all of them, every second one in the other order.
-#   make bench-peers            ROUNDS=5 DURATION=2 CONNECTIONS=64 DEPTH=1 SIZE=100 KEYS=20000
+#   make bench-peers            ROUNDS=5 DURATION=2 CONNECTIONS=64 DEPTH='1 16' SIZE=100 KEYS=20000
 #                               PARTS='durable conditional interval reads'
 # Redis is driven by `quorate bench --protocol redis`, and so are nodes of quorate as Redis clients see
 # them; etcd over gRPC by tests/bench/etcd_main.c, with one request a connection only.
+# Valkey is used if it is on the PATH. --write updates the benchmarks page, its chart and the README.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -16,12 +17,12 @@ cd "$(dirname "$0")/../.." || exit 1
 rounds=${ROUNDS:-5}
 duration=${DURATION:-2}
 connections=${CONNECTIONS:-64}
-depth=${DEPTH:-1}
+depths=${DEPTH:-1 16} depth=1
 size=${SIZE:-100}
 keys=${KEYS:-20000}
 parts=${PARTS:-durable conditional interval reads}
 settle=${SETTLE:-2} # after writes, whose servers may tidy up yet
-shared="--connections $connections --depth $depth --value-size $size --keys $keys --warm-up 0.5"
+shared="--connections $connections --value-size $size --keys $keys --warm-up 0.5"
 
 for part in $parts; do
     [[ $part =~ ^(durable|conditional|interval|reads)$ ]] ||
@@ -47,13 +48,14 @@ free_port() { "$bench_programs/../system/free_port_main" || bench_fail 'no free 
 
 # ---- Redis --------------------------------------------------------------------------------------
 
+redis_server=$(command -v valkey-server || echo redis-server)
 redis_settings=(--save '' --appendonly yes --appendfsync always)
 
 redis_one() {
     local name=$1 port=$2
     shift 2
     mkdir -p "$bench_dir/$name"
-    bench_spawn "$bench_dir/$name.log" redis-server --bind 127.0.0.1 --port "$port" \
+    bench_spawn "$bench_dir/$name.log" "$redis_server" --bind 127.0.0.1 --port "$port" \
         --dir "$bench_dir/$name" "${redis_settings[@]}" --repl-diskless-sync-delay 0 "$@"
     redis_pids+=("$bench_pid")
     redis_ports+=("$port")
@@ -72,6 +74,7 @@ redis_start() {
         redis_one "redis$i" "$(free_port)" --replicaof 127.0.0.1 "${redis_ports[0]}"
     done
     bench_await redis_is_whole || bench_fail 'the replicas do not follow' "$bench_dir/redis2.log"
+    redis_aof=$(redis-cli -p "${redis_ports[0]}" command info waitaof | grep -m 1 -o waitaof)
     # shellcheck disable=SC2086
     bench_load --protocol redis --endpoint "127.0.0.1:${redis_ports[0]}" $shared
 }
@@ -106,7 +109,7 @@ etcd_start() {
     bench_await etcd_is_whole || bench_fail 'etcd does not start' "$bench_dir/etcd1.log"
     # Its best: nothing is forwarded when the leader is asked.
     etcd_leader=$(ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint status |
-        awk -F ', ' '$5 == "true" { print $1 }')
+        awk -F ', ' '/, true, false, / { print $1 }')
     [ -n "$etcd_leader" ] || bench_fail 'etcd has no leader' "$bench_dir/etcd1.log"
     "$bench_programs/etcd_main" load "$etcd_leader" "$connections" "$keys" "$size" 1 \
         >"$bench_dir/load.out" 2>&1 || bench_fail 'etcd: loading failed' "$bench_dir/load.out"
@@ -153,7 +156,8 @@ one() {
         options="--protocol redis --endpoint $resp_endpoints --watch $sync_pids --workload"
         options+=" $([ "$work" = quorate-resp-set ] && echo write || echo read)"
         ;;
-    redis-always | redis-everysec) options="--workload write --wait 1" && redis_sync "${work#redis-}" ;;
+    redis-always) options="--workload write --wait 1 ${redis_aof:+--fsync}" && redis_sync always ;;
+    redis-everysec) options='--workload write --wait 1' && redis_sync everysec ;;
     redis-get) options='--workload read' ;;
     esac
     case $work in
@@ -170,12 +174,12 @@ one() {
         ;;
     esac
     # shellcheck disable=SC2086
-    bench_run "$group" "$work" "$round" $options $shared --keys "$keys" --duration "$duration"
+    bench_run "$group" "$work" "$round" $options $shared --depth "$depth" --keys "$keys" --duration "$duration"
 }
 
 # group TITLE FLOORS WORK...
 group() {
-    local title=$1 floors=$2 round work
+    local title="$1, ${connections}x$depth" floors=$2 round work
     shift 2
     for round in $(seq "$rounds"); do
         sleep "$settle"
@@ -183,48 +187,55 @@ group() {
             one "$title" "$round" "$work"
         done
     done
+    cut -f 2- "$bench_dir/results" | sed "s/^/$depth\t/" >>"$bench_dir/all"
     show_tables "$floors"
 }
 
-redis_works() { has redis-server && printf 'redis-%s\n' "$@"; }
+redis_works() { has "$redis_server" && printf 'redis-%s\n' "$@"; }
 etcd_works() { has_etcd && printf 'etcd-%s\n' "$@"; }
 
 times=$(bench_times)
 say "$(bench_machine)"
 say
-say "$connections connections x $depth, values of $size B, $keys keys, three copies of each; medians of" \
-    "$rounds rounds of $duration s (etcd: whole seconds). CPU is that of all servers, the replicas included."
-say '- quorate: three nodes, each request to an owner of its key; resp: by the protocol of Redis.'
-if wants durable interval reads && has redis-server && has redis-cli; then
-    say "- $(redis-server --version | awk '{ print $1, $3 }'): a primary and two replicas, all with" \
-        "--appendonly yes, --appendfsync always (or everysec), no snapshots; a write is SET and WAIT 1, a read is GET at the primary." \
-        'A replica with appendfsync always syncs before it acknowledges.'
+say "Three replicas of $keys values of $size bytes; medians of $rounds rounds of $duration s."
+say
+say '- quorate has three nodes, and each request goes to an owner. "resp" uses its Redis port, and reads at R=2.'
+redis_aof='' redis_name=Redis
+if wants durable interval reads && has "$redis_server" && has redis-cli; then
     redis_start
+    redis_name=$("$redis_server" --version | awk '{ print $1, substr($3, 3) }')
+    say "- $redis_name (\"redis\") has a primary and two replicas, with an append-only file and no snapshots." \
+        'Reads go to the primary. A durable pipeline ends with one WAITAOF if the server has that command; other' \
+        'writes are followed by WAIT 1.'
 elif wants durable interval reads; then
     say '- redis-server or redis-cli is missing and left out.'
 fi
 if has_etcd; then
-    say "- $(etcd --version | awk '{ print $1, $3; exit }'): three members, as they come, over gRPC;" \
-        'all requests to the leader. Gets are linearizable, "local" ones serializable.'
+    say "- $(etcd --version | awk '{ print $1, $3; exit }') has three members with default settings, and its leader gets" \
+        'all requests over gRPC. "get" is linearizable, and "local" is serializable.'
     etcd_start
 else
-    say '- etcd is left out: it or etcdctl is missing, or DEPTH is more than 1.'
+    say '- etcd is left out: it or etcdctl is missing.'
 fi
-say
 quorate_start
-# shellcheck disable=SC2046
-{
-    wants durable && group 'Writes, durable on two of three disks before the answer' \
-        "fanout-log quorate-sync $(redis_works always)" \
-        echo fanout-log quorate-sync quorate-resp-set $(redis_works always) $(etcd_works put)
-    wants conditional && group 'Writes if the key is there: one winner' \
-        "quorate-sync $(etcd_works txn)" \
-        quorate-sync quorate-if quorate-if-one-key $(etcd_works txn txn-one-key)
-    wants interval && group 'Writes, two of three have it before the answer; on disk within a second' \
-        "fanout quorate-interval $(redis_works everysec)" \
-        echo fanout quorate-interval $(redis_works everysec)
-    wants reads && group 'Reads (r1 of quorate, redis and local of etcd ask one copy)' \
-        "echo fanout $(redis_works get)" \
-        echo fanout quorate-r1 quorate-r1-at-one quorate-r2 quorate-resp-get $(redis_works get) $(etcd_works local get)
-}
+# A WAIT after each write would serialise a pipeline, so those comparisons have no pipelined form.
+# shellcheck disable=SC2046,SC2086
+for depth in $depths; do
+    durable=$([ "$depth" = 1 ] || [ -n "$redis_aof" ] && redis_works always)
+    wants durable && group 'Writes that are on two of three disks before the reply' "fanout-log $durable" \
+        fanout-log quorate-sync quorate-resp-set $durable $(etcd_works put)
+    wants reads && group Reads "echo $(redis_works get)" \
+        echo quorate-r1 quorate-r1-at-one quorate-r2 quorate-resp-get $(redis_works get) $(etcd_works local get)
+    [ "$depth" = "${depths%% *}" ] || continue
+    wants conditional && group 'Writes if the key exists' "quorate-if $(etcd_works txn)" \
+        quorate-if quorate-if-one-key $(etcd_works txn txn-one-key)
+    lazy=$([ "$depth" = 1 ] && redis_works everysec)
+    wants interval && group 'Writes that two of three nodes have received, synced within a second' \
+        "fanout $lazy" fanout quorate-interval $lazy
+done
 say "CPU steal time: $(bench_stolen "$times") %."
+[ "${1:-}" = --write ] || exit 0
+bench_page 'make bench-peers'
+python3 tests/bench/summary.py "$redis_name" docs/reference/peers.svg <"$bench_dir/all" >"$output" ||
+    bench_fail 'the summary needs all parts, both depths, Valkey and etcd'
+bench_page 'make bench-peers' README.md

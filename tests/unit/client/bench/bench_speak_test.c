@@ -375,6 +375,36 @@ static void redis_answers(void **state)
                      ERR_PROTOCOL);
 }
 
+static void redis_pipelines_wait_for_the_disk(void **state)
+{
+    struct speech speech = speech_of();
+    struct slice replies = slice_of_text("+OK\r\n+OK\r\n*2\r\n:1\r\n:1\r\n"
+                                         "+OK\r\n*2\r\n:1\r\n:0\r\n"
+                                         "+OK\r\n-ERR unknown command\r\n");
+    const int outcomes[] = {0, 0, ERR_TIMEOUT};
+    struct buffer out = {0};
+    struct answer answer;
+
+    (void)state;
+    phrases.wait = phrases.wait_ms = 1;
+    phrases.wait_aof = true;
+    speaker_redis.end_batch(&speech, 2, &out);
+    assert_true(
+        slice_is(buffer_slice(&out), "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n1\r\n"));
+    speaker_redis.end_batch(&speech, 1, &out);
+    speaker_redis.end_batch(&speech, 1, &out);
+    for (size_t size = 1; size < 22; size++) // until the first WAITAOF is answered
+        assert_int_equal(speaker_redis.next(&speech, slice_of(replies.data, size), true, &answer),
+                         ERR_AGAIN);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(speaker_redis.next(&speech, replies, true, &answer), 0);
+        assert_int_equal(answer.err, outcomes[i]);
+        replies = slice_of(replies.data + answer.size, replies.size - answer.size);
+    }
+    assert_int_equal(speaker_redis.next(&speech, replies, true, &answer), ERR_PROTOCOL);
+    buffer_done(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,6 +417,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(floor_answers, begin, end),
         cmocka_unit_test_setup_teardown(redis_asks, begin, end),
         cmocka_unit_test_setup_teardown(redis_answers, begin, end),
+        cmocka_unit_test_setup_teardown(redis_pipelines_wait_for_the_disk, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
