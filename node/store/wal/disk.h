@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The files under the log, as a table of calls: real ones (disk_file) or memory with faults
-// (disk_memory). A disk keeps numbered segments of one fixed size. Writing, preparing and dropping
+// (disk_memory). A disk keeps numbered segments, all made alike. Writing, preparing and dropping
 // are jobs: submitted from the loop's thread, done elsewhere, collected by polling on the loop's
 // thread.
 //
@@ -63,6 +63,9 @@ struct disk_calls {
     uint64_t (*used)(struct disk *disk);
     // Waits for all jobs and frees everything.
     void (*close)(struct disk *disk);
+    // Extends a prepared segment that has not been written to, so that writes up to `size` find
+    // space. It is not reused after it is dropped. ERR_DISK_FULL, ERR_IO.
+    int (*grow)(struct disk *disk, uint64_t segment, uint64_t size);
 };
 
 // For qsort of what `list` gives.

@@ -386,6 +386,27 @@ static bool file_release(struct disk *disk, uint32_t keep)
     return spares_remove(file_of(disk), keep) || any;
 }
 
+// The new size becomes durable with the first synced write that needs it.
+static int file_grow(struct disk *disk, uint64_t segment, uint64_t size)
+{
+    struct disk_file *file = file_of(disk);
+    char name[NAME_MAX_SIZE];
+    off_t before, more;
+    int fd, code = 0;
+
+    name_make(current, segment, name);
+    fd = openat(file->directory, name, O_RDWR | O_CLOEXEC);
+    if (fd < 0)
+        return os_err(errno);
+    before = lseek(fd, 0, SEEK_END);
+    more = (off_t)((size + DIRECT_BLOCK - 1) / DIRECT_BLOCK * DIRECT_BLOCK) - before;
+    if (more > 0)
+        code = room_for(file, (uint64_t)more) ? posix_fallocate(fd, before, more) : ENOSPC;
+    atomic_fetch_add(&file->used, (uint64_t)(lseek(fd, 0, SEEK_END) - before));
+    close(fd);
+    return code ? os_err(code) : 0;
+}
+
 // ---------------------------------------------------------------- threads
 
 static int job_do(struct disk_file *file, const struct disk_job *job)
@@ -496,7 +517,7 @@ static void file_close(struct disk *disk)
 
 static const struct disk_calls file_calls = {
     file_list, file_read,    file_sync, file_submit, file_poll,
-    file_wait, file_release, file_used, file_close,
+    file_wait, file_release, file_used, file_close,  file_grow,
 };
 
 // Takes stock: what is half-made or of no use goes, and the others are added up.

@@ -18,6 +18,7 @@ enum { SECTOR_SIZE = 512, SPARE_SEGMENTS = 2 };
 
 struct memory_segment {
     uint64_t id; // 0: a spare one
+    uint64_t size;
     uint8_t *stable;
     uint8_t *seen;
 };
@@ -97,7 +98,7 @@ static int memory_read(struct disk *disk, uint64_t id, struct buffer *out)
         err = ERR_NOT_FOUND;
     if (err)
         return err;
-    buffer_add(out, segment->seen, disk->segment_size);
+    buffer_add(out, segment->seen, segment->size);
     return 0;
 }
 
@@ -147,7 +148,7 @@ static void write_see(struct disk_memory *memory, const struct disk_job *job, si
     struct memory_segment *segment = segment_find(memory, job->segment);
     struct memory_write write = {job->segment, job->offset, size, memory->written++};
 
-    check(segment && job->offset + size <= memory->disk.segment_size);
+    check(segment && job->offset + size <= segment->size);
     if (size == 0)
         return;
     memcpy(segment->seen + job->offset, job->bytes.data, size);
@@ -204,8 +205,27 @@ static int prepare_do(struct disk_memory *memory, uint64_t id)
         memory_grow(memory->segments, (memory->segment_count + 1) * sizeof *memory->segments);
     segment = &memory->segments[memory->segment_count++];
     segment->id = id;
+    segment->size = memory->disk.segment_size;
     segment->stable = memory_new(memory->disk.segment_size);
     segment->seen = memory_new(memory->disk.segment_size);
+    return 0;
+}
+
+static int memory_grow_segment(struct disk *disk, uint64_t id, uint64_t size)
+{
+    struct disk_memory *memory = memory_of(disk);
+    struct memory_segment *segment = segment_find(memory, id);
+    uint64_t more = size - segment->size;
+
+    check(size > segment->size);
+    if (*memory->room < more)
+        return ERR_DISK_FULL;
+    *memory->room -= more;
+    segment->stable = memory_grow(segment->stable, size);
+    segment->seen = memory_grow(segment->seen, size);
+    memset(segment->stable + segment->size, 0, more);
+    memset(segment->seen + segment->size, 0, more);
+    segment->size = size;
     return 0;
 }
 
@@ -240,6 +260,8 @@ static int drop_do(struct disk_memory *memory, uint64_t id)
         return err;
     segment_sync(memory, segment);
     segment->id = 0;
+    *memory->room += segment->size - memory->disk.segment_size;
+    segment->size = memory->disk.segment_size;
     spares_free(memory, SPARE_SEGMENTS);
     return 0;
 }
@@ -342,7 +364,7 @@ static void memory_close(struct disk *disk)
 
 static const struct disk_calls memory_calls = {
     memory_list, memory_read,    memory_sync, memory_submit, memory_poll,
-    memory_wait, memory_release, memory_used, memory_close,
+    memory_wait, memory_release, memory_used, memory_close,  memory_grow_segment,
 };
 
 struct disk *disk_memory_new(uint64_t segment_size, uint64_t seed)
@@ -534,9 +556,9 @@ struct disk *disk_memory_clone(const struct disk *disk, uint64_t seed)
     to->segment_count = from->segment_count;
     to->segments = memory_new((from->segment_count + 1) * sizeof *to->segments);
     for (size_t i = 0; i < from->segment_count; i++) {
-        to->segments[i].id = from->segments[i].id;
-        to->segments[i].stable = image_copy(from->segments[i].stable, disk->segment_size);
-        to->segments[i].seen = image_copy(from->segments[i].stable, disk->segment_size);
+        to->segments[i] = from->segments[i];
+        to->segments[i].stable = image_copy(from->segments[i].stable, from->segments[i].size);
+        to->segments[i].seen = image_copy(from->segments[i].stable, from->segments[i].size);
     }
     return copy;
 }

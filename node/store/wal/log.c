@@ -8,6 +8,9 @@
 // a failed sync nobody knows what the disk holds (Rebello et al., "Can Applications Recover from
 // fsync Failures?", 2020), so nothing is tried again and nothing more becomes durable.
 //
+// Concurrent writes can merge into a key of any size, and repair must log it atomically. For such a
+// record the next segment grows until it can hold everything that is pending.
+//
 // In mode interval a sync begins a while before the oldest write is an interval old, and writes go
 // on beside it. They wait only where it has not ended by then, so that no more is ever at stake
 // than was taken in the time of one interval; and at the end of a segment.
@@ -16,7 +19,7 @@
 #include "base/check.h"
 #include "base/err.h"
 
-enum { LOG_GROUP_BYTES = 256 << 10, LOG_KEEP_BYTES = 4 << 20 };
+enum { LOG_GROUP_BYTES = 256 << 10, LOG_KEEP_BYTES = 4 << 20, RECORD_BYTES_MAX = 1 << 30 };
 enum { SYNC_SHARE = 4 }; // of an interval so much is left for its sync
 
 // Tags of jobs: a write's is the position it ends at; a sync's the position it makes durable.
@@ -37,19 +40,24 @@ uint64_t log_durable(const struct log *log)
     return log->settings.interval_ms ? log->written : log->synced;
 }
 
+static size_t current_left(const struct log *log)
+{
+    return log->has_current ? log->capacity + log->current_extra - log->current_used : 0;
+}
+
 // Bytes that may wait in both buffers for a place on the disk.
 static uint64_t log_room(const struct log *log, enum log_use use)
 {
     uint32_t spares = log->spare_count;
-    uint64_t left = log->has_current ? log->capacity - log->current_used : 0;
+    uint64_t left = current_left(log), most = LOG_PENDING_MAX + log->next_extra;
     uint64_t ahead;
 
     if (use == LOG_USE_PUT)
         spares = spares ? spares - 1 : 0;
-    ahead = (uint64_t)spares * (log->capacity / 2);
+    ahead = (uint64_t)spares * (log->capacity / 2) + (spares ? log->next_extra : 0);
     if (ahead < left)
         ahead = left;
-    return ahead < LOG_PENDING_MAX ? ahead : LOG_PENDING_MAX;
+    return ahead < most ? ahead : most;
 }
 
 static uint64_t log_pending(const struct log *log)
@@ -84,12 +92,31 @@ static void group_close(struct log *log)
     log->group_at = SIZE_MAX;
 }
 
+// Makes room for the oversized record of `size` bytes at the end of the buffer.
+static int next_grow(struct log *log, size_t size)
+{
+    size_t extra = log_pending(log);
+    int err;
+
+    if (size > RECORD_BYTES_MAX)
+        return ERR_TOO_LARGE;
+    if (!log->spare_count || extra - size > size + LOG_PENDING_MAX)
+        return log->full ? ERR_DISK_FULL : ERR_OVERLOADED;
+    if (extra <= log->next_extra)
+        return 0;
+    err = log->disk->calls->grow(log->disk, log->spares[0], log->disk->segment_size + extra);
+    if (!err)
+        log->next_extra = extra;
+    return err;
+}
+
 int log_append(struct log *log, const struct log_record *record, enum log_use use,
                uint64_t *out_position)
 {
     size_t size = log->filling.size;
     size_t at = log->group_at;
     size_t added;
+    int err;
 
     if (log->fatal)
         return log->fatal;
@@ -97,12 +124,13 @@ int log_append(struct log *log, const struct log_record *record, enum log_use us
     added = log->filling.size;
     log_record_encode(record, &log->filling);
     added = log->filling.size - added;
-    if (added > log->record_max || log_pending(log) + GROUP_ALIGN > log_room(log, use)) {
+    err = added > log->record_max ? next_grow(log, added) : 0;
+    if (!err && log_pending(log) + GROUP_ALIGN > log_room(log, use))
+        err = log->full ? ERR_DISK_FULL : ERR_OVERLOADED;
+    if (err) {
         log->filling.size = size;
         log->group_at = at;
-        if (added > log->record_max)
-            return ERR_TOO_LARGE;
-        return log->full ? ERR_DISK_FULL : ERR_OVERLOADED;
+        return err;
     }
     *out_position = filling_end(log);
     if (log->filling.size - log->group_at >= log->group_bytes)
@@ -160,6 +188,8 @@ static void segment_begin(struct log *log, uint64_t position)
     buffer_add(&log->segments, &(struct log_segment){id, position}, sizeof(struct log_segment));
     log->has_current = true;
     log->current_used = 0;
+    log->current_extra = log->next_extra;
+    log->next_extra = 0;
     job_submit(log, id, 0, slice_of(bytes, SEGMENT_HEADER_SIZE), 0);
 }
 
@@ -175,9 +205,8 @@ static size_t groups_seal(struct log *log)
         uint32_t payload = bytes_u32(group + 12);
         struct group_header header = {segment, log->flying_from + end, log->synced, payload,
                                       log->settings.salt};
-        size_t used = log->current_used + (end - log->flying_sent);
 
-        if (used + group_size(payload) > log->capacity)
+        if (end - log->flying_sent + group_size(payload) > current_left(log))
             break;
         group_seal(group, &header);
         end += group_size(payload);
@@ -203,9 +232,10 @@ static void flying_send(struct log *log)
         job_submit(log, segment_newest(log)->id, SEGMENT_HEADER_SIZE + log->current_used,
                    slice_of(log->flying.data + log->flying_sent, size),
                    (position + size) | (log->settings.interval_ms ? 0 : LOG_TAG_SYNC));
+        check(size <= current_left(log));
         log->current_used += size;
         log->flying_sent += size;
-        check(log->current_used <= log->capacity && log->flying_sent <= log->flying.size);
+        check(log->flying_sent <= log->flying.size);
     }
 }
 
@@ -234,7 +264,7 @@ static bool sync_is_due(const struct log *log, uint64_t now_ms)
     uint64_t unsynced = log->written - log->synced;
 
     return log->want_sync || now_ms >= sync_at_ms(log) ||
-           (unsynced >= log->group_bytes && unsynced > log->capacity - log->current_used);
+           (unsynced >= log->group_bytes && unsynced > current_left(log));
 }
 
 static void sync_submit(struct log *log, uint64_t now_ms)

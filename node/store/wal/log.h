@@ -30,9 +30,10 @@ struct log_settings {
 struct log {
     struct disk *disk;
     struct log_settings settings;
-    size_t capacity;    // bytes of groups that fit a segment
-    size_t group_bytes; // a group is closed when its payload has reached this
-    size_t record_max;
+    size_t capacity;                  // bytes of groups that fit a segment
+    size_t group_bytes;               // a group is closed when its payload has reached this
+    size_t record_max;                // a larger record needs a segment that has grown
+    size_t current_extra, next_extra; // bytes by which that segment, and spares[0], have grown
 
     struct buffer filling; // groups, the last one open
     struct buffer flying;  // groups, as the writer has them

@@ -13,7 +13,7 @@
 //     40  u64  previous end: where the segment before was cut; what lies behind it is void
 //     48  u32  salt: random, drawn at each start
 //     52  u32  0
-//     56  u64  size of the file
+//     56  u64  size of the file, at least
 //
 // and then holds groups without gaps, each at segment offset 64 + position - base:
 //

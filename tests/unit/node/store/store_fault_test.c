@@ -244,9 +244,10 @@ static void test_full_map_grows(void **state)
     kit_done(&kit);
 }
 
-static void test_too_large_and_contradictory_are_refused(void **state)
+static void test_oversized_record_and_contradictory_settings(void **state)
 {
-    uint8_t *value = calloc(1, SEGMENT);
+    uint8_t *value = calloc(3, SEGMENT);
+    struct store_totals totals;
     struct store_found found;
     struct store *store;
     uint64_t position;
@@ -254,8 +255,14 @@ static void test_too_large_and_contradictory_are_refused(void **state)
 
     (void)state;
     kit_init(&kit, SEGMENT);
-    assert_int_equal(kit_put(&kit, "k", slice_of(value, SEGMENT / 2)), ERR_TOO_LARGE);
-    assert_string_equal(kit_get(&kit, "k"), "");
+    kit_turn(&kit); // prepares the next segment
+    assert_int_equal(kit_put(&kit, "k", slice_of(value, 3 * SEGMENT)), 0);
+    assert_int_equal(kit_put(&kit, "next", slice_of_text("v")), 0);
+    kit_turn(&kit);
+    kit_crash(&kit, DISK_CRASH_LOSE);
+    assert_int_equal(kit_open(&kit), 0);
+    store_totals(kit.store, &totals);
+    assert_true(totals.keys == 2 && totals.bytes > 3 * SEGMENT);
     assert_int_equal(store_set_shards(kit.store, 3, &position), ERR_INVALID);
     assert_int_equal(store_set_shards(kit.store, KIT_SHARDS / 2, &position), ERR_INVALID);
     assert_int_equal(store_set_shards(kit.store, KIT_SHARDS, &position), 0);
@@ -279,7 +286,7 @@ int main(void)
         cmocka_unit_test(test_log_without_room_goes_on),
         cmocka_unit_test(test_full_memtables_refuse_until_the_checkpoint_ends),
         cmocka_unit_test(test_full_map_grows),
-        cmocka_unit_test(test_too_large_and_contradictory_are_refused),
+        cmocka_unit_test(test_oversized_record_and_contradictory_settings),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
