@@ -89,6 +89,9 @@ struct quorate_status {
     /* These two add up over the nodes. Releases before 0.4 report 0. */
     uint64_t client_requests; /* reads and writes of keys that clients sent to this node */
     uint64_t repair_backlog;  /* writes that some owner lacks */
+    uint32_t shards_stalled;  /* shards whose repair has kept failing for 30 seconds */
+    const char *stalled_why;  /* the first of them, its source and the error */
+    uint64_t moves_idle_ms;   /* for which a rebalancing has made no progress on this node */
     uint64_t disk_waits;      /* requests and peer messages that waited for uncached pages */
 };
 

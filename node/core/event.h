@@ -15,6 +15,7 @@ enum event_kind {
     EVENT_GETS,        // a client asks for several keys: those at hand are answered in place
     EVENT_CLIENT_GONE, // the client of a ticket is gone: its replies go nowhere
     EVENT_MESSAGE,     // a peer says
+    EVENT_RECEIVING,   // another part of a long message has arrived from a peer
     EVENT_LINK,        // a link to a peer came up or went down
     EVENT_MEMBER,      // gossip says something about a member
     EVENT_GATHERED,    // the end of a turn in which something was gathered (node_has_gathered)

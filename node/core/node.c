@@ -54,6 +54,7 @@ enum { SWEEP_ITEMS = 256, SWEEP_ROUNDS = 8 };
 void node_settings_init(struct node_settings *settings)
 {
     *settings = (struct node_settings){.value_size_max = VALUE_SIZE_DEFAULT,
+                                       .key_bytes_max = (size_t)250 << 20,
                                        .operations_max = 4096,
                                        .memory_max = (size_t)256 << 20,
                                        .siblings_max = 100,
@@ -347,6 +348,9 @@ const struct actions *node_step(struct node *node, const struct event *event)
         break;
     case EVENT_MESSAGE:
         message_arrived(node, event->from, event->message);
+        break;
+    case EVENT_RECEIVING:
+        peer_receiving(node, event->from);
         break;
     case EVENT_LINK:
         link_changed(node, event);

@@ -35,6 +35,7 @@ struct node_settings {
     uint32_t processes;      // that this node runs; 0: one
     uint64_t seed;           // of the generator
     size_t value_size_max;   // bytes; larger values are refused
+    size_t key_bytes_max;    // of all values of a key; more do not fit into a peer message
     uint32_t operations_max; // requests in flight; beyond: OVERLOADED
     size_t memory_max;       // bytes held for requests in flight; beyond: OVERLOADED
     uint32_t siblings_max;   // writes that would add to more siblings than this are refused

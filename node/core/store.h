@@ -296,6 +296,14 @@ enum { STORE_ITEM_RUNS_MAX = 4096 };
 int store_missing(struct store *store, const struct store_ask *ask, struct arena *arena,
                   struct store_effects *out);
 
+// Whether the dot log proves that none of these dots is a write of this key.
+bool store_dots_exclude(struct store *store, const struct key *key, const struct clock *dots);
+
+// For a delta that store_apply refused with ERR_DAMAGED. The shard clock gains its dots, as in a
+// full transfer, and the key stays corrupt until a rebuild covers them.
+int store_apply_corrupt(struct store *store, const struct key *key, const struct delta *delta,
+                        struct arena *arena);
+
 // A page for another replica's fill: the objects in (after, reached], and every key there that has
 // a dot in the dot log which the start clock lacks, be it erased; in tree order. `dots` are those
 // that the start clock lacks. below_floor: one key has too many of them. ERR_IO.

@@ -13,7 +13,7 @@ enum {
     OFFERS_POSITIONS = 16,
     OFFERS_WORD = 32,
     OFFERS_LOST_FILL = 64,
-    OFFERS_FLAGS = 127
+    OFFERS_FETCHING = 128
 };
 
 // ---- offers -------------------------------------------------------------------------------------
@@ -33,11 +33,11 @@ void offers_encode(const struct offers *offers, struct buffer *out)
 
     buffer_add_u64(out, offers->actor);
     buffer_add_varint(out, offers->guests);
-    buffer_add_u8(out,
-                  (uint8_t)(offers->ask * OFFERS_ASK | (offers->met.actor != 0) * OFFERS_MET |
-                            (offers->epoch != 0) * OFFERS_EPOCH | offers->emptied * OFFERS_EMPTIED |
-                            positions * OFFERS_POSITIONS | (offers->word.sum != 0) * OFFERS_WORD |
-                            offers->lost_fill * OFFERS_LOST_FILL));
+    buffer_add_u8(
+        out, (uint8_t)(offers->ask * OFFERS_ASK | (offers->met.actor != 0) * OFFERS_MET |
+                       (offers->epoch != 0) * OFFERS_EPOCH | offers->emptied * OFFERS_EMPTIED |
+                       positions * OFFERS_POSITIONS | (offers->word.sum != 0) * OFFERS_WORD |
+                       offers->lost_fill * OFFERS_LOST_FILL | offers->fetching * OFFERS_FETCHING));
     if (offers->met.actor)
         buffer_add_u64(out, offers->met.actor);
     if (offers->epoch)
@@ -94,6 +94,7 @@ int offers_decode(struct reader *reader, struct arena *arena, struct offers *out
     out->ask = flags & OFFERS_ASK;
     out->emptied = flags & OFFERS_EMPTIED;
     out->lost_fill = flags & OFFERS_LOST_FILL;
+    out->fetching = flags & OFFERS_FETCHING;
     out->met.actor = flags & OFFERS_MET ? reader_u64(reader) : 0;
     out->epoch = flags & OFFERS_EPOCH ? reader_varint(reader) : 0;
     if (flags & OFFERS_POSITIONS) {
@@ -107,9 +108,9 @@ int offers_decode(struct reader *reader, struct arena *arena, struct offers *out
         out->word.balance = reader_u64(reader);
     }
     out->count = read_u32(reader, OFFERS_MAX);
-    if (reader->failed || !out->actor || flags > OFFERS_FLAGS ||
-        (flags & OFFERS_MET && !out->met.actor) || (flags & OFFERS_EPOCH && !out->epoch) ||
-        (flags & OFFERS_WORD && !out->word.sum) || out->count > reader_left(reader) / SIZE_MIN)
+    if (reader->failed || !out->actor || (flags & OFFERS_MET && !out->met.actor) ||
+        (flags & OFFERS_EPOCH && !out->epoch) || (flags & OFFERS_WORD && !out->word.sum) ||
+        out->count > reader_left(reader) / SIZE_MIN)
         return ERR_PROTOCOL;
     out->items = arena_alloc(arena, out->count * sizeof *out->items);
     for (uint32_t i = 0; i < out->count; i++) {

@@ -71,6 +71,7 @@ struct offers {
     bool emptied;       // its disk is not the one that the topology names
     bool ask;           // send me the same about you, be there nothing to offer
     bool lost_fill;     // a fill clock here has dots that no owner has; only from release 0.3 on
+    bool fetching;      // a long fetch from another region is in progress; from release 0.4 on
     struct era_word word;
     struct offer *items;
     uint32_t count;
@@ -79,9 +80,9 @@ struct offers {
 enum { OFFERS_MAX = SHARDS_MAX }; // in one message
 
 //   u64 actor, varint guests, u8 (1 ask, 2 met, 4 epoch, 8 emptied, 16 positions, 32 word, 64
-//   lost fill), with 2: u64 actor met, with 4: varint epoch, with 16: varint position, varint
-//   position met, u64 actor before, varint its position, with 32: u64 sum, u64 balance; then varint
-//   count, per offer:
+//   lost fill, 128 fetching), with 2: u64 actor met, with 4: varint epoch, with 16: varint
+//   position, varint position met, u64 actor before, varint its position, with 32: u64 sum, u64
+//   balance; then varint count, per offer:
 //          varint shard, u8 flags, u64 digest, varint unknown, clock
 void offers_encode(const struct offers *offers, struct buffer *out);
 

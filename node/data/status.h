@@ -85,6 +85,9 @@
       "a line for each other region: its name, a space, writes it lacks")                          \
     X(client_requests, TOTAL, "", NODE, "reads and writes of keys that clients sent to this node") \
     X(repair_backlog, U64, "", REPAIR, "writes that some owner lacks; one node counts each write") \
+    X(shards_stalled, U32, "", REPAIR, "shards whose repair has kept failing for 30 seconds")      \
+    X(stalled_why, TEXT, "", REPAIR, "the first of those shards, its source and the error")        \
+    X(moves_idle_ms, U64, "ms", NONE, "that a rebalancing has made no progress on this node")      \
     X(disk_waits, TOTAL, "", NONE, "requests and peer messages that waited for uncached pages")
 
 enum { STATUS_PING = 6 };

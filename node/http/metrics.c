@@ -27,6 +27,7 @@ static const bool left_out[STATUS_ROWS] = {
     [STATUS_ROW_get_p99_us] = true,
     [STATUS_ROW_put_p50_us] = true,
     [STATUS_ROW_put_p99_us] = true,
+    [STATUS_ROW_stalled_why] = true, // free text; shards_stalled is the number
     [STATUS_ROW_links_why] = true,   // free text; links_down counts its lines
     [STATUS_ROW_region_lags] = true, // a line for each region
     [STATUS_ROW_round_trips] = true, // a line for each member

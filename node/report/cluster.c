@@ -93,6 +93,8 @@ static const char *trouble_of(const struct cluster_member *member, uint64_t epoc
     // A node that is cut off calls the healthy ones dead; their broken links explain that view.
     if (member->view.state != MEMBER_ALIVE && !member->reach.broken)
         return "answers";
+    if (status->shards_stalled && !status->refusal && !status->unknown)
+        return "stalled";
     if (status->shards_born + status->shards_waiting < status->shards_owned)
         return "filling";
     if (status->shards_waiting)
@@ -113,6 +115,33 @@ static bool is_behind(const struct status *status)
            (status->repair_age_ms >= BACKLOG_AGE_MS || status->uptime_ms / 2 < BACKLOG_AGE_MS);
 }
 
+// A member that is done waits for the others, so all must be idle.
+static bool moves_have_stalled(const struct cluster_report *report)
+{
+    enum { STALLED_MS = 60000 };
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (report->members[i].is_expected && report->members[i].status.moves_idle_ms < STALLED_MS)
+            return false;
+    }
+    return report->topology->epoch > 0;
+}
+
+static bool has_move(const struct topology *topology, uint32_t member)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < topology->handover_count; i++) {
+        const struct handover *handover = &topology->handovers[i];
+
+        any |=
+            (handover->need_count ? topology->owners[handover->place] : handover->heir) == member;
+    }
+    for (uint32_t shard = 0; topology->rows && shard < topology->shards; shard++)
+        any |= topology->rows[shard].member == member;
+    return any;
+}
+
 void cluster_report_evaluate(struct cluster_report *report)
 {
     const struct topology *topology = report->topology;
@@ -127,11 +156,14 @@ void cluster_report_evaluate(struct cluster_report *report)
     }
     reach_judge(reaches, report->count);
     report->is_degraded = !topology->epoch;
+    report->moves_are_stalled = moves_have_stalled(report);
     for (uint32_t i = 0; i < report->count; i++) {
         struct cluster_member *member = &report->members[i];
 
         member->reach = reaches[i];
         member->trouble = trouble_of(member, topology->epoch);
+        if (!*member->trouble && report->moves_are_stalled && has_move(topology, i))
+            member->trouble = "stalled";
         member->is_catching_up = member->is_expected && is_behind(&member->status);
         if (cluster_member_is_down(member) && member->view.state == MEMBER_UNKNOWN)
             member->view.state = MEMBER_DEAD; // for longer than gossip remembers

@@ -31,7 +31,8 @@ struct cluster_report {
     uint32_t count;
     uint32_t *short_shards; // the shards that lack a quorum of serving owners
     uint32_t short_count;
-    uint64_t backlog; // writes that some owner lacks
+    uint64_t backlog;       // writes that some owner lacks
+    bool moves_are_stalled; // no member has advanced the rebalancing for a minute
     bool is_degraded;
     bool is_restoring; // set by the caller: a full restore has not ended
 };

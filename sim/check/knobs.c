@@ -38,7 +38,7 @@ const char *knob_text(enum knob knob)
 bool knob_is_fault(enum knob knob)
 {
     return rows[knob].fault || knob == KNOB_LOSS || knob == KNOB_DUPLICATE ||
-           knob == KNOB_REORDER || knob == KNOB_CORRUPT;
+           knob == KNOB_REORDER || knob == KNOB_CORRUPT || knob == KNOB_LINK_KIB;
 }
 
 // ---- drawing ------------------------------------------------------------------------------------
@@ -100,6 +100,7 @@ static const struct {
     [KNOB_EACH] = {3, {0, 30, 100}},
     [KNOB_SHARDS] = {5, {1, 1, 2, 4, 16}},
     [KNOB_VALUE_BYTES] = {4, {8, 24, 100, 400}},
+    [KNOB_LARGE] = {8, {0, 0, 0, 0, 0, 0, 0, 1}},
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
     [KNOB_UNCACHED] = {8, {0, 0, 0, 0, 0, 0, 5, 50}},
     [KNOB_BALANCE] = {4, {0, 1, 1, 2}},
@@ -111,6 +112,7 @@ static const struct {
     [KNOB_DUPLICATE] = {4, {100, 5000, 50000, 200000}},
     [KNOB_REORDER] = {3, {1000, 50000, 500000}},
     [KNOB_CORRUPT] = {3, {100, 2000, 20000}},
+    [KNOB_LINK_KIB] = {8, {0, 0, 0, 0, 0, 0, 16, 128}},
 };
 
 static uint64_t draw_one(enum knob knob, uint64_t seed)
@@ -148,6 +150,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return rng_below(&rng, 8) ? 0 : 2 + (rng_below(&rng, 4) == 0);
     case KNOB_BOOTSTRAP: // only on request
         return 0;
+    case KNOB_THIN_KIB: // it costs as much as two runs
+        return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);
     case KNOB_BURST:
         return rng_below(&rng, 2);
     case KNOB_W: // 0: a majority
@@ -218,6 +222,18 @@ static void releases_reconcile(uint64_t *at)
         at[KNOB_FOLD_MS] = 0;
     if (at[KNOB_OLD] || at[KNOB_OLD_0_2])
         at[KNOB_WATCHERS] = at[KNOB_ROLLING] = 0;
+}
+
+// The limits shrink to the values: two siblings can exceed what a segment normally takes.
+static void suit_large(struct knobs *knobs)
+{
+    uint64_t *at = knobs->at;
+
+    at[KNOB_LARGE] &= at[KNOB_KEYS] <= 64 && !knobs_use_frontend(knobs);
+    if (!at[KNOB_LARGE])
+        return;
+    at[KNOB_VALUE_BYTES] = 4096;
+    at[KNOB_SEGMENT_KIB] = 16;
 }
 
 static void reconcile(struct knobs *knobs)
@@ -383,10 +399,10 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob mixed[] = {KNOB_NATIVE,        KNOB_REDIS,         KNOB_DYNAMO,
-                                      KNOB_PROCESSES,     KNOB_OLD_0_2,       KNOB_OLD_0_3,
-                                      KNOB_EVERYWHERE,    KNOB_SPEED_UP,      KNOB_ROLLING,
-                                      KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_BALANCE};
+    static const enum knob mixed[] = {
+        KNOB_NATIVE,        KNOB_REDIS,      KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
+        KNOB_OLD_0_3,       KNOB_EVERYWHERE, KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
+        KNOB_FAULT_CUT_OFF, KNOB_LARGE,      KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
@@ -445,6 +461,7 @@ enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set
         at[KNOB_PROCESSES] = 0;
     regions_reconcile(knobs, origin, set);
     reconcile(knobs);
+    suit_large(knobs);
     for (int knob = 0; knob < KNOBS; knob++) {
         check(at[knob] >= rows[knob].least && at[knob] <= rows[knob].most);
         if (set->is[knob] && !is_honoured(knobs, (enum knob)knob, set->to[knob]))

@@ -57,6 +57,7 @@
     X(R, "r", 1, 7, "minimum r of operations that are not weak")                                   \
     X(TIMEOUT_MS, "timeout-ms", 50, 60000, "request timeout")                                      \
     X(VALUE_BYTES, "value-bytes", 8, 4096, "maximum value size")                                   \
+    X(LARGE, "large", 0, 1, "1: values reach the limit, and siblings outgrow a WAL segment")       \
     X(SEGMENT_KIB, "segment-kib", 16, 16384, "size of a WAL segment")                              \
     X(MEMTABLE_KIB, "memtable-kib", 4, 32768, "memtable size that starts a checkpoint")            \
     X(MEMTABLE_KEYS, "memtable-keys", 2, 100000, "memtable keys that start a checkpoint")          \
@@ -84,10 +85,12 @@
     X(FOLD_RUNS, "fold-runs", 0, 64, "retired actors that trigger a clock compaction")             \
     X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \
     X(ROLLING, "rolling", 0, 100, "graceful restarts of a healthy cluster under load")             \
+    X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \
     X(REORDER, "reorder", 0, 1000000, "reordered messages per million")                            \
     X(CORRUPT, "corrupt", 0, 100000, "corrupt messages per million")                               \
+    X(LINK_KIB, "link-kib", 0, 4096, "bandwidth of each link under faults, in KiB/s")              \
     FAULT_MAP(KNOB_OF_FAULT)
 
 // Kinds of faults that happen now and then: weights of how often.

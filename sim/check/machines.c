@@ -28,6 +28,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->step_bytes = at[KNOB_STEP_BYTES];
     out->dot_log_bytes = at[KNOB_DOT_LOG_KIB] << 10;
     out->feed_bytes = at[KNOB_FEED_KIB] << 10;
+    out->value_size_max = at[KNOB_LARGE] ? at[KNOB_VALUE_BYTES] : 0;
     out->siblings_max = (uint32_t)at[KNOB_SIBLINGS];
     out->fold_lives = (uint32_t)at[KNOB_FOLD_RUNS];
     out->calm_us = 1000 * (4 * at[KNOB_FAULT_LENGTH_MS] + 2 * at[KNOB_BREAK_MS] +
@@ -69,6 +70,7 @@ bool machines_keep_up(const struct knobs *knobs)
     bool has_more_keys = at[KNOB_COUNTING] || knobs_use_frontend(knobs);
 
     return at[KNOB_TAIL_US] <= 100000 && at[KNOB_MEMTABLE_KIB] >= (slow ? 256 : 32) &&
+
            (at[KNOB_MEMTABLE_KEYS] >= (slow ? 100 : 8) ||
             (at[KNOB_MEMTABLE_KEYS] > keys && !has_more_keys));
 }

@@ -7,10 +7,12 @@
 #include "sim/check/liveness.h"
 #include "sim/check/machines.h"
 #include "sim/check/running.h"
+#include "sim/check/thin.h"
 #include "sim/checker/gauge.h"
 #include "sim/checker/judge.h"
 #include "sim/checker/placed.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -106,12 +108,22 @@ static bool knobs_are_faultless(const struct knobs *knobs)
     return faultless;
 }
 
+static void links_limit(struct running *run)
+{
+    struct net_limit limit = {run->knobs.at[KNOB_LINK_KIB] << 10, SECOND_US};
+    uint32_t nodes = sim_nodes(run->sim);
+
+    for (uint32_t i = 0; i < nodes * nodes; i++)
+        net_limit(run->sim, i / nodes, i % nodes, limit);
+}
+
 static void phase_faults(struct running *run)
 {
     frontend_enter(run->frontend, FRONTEND_PREPARE);
     sim_tell(run->sim, -1, "---- clients under faults");
     if (knobs_are_faultless(&run->knobs))
         run->healthy_until_us = sim_now_us(run->sim) + run->knobs.at[KNOB_SECONDS] * SECOND_US;
+    links_limit(run);
     faults_begin(run->faults);
     frontend_enter(run->frontend, FRONTEND_FAULTS);
     if (run->knobs.at[KNOB_NATIVE])
@@ -428,6 +440,8 @@ void trial_run(const struct trial *trial, struct trial_result *out)
         }
         judge_all(&run);
     }
+    if (run.knobs.at[KNOB_THIN_KIB])
+        thin_check(trial->seed, run.knobs.at[KNOB_THIN_KIB] << 10, &run.verdict);
     result_fill(&run, out);
     run_done(&run);
 }

@@ -42,10 +42,11 @@
 //                    were
 //   L7  WAN          a write crosses once for each region,     messages as they are sent
 //                    and local requests wait for no other
+//   L8  catch-up     repair over a slow link wastes little     sim/check/thin.h
 //   --  broken state the invariants of one replica             states (states_check), and
 //                                                              messages as they are sent
 //
-// S1..S18 and L1..L7 number the promises of a store of this kind; L3 (membership agrees) and L5
+// S1..S18 and L1..L8 number the promises of a store of this kind; L3 (membership agrees) and L5
 // (hand-over of ownership ends) are seen by neither histories nor replicas and are judged
 // elsewhere.
 #ifndef SIM_CHECKER_VERDICT_H
@@ -83,6 +84,7 @@
     X(VERDICT_UNANSWERED, "L4 unanswered")                                                         \
     X(VERDICT_UNBOUNDED, "L6 unbounded")                                                           \
     X(VERDICT_WAN, "L7 WAN")                                                                       \
+    X(VERDICT_CATCH_UP, "L8 catch-up")                                                             \
     X(VERDICT_STATE, "broken state")
 
 enum verdict_kind {

@@ -356,6 +356,8 @@ static int open_node(struct sim *sim, struct host *host)
     if (sim->settings.indexed)
         settings.ordered_part_items =
             1 + (uint32_t)rng_below(&host->process_rng, 16) + sim->settings.delay_us / 2000;
+    if (sim->settings.value_size_max)
+        settings.value_size_max = sim->settings.value_size_max;
     if (sim->settings.wan_bytes_per_s)
         settings.wan_bytes_per_s = sim->settings.wan_bytes_per_s;
     if (sim->settings.hedge_us_min)

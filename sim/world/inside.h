@@ -14,6 +14,7 @@
 #include "node/store/tree/cache_memory.h"
 #include "node/turn/turn.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 #include "sim/world/sim.h"
 
 enum happening_kind {
@@ -72,6 +73,8 @@ struct wire {
     uint64_t connection; // number of it
     uint64_t life;       // of the process that accepted it
     uint64_t last_us;    // when the newest message arrives
+    uint64_t sent_us;    // when the last byte of it leaves
+    struct net_limit limit;
     struct happenings held;
 };
 

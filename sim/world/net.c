@@ -243,7 +243,7 @@ void net_set_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
     wire->up = true;
     wire->failures = 0;
     wire->life = sim->hosts[about].life;
-    wire->last_us = sim->now_us;
+    wire->last_us = wire->sent_us = sim->now_us;
     tell_link(sim, who, about, true);
 }
 
@@ -265,9 +265,34 @@ static void corrupt(struct sim *sim, struct wire *wire, struct happening *happen
     sim->counts.corrupted += happening->corrupt;
 }
 
+static void part_arrive(void *data, uint64_t index)
+{
+    struct sim *sim = data;
+    struct host *to = &sim->hosts[index % sim->settings.nodes];
+    struct event event = {.kind = EVENT_RECEIVING, .from = sim->ids[index / sim->settings.nodes]};
+
+    if (to->state == HOST_UP && sim->wires[index].up)
+        host_event(sim, to, &event);
+}
+
+// Returns when the last byte of a message leaves. The receiver sees a long one arrive in parts.
+static uint64_t transmit(struct sim *sim, struct wire *wire, size_t bytes)
+{
+    enum { PART_US = 100000 };
+    uint64_t at_us = wire->sent_us > sim->now_us ? wire->sent_us : sim->now_us;
+
+    if (!wire->limit.bytes_per_s)
+        return sim->now_us;
+    wire->sent_us = at_us + bytes * MILLION / wire->limit.bytes_per_s;
+    while ((at_us += PART_US) < wire->sent_us)
+        sim_call(sim, at_us + apart_us(sim, wire), part_arrive, sim, (uint64_t)(wire - sim->wires));
+    return wire->sent_us;
+}
+
 static void launch(struct sim *sim, struct wire *wire, struct happening *happening)
 {
-    uint64_t at_us = sim->now_us + leg_us(sim, wire, happening->message);
+    uint64_t at_us =
+        transmit(sim, wire, happening->bytes.size) + leg_us(sim, wire, happening->message);
 
     if (sim->settings.unordered) {
         happening_add(sim, happening, at_us);
@@ -343,7 +368,8 @@ static void wire_send(struct sim *sim, struct host *from, uint32_t to, const str
 
     note_kind(sim, &action->message);
     note_page(sim, from->index, &action->message);
-    if (chance(wire, sim->settings.loss) || wire->half_open) {
+    if (chance(wire, sim->settings.loss) || wire->half_open ||
+        (wire->limit.bytes_per_s && wire->sent_us > sim->now_us + wire->limit.queue_us)) {
         sim->counts.lost += 1;
         return;
     }
@@ -559,6 +585,11 @@ void net_slow(struct sim *sim, uint32_t from, uint32_t to, uint32_t factor)
              to + 1, factor);
 }
 
+void net_limit(struct sim *sim, uint32_t from, uint32_t to, struct net_limit limit)
+{
+    wire_of(sim, from, to)->limit = limit;
+}
+
 void net_half_open(struct sim *sim, uint32_t from, uint32_t to)
 {
     struct wire *wire = wire_of(sim, from, to);
@@ -587,6 +618,7 @@ void net_heal(struct sim *sim)
     for (uint32_t from = 0; from < sim->settings.nodes; from++) {
         for (uint32_t to = 0; to < sim->settings.nodes; to++) {
             wire_of(sim, from, to)->slow = 0;
+            net_limit(sim, from, to, (struct net_limit){0});
             net_cut(sim, from, to, false);
         }
     }

@@ -13,6 +13,14 @@ void net_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut);
 // Messages take so many times as long (1: as ever).
 void net_slow(struct sim *sim, uint32_t from, uint32_t to, uint32_t factor);
 
+struct net_limit {
+    uint64_t bytes_per_s; // 0: no limit
+    uint64_t queue_us;    // a message that would wait longer is dropped
+};
+
+// Limits the bandwidth of one direction, until net_heal.
+void net_limit(struct sim *sim, uint32_t from, uint32_t to, struct net_limit limit);
+
 // The connection from -> to passes nothing any more, and `from` is told late.
 void net_half_open(struct sim *sim, uint32_t from, uint32_t to);
 

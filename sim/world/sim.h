@@ -85,6 +85,7 @@ struct sim_settings {
     uint64_t dot_log_bytes;
     uint32_t disk_segments; // room on each disk; 0: no limit
     // machines
+    size_t value_size_max; // 0: as a node has it
     uint32_t siblings_max;
     uint32_t operations_max;
     uint64_t hedge_us_min; // 0: as a node has it

@@ -242,6 +242,20 @@ static void repair_figures(const struct cluster_member *const *members, uint32_t
         buffer_add_format(out, ", digest mismatches: %" PRIu64, sum.digest_alarms);
 }
 
+static const char *stalled_note(const struct cluster_report *report,
+                                const struct cluster_member *member)
+{
+    const struct status *status = &member->status;
+
+    if (status->shards_stalled)
+        return arena_text(report->arena, "%s without progress; %.*s",
+                          count_of(status->shards_stalled, "shard").text,
+                          (int)status->stalled_why.size, (const char *)status->stalled_why.data);
+    return strcmp(member->trouble, "stalled") == 0
+               ? "no replica has moved for a minute; see quorate cluster status --moves"
+               : NULL;
+}
+
 static const char *clock_note(const struct cluster_report *report,
                               const struct cluster_member *member)
 {
@@ -365,6 +379,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     notes_text(report, (struct note_kind){"gossip", gossip_note, NULL}, output);
     notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
     notes_text(report, (struct note_kind){"repair", repair_note, repair_figures}, output);
+    notes_text(report, (struct note_kind){"stalled", stalled_note, NULL}, output);
     if (report->backlog) {
         output_painted(output, COLOUR_DIM, "backlog ");
         output_format(output, "%s that some owner lacks\n",

@@ -57,6 +57,7 @@ struct changes {
     uint64_t epoch;       // of the topology that this poll uses
     struct table awaited; // the owners that have not answered in this round
     uint64_t asked_ms;    // PHASE_CLOCKS
+    uint64_t round_us;    // when the round began
     uint64_t idle_end_us; // PHASE_IDLE: when the owners forget the question
     bool has_caught_up;   // the last poll has ended with nothing left to read
     bool is_blocked;      // in this poll, a shard cannot continue for lack of a majority
@@ -443,22 +444,23 @@ static void members_ask(struct node *node, struct changes *changes, enum phase p
     uint32_t left = (uint32_t)changes->awaited.count, keys = keys_left(changes);
     uint32_t first = (uint32_t)rng_below(&node->rng, members_count(node));
     size_t bytes = changes->events.bytes.size;
-    struct feed_ask ask = {
-        .wants_clocks = asks_for_clocks(phase),
-        .epoch = asks_for_clocks(phase) ? changes->epoch : cursor->epoch,
-        .shards = cursor->shards,
-        .bucket = changes->request.bucket,
-        .prefix = changes->request.feed.prefix,
-        .bytes_max = bytes < SCAN_BYTES_MAX ? (uint32_t)(SCAN_BYTES_MAX - bytes) / left + 1 : 0,
-        .list = arena_alloc(&node->arena, cursor->shards * sizeof *ask.list)};
+    uint32_t share = bytes < SCAN_BYTES_MAX ? (uint32_t)(SCAN_BYTES_MAX - bytes) / left + 1 : 0;
+    struct feed_ask ask = {.wants_clocks = asks_for_clocks(phase),
+                           .epoch = asks_for_clocks(phase) ? changes->epoch : cursor->epoch,
+                           .shards = cursor->shards,
+                           .bucket = changes->request.bucket,
+                           .prefix = changes->request.feed.prefix,
+                           .list = arena_alloc(&node->arena, cursor->shards * sizeof *ask.list)};
 
     changes->phase = phase;
+    changes->round_us = node->now_us;
     changes->op.round += 1;
     for (uint32_t i = 0; left > 0 && i < members_count(node); i++) {
         uint64_t member = member_at(node, (first + i) % members_count(node));
 
         if (!table_find(&changes->awaited, member))
             continue;
+        ask.bytes_max = steer_page_bytes(node, member, share);
         ask.keys_max = keys / left--;
         keys -= ask.keys_max;
         member_ask(node, changes, member, &ask);
@@ -700,6 +702,9 @@ static void changes_take(struct node *node, struct changes *changes, uint64_t fr
     if (events_append(node, &changes->events, answer->events, keys_left(changes)))
         return;
     op_account(node, &changes->op, answer->events.size);
+    if (answer->events.size)
+        steer_page_arrived(node, from, node->now_us - changes->round_us,
+                           (uint64_t)changes->request.timeout_ms * 500);
     if (answer->epoch > changes->cursor.epoch)
         changes->cursor.epoch = answer->epoch;
     for (uint32_t i = 0; i < answer->count; i++)
@@ -757,6 +762,20 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
     changes_peer_gone(node, op, from);
 }
 
+static void round_review(struct node *node, struct changes *changes)
+{
+    bool has_time = op_left_us(node, &changes->op) > PAUSE_US_MAX, waits = false;
+
+    for (uint32_t i = 0; changes->phase == PHASE_CHANGES && i < members_count(node); i++) {
+        if (table_find(&changes->awaited, member_at(node, i)))
+            waits |= steer_page_awaited(node, member_at(node, i), has_time);
+    }
+    if (waits)
+        op_look_at(node, &changes->op, node->now_us + PAUSE_US_MAX / 2);
+    else
+        round_end(node, changes);
+}
+
 static void changes_look(struct node *node, struct op *op)
 {
     struct changes *changes = (struct changes *)op;
@@ -766,7 +785,7 @@ static void changes_look(struct node *node, struct op *op)
     else if (changes->phase == PHASE_PAUSE || changes->phase == PHASE_IDLE)
         wait_review(node, changes);
     else if (!poll_is_outdated(node, changes))
-        round_end(node, changes);
+        round_review(node, changes);
 }
 
 static void changes_done(struct node *node, struct op *op)

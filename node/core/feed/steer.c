@@ -6,8 +6,11 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/time/api.h"
 
 enum {
+    SENDING_US = 500000,
+    PAGE_SHIFT_MAX = 8,
     STALL_MS = 10000,       // after which an unreachable owner is no longer waited for
     STALL_BEHIND_MS = 60000 // the same for owners that are reachable but do not catch up
 };
@@ -16,6 +19,43 @@ bool steer_reaches(const struct node *node, uint64_t member)
 {
     return member == node->settings.self.id ||
            (node_reachable(node, member) && peer_has(node, member, FEATURE_0_3));
+}
+
+uint32_t steer_page_bytes(const struct node *node, uint64_t owner, uint32_t bytes)
+{
+    const struct peer *peer = peer_find(node, owner);
+
+    return peer && bytes ? ((bytes - 1) >> peer->feed_shift) + 1 : bytes;
+}
+
+void steer_page_arrived(struct node *node, uint64_t owner, uint64_t took_us, uint64_t allowed_us)
+{
+    struct peer *peer = peer_find(node, owner);
+
+    if (took_us > allowed_us && peer_is_sending(node, owner, SENDING_US))
+        peer->feed_shift += peer->feed_shift < PAGE_SHIFT_MAX;
+    else if (peer && took_us < allowed_us / 4 + peer_round_trip_us(node, owner))
+        peer->feed_shift -= peer->feed_shift > 0;
+}
+
+bool steer_page_awaited(struct node *node, uint64_t owner, bool has_time)
+{
+    struct peer *peer = peer_find(node, owner);
+
+    if (!peer_is_sending(node, owner, SENDING_US))
+        return false;
+    if (!has_time) {
+        peer->feed_shift = PAGE_SHIFT_MAX;
+        peer->feed_late_us = node->now_us;
+        clocks_ask(node, owner, node->now_us);
+    }
+    return has_time;
+}
+
+static bool is_congested(const struct node *node, uint64_t owner)
+{
+    return peer_is_sending(node, owner, SENDING_US) &&
+           !clocks_heard(node, owner, peer_find(node, owner)->feed_late_us);
 }
 
 // A rebuilt record can be delivered, so all owners are tried again.
@@ -70,6 +110,9 @@ uint64_t steer_choose(const struct node *node, struct steer *steer)
         if (!steer_reaches(node, owner)) {
             steer->refused |= (uint8_t)(1U << rank);
             steer->silent |= (uint8_t)(1U << rank);
+        } else if (is_congested(node, owner)) {
+            steer->refused |= (uint8_t)(1U << rank);
+            steer->slow |= (uint8_t)(1U << rank);
         } else if (!best || preference(node, steer, owner) > preference(node, steer, best)) {
             best = owner;
         }

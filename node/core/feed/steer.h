@@ -59,4 +59,12 @@ static inline void steer_postpone(struct steer *steer)
 enum steer_verdict steer_judge(const struct node *node, struct steer *steer,
                                enum feed_reason *out_reason);
 
+// Pages must cross the owner's link within a request, so they shrink when they are late.
+uint32_t steer_page_bytes(const struct node *node, uint64_t owner, uint32_t bytes);
+void steer_page_arrived(struct node *node, uint64_t owner, uint64_t took_us, uint64_t allowed_us);
+
+// For an owner whose page is overdue: whether to wait on, because data is arriving from it. If the
+// request has no time left, the owner gets no more questions until its link has drained.
+bool steer_page_awaited(struct node *node, uint64_t owner, bool has_time);
+
 #endif

@@ -155,12 +155,24 @@ static struct siblings siblings_left(const struct node *node, const struct write
     return left;
 }
 
+// Each coordinator checks the limit alone, so a backup can hold a key that exceeds it. A restore
+// copies such siblings with their exact expiry, and gets the room of several coordinators.
+static uint64_t siblings_bytes_max(const struct node *node, const struct write *write)
+{
+    enum { COORDINATORS = 8 };
+    uint64_t bytes = SIBLINGS_VALUES * (uint64_t)node->settings.value_size_max;
+
+    if (write->request->set & PUT_SET_EXPIRES && write->params->blind == BLIND_SIBLINGS)
+        bytes *= COORDINATORS;
+    return bytes < node->settings.key_bytes_max ? bytes : node->settings.key_bytes_max;
+}
+
 // NULL, or why the write may not be added to the siblings that there are. Repair sends a key's
 // siblings together, so their sum has a limit too. A delete adds none and is never refused for it.
 static const char *siblings_refusal(struct node *node, const struct write *write,
                                     const struct object *stored)
 {
-    uint64_t bytes_max = SIBLINGS_VALUES * (uint64_t)node->settings.value_size_max;
+    uint64_t bytes_max = siblings_bytes_max(node, write);
     struct siblings left = siblings_left(node, write, stored);
 
     if (left.count == 0 || write->deletes)

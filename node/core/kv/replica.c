@@ -148,6 +148,8 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
         answer.err = store_read(node->store, &key, &node->arena, &view);
     if (answer.err == ERR_DAMAGED)
         rebuild_start(node, &key);
+    if (versions_size(view.object.versions, view.object.count) > node->settings.key_bytes_max)
+        answer.err = ERR_TOO_LARGE;
     node->counts.replica_reads += !answer.err;
     view.position = position_entered(node, view.position);
     if (!answer.err && !wait_durable(node, view.position) &&

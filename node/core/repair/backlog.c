@@ -3,6 +3,7 @@
 // everywhere means that all owners of all our shards hold the same.
 #include "node/core/repair/api.h"
 
+#include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -217,6 +218,7 @@ void repair_status(struct node *node, struct status *status)
     node->scratch.size = 0;
     (void)regions_lag(node, &node->scratch);
     status->region_lags = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    stall_status(node, status);
     takeover_look(node, &takeover);
     status->shards_waiting = takeover.shards;
     if (takeover.away)

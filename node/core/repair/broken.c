@@ -26,6 +26,7 @@
 #include "node/core/repair/pull.h"
 #include "node/core/repair/rebuild.h"
 #include "node/core/repair/state.h"
+#include "node/core/repair/window.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -57,10 +58,13 @@ bool claims_known(struct node *node, uint32_t shard, const struct clock *seen)
 }
 
 // All have been there for a while, all other owners have reported what they have, and it was not
-// enough all that time.
+// enough all that time. The last round must have begun after the hinted writes reached the owners.
 static bool hidden_is_lost(struct node *node, struct own_copy *own)
 {
-    if (!node->repair->blocks.all || !rebuild_is_last(node, own->shard)) {
+    bool was_last = own->was_last;
+
+    own->was_last = rebuild_is_last(node, own->shard);
+    if (!node->repair->blocks.all) {
         own->stuck_us = 0;
         return false;
     }
@@ -68,7 +72,8 @@ static bool hidden_is_lost(struct node *node, struct own_copy *own)
         own->stuck_us = node->now_us;
         own->lost_said = false;
     }
-    if (node->now_us < own->stuck_us + node->settings.repair_cool_down_us)
+    if (!was_last || !own->was_last ||
+        node->now_us < own->stuck_us + node->settings.repair_cool_down_us)
         return false;
     if (!own->lost_said)
         node_log(node, LOG_ALARM,
@@ -520,7 +525,7 @@ void broken_turn(struct node *node)
         blocks_settle(node);
     } else if (blocks->count && !blocks->op) {
         owner_ask(node);
-    } else if (blocks->count && node->now_us >= blocks->due_us) {
+    } else if (blocks->count && answer_is_lost(node, blocks->node, blocks->due_us)) {
         owner_failed(node, ERR_TIMEOUT);
     } else if (!blocks->count && node->now_us >= blocks->next_us) {
         blocks->next_us = node->now_us + AGAIN_US_MIN;

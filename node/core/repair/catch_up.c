@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pulls: which shard is asked for next, from whom, in which way; when an answer is late; and to
 // whom it goes. At most one question a shard and PULLS_PLAIN in all, within the budget. Pulls
-// from other regions have slots and a budget of their own (wan.c).
+// from other regions have slots and a budget of their own (wan.c). Each source has a window.
 //
 // Where we have just got a place, requests wait until we have what its last owner had. That is
 // little (moves.c), and must not stand behind the fills of other shards: it is asked for at once,
@@ -10,10 +10,12 @@
 
 #include "node/core/repair/compare.h"
 #include "node/core/repair/fill.h"
+#include "node/core/repair/offer.h"
 #include "node/core/repair/pull.h"
 #include "node/core/repair/state.h"
 #include "node/core/repair/sync.h"
 #include "node/core/repair/wan.h"
+#include "node/core/repair/window.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
@@ -58,6 +60,7 @@ static void pull_ask(struct node *node, struct pull *pull)
     pull->op = node->next_op++;
     pull->due_us = node->now_us + wait_us;
     other->pulled_us = node->now_us;
+    window_asked(node, pull);
     if (pull->kind == PULL_SYNC)
         sync_ask(node, pull, other);
     else if (pull->kind == PULL_FILL)
@@ -104,7 +107,16 @@ static bool may_cross(const struct node *node, const struct own_copy *own,
            (requests_wait(node, own->shard) || !has_local_source(node, own, fits));
 }
 
-// The one that was asked longest ago of those that fit; NULL when none does.
+static bool is_preferred(const struct node *node, const struct peer_copy *one,
+                         const struct peer_copy *other)
+{
+    bool has_room = window_room(node, one->node) > 0;
+
+    return has_room != (window_room(node, other->node) > 0) ? has_room
+                                                            : one->pulled_us < other->pulled_us;
+}
+
+// Prefers a source whose window has room, and then the one asked least recently. NULL: none fits.
 static struct peer_copy *source_of(const struct node *node, const struct own_copy *own,
                                    source_fits *fits)
 {
@@ -116,7 +128,7 @@ static struct peer_copy *source_of(const struct node *node, const struct own_cop
         if (!may_pull(node, other) || !fits(node, own, other) ||
             (member_is_remote(node, other->node) && !may_cross(node, own, other, fits)))
             continue;
-        if (!best || other->pulled_us < best->pulled_us)
+        if (!best || is_preferred(node, other, best))
             best = other;
     }
     return best;
@@ -245,23 +257,29 @@ static bool work_left(struct node *node, const struct own_copy *own)
     return false;
 }
 
-static void work_begin(struct node *node, struct own_copy *own, struct pull *pull, bool remote)
+// Returns false if the shard must wait for the window of its source.
+static bool work_begin(struct node *node, struct own_copy *own, struct pull *pull, bool remote)
 {
     struct peer_copy *other = NULL;
     enum pull_kind kind = work_of(node, own, &other);
 
     if (!other) {
         own->work = work_left(node, own);
-        return;
+        if (!own->work)
+            own->stall = (struct stall){0};
+        return true;
     }
     if (member_is_remote(node, other->node) != remote)
-        return;
+        return true;
+    if (window_room(node, other->node) <= 0)
+        return false;
     if (kind == PULL_COMPARE) {
         own->compared_us = node->now_us;
         store_recount(node->store, own->shard); // it may be we who are wrong
     }
     *pull = (struct pull){.kind = kind, .shard = own->shard, .node = other->node};
     pull_ask(node, pull);
+    return true;
 }
 
 static struct pull *pull_free(struct repair *repair, uint32_t from, uint32_t to)
@@ -294,6 +312,7 @@ static void work_look(struct node *node, uint32_t shards_max, uint32_t but, bool
     uint32_t first = remote ? PULLS_PLAIN : 0;
     uint32_t end = first + (remote ? wan_slots(node) : PULLS_PLAIN);
     struct pull *pull = pull_free(repair, first, end);
+    uint32_t waiting = UINT32_MAX; // the first shard that waits for a window keeps its turn
 
     for (uint32_t i = 0; i < table->shards && i < shards_max && pull; i++) {
         struct own_copy *own = table->copies[*cursor];
@@ -303,9 +322,12 @@ static void work_look(struct node *node, uint32_t shards_max, uint32_t but, bool
             pull_of_shard(repair, own->shard))
             continue;
         sources_renew(node, own);
-        work_begin(node, own, pull, remote);
+        if (!work_begin(node, own, pull, remote) && waiting == UINT32_MAX)
+            waiting = own->shard;
         pull = pull_free(repair, first, end);
     }
+    if (pull && waiting != UINT32_MAX)
+        *cursor = waiting;
 }
 
 void words_pull(struct node *node)
@@ -338,6 +360,14 @@ void work_turn(struct node *node)
         work_look(node, node->replicas->shards, UINT32_MAX, true);
 }
 
+static bool pull_is_lost(struct node *node, const struct pull *pull)
+{
+    // An urgent sync is waiting to take its place.
+    if (pull->kind == PULL_SYNC && !pull->urgent && requests_wait(node, pull->shard))
+        return node->now_us >= pull->due_us;
+    return answer_is_lost(node, pull->node, pull->due_us);
+}
+
 void pulls_turn(struct node *node)
 {
     struct repair *repair = node->repair;
@@ -347,8 +377,11 @@ void pulls_turn(struct node *node)
 
         if (pull->kind && !pull->op)
             pull_ask(node, pull);
-        else if (pull->kind && node->now_us >= pull->due_us)
+        else if (pull->kind && pull_is_lost(node, pull))
             pull_over(node, pull, ERR_TIMEOUT);
+        else if (pull->kind && member_is_remote(node, pull->node) &&
+                 peer_is_sending(node, pull->node, AGAIN_US_MIN))
+            offers_report_fetch(node);
     }
 }
 
@@ -360,6 +393,13 @@ static void page_charge(struct budget *budget, const struct pull *pull, size_t b
         budget_spend(budget, bytes, keys);
 }
 
+// Whether the store has all that is needed to continue later.
+static bool pull_can_pause(const struct pull *pull)
+{
+    return pull->kind == PULL_FILL ||
+           (pull->kind == PULL_SYNC && !pull->urgent && !pull->skipped.count);
+}
+
 static void page_arrived(struct node *node, struct pull *pull, const struct message *message)
 {
     struct repair *repair = node->repair;
@@ -369,6 +409,7 @@ static void page_arrived(struct node *node, struct pull *pull, const struct mess
     uint64_t backlog = remote ? 0 : wan_backlog(node, page->shard);
 
     pull->refusals = 0;
+    window_answered(node, pull, message->payload.size);
     page_charge(&node->replicas->budget, pull, message->payload.size, page->count);
     if (remote)
         page_charge(wan_budget(node), pull, message->payload.size, 0);
@@ -382,6 +423,8 @@ static void page_arrived(struct node *node, struct pull *pull, const struct mess
         compare_taken(node, pull, page);
     if (backlog && (fills || wan_backlog(node, page->shard) < backlog))
         repair->caught_up_us = node->now_us;
+    if (pull_can_pause(pull) && window_room(node, pull->node) < 0)
+        pull_over(node, pull, 0);
     if (pull->kind) // it goes on
         pull_ask(node, pull);
     else // another shard need not wait for the turn: most are small

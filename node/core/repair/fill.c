@@ -20,6 +20,7 @@
 #include "node/core/repair/page.h"
 #include "node/core/repair/pull.h"
 #include "node/core/repair/rebuild.h"
+#include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
@@ -151,6 +152,8 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
         return ERR_STALE;
     if (effects.unknown && need->mode == FILL_WHOLE)
         return ERR_DAMAGED;
+    if (effects_oversized(node, &effects))
+        return ERR_TOO_LARGE;
     page_of_effects(node, &effects, page);
     page->has_upto = effects.more;
     if (effects.more)
@@ -303,9 +306,22 @@ static bool start_is_empty(const struct node *node, uint32_t shard)
 static void fill_ended(struct node *node, struct own_copy *own)
 {
     own->gaps = false;
+    own->stall = (struct stall){0};
     for (uint32_t i = 0; i < own->other_count; i++)
         own->others[i]->below = own->others[i]->too_old = false;
     node->replicas->offers_due = true;
+}
+
+// A transfer that always fails at the same key, and begins again, makes no progress.
+static bool cursor_is_further(const struct node *node, struct own_copy *own)
+{
+    struct store_fill fill;
+
+    if (!store_fill(node->store, own->shard, &fill) || !fill.cursor ||
+        memcmp(fill.cursor, own->stall.reached, TREE_KEY_SIZE) <= 0)
+        return false;
+    memcpy(own->stall.reached, fill.cursor, TREE_KEY_SIZE);
+    return true;
 }
 
 void fill_taken(struct node *node, struct pull *pull, const struct page *page)
@@ -325,6 +341,10 @@ void fill_taken(struct node *node, struct pull *pull, const struct page *page)
     own->gaps &= !own->renew; // a new fill has none yet
     err = page_take(node, own, page, &some);
     rebuilds_claim_more(node, pull->shard);
+    if (!err)
+        node->repair->progress_us = node->now_us;
+    if (cursor_is_further(node, own))
+        stall_note(node, own, pull->node, 0);
     // The giver has seen too much since our fill began: with its clock of now a new one has it all.
     own->renew = err == ERR_TOO_LARGE;
     if (err && err != ERR_AGAIN) {

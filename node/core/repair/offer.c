@@ -409,6 +409,22 @@ void offers_greet(struct node *node, uint64_t to)
     batch_send(node, to, &batch);
 }
 
+void offers_report_fetch(struct node *node)
+{
+    if (!node_once_in(node, &node->repair->fetch_reported_us, AGAIN_US_MIN))
+        return;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        uint64_t to = member_at(node, i);
+        struct batch batch = {0};
+
+        if (member_is_remote(node, to) || !peer_has(node, to, FEATURE_0_4))
+            continue;
+        batch.offers = offers_new(node, to);
+        batch.offers->fetching = true;
+        batch_send(node, to, &batch);
+    }
+}
+
 void offers_turn(struct node *node)
 {
     struct replica_table *table = node->replicas;
@@ -571,6 +587,8 @@ void offers_taken(struct node *node, uint64_t from, const struct offers *offers)
     past_heard(node, from, offers->before);
     greeted_epoch(node, from, offers->epoch);
     report_take(node, from, offers);
+    if (offers->fetching)
+        node->repair->caught_up_us = node->now_us;
     for (uint32_t i = 0; i < offers->count; i++) {
         struct offer offer = offers->items[i];
 

@@ -2,6 +2,7 @@
 // Pages of records, as they are given to other replicas and as they come from them.
 #include "node/core/repair/page.h"
 
+#include "node/core/repair/stall.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
@@ -68,4 +69,20 @@ int page_item_key(const struct node *node, uint32_t shard, struct page_item *ite
         return ERR_PROTOCOL;
     key_tree(out, item->tree_key);
     return out->shard == shard ? 0 : ERR_PROTOCOL;
+}
+
+const struct store_effect *effects_oversized(struct node *node, const struct store_effects *effects)
+{
+    for (uint32_t i = 0; i < effects->count; i++) {
+        const struct store_item *item = &effects->items[i].item;
+        struct key key;
+
+        if (versions_size(item->object.versions, item->object.count) <=
+            node->settings.key_bytes_max)
+            continue;
+        if (key_locate(node, item->bucket, item->key, &key) == 0)
+            stall_name_key(node, &key, ERR_TOO_LARGE);
+        return &effects->items[i];
+    }
+    return NULL;
 }

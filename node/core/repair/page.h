@@ -13,4 +13,8 @@ int page_item_key(const struct node *node, uint32_t shard, struct page_item *ite
 int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole);
 void page_of_effects(struct node *node, const struct store_effects *effects, struct page *page);
 
+// The item that is too large for any message, or NULL. Its key is logged.
+const struct store_effect *effects_oversized(struct node *node,
+                                             const struct store_effects *effects);
+
 #endif

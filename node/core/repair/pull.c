@@ -3,6 +3,7 @@
 #include "node/core/repair/pull.h"
 
 #include "base/backoff.h"
+#include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
@@ -17,6 +18,12 @@ struct peer_copy *pull_source(const struct node *node, const struct pull *pull)
     const struct own_copy *own = own_copy_find(node, pull->shard);
 
     return own ? peer_copy_find(own, pull->node) : NULL;
+}
+
+void pull_clear(struct pull *pull)
+{
+    clock_done(&pull->skipped);
+    *pull = (struct pull){.kind = PULL_NONE};
 }
 
 void pull_over(struct node *node, struct pull *pull, int err)
@@ -36,7 +43,9 @@ void pull_over(struct node *node, struct pull *pull, int err)
     }
     if (own)
         own->work = true;
-    *pull = (struct pull){.kind = PULL_NONE};
+    if (own && err && pull->kind != PULL_COMPARE)
+        stall_note(node, own, pull->node, err);
+    pull_clear(pull);
     if (node->replicas->next_us > node->now_us + BUSY_US)
         node->replicas->next_us = node->now_us + BUSY_US;
 }
@@ -51,7 +60,9 @@ void pull_refused(struct node *node, struct pull *pull, int err)
 
     if (below)
         other->below = true;
-    if (too_old)
+    if (too_old) {
         other->too_old = true;
+        stall_note(node, own_copy_find(node, pull->shard), pull->node, ERR_AGAIN);
+    }
     pull_over(node, pull, below || too_old ? 0 : err);
 }

@@ -7,7 +7,8 @@
 
 struct pull;
 
-void pull_over(struct node *node, struct pull *pull, int err);    // 0: all that it had
+void pull_over(struct node *node, struct pull *pull, int err); // 0: all that it had
+void pull_clear(struct pull *pull);
 void pull_refused(struct node *node, struct pull *pull, int err); // by the other side
 uint64_t wait_longer(uint64_t wait_us, uint64_t least_us);
 

@@ -26,10 +26,12 @@
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/state.h"
+#include "node/core/repair/window.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/repair_state.h"
@@ -97,12 +99,25 @@ void rebuilds_claim_more(struct node *node, uint32_t shard)
     }
 }
 
+// A leaving member takes no new hints, but may still hold writes.
+static int leaver_take(const struct node *node, struct poll *poll)
+{
+    for (uint32_t i = 0; i < members_count(node) && poll->answer_count < ANSWERS_MAX; i++) {
+        uint64_t id = member_at(node, i);
+
+        if ((int)i != node->self && !member_is_dead(node, id) && node_reachable(node, id) &&
+            poll_rank(poll, id) < 0)
+            return (int)guest_join(poll, id);
+    }
+    return -1;
+}
+
 static void rebuild_ask_guests(struct node *node, struct poll *poll, struct message *message)
 {
     int rank;
 
     message->replica.guest = true;
-    while ((rank = guest_take(node, poll)) >= 0) {
+    while ((rank = guest_take(node, poll)) >= 0 || (rank = leaver_take(node, poll)) >= 0) {
         poll->answers[rank].state = ANSWER_WAITING;
         poll->answers[rank].asked_us = node->now_us;
         node_send(node, poll->answers[rank].node, message);
@@ -218,7 +233,18 @@ int rebuild_mend(struct node *node, const struct key *key, const struct object *
     return err;
 }
 
-// Whether the answers know all that our clock claimed when they were asked for.
+static bool complete_one_answered(const struct node *node, const struct poll *poll)
+{
+    bool any = false;
+
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
+        any |= poll->answers[rank].state == ANSWER_OK &&
+               rebuild_counts(node, poll->key.shard, poll->answers[rank].node);
+    return any;
+}
+
+// Whether the answers know all that our clock claimed when they were asked for, apart from
+// writes of other keys.
 static bool answers_cover(struct node *node, const struct rebuild *rebuild,
                           struct object *out_merged)
 {
@@ -229,10 +255,12 @@ static bool answers_cover(struct node *node, const struct rebuild *rebuild,
     if (quorum_verdict(&rebuild->poll.quorum) != QUORUM_MET)
         return false;
     answers_merge(node, &rebuild->poll, out_merged);
-    return clock_covers(&out_merged->rest, &claimed);
+    clock_subtract(&claimed, &out_merged->rest);
+    return !claimed.count || (complete_one_answered(node, &rebuild->poll) &&
+                              store_dots_exclude(node->store, &rebuild->poll.key, &claimed));
 }
 
-static uint32_t answers_given(const struct poll *poll, uint32_t count)
+static uint32_t answers_given(const struct node *node, const struct poll *poll, uint32_t count)
 {
     uint32_t given = 0;
 
@@ -240,7 +268,7 @@ static uint32_t answers_given(const struct poll *poll, uint32_t count)
         const struct answer *answer = &poll->answers[rank];
         bool damaged = answer->state == ANSWER_FAILED && answer->err == ERR_DAMAGED;
 
-        given += answer->state == ANSWER_OK || damaged;
+        given += (answer->state == ANSWER_OK || damaged) && answer->node != node->settings.self.id;
     }
     return given;
 }
@@ -290,25 +318,15 @@ bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner)
            (owner_is_complete(node, shard, owner) && repair_no_other_guest(node));
 }
 
-static bool complete_one_answered(const struct node *node, const struct poll *poll)
-{
-    bool any = false;
-
-    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
-        any |= poll->answers[rank].state == ANSWER_OK &&
-               rebuild_counts(node, poll->key.shard, poll->answers[rank].node);
-    return any;
-}
-
 // All other owners have reported what they hold, some perhaps that it is damaged there too; and so
 // have all who could stand in, or nobody does. (A key that is damaged in all complete copies stays
 // so: that is no rot, and for a person to look at.)
 static bool damage_is_final(struct node *node, const struct poll *poll)
 {
     bool owners =
-        answers_given(poll, replicas_count(node)) + owner_is_self(node, poll->key.shard) ==
+        answers_given(node, poll, replicas_count(node)) + owner_is_self(node, poll->key.shard) ==
         replicas_count(node);
-    bool members = answers_given(poll, poll->answer_count) + 1 == members_count(node);
+    bool members = answers_given(node, poll, poll->answer_count) + 1 == members_count(node);
 
     if (!owners || !complete_one_answered(node, poll) ||
         rebuild_claims_since(node, poll->key.shard, poll->op.started_us) ||
@@ -339,6 +357,22 @@ static void rebuild_failed(struct node *node, struct op *op)
                 "this key is corrupt on this node, and the replicas that answered may lack some of "
                 "its writes: try again when the other replicas are back");
     poll_end(node, poll);
+}
+
+// A large key may need longer than the timeout to cross a slow link.
+static void rebuild_timed_out(struct node *node, struct op *op)
+{
+    const struct poll *poll = (struct poll *)op;
+    const uint64_t timeout_us = REBUILD_TIMEOUT_MS * UINT64_C(1000);
+
+    for (const struct answer *at = poll->answers; at < poll->answers + poll->answer_count; at++) {
+        if (at->state == ANSWER_WAITING && peer_is_sending(node, at->node, timeout_us) &&
+            !answer_is_lost(node, at->node, at->asked_us + timeout_us)) {
+            op_expire_at(node, op, node->now_us + AGAIN_US_MIN);
+            return;
+        }
+    }
+    rebuild_failed(node, op);
 }
 
 // What was claimed and who was asked is of the owners before: whoever waits for the key asks anew.
@@ -384,6 +418,6 @@ static const struct op_form rebuild_form = {
     .answered = rebuild_answered,
     .peer_gone = poll_peer_gone,
     .settle = rebuild_settle,
-    .timed_out = rebuild_failed,
+    .timed_out = rebuild_timed_out,
     .renewed = rebuild_renewed,
 };

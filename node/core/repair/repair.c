@@ -30,13 +30,20 @@ static void blocks_reset(struct repair *repair)
     repair->blocks = (struct blocks){0};
 }
 
+static void transfers_reset(struct repair *repair)
+{
+    for (uint32_t i = 0; i < PULLS_MAX; i++)
+        pull_clear(&repair->pulls[i]);
+    blocks_reset(repair);
+}
+
 static void replica_dropped(struct node *node, uint32_t shard)
 {
     struct repair *repair = node->repair;
 
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         if (repair->pulls[i].kind && repair->pulls[i].shard == shard)
-            repair->pulls[i] = (struct pull){.kind = PULL_NONE};
+            pull_clear(&repair->pulls[i]);
     }
     if (repair->blocks.count && repair->blocks.shard == shard)
         blocks_reset(repair);
@@ -47,10 +54,10 @@ static void table_renewed(struct node *node, bool is_resized)
     struct repair *repair = node->repair;
 
     repair->damaged_count = 0; // who was asked was an owner then
+    repair->progress_us = node->now_us;
     if (!is_resized)
         return;
-    memset(repair->pulls, 0, sizeof repair->pulls);
-    blocks_reset(repair);
+    transfers_reset(repair);
 }
 
 void repair_link(struct node *node, uint64_t peer, bool up)
@@ -218,12 +225,13 @@ void repair_new(struct node *node)
     static const struct replica_listener listener = {replica_dropped, table_renewed};
 
     node->repair = memory_new(sizeof *node->repair);
+    node->repair->progress_us = node->now_us;
     node->replicas->listener = &listener;
     budget_init(&node->repair->wan, node->settings.wan_bytes_per_s, UINT64_MAX, node->now_us);
 }
 
 void repair_done(struct node *node)
 {
-    blocks_reset(node->repair);
+    transfers_reset(node->repair);
     free(node->repair);
 }

@@ -21,8 +21,13 @@ struct pull {
     enum pull_kind kind;
     uint32_t shard;
     uint64_t node;
-    uint64_t op;       // of the question under way; 0: the next one waits for the budget
-    uint64_t due_us;   // when the answer is late
+    uint64_t op;     // of the question under way; 0: the next one waits for the budget
+    uint64_t due_us; // when the answer is late
+    uint64_t asked_us;
+    uint32_t queued;      // the requests in flight to that node then, including this one
+    uint64_t bytes;       // of the pages that have arrived from it since
+    struct clock skipped; // heap: the dots of keys that this sync could not apply
+    int skipped_why;
     uint32_t refusals; // for want of budget, since the last page
     bool urgent;       // requests wait for the answer, so the question bypassed the budget
     bool has_after;    // compare
@@ -85,6 +90,9 @@ struct repair {
     bool taking_due;            // at once: a page has come while places are taken over
     uint64_t rebuild_warned_us; // when a rebuild was last logged; 0: never
     uint64_t rebuild_lost_us;   // the same of a loss
+    uint64_t fetch_reported_us; // see offers_report_fetch
+    uint64_t progress_us;       // when a page last helped, or the topology changed
+    uint64_t stall_warned_us, key_warned_us;
     // since start
     uint64_t pulled_items, pulled_bytes, alarms;
 };

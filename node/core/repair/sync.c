@@ -13,11 +13,15 @@
 #include "node/core/repair/api.h"
 #include "node/core/repair/page.h"
 #include "node/core/repair/pull.h"
+#include "node/core/repair/rebuild.h"
+#include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/copies.h"
 #include "node/core/shard/repair_state.h"
+#include "node/core/shard/takeover.h"
 
 void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
 {
@@ -29,7 +33,28 @@ void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
     clock_copy(&need->have, store_clock(node->store, pull->shard));
     need->want = clock_in(&node->arena);
     clock_copy(&need->want, &other->offer.clock);
+    clock_subtract(&need->want, &pull->skipped);
     node_send(node, pull->node, &message);
+}
+
+// Leaves out keys that no message can carry; ERR_TOO_LARGE if only those are missing.
+static int effects_read(struct node *node, uint32_t shard, struct clock *missing,
+                        struct store_effects *out)
+{
+    struct store_ask ask = {.shard = shard,
+                            .clock = missing,
+                            .items_max = node->settings.repair_page_items,
+                            .bytes_max = PAGE_BYTES};
+    const struct store_effect *oversized;
+    int err;
+
+    while (!(err = store_missing(node->store, &ask, &node->arena, out)) &&
+           (oversized = effects_oversized(node, out))) {
+        clock_subtract(missing, &oversized->dots);
+        if (!missing->count)
+            return ERR_TOO_LARGE;
+    }
+    return err;
 }
 
 void sync_asked(struct node *node, uint64_t from, const struct message *message)
@@ -38,18 +63,15 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
     struct page *page = arena_new(&node->arena, sizeof *page);
     struct store_effects effects;
     struct clock missing = clock_in(&node->arena);
-    struct store_ask ask = {.shard = message->need->shard,
-                            .clock = &missing,
-                            .items_max = node->settings.repair_page_items,
-                            .bytes_max = PAGE_BYTES};
 
-    answer.err = giver_allows(node, from, ask.shard, false);
+    page->shard = message->need->shard;
+    answer.err = giver_allows(node, from, page->shard, false);
     if (!answer.err) {
         // Two clocks tell which writes are missing, without a tree of hashes (Goncalves et al.,
         // "Concise Server-Wide Causality Management", DAIS 2015).
         clock_copy(&missing, &message->need->want);
         clock_subtract(&missing, &message->need->have);
-        answer.err = store_missing(node->store, &ask, &node->arena, &effects);
+        answer.err = effects_read(node, page->shard, &missing, &effects);
     }
     if (!answer.err && effects.below_floor)
         answer.err = ERR_STALE;
@@ -57,12 +79,33 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
         node_send(node, from, &answer);
         return;
     }
-    page->shard = ask.shard;
     page_of_effects(node, &effects, page);
     page_answer(node, from, &answer, page, store_end(node->store));
 }
 
-// 0, also when the item cannot be used and its dots stay missing; or why nothing can be applied.
+// A corrupt key must not keep the whole replica from reaching a handoff watermark. Its writes may
+// count as received once an intact owner has them, from which the rebuild can get them.
+static int corrupt_apply(struct node *node, const struct key *key, const struct delta *delta)
+{
+    const struct own_copy *own = own_copy_find(node, key->shard);
+    struct clock fresh = clock_in(&node->arena);
+    bool is_safe = false;
+
+    clock_copy(&fresh, &delta->dots);
+    clock_subtract(&fresh, store_clock(node->store, key->shard));
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        is_safe |= other->owner && !other->heir && !other->offer.unknown &&
+                   clock_covers(&other->offer.clock, &fresh);
+    }
+    if (!is_safe || !takeover_waits(node, key->shard) ||
+        store_apply_corrupt(node->store, key, delta, &node->arena))
+        return ERR_DAMAGED;
+    rebuilds_claim_more(node, key->shard);
+    return 0;
+}
+
 static int item_apply(struct node *node, const struct page *page, struct page_item *item)
 {
     struct delta delta;
@@ -79,22 +122,41 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
     check_slow(err || clock_covers(store_clock(node->store, key.shard), &delta.dots));
     if (err == ERR_DAMAGED && item->bucket.size)
         rebuild_start(node, &key);
-    return err == ERR_DAMAGED || err == ERR_COLLISION ? 0 : err;
+    if (err == ERR_COLLISION)
+        stall_name_key(node, &key, err);
+    return err == ERR_DAMAGED ? corrupt_apply(node, &key, &delta) : err;
+}
+
+// A key that cannot be applied is left out of the next requests. Otherwise it could fill every
+// page, and the keys after it would never arrive.
+static int page_apply(struct node *node, struct pull *pull, const struct page *page)
+{
+    int err = 0;
+
+    for (uint32_t i = 0; i < page->count && (!err || err == ERR_DISK_FULL); i++) {
+        int refusal = item_apply(node, page, &page->items[i]);
+
+        if (refusal == ERR_DAMAGED || refusal == ERR_COLLISION) {
+            clock_join(&pull->skipped, &page->items[i].dots);
+            pull->skipped_why = refusal;
+        } else if (refusal) {
+            err = refusal; // on a full disk deletes go on, and make room
+        }
+    }
+    return err;
 }
 
 void sync_taken(struct node *node, struct pull *pull, const struct page *page)
 {
     uint64_t before = clock_size(store_clock(node->store, pull->shard));
     struct peer_copy *other = pull_source(node, pull);
-    bool some;
-    int err = 0;
+    uint64_t skipped = clock_size(&pull->skipped);
+    int err = page_apply(node, pull, page);
+    bool some = clock_size(store_clock(node->store, pull->shard)) > before;
+    bool skips = page->more && clock_size(&pull->skipped) > skipped;
 
-    for (uint32_t i = 0; i < page->count && (!err || err == ERR_DISK_FULL); i++) {
-        int refusal = item_apply(node, page, &page->items[i]);
-
-        err = refusal ? refusal : err; // on a full disk deletes go on, and make room
-    }
-    some = clock_size(store_clock(node->store, pull->shard)) > before;
+    if (!pull->skipped_why && (some || (!err && page->count)))
+        stall_note(node, own_copy_find(node, pull->shard), pull->node, 0);
     if (err == ERR_TOO_LARGE) {
         // Our clock would get too many runs, as it can while a great deal is missing.
         pull_refused(node, pull, ERR_STALE);
@@ -103,8 +165,9 @@ void sync_taken(struct node *node, struct pull *pull, const struct page *page)
         if (some && other)
             other->pull_wait_us = 0;
         pull_over(node, pull, err);
-    } else if (!some) {
-        pull_over(node, pull, ERR_AGAIN); // nothing came of it: what is missing is damaged there
+    } else if ((!some && !skips) || pull->skipped.count > CLOCK_RUNS_MAX / 4) {
+        // The missing keys are corrupt, here or at the source.
+        pull_over(node, pull, pull->skipped_why ? pull->skipped_why : ERR_AGAIN);
     } else if (!page->more) {
         pull_over(node, pull, 0);
     }

@@ -73,6 +73,12 @@ struct peer {
     enum peer_phase phase;
     uint64_t drain_sent_us; // when this node first announced its shutdown to the peer; 0: never
     bool has_drained;       // the peer has confirmed that it awaits no reply from this node
+    // The speed of the link from the peer.
+    uint64_t receiving_us; // when a part of a long message last arrived; 0: never
+    uint64_t window_us;    // when `window` was last confirmed
+    uint32_t window;       // the pages of repair that may be in flight (repair/window.c)
+    uint32_t feed_shift;   // pages of the feed are halved this often (feed/steer.c)
+    uint64_t feed_late_us; // when a feed last abandoned a page that was still arriving
 };
 
 // ---- operations (operation.c) -------------------------------------------------------------------

@@ -76,6 +76,21 @@ void peer_received(struct node *node, uint64_t id)
     speed_heard(&peer->speed);
 }
 
+void peer_receiving(struct node *node, uint64_t id)
+{
+    struct peer *peer = peer_find(node, id);
+
+    if (peer)
+        peer->receiving_us = node->now_us;
+}
+
+bool peer_is_sending(const struct node *node, uint64_t id, uint64_t within_us)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer && peer->receiving_us && node->now_us - peer->receiving_us < within_us;
+}
+
 enum peer_phase peer_phase_of(const struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);

@@ -22,6 +22,10 @@ void peer_forwarded(struct node *node, uint64_t id);
 bool peer_is_mute(const struct node *node, uint64_t id);
 void peer_received(struct node *node, uint64_t id);
 
+// A part of a long message has arrived from the peer; whether one has within this time.
+void peer_receiving(struct node *node, uint64_t id);
+bool peer_is_sending(const struct node *node, uint64_t id, uint64_t within_us);
+
 // Also for this node itself.
 enum peer_phase peer_phase_of(const struct node *node, uint64_t id);
 

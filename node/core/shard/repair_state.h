@@ -55,6 +55,15 @@ struct word {
     bool told;    // and we remember that too
 };
 
+// The fetches of a shard that have failed since it last made progress (repair/stall.c).
+struct stall {
+    uint32_t failures;
+    int err; // of the last one
+    uint64_t source;
+    uint64_t first_us, last_us;
+    uint8_t reached[TREE_KEY_SIZE]; // the furthest cursor of a transfer that had to begin again
+};
+
 // One shard that we own or are a guest of.
 struct own_copy {
     uint32_t shard;
@@ -70,11 +79,12 @@ struct own_copy {
     uint64_t next_taken;       // the same of `next`
     struct peer_copy **others; // heap: the other owners in order, then guests
     uint32_t other_count;
-    bool doubts;          // one of them has said that it does not serve, and may have gone since
-    bool prune;           // something was learnt since the last look
-    bool work;            // there may be something to pull
-    bool renew;           // nobody can go on with our fill: begin another one
-    bool gaps;            // nobody can name all that is gone: the fill goes on, with gaps
+    bool doubts; // one of them has said that it does not serve, and may have gone since
+    bool prune;  // something was learnt since the last look
+    bool work;   // there may be something to pull
+    bool renew;  // nobody can go on with our fill: begin another one
+    bool gaps;   // nobody can name all that is gone: the fill goes on, with gaps
+    struct stall stall;
     uint64_t compared_us; // when the last comparison began
     bool differs;         // equal clocks, unequal digests
     uint64_t equal_us;    // since when all owners are known to be equal; 0: they are not
@@ -84,6 +94,7 @@ struct own_copy {
     uint64_t stuck_us;
     uint64_t stuck_at;  // a guest: our version then
     bool owes_gap;      // an owner: hidden records are lost, and the change feed does not know yet
+    bool was_last;      // an owner: rebuild_is_last held when the others were last asked
     bool lost_said;     // an owner: the alarm that followed from it
     uint64_t blocks_us; // others are not asked for its broken blocks before; see broken.c
     uint64_t blocks_wait_us;

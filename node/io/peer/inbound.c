@@ -245,6 +245,9 @@ static size_t take(struct stream *stream, struct slice bytes)
         if (ahead == 0 && talker->from)
             ahead = look_ahead(talker, rest);
     }
+    if (talker->from && rest.size == bytes.size)
+        loop_step(talker->inbound->loop,
+                  &(struct event){.kind = EVENT_RECEIVING, .from = talker->from});
     return bytes.size - rest.size;
 }
 

@@ -286,6 +286,25 @@ int store_fill_page(struct store *store, const struct store_ask *ask, struct are
 
 // ---------------------------------------------------------------- damaged keys
 
+// Writes whose keys are unknown are logged under the shard's last hash (load.c).
+bool store_dots_exclude(struct store *store, const struct key *key, const struct clock *dots)
+{
+    const struct replica *replica = &store->replicas[key->shard];
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct clock own = {0};
+    bool excludes;
+
+    if (!clock_covers(&replica->clock, dots) || clock_overlaps(dots, &replica->floor))
+        return false;
+    key_tree(key, tree_key);
+    dot_log_index(&store->dot_log, key->shard);
+    excludes = key_dots(store, tree_key, NULL, &own) &&
+               key_dots(store, shard_range(key->shard, store->shards).last, NULL, &own) &&
+               !clock_overlaps(&own, dots);
+    clock_done(&own);
+    return excludes;
+}
+
 bool store_unknown_next(const struct store *store, uint32_t shard, const uint8_t *after,
                         uint8_t out[TREE_KEY_SIZE])
 {

@@ -144,6 +144,25 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
     return 0;
 }
 
+int store_apply_corrupt(struct store *store, const struct key *key, const struct delta *delta,
+                        struct arena *arena)
+{
+    struct log_record record = {.type = LOG_APPLY, .key = *key, .delta = *delta};
+    struct change change;
+    uint64_t position;
+    int err = change_begin_anyway(store, key, arena, &change);
+
+    if (err || !key_set_has(&store->damaged_keys, change.tree_key))
+        return ERR_DAMAGED;
+    change_new_dots(store, &change, delta);
+    err = apply_admit(store, &change, delta);
+    if (!err)
+        err = log_append(&store->log, &record, LOG_USE_RESERVE, &position);
+    if (!err)
+        dots_enter(store, &change, position);
+    return err;
+}
+
 // ---------------------------------------------------------------- asking
 
 struct dot store_mint(const struct store *store, uint32_t shard)

@@ -85,7 +85,8 @@ static const char member_1[] =
     "\"state\":\"\",\"age_ms\":0,\"missing\":0,\"owed\":0,\"bytes\":0,\"shards_filling\":0,"
     "\"shards_waiting\":0,\"waits_for\":\"\",\"guest_shards\":0,\"guest_keys\":0,\"dots\":0,"
     "\"dots_max\":0,\"pulled_items\":0,\"pulled_bytes\":0,\"digest_alarms\":0,"
-    "\"ended_runs\":0,\"folds\":0,\"backlog\":0},\"links\":[],"
+    "\"ended_runs\":0,\"folds\":0,\"backlog\":0,\"shards_stalled\":0,"
+    "\"stalled_why\":\"\"},\"links\":[],"
     "\"catching_up\":false,\"weight\":0,\"not_in_effect\":\"\","
     "\"trouble\":\"\",\"node\":\"n1\"}";
 

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+// No key and no slow link stops repair or the feed, and repair that does stop is reported.
+#include "base/err.h"
+#include "node/data/status.h"
+#include "node/report/cluster.h"
+#include "sim/check/thin.h"
+#include "tests/lib/level.h"
+#include "tests/lib/query.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { LARGE = 300000 }; // more than a page, and than a WAL segment of a world
+static const uint64_t second = 1000000;
+
+static struct world *world_of(uint32_t nodes, uint32_t replicas)
+{
+    struct world *world = world_new(&(struct world_settings){
+        .nodes = nodes, .seed = 1, .delay_us_max = 500, .feed_bytes = 1 << 20});
+
+    assert_int_equal(world_init(world, 1, replicas), 0);
+    level_wait(world, 3 * second);
+    return world;
+}
+
+static void put_sized(struct world *world, uint32_t node, const char *key, size_t size)
+{
+    static const uint8_t value[LARGE];
+    struct request request = query_put(key, "");
+
+    request.write.value = slice_of(value, size);
+    request.w = 1;
+    assert_int_equal(query(world, node, &request).err, 0);
+}
+
+static struct status status_of(struct world *world, uint32_t node)
+{
+    struct request request;
+
+    request_init(&request, METHOD_STATUS);
+    return *query(world, node, &request).reply->status;
+}
+
+// The members that `cluster status` shows as stalled.
+static uint32_t stalled_count(struct world *world)
+{
+    struct arena arena = {0};
+    struct cluster_report report =
+        cluster_report_begin(node_topology(world_node(world, 0)->turn.node), NULL, 0, &arena);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < report.count; i++) {
+        struct status status = status_of(world, i);
+        struct cluster_member *member = cluster_report_find(&report, status.id);
+
+        member->status = status;
+        member->err = 0;
+        member->view.state = MEMBER_ALIVE;
+    }
+    cluster_report_evaluate(&report);
+    for (uint32_t i = 0; i < report.count; i++)
+        count += strcmp(report.members[i].trouble, "stalled") == 0;
+    assert_int_equal(report.is_degraded, count > 0);
+    arena_done(&arena);
+    return count;
+}
+
+static void siblings_beyond_a_segment_replicate(void **state)
+{
+    struct world *world = world_of(3, 3);
+
+    (void)state;
+    world_set_mute(world, MESSAGE_APPLY, true);
+    for (uint32_t node = 0; node < 3; node++)
+        put_sized(world, node, "big", LARGE / 3);
+    level_wait(world, 5 * second);
+    for (int is_empty = 1; is_empty >= 0; is_empty--) { // a full transfer, then its replay
+        world_crash(world, 2);
+        if (is_empty)
+            world_empty_disk(world, 2);
+        world_restart(world, 2);
+        level_wait(world, 10 * second);
+        assert_true(status_of(world, 2).bytes > LARGE);
+    }
+    world_free(world);
+}
+
+static void an_unsendable_key_is_skipped_and_reported(void **state)
+{
+    struct world *world = world_of(2, 2);
+    struct node *source = world_node(world, 0)->turn.node;
+    struct node_settings settings = *node_settings_of(source);
+    struct request removal = query_delete("big");
+
+    (void)state;
+    settings.key_bytes_max = LARGE - 1;
+    node_retune(source, &settings);
+    world_cut(world, 0, 1, true);
+    put_sized(world, 0, "big", LARGE);
+    put_sized(world, 0, "small", 1);
+    world_heal(world);
+    world_run(world, 5 * second);
+    assert_int_equal(status_of(world, 1).keys, 1);
+    assert_int_equal(stalled_count(world), 0);
+    world_run(world, 40 * second);
+    assert_int_equal(stalled_count(world), 1);
+    removal.write.blind = BLIND_OVERWRITE;
+    assert_int_equal(query(world, 0, &removal).err, 0);
+    level_wait(world, 20 * second);
+    assert_int_equal(stalled_count(world), 0);
+    world_free(world);
+}
+
+static void a_move_without_progress_is_reported(void **state)
+{
+    struct world *world = world_of(3, 2);
+    struct request plan;
+
+    (void)state;
+    request_init(&plan, METHOD_PLAN);
+    plan.plan.action = PLAN_COMMIT;
+    plan.plan.steps = slice_of_text("copies 3\n");
+    assert_int_equal(query(world, 0, &plan).err, 0);
+    world_set_mute(world, MESSAGE_PROMISE, true);
+    world_run(world, 30 * second);
+    assert_int_equal(stalled_count(world), 0);
+    world_run(world, 40 * second);
+    assert_int_equal(stalled_count(world), 1);
+    world_set_mute(world, MESSAGE_PROMISE, false);
+    world_run(world, 20 * second);
+    assert_int_equal(stalled_count(world), 0);
+    world_free(world);
+}
+
+static void a_feed_adapts_to_a_slow_link(void **state)
+{
+    enum { KEYS = 300, SIZE = 10000, RATE = 200000 };
+    struct world *world = world_of(2, 1);
+    uint32_t reader = query_stranger(world, "k"), received = 0;
+    struct request request;
+    uint64_t end_us;
+    char key[16];
+
+    (void)state;
+    for (uint32_t i = 0; i < KEYS; i++) {
+        (void)snprintf(key, sizeof key, "k%u", i);
+        put_sized(world, !reader, key, SIZE);
+    }
+    net_limit(world_node(world, 0)->sim, !reader, reader, (struct net_limit){RATE, UINT32_MAX});
+    end_us = world_now_us(world) + 2 * second * KEYS * SIZE / RATE;
+    request_init(&request, METHOD_CHANGES);
+    request.bucket = slice_of_text("b");
+    request.feed.start = FEED_FROM_SNAPSHOT;
+    for (; received < KEYS; world_run(world, second / 20)) {
+        struct world_reply page = query(world, reader, &request);
+
+        assert_true(world_now_us(world) < end_us);
+        if (page.err)
+            continue;
+        request.feed.cursor = page.reply->after;
+        for (uint32_t i = 0; i < page.reply->feed.count; i++)
+            received += page.reply->feed.events[i].kind == FEED_PUT;
+    }
+    assert_true(world_sent_bytes(world, MESSAGE_FED) < KEYS * SIZE * 3 / 2);
+    world_free(world);
+}
+
+static void catch_up_adapts_to_slow_links(void **state)
+{
+    struct verdict verdict = {0};
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 4; seed++)
+        thin_check(seed, 128 << 10, &verdict);
+    if (verdict_count(&verdict))
+        fail_msg("%.*s", (int)verdict.text.size, (const char *)verdict.text.data);
+    verdict_done(&verdict);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(siblings_beyond_a_segment_replicate),
+        cmocka_unit_test(an_unsendable_key_is_skipped_and_reported),
+        cmocka_unit_test(a_move_without_progress_is_reported),
+        cmocka_unit_test(a_feed_adapts_to_a_slow_link),
+        cmocka_unit_test(catch_up_adapts_to_slow_links),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
