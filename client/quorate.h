@@ -88,7 +88,7 @@ enum quorate_err {
     QUORATE_UNAVAILABLE    = -4,  /* too few replicas are reachable for the quorum */
     QUORATE_TIMEOUT        = -5,  /* not enough answers in time; outcome of a write unknown */
     QUORATE_OVERLOADED     = -6,  /* a bounded queue or budget is full, here or at the node */
-    QUORATE_DISK_FULL      = -7,  /* the node's disk is full */
+    QUORATE_DISK_FULL      = -7,  /* the node's disk or the bucket's quota is full */
     QUORATE_DAMAGED        = -8,  /* stored bytes fail their checksum */
     QUORATE_CONFLICT       = -9,  /* siblings where one value was asked for */
     QUORATE_PRECONDITION   = -10, /* the condition of the request is not met */
@@ -206,6 +206,12 @@ struct quorate_bucket {
     int r, w, pr, pw; /* default consistency levels; see QUORATE_LEVEL_* */
     uint64_t ttl_ms;  /* default time to live; 0: no expiry */
     bool strict;      /* always use strict quorums, regardless of the request */
+};
+
+/* Approximate limits on a bucket in the whole cluster; 0: no limit. */
+struct quorate_quota {
+    uint64_t max_rate;  /* requests a second; more fail with QUORATE_OVERLOADED */
+    uint64_t max_bytes; /* of keys and values; then puts fail with QUORATE_DISK_FULL */
 };
 
 /* A member, as seen by the node that answered. */
@@ -345,6 +351,7 @@ struct quorate_result {
     size_t field_count;
     const struct quorate_access *access;   /* of quorate_access.h */
     const struct quorate_changes *changes; /* of quorate_changes.h */
+    struct quorate_quota quota;            /* of `bucket` */
 };
 
 /* Frees the result of a blocking call. Accepts NULL. */
@@ -546,6 +553,11 @@ int quorate_bucket_set(struct quorate_client *client, struct quorate_bytes bucke
 int quorate_defaults_show(struct quorate_client *client, struct quorate_result **out);
 int quorate_defaults_set(struct quorate_client *client, unsigned set,
                          const struct quorate_bucket *properties, struct quorate_result **out);
+
+/* Replaces both quotas of a bucket. Fails with QUORATE_PRECONDITION until an upgrade to release 0.4
+   has been finalized. */
+int quorate_quota_set(struct quorate_client *client, struct quorate_bytes bucket,
+                      struct quorate_quota quota, struct quorate_result **out);
 
 /* Creates a cluster from the gossip pool. A second call fails with QUORATE_CLUSTER_EXISTS. */
 int quorate_cluster_init(struct quorate_client *client,

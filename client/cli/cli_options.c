@@ -75,6 +75,15 @@ static int read_ttl(const struct option_row *row, void *at, const char *text, st
     return option_put(row, at, ms);
 }
 
+static int read_quota(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    option_reader *reader = row->mark == BUCKET_SET_MAX_BYTES ? option_size : option_number;
+
+    if (strcmp(text, "none") == 0)
+        return option_put(row, at, 0);
+    return reader(row, at, text, why) ? option_refuse(why, ", or none") : 0;
+}
+
 // One of the command's own formats.
 static int read_format(const struct option_row *row, void *at, const char *text, struct buffer *why)
 {
@@ -207,6 +216,12 @@ static const struct option_row rows[] = {
     {"conflict", "RULE", "siblings (show all concurrent values) or lww (last write wins)",
      option_word, AT(properties.lww), .words = rules, .mark = QUORATE_BUCKET_LWW,
      .commands = BUCKET},
+    {"max-rate", "N", "Quota of requests a second in the whole cluster, or none", read_quota,
+     AT(quota.max_rate), .min = 1, .max = 1e9, .mark = BUCKET_SET_MAX_RATE, .commands = BUCKET,
+     .later = true},
+    {"max-bytes", "SIZE", "Quota on the size of keys and values: 500M, 20G, or none", read_quota,
+     AT(quota.max_bytes), .min = 1, .max = QUOTA_MAX, .mark = BUCKET_SET_MAX_BYTES,
+     .commands = BUCKET, .later = true},
     {"reset", NULL, "Reset all properties to the cluster defaults", option_on, AT(reset),
      .mark = QUORATE_BUCKET_RESET, .commands = BUCKET, .later = true},
     {"default", NULL,

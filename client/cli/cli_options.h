@@ -44,6 +44,7 @@ struct cli {
     unsigned set;
     bool reset;
     struct quorate_bucket properties;
+    struct quorate_quota quota;
     // counter add, hash add
     const char *amount; // a negative one, which is no option; NULL: see the arguments
     // what stands behind the command

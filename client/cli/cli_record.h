@@ -17,6 +17,7 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "client/lib/api.h"
 #include "client/quorate.h"
 #include "node/data/group.h"
 
@@ -37,7 +38,7 @@ struct record {
     struct record_value values[RECORD_VALUES_MAX];
     uint32_t count;
     bool has_rules; // of the bucket; then there are no values
-    struct quorate_bucket rules;
+    struct bucket_rules rules;
     // JSON: members to take instead of "key" and "value"; NULL: these
     const char *key_name, *value_name;
     // With key_name alone, the first object decides whether whole objects are the values.

@@ -17,13 +17,17 @@ enum { RULES_ALL = 2 * QUORATE_BUCKET_STRICT - 1 };
 
 struct rules_item {
     struct buffer bucket;
-    struct quorate_bucket rules;
+    struct bucket_rules rules;
 };
 
-static bool rules_equal(const struct quorate_bucket *a, const struct quorate_bucket *b)
+static bool rules_equal(const struct quorate_result *shown, const struct bucket_rules *rules)
 {
+    const struct quorate_bucket *a = shown->bucket, *b = &rules->properties;
+
     return a->lww == b->lww && a->r == b->r && a->w == b->w && a->pr == b->pr && a->pw == b->pw &&
-           a->ttl_ms == b->ttl_ms && a->strict == b->strict;
+           a->ttl_ms == b->ttl_ms && a->strict == b->strict &&
+           shown->quota.max_rate == rules->quota.max_rate &&
+           shown->quota.max_bytes == rules->quota.max_bytes;
 }
 
 // ---- of a cluster -------------------------------------------------------------------------------
@@ -56,22 +60,19 @@ int rules_show(struct quorate_client *client, struct quorate_bytes bucket,
 }
 
 int rules_set(struct quorate_client *client, struct quorate_bytes bucket, unsigned set,
-              const struct quorate_bucket *rules, struct quorate_result **out)
+              const struct bucket_rules *rules, struct quorate_result **out)
 {
-    if (rules_are_for_all(bucket))
-        (void)quorate_defaults_set(client, set, rules, out);
-    else
-        (void)quorate_bucket_set(client, bucket, set, rules, out);
+    (void)bucket_rules_set(client, rules_are_for_all(bucket) ? NULL : &bucket, set, rules, out);
     return rules_end(bucket, *out);
 }
 
 // Where a node does not tell whose they are, rules as of the first day are taken for nobody's.
 bool rules_are_set(struct quorate_bytes bucket, const struct quorate_result *shown)
 {
-    static const struct quorate_bucket first;
+    static const struct bucket_rules first;
 
     if (rules_are_for_all(bucket) || strcmp(shown->source, "unknown") == 0)
-        return !rules_equal(shown->bucket, &first);
+        return !rules_equal(shown, &first);
     return strcmp(shown->source, "bucket") == 0;
 }
 
@@ -105,19 +106,22 @@ static void level_json(struct buffer *out, const char *name, int level)
     json_text(out, name, rules_level(text, level, "default"));
 }
 
-void rules_add_json(struct buffer *out, const struct quorate_bucket *rules)
+void rules_add_json(struct buffer *out, const struct bucket_rules *rules)
 {
-    json_text(out, "conflict", rules->lww ? "lww" : "siblings");
-    level_json(out, "r", rules->r);
-    level_json(out, "w", rules->w);
-    level_json(out, "pr", rules->pr);
-    level_json(out, "pw", rules->pw);
-    json_or_null(out, "ttl_ms", rules->ttl_ms);
-    json_bool(out, "strict", rules->strict);
+    json_text(out, "conflict", rules->properties.lww ? "lww" : "siblings");
+    level_json(out, "r", rules->properties.r);
+    level_json(out, "w", rules->properties.w);
+    level_json(out, "pr", rules->properties.pr);
+    level_json(out, "pw", rules->properties.pw);
+    json_or_null(out, "ttl_ms", rules->properties.ttl_ms);
+    json_bool(out, "strict", rules->properties.strict);
+    if (rules->quota.max_rate)
+        json_number(out, "max_rate", rules->quota.max_rate);
+    if (rules->quota.max_bytes)
+        json_number(out, "max_bytes", rules->quota.max_bytes);
 }
 
-void rules_write(struct buffer *out, struct quorate_bytes bucket,
-                 const struct quorate_bucket *rules)
+void rules_write(struct buffer *out, struct quorate_bytes bucket, const struct bucket_rules *rules)
 {
     json_open(out, NULL, '{');
     json_key(out, (struct quorate_key){bucket, quorate_text("rules")});
@@ -144,20 +148,35 @@ static int level_of(const struct json *object, const char *name, int *out)
     return 0;
 }
 
-int rules_read(const struct json *object, struct quorate_bucket *out)
+static int limit_of(const struct json *object, const char *name, uint64_t *out)
+{
+    const struct json *member = json_find(object, name);
+    double limit = json_to_double(member);
+
+    if ((member && !json_is(member, JSON_NUMBER)) || limit < 0 || limit > (double)QUOTA_MAX)
+        return ERR_INVALID;
+    *out = (uint64_t)limit;
+    return (double)*out < limit ? ERR_INVALID : 0;
+}
+
+int rules_read(const struct json *object, struct bucket_rules *out)
 {
     struct slice conflict = json_member_text(object, "conflict");
     double ttl_ms = json_to_double(json_find(object, "ttl_ms"));
 
     if (!json_is(object, JSON_OBJECT) || ttl_ms < 0 || ttl_ms > (double)TTL_MS_MAX)
         return ERR_INVALID;
-    *out = (struct quorate_bucket){.lww = slice_is(conflict, "lww"),
-                                   .ttl_ms = (uint64_t)ttl_ms,
-                                   .strict = json_is(json_find(object, "strict"), JSON_TRUE)};
-    if (json_find(object, "conflict") && !out->lww && !slice_is(conflict, "siblings"))
+    if (limit_of(object, "max_rate", &out->quota.max_rate) ||
+        limit_of(object, "max_bytes", &out->quota.max_bytes))
         return ERR_INVALID;
-    if (level_of(object, "r", &out->r) || level_of(object, "w", &out->w) ||
-        level_of(object, "pr", &out->pr) || level_of(object, "pw", &out->pw))
+    out->properties =
+        (struct quorate_bucket){.lww = slice_is(conflict, "lww"),
+                                .ttl_ms = (uint64_t)ttl_ms,
+                                .strict = json_is(json_find(object, "strict"), JSON_TRUE)};
+    if (json_find(object, "conflict") && !out->properties.lww && !slice_is(conflict, "siblings"))
+        return ERR_INVALID;
+    if (level_of(object, "r", &out->properties.r) || level_of(object, "w", &out->properties.w) ||
+        level_of(object, "pr", &out->properties.pr) || level_of(object, "pw", &out->properties.pw))
         return ERR_INVALID;
     return 0;
 }
@@ -175,7 +194,7 @@ void rules_meet(struct rules_list *list, struct quorate_bytes bucket)
 }
 
 void rules_keep(struct rules_list *list, struct quorate_bytes bucket,
-                const struct quorate_bucket *rules)
+                const struct bucket_rules *rules)
 {
     struct rules_item *item;
 
@@ -195,11 +214,12 @@ static void item_report(struct quorate_bytes bucket, const char *before, const c
 }
 
 // Replaces each level that exceeds the cluster's replication factor. Returns whether there was one.
-static bool levels_fit(struct quorate_client *client, struct quorate_bucket *rules)
+static bool levels_fit(struct quorate_client *client, struct bucket_rules *rules)
 {
     const struct topology *topology =
         quorate_topology(client, NULL) ? NULL : client_topology(client);
-    int *levels[] = {&rules->r, &rules->w, &rules->pr, &rules->pw};
+    int *levels[] = {&rules->properties.r, &rules->properties.w, &rules->properties.pr,
+                     &rules->properties.pw};
     bool has_changed = false;
 
     for (size_t i = 0; topology && i < sizeof levels / sizeof *levels; i++) {
@@ -211,9 +231,14 @@ static bool levels_fit(struct quorate_client *client, struct quorate_bucket *rul
     return has_changed;
 }
 
-static int item_set(const struct rules_list *list, struct quorate_bucket rules,
-                    struct quorate_client *client, struct quorate_bytes bucket)
+static int item_set(const struct rules_list *list, struct bucket_rules rules,
+                    struct quorate_client *client, struct quorate_bytes bucket,
+                    struct quorate_quota inherited)
 {
+    // A cluster that has no quotas yet refuses to set one, even to 0.
+    unsigned set = RULES_ALL |
+                   (rules.quota.max_rate || inherited.max_rate ? BUCKET_SET_MAX_RATE : 0) |
+                   (rules.quota.max_bytes || inherited.max_bytes ? BUCKET_SET_MAX_BYTES : 0);
     struct quorate_result *result;
     int code;
 
@@ -222,14 +247,14 @@ static int item_set(const struct rules_list *list, struct quorate_bucket rules,
                     "needs more replicas than this cluster has, and becomes \"all\"");
     if (list->is_dry_run)
         return 0;
-    code = rules_set(client, bucket, RULES_ALL, &rules, &result);
+    code = rules_set(client, bucket, set, &rules, &result);
     quorate_result_free(result);
     if (code)
         item_report(bucket, "setting the saved properties of", "failed");
     if (!code && rules_are_for_all(bucket))
         complain("the cluster's bucket defaults were set from the file; they apply to all "
                  "buckets without their own properties");
-    if (!code && list->reports_ttl && rules.ttl_ms)
+    if (!code && list->reports_ttl && rules.properties.ttl_ms)
         item_report(bucket, "the saved TTL was set on",
                     "and applies to new writes (see quorate bucket show)");
     return code;
@@ -240,10 +265,10 @@ static int item_apply(const struct rules_list *list, const struct rules_item *it
 {
     struct quorate_result *result;
     int code = rules_show(client, bucket, &result);
-    bool differs = !code && !rules_equal(result->bucket, &item->rules);
+    bool differs = !code && !rules_equal(result, &item->rules);
 
     if (!code && !list->sets_none && !rules_are_set(bucket, result))
-        code = item_set(list, item->rules, client, bucket);
+        code = item_set(list, item->rules, client, bucket, result->quota);
     else if (differs && rules_are_for_all(bucket))
         complain(
             "the cluster's bucket defaults differ from those in the file and were not changed");

@@ -10,6 +10,7 @@
 #define CLIENT_CLI_CLI_RULES_H
 
 #include "client/cli/cli_options.h"
+#include "client/lib/api.h"
 
 struct json;
 
@@ -26,7 +27,7 @@ int rules_show(struct quorate_client *client, struct quorate_bytes bucket,
 
 // Changes them: those that `set` names.
 int rules_set(struct quorate_client *client, struct quorate_bytes bucket, unsigned set,
-              const struct quorate_bucket *rules, struct quorate_result **out);
+              const struct bucket_rules *rules, struct quorate_result **out);
 
 // Whether somebody has set what was shown.
 bool rules_are_set(struct quorate_bytes bucket, const struct quorate_result *shown);
@@ -34,15 +35,15 @@ bool rules_are_set(struct quorate_bytes bucket, const struct quorate_result *sho
 // How a level is written; `otherwise` for the default.
 const char *rules_level(char out[16], int level, const char *otherwise);
 
-// Appends the members of an object: "conflict", "r", "w", "pr", "pw", "ttl_ms", "strict".
-void rules_add_json(struct buffer *out, const struct quorate_bucket *rules);
+// Appends the members of an object: "conflict", "r", "w", "pr", "pw", "ttl_ms", "strict", and
+// "max_rate" and "max_bytes" if they are set.
+void rules_add_json(struct buffer *out, const struct bucket_rules *rules);
 
 // Appends the line.
-void rules_write(struct buffer *out, struct quorate_bytes bucket,
-                 const struct quorate_bucket *rules);
+void rules_write(struct buffer *out, struct quorate_bytes bucket, const struct bucket_rules *rules);
 
 // Reads such an object; what is missing is the default. ERR_INVALID: *out is unspecified.
-int rules_read(const struct json *object, struct quorate_bucket *out);
+int rules_read(const struct json *object, struct bucket_rules *out);
 
 // Rules that a file has, until its records are written: a time to live would count for them.
 struct rules_list {
@@ -60,7 +61,7 @@ void rules_meet(struct rules_list *list, struct quorate_bytes bucket);
 
 // Takes a copy.
 void rules_keep(struct rules_list *list, struct quorate_bytes bucket,
-                const struct quorate_bucket *rules);
+                const struct bucket_rules *rules);
 
 // Sets the rules of buckets that have none yet, and the cluster's defaults if it has none; says of
 // others that they stay. Where all records have gone into one bucket (--bucket) that gets the rules

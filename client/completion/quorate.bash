@@ -111,7 +111,7 @@ _quorate() {
         bucket:list) words="--wait $common" ;;
         bucket:drop) words="--yes $common" ;;
         bucket:set)
-            words="--default --conflict --r --w --pr --pw -c --ttl --strict $common"
+            words="--default --conflict --r --w --pr --pw -c --ttl --strict --max-rate --max-bytes $common"
             [[ $previous == --strict ]] && words='yes no'
             ;;
         bucket:show) words="--default $common" ;;

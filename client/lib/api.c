@@ -532,6 +532,24 @@ int quorate_defaults_set(struct quorate_client *client, unsigned set,
     return ask_wait(client, ask_bucket_set(ask_of(METHOD_BUCKET_SHOW, 0), set, properties), out);
 }
 
+int bucket_rules_set(struct quorate_client *client, const struct quorate_bytes *bucket,
+                     unsigned set, const struct bucket_rules *rules, struct quorate_result **out)
+{
+    struct ask ask = ask_bucket_set(
+        bucket ? ask_bucket_show(*bucket) : ask_of(METHOD_BUCKET_SHOW, 0), set, &rules->properties);
+
+    ask.request.bucket_set.properties.quota =
+        (struct quota){rules->quota.max_rate, rules->quota.max_bytes};
+    return ask_wait(client, ask, out);
+}
+
+int quorate_quota_set(struct quorate_client *client, struct quorate_bytes bucket,
+                      struct quorate_quota quota, struct quorate_result **out)
+{
+    return bucket_rules_set(client, &bucket, BUCKET_SET_MAX_RATE | BUCKET_SET_MAX_BYTES,
+                            &(struct bucket_rules){.quota = quota}, out);
+}
+
 int quorate_cluster_init(struct quorate_client *client,
                          const struct quorate_cluster_options *options, struct quorate_result **out)
 {

@@ -37,4 +37,14 @@ struct ask_series {
 int ask_wait_all(struct quorate_client *client, struct ask_series series,
                  struct quorate_result **results);
 
+// All that can be set on a bucket.
+struct bucket_rules {
+    struct quorate_bucket properties;
+    struct quorate_quota quota;
+};
+
+// Changes the rules that `set` selects (BUCKET_SET_*). Without a bucket, it changes the defaults.
+int bucket_rules_set(struct quorate_client *client, const struct quorate_bytes *bucket,
+                     unsigned set, const struct bucket_rules *rules, struct quorate_result **out);
+
 #endif

@@ -314,6 +314,8 @@ static void fill_bucket(struct result_box *box, const struct reply *reply)
 
     *bucket = result_bucket_of(&reply->rules.properties);
     box->result.bucket = bucket;
+    box->result.quota = (struct quorate_quota){reply->rules.properties.quota.max_rate,
+                                               reply->rules.properties.quota.max_bytes};
     box->result.source = properties_source_names[reply->rules.source];
 }
 

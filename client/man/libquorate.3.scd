@@ -24,6 +24,7 @@ sends each request to an owner of the key. There are two kinds of client:
 	A client for blocking calls: *quorate_get*(), *quorate_get_many*(), *quorate_put*(), *quorate_delete*(),
 	*quorate_put_many*(), *quorate_delete_many*(),
 	*quorate_expire*(), *quorate_scan*(), *quorate_bucket_show*(), *quorate_bucket_set*(),
+	*quorate_quota_set*(),
 	*quorate_defaults_show*(), *quorate_defaults_set*(), *quorate_topology*(),
 	*quorate_status*(), *quorate_ping*(), *quorate_cluster_init*(), *quorate_replicas*(),
 	*quorate_held*(), *quorate_compact*(). Each returns a result that the

@@ -530,6 +530,8 @@ Options of single commands:
 *bucket set*
 	*--default* (also for *bucket show*), *--conflict*=siblings|lww, *--r*, *--w*, *--pr*, *--pw*, *--ttl*
 	(_none_ for no expiry), *--strict*=yes|no (_yes_ applies *--strict* to every request), *--reset*.
+	*--max-rate* (requests a second) and *--max-bytes* set approximate quotas for the whole cluster;
+	_none_ removes one.
 
 *cluster init*
 	*--nodes*, *--shards* (a power of two, default 256), *--replicas* (default 3, or a count for each

@@ -2,6 +2,7 @@
 // The machine's one entry: an event goes to whoever it concerns; what they decide becomes actions.
 #include "node/core/admin/census.h"
 #include "node/core/admin/plan.h"
+#include "node/core/admin/quota.h"
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users.h"
 #include "node/core/conditional/acceptor.h"
@@ -31,6 +32,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
+#include "node/core/runtime/share.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/greeted.h"
@@ -75,6 +77,7 @@ void node_settings_init(struct node_settings *settings)
 
 static void subsystems_new(struct node *node)
 {
+    shares_new(node);
     pool_new(node);
     clocks_new(node);
     auth_new(node);
@@ -94,6 +97,8 @@ static void subsystems_done(struct node *node)
 {
     shards_done(node);
     census_done(node);
+    quotas_done(node);
+    shares_done(node);
     clocks_done(node);
     auth_done(node);
     cluster_done(node);
@@ -233,6 +238,9 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_PROPERTIES:
         bucket_forget(node, message->changed_bucket);
         break;
+    case MESSAGE_USAGE:
+        quotas_reported(node, from, message);
+        break;
     case MESSAGE_NAME:
     case MESSAGE_NAMED:
         name_message(node, from, message);
@@ -319,6 +327,8 @@ static void upkeep(struct node *node)
     gate_upkeep(node);
     locks_upkeep(node);
     shutdown_upkeep(node);
+    shares_upkeep(node);
+    quotas_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
     if (node->expiry_ms && repair_allows(node))
@@ -381,7 +391,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
     leader_step(node);
     do
         requests_resume(node);
-    while (locks_step(node));
+    while (locks_step(node) || (node->ready_flows && shares_wake(node)));
     return &node->actions;
 }
 

@@ -14,6 +14,7 @@
 #include "node/core/observe/api.h"
 #include "node/core/request.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/share.h"
 #include "node/core/types/api.h"
 
 #include <assert.h>
@@ -31,8 +32,11 @@ struct common {
 
 static void answered_count(struct node *node, const struct event *event, struct common *common)
 {
-    if (common->answered)
-        observe_source(node, event, common->request.bucket, (uint32_t[]){common->answered, 0});
+    if (!common->answered)
+        return;
+    observe_source(node, event, common->request.bucket, (uint32_t[]){common->answered, 0});
+    if (node->tracks_flows)
+        share_assign(node, event, &common->request, &(struct origin){0});
     common->answered = 0;
 }
 
@@ -46,7 +50,8 @@ static void bucket_look(struct node *node, const struct quick_get *get, struct c
     common->is_one = false;
     if (bucket_lookup(node, get->bucket, &properties, &waits_for))
         return;
-    common->is_one = read_is_local(node, &common->request, &properties);
+    common->is_one =
+        !properties.quota.max_rate && read_is_local(node, &common->request, &properties);
     common->rule = properties.conflict;
 }
 

@@ -9,6 +9,7 @@
 #include "node/core/admin/held.h"
 #include "node/core/admin/keys.h"
 #include "node/core/admin/plan.h"
+#include "node/core/admin/quota.h"
 #include "node/core/admin/sizes.h"
 #include "node/core/admin/status.h"
 #include "node/core/auth/rights.h"
@@ -25,6 +26,7 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/runtime/share.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
 #include "node/core/topology/cluster_init.h"
@@ -41,6 +43,19 @@ static uint32_t busy_count(const struct node *node)
     return node->client_ops > waiting ? node->client_ops - waiting : 0;
 }
 
+// Light flows may exceed the node's limits a little, so that a heavy one cannot lock them out.
+static bool reserve_admits(const struct node *node, const struct origin *origin,
+                           const struct request *request)
+{
+    size_t operations_max = (size_t)node->settings.operations_max + SHARE_RESERVE;
+    size_t memory_max = node->settings.memory_max;
+
+    return node->client_ops < operations_max &&
+           node->ops.count < operations_max * OPS_PER_REQUEST &&
+           node->memory + request_bytes(request) < memory_max + memory_max / 16 &&
+           share_is_light(node, origin, request);
+}
+
 int admission_refusal(struct node *node, const struct origin *origin, const struct request *request,
                       const char **out_text)
 {
@@ -54,6 +69,8 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
     if ((node->client_ops >= operations_max && !request->is_continued) ||
         node->ops.count >= (size_t)operations_max * OPS_PER_REQUEST ||
         node->memory >= node->settings.memory_max) {
+        if (reserve_admits(node, origin, request))
+            return 0;
         *out_text = arena_text(&node->arena,
                                "%" PRIu32 " requests and %zu bytes are in flight on this node: "
                                "nothing was done; retry with backoff",
@@ -61,7 +78,7 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
         return ERR_OVERLOADED;
     }
     if (!pace_allows(&node->pace, busy_count(node), request->timeout_ms) &&
-        !request->is_continued) {
+        !request->is_continued && !share_is_light(node, origin, request)) {
         *out_text = "this node has more requests in flight than it can answer in time: nothing was "
                     "done; retry with backoff"; // nothing to format: this must cost little
         return ERR_OVERLOADED;
@@ -165,6 +182,14 @@ static void coordinate_when_cached(struct node *node, struct origin origin,
         request_coordinate(node, &origin, request, key);
 }
 
+// Whether a client's request was refused for a quota, or waits for its flow's turn.
+static bool is_kept_out(struct node *node, const struct origin *origin,
+                        const struct request *request)
+{
+    return (node->has_quotas && quota_refuses(node, origin, request)) ||
+           (origin->flow && share_delays(node, origin, request));
+}
+
 static void data_request(struct node *node, const struct origin *origin,
                          const struct request *request)
 {
@@ -182,8 +207,11 @@ static void data_request(struct node *node, const struct origin *origin,
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;
     }
-    if (!err && node->uncounted)
+    if (!err && node->uncounted) {
         count(node, request, &key);
+        if (is_kept_out(node, origin, request))
+            return;
+    }
     if (err)
         reply_error(node, origin, request->method, err, text);
     else if (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard))
@@ -274,6 +302,8 @@ void request_asked(struct node *node, const struct origin *origin, const struct 
         return;
     }
     node->uncounted = event->requester || !event->who.is_node ? event : NULL;
+    if (shares_apply(node) && method_has_key(event->request->method))
+        share_assign(node, event, event->request, &asker);
     request_step(node, &asker, event->request);
     node->uncounted = NULL;
 }

@@ -60,6 +60,16 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
 // ERR_IO.
 int store_refusal(const struct store *store);
 
+// Whether another bucket has recently written far more than this one. Its puts then continue while
+// others wait for a checkpoint, as deletes and repairs do.
+bool store_favors(const struct store *store, struct slice bucket);
+
+// Reports each change in the bytes of a key and its values, except when a whole shard is erased.
+// The function must not change the store. NULL ends the reports.
+typedef void store_resized(void *data, const struct key *key, const uint8_t *tree_key,
+                           int64_t bytes);
+void store_follow_sizes(struct store *store, store_resized *resized, void *data);
+
 // Replaces a damaged record by what the other owners have: the versions as given (presence wins,
 // whatever the shard's clock says), rest := (object->rest + dots of the versions) - what the key
 // has seen by clock and fills. The key is known again. Without a name and versions: there is

@@ -29,6 +29,9 @@ static inline const struct bucket_class *bucket_class_of(struct slice bucket)
                                                                  : &plain;
 }
 
+// Whether only the node or a front end uses the bucket, for work that was admitted in another.
+bool bucket_is_internal(struct slice bucket);
+
 static inline bool bucket_is_typed(struct slice bucket)
 {
     return bucket_class_of(bucket)->is_typed;

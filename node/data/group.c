@@ -39,6 +39,15 @@ const struct bucket_class *bucket_class_special(struct slice bucket)
     return slice_is(bucket, "$tables") ? &catalog : &system;
 }
 
+bool bucket_is_internal(struct slice bucket)
+{
+    if (bucket_is_redis(bucket))
+        return slice_is(bucket, "$redis.scripts");
+    if (begins_with(bucket, "$table."))
+        return slice_is(bucket, TRANSACT_BUCKET);
+    return begins_with(bucket, "$");
+}
+
 void group_encode(struct slice group, struct slice rest, struct buffer *out)
 {
     buffer_add_varint(out, group.size);

@@ -118,6 +118,10 @@ void bucket_properties_encode(const struct bucket_properties *properties, struct
     buffer_add_u8(out, (uint8_t)properties->pr);
     buffer_add_u8(out, (uint8_t)properties->pw);
     buffer_add_varint(out, properties->ttl_ms);
+    if (quota_is_set(&properties->quota)) {
+        buffer_add_varint(out, properties->quota.max_rate);
+        buffer_add_varint(out, properties->quota.max_bytes);
+    }
 }
 
 static int stored_level(struct reader *reader)
@@ -132,7 +136,7 @@ static int stored_level(struct reader *reader)
 int bucket_properties_decode(struct slice bytes, struct bucket_properties *out)
 {
     struct reader reader = reader_of(bytes);
-    struct bucket_properties properties;
+    struct bucket_properties properties = {0};
     uint8_t version = reader_u8(&reader);
     uint8_t conflict = reader_u8(&reader);
 
@@ -143,6 +147,13 @@ int bucket_properties_decode(struct slice bytes, struct bucket_properties *out)
     properties.pw = stored_level(&reader);
     properties.ttl_ms = reader_varint(&reader);
     properties.strict = version == PROPERTIES_STRICT;
+    if (reader_left(&reader)) {
+        properties.quota.max_rate = reader_varint(&reader);
+        properties.quota.max_bytes = reader_varint(&reader);
+        reader.failed |= !quota_is_set(&properties.quota) ||
+                         properties.quota.max_rate > QUOTA_MAX ||
+                         properties.quota.max_bytes > QUOTA_MAX;
+    }
     if ((version != PROPERTIES_VERSION && version != PROPERTIES_STRICT) ||
         conflict > CONFLICT_LWW || properties.ttl_ms > TTL_MS_MAX || !reader_finished(&reader))
         return ERR_PROTOCOL;

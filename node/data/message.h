@@ -66,12 +66,25 @@ enum conflict_rule {
 };
 extern const char *const conflict_names[]; // "siblings", "lww", then NULL
 
+// Limits on a bucket in the whole cluster; 0: none.
+struct quota {
+    uint64_t max_rate;  // requests a second
+    uint64_t max_bytes; // of keys and values, in one replica
+};
+#define QUOTA_MAX ((uint64_t)1 << 53) // JSON numbers are exact up to here
+
+static inline bool quota_is_set(const struct quota *quota)
+{
+    return quota->max_rate || quota->max_bytes;
+}
+
 // Properties of a bucket, or the cluster's defaults: those of each bucket that has none of its own.
 struct bucket_properties {
     enum conflict_rule conflict;
     int r, w, pr, pw; // levels
     uint64_t ttl_ms;  // default time to live; 0: for ever
     bool strict;      // no guests, whatever a request says
+    struct quota quota;
 };
 
 // All zero but levels LEVEL_DEFAULT: a cluster's defaults before anybody sets them.
@@ -94,12 +107,15 @@ enum {
     BUCKET_SET_PW = 16,
     BUCKET_SET_TTL = 32,
     BUCKET_SET_STRICT = 64,
+    BUCKET_SET_MAX_RATE = 4096,
+    BUCKET_SET_MAX_BYTES = 8192,
     PUT_SET_EXPIRES = 256, // write.expires_ms
     EXPIRE_SET_TTL = 512   // write.ttl_ms of an expire
 };
 
 // A bucket's properties as the value of its key in the system bucket: one canonical layout:
-// u8 version (1, or 2 when strict), u8 conflict, i8 r, w, pr, pw, varint ttl_ms.
+// u8 version (1, or 2 when strict), u8 conflict, i8 r, w, pr, pw, varint ttl_ms. With a quota,
+// varint max_rate and max_bytes follow; release 0.3 cannot read that.
 void bucket_properties_encode(const struct bucket_properties *properties, struct buffer *out);
 int bucket_properties_decode(struct slice bytes, struct bucket_properties *out);
 
@@ -195,6 +211,8 @@ struct request {
     bool explain;
     bool is_authorized; // a front end has checked the permissions of the whole command
     bool is_continued;  // the command has begun: overload and shutdown let it finish
+    bool is_follow_up;  // not its command's first request, so the rate quota does not count it
+    bool may_overfill;  // the size quota does not apply, because its command must finish
     uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
     union { // selected by method_row.params; the largest is first, so that initializers clear all
@@ -403,6 +421,7 @@ struct reply {
     struct slice text;  // the error message
     uint64_t epoch;     // of the node that forwarded the request, unless that is 1; otherwise 0
     bool more;          // a listing has another page
+    bool is_over_quota; // the cause of the error, for front ends; it is not sent
     struct slice after; // the cursor for that page
     struct kept_requester *slow_client; // an entry of the slow log, for the driver to complete
     union { // selected by method_row.result; the largest is first, so that initializers clear all
@@ -539,7 +558,8 @@ enum {
     X(FED, "fed", PAYLOAD, true)                 /* the changes (feed/feed_ask.h) */               \
     X(DRAIN, "drain", NONE, false)               /* shutting down: forward no more requests */     \
     X(DRAINED, "drained", NONE, false)           /* agreed; AGAIN: replies are outstanding */      \
-    X(RESUME, "resume", NONE, false)             /* restarted: forward requests again */
+    X(RESUME, "resume", NONE, false)             /* restarted: forward requests again */           \
+    X(USAGE, "usage", PAYLOAD, false)            /* of buckets with quotas (core/admin/quota.c) */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };

@@ -136,6 +136,9 @@ static void request_make(struct record_question *question, const struct dynamo_q
     request_init(request, methods[from->verb]);
     request->timeout_ms = TIMEOUT_MS;
     request->is_continued = from->priority == DYNAMO_FINISHING;
+    request->is_follow_up = from->is_follow_up || from->priority == DYNAMO_PACED ||
+                            (request->is_continued && from->verb != DYNAMO_PUT);
+    request->may_overfill = from->may_overfill || from->priority == DYNAMO_PACED;
     request->bucket = copied(bytes, from->bucket);
     at = bytes->size;
     group_encode(from->group, from->rest, bytes);
@@ -286,6 +289,7 @@ static bool listing_take(struct record_question *question, const struct reply *r
     if (!reply->more || !left || (question->found_count && question->size >= question->size_max))
         return false;
     question->after.size = 0;
+    question->request.is_follow_up = true;
     buffer_add_slice(&question->after, reply->after);
     question->request.list.after = buffer_slice(&question->after);
     question->request.list.items_max = left < SCAN_ITEMS_MAX ? left : 0;
@@ -343,7 +347,7 @@ void records_reply(struct record_question *question, const struct reply *reply)
     TAILQ_REMOVE(&records->underway, question, entry);
     if (reply->err != ERR_OVERLOADED)
         requeue_first(&records->deferred);
-    else if (defer(question))
+    else if (!reply->is_over_quota && defer(question))
         return;
     if (!reply->err && is_listing(question)) {
         if (listing_take(question, reply)) {

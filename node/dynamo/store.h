@@ -66,6 +66,7 @@ struct dynamo_question {
     enum dynamo_verb verb;
     enum dynamo_level level; // of reads
     enum dynamo_priority priority;
+    bool is_follow_up, may_overfill; // exemptions from quotas, as in struct request
     struct slice bucket;
     struct slice group; // may be empty in DYNAMO_WALK only
     struct slice rest;  // may be empty

@@ -121,6 +121,7 @@ bool http_scan_continues(struct http_scan *scan);
     X(SERVICE_UNAVAILABLE, "Service Unavailable")                                                  \
     X(GATEWAY_TIMEOUT, "Gateway Timeout")                                                          \
     X(HTTP_VERSION_NOT_SUPPORTED, "HTTP Version Not Supported")                                    \
+    X(TOO_MANY_REQUESTS, "Too Many Requests")                                                      \
     X(INSUFFICIENT_STORAGE, "Insufficient Storage")
 
 struct http_response {

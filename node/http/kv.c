@@ -450,7 +450,9 @@ static void reply_response(const struct reply *reply, bool json, struct buffer *
     if (reply->err) {
         buffer_add_format(body, "%s %.*s\n", err_code(reply->err), (int)reply->text.size,
                           reply->text.size ? (const char *)reply->text.data : "");
-        out->status = kv_status(reply->err);
+        out->status = reply->is_over_quota && reply->err == ERR_OVERLOADED
+                          ? HTTP_STATUS_TOO_MANY_REQUESTS
+                          : kv_status(reply->err);
         out->body = buffer_slice(body);
     } else if (reply->method == METHOD_GET) {
         get_response(reply, json, body, out);
@@ -459,7 +461,7 @@ static void reply_response(const struct reply *reply, bool json, struct buffer *
     } else {
         out->status = HTTP_STATUS_NO_CONTENT;
     }
-    if (out->status == HTTP_STATUS_SERVICE_UNAVAILABLE)
+    if (out->status == HTTP_STATUS_SERVICE_UNAVAILABLE || reply->err == ERR_OVERLOADED)
         buffer_add_format(headers, "Retry-After: 1\r\n");
     out->headers = buffer_slice(headers);
 }

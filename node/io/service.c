@@ -37,7 +37,7 @@ enum {
     QUIET_MS = 100, // without a request, before connections are closed
     QUIET_MS_MAX = 1000,
     STRANGERS_MAX = 1024, // members of other clusters that the log has named
-    TICKETS_EXTRA = 1024, // requests that need no operation: ping, status
+    TICKETS_EXTRA = 1024, // ping, status, and the reserve for light clients
     EXIT_FAILURE_CODE = 8
 };
 

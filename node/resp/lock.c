@@ -194,7 +194,7 @@ void locks_send(struct session *session)
         request.r = note.is_local ? LEVEL_LOCAL : LEVEL_DEFAULT;
         request.latest = note.to_leader;
         request.timeout_ms = LEASE_MS;
-        request.is_authorized = request.is_continued = true;
+        request.is_authorized = request.is_continued = request.is_follow_up = true;
         session->all->calls->ask(session->client, TASK_ID_NONE, &request);
     }
     buffer_done(&notes);

@@ -137,6 +137,22 @@ static void end_round(struct task *task)
     check(task->round || task->lanes || task->is_done);
 }
 
+static struct task *command_of(struct task *task)
+{
+    return task->parent ? task->parent : task;
+}
+
+// A quota refuses a command as a whole. The node does so at once, before the next request is made.
+static void quota_mark(struct task *command, struct request *request)
+{
+    if (slice_equal(request->bucket, database_bucket(DATABASE_SCRIPTS)))
+        return;
+    request->is_follow_up = command->has_asked;
+    request->may_overfill = command->has_stored || command->has_written;
+    command->has_asked = true;
+    command->has_stored |= request->method == METHOD_PUT || request->method == METHOD_ADD;
+}
+
 static void make_one(struct task *task, uint32_t part)
 {
     struct session *session = task->session;
@@ -144,6 +160,7 @@ static void make_one(struct task *task, uint32_t part)
 
     task->open++;
     task->round->make(task, part, &request);
+    quota_mark(command_of(task), &request);
     if (task->lock.mode)
         lock_use(task, &request);
     session->all->calls->ask(session->client,
@@ -220,11 +237,6 @@ static bool has_room(const struct task *task, const struct reply *reply)
     return size <= ARENA_KEEP || task->has_written || task->parent || session->is_abandoned ||
            (session->all->held <= session->all->held_max &&
             session->all->calls->has_room(session->client, size));
-}
-
-static struct task *command_of(struct task *task)
-{
-    return task->parent ? task->parent : task;
 }
 
 // A command that may have written something waits for an overloaded node and sends the request
@@ -309,6 +321,10 @@ void task_take(struct task *task, uint32_t part, const struct reply *reply)
         return;
     if (task->session->is_abandoned && !(task->command->flags & COMMAND_WRITES)) {
         task_fail(task, ERR_CLOSED, (struct slice){0});
+    } else if (reply->is_over_quota) {
+        task->holds_lock = task->lock.mode;
+        command_of(task)->has_stored = false; // its other lanes are refused too
+        task_fail(task, reply->err, reply->text);
     } else if (reply->err) {
         take_error(task, part, reply);
     } else if (!writes && !has_room(task, reply)) {

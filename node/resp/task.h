@@ -53,17 +53,18 @@ struct task {
     uint32_t open; // requests without a reply
     bool is_making;
     bool is_done;
-    bool is_last_round;     // the command makes no request after this round
-    bool is_authorized;     // see task_authorize
-    bool is_continued;      // a request under its lock has succeeded
-    bool has_written;       // a write of the command has been acknowledged
-    bool has_changed;       // the same, but for deletes that found nothing
-    bool is_in_doubt;       // a write of the command may have taken effect
-    bool holds_lock;        // no request has released it yet
-    bool locks_leader;      // with regions: the shard's leader has had a request with the lock
-    bool has_old_owner;     // of two locks, one could not be taken at a node of release 0.2
-    struct lock_use lock;   // lock.h
-    struct slice locked[2]; // keys
+    bool is_last_round;         // the command makes no request after this round
+    bool is_authorized;         // see task_authorize
+    bool is_continued;          // a request under its lock has succeeded
+    bool has_asked, has_stored; // the command has passed the rate quota, or the size quota
+    bool has_written;           // a write of the command has been acknowledged
+    bool has_changed;           // the same, but for deletes that found nothing
+    bool is_in_doubt;           // a write of the command may have taken effect
+    bool holds_lock;            // no request has released it yet
+    bool locks_leader;          // with regions: the shard's leader has had a request with the lock
+    bool has_old_owner;         // of two locks, one could not be taken at a node of release 0.2
+    struct lock_use lock;       // lock.h
+    struct slice locked[2];     // keys
     uint32_t locked_count;
     uint32_t acquired; // of two locks
     uint64_t renewed_ms;

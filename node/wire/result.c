@@ -251,6 +251,8 @@ static const struct field properties_fields[] = {
     PROPERTY(ttl_ms, U64),
     PROPERTY(strict, BOOL),
     FIELD_WORDS("source", STATE, reply, rules.source, properties_source_names),
+    FIELD_AS("max_rate", SOME, reply, rules.properties.quota.max_rate),
+    FIELD_AS("max_bytes", SOME, reply, rules.properties.quota.max_bytes),
 };
 
 static const struct field status_fields[] = {

@@ -2,6 +2,7 @@
 #include "sim/check/frontends.h"
 
 #include "sim/check/machines.h"
+#include "sim/check/quotas.h"
 #include "sim/check/regions.h"
 #include "sim/dynamo/workload.h"
 #include "sim/redis/workload.h"
@@ -12,11 +13,12 @@ static const struct {
 } workloads[] = {
     {KNOB_REDIS, &redis_workload},
     {KNOB_DYNAMO, &dynamo_workload},
+    {KNOB_QUOTAS, &quotas_workload},
 };
 
 static bool has_faults_besides(const struct knobs *knobs, int ignored)
 {
-    bool any = knobs->at[KNOB_BURY];
+    bool any = knobs->at[KNOB_BURY] || knobs->at[KNOB_QUOTAS];
 
     for (int knob = 0; knob < KNOBS; knob++)
         any |= knob_is_fault((enum knob)knob) && knobs->at[knob] && knob != ignored;

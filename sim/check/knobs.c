@@ -148,6 +148,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return rng_below(&rng, 3) ? 0 : 1 + rng_below(&rng, 4);
     case KNOB_PROCESSES: // an eighth of the runs
         return rng_below(&rng, 8) ? 0 : 2 + (rng_below(&rng, 4) == 0);
+    case KNOB_TENANTS:
+    case KNOB_QUOTAS:
     case KNOB_BOOTSTRAP: // only on request
         return 0;
     case KNOB_THIN_KIB: // it costs as much as two runs
@@ -211,6 +213,8 @@ static void releases_reconcile(uint64_t *at)
 {
     uint64_t all = (UINT64_C(1) << at[KNOB_NODES]) - 1;
 
+    if (at[KNOB_QUOTAS]) // they need a finalized cluster
+        at[KNOB_OLD] = at[KNOB_OLD_0_2] = at[KNOB_OLD_0_3] = 0;
     at[KNOB_OLD] &= at[KNOB_MOVES_MS] ? 0 : all;
     at[KNOB_OLD_0_2] &= at[KNOB_REGIONS] || at[KNOB_PROCESSES] ? 0 : all & ~at[KNOB_OLD];
     at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
@@ -426,6 +430,8 @@ static bool has_effect(const struct knobs *knobs, enum knob knob)
                      (knob >= KNOB_FOUGHT && knob <= KNOB_RETRIES) || knob == KNOB_LOCAL ||
                      knob == KNOB_EACH;
 
+    if (knobs->at[KNOB_TENANTS])
+        return knob == KNOB_TENANTS || knob == KNOB_NODES || knob == KNOB_MIX;
     if (!knobs->at[KNOB_BOOTSTRAP])
         return knobs->at[KNOB_NATIVE] || !is_native;
     return knob == KNOB_BOOTSTRAP || knob == KNOB_REPLICAS || knob == KNOB_SHARDS ||

@@ -37,6 +37,8 @@
     X(COUNTING, "counting", 0, 64, "clients that update counters and a set")                       \
     X(REDIS, "redis", 0, 16, "Redis clients")                                                      \
     X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients")                                                 \
+    X(TENANTS, "tenants", 0, 1, "1: checks fair shares and quotas, instead of other clients")      \
+    X(QUOTAS, "quotas", 0, 1, "1: the default quotas keep changing during the faults")             \
     X(BOOTSTRAP, "bootstrap", 0, 5, "founders of an unattended bootstrap, instead of clients")     \
     X(WATCHERS, "watchers", 0, 8, "consumers of the change feed, beside any other clients")        \
     X(FEED_KIB, "feed-kib", 0, 16384, "bound of a node's change log, if there are watchers")       \

@@ -112,17 +112,6 @@ static const struct store *store_of(const struct running *run, const struct memb
     return NULL;
 }
 
-// One call of a front end can make more requests at once than a small simulated node admits.
-static bool has_competed(const struct running *run, const struct asked *asked)
-{
-    enum { IN_FLIGHT_US = 1000000 };
-    bool any = false;
-
-    for (const struct frontend *one = run->frontend; one; one = one->next)
-        any |= one->asked_us + IN_FLIGHT_US >= asked->op.began;
-    return any;
-}
-
 // Whether a new owner waits for an absent node, or needs a full transfer at the configured rate.
 static bool awaits_handoff(const struct running *run, const struct store *store, uint32_t shard,
                            const struct handover *handover)
@@ -149,9 +138,6 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
         return;
     sim_tell(run->sim, -1, "op %" PRIu64 " fails: %.*s", asked->number, (int)reply->text.size,
              reply->text.size ? (const char *)reply->text.data : "");
-    if (reply->err == ERR_OVERLOADED && has_competed(run, asked) &&
-        verdict_exempts(&run->verdict, EXEMPT_SHARED_OVERLOAD))
-        asked->op.within_reach = false;
     if (run->users->mode != USERS_ANY)
         return;
     topology = moves_look(&run->moves);

@@ -7,6 +7,7 @@
 #include "sim/check/liveness.h"
 #include "sim/check/machines.h"
 #include "sim/check/running.h"
+#include "sim/check/tenants.h"
 #include "sim/check/thin.h"
 #include "sim/checker/gauge.h"
 #include "sim/checker/judge.h"
@@ -101,7 +102,7 @@ static void pass(struct running *run, uint64_t us)
 
 static bool knobs_are_faultless(const struct knobs *knobs)
 {
-    bool faultless = !knobs->at[KNOB_BURY] && !knobs->at[KNOB_OLD];
+    bool faultless = !knobs->at[KNOB_BURY] && !knobs->at[KNOB_QUOTAS] && !knobs->at[KNOB_OLD];
 
     for (int knob = 0; knob < KNOBS; knob++)
         faultless &= !knob_is_fault((enum knob)knob) || !knobs->at[knob];
@@ -420,6 +421,10 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     knobs_draw(&run.knobs, trial->seed, &trial->set);
     if (run.knobs.at[KNOB_BOOTSTRAP]) {
         bootstrap_run(trial, &run.knobs, out);
+        return;
+    }
+    if (run.knobs.at[KNOB_TENANTS]) {
+        tenants_run(trial, &run.knobs, out);
         return;
     }
     run.verdict.incidents = &run.recorder.incidents;

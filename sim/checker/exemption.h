@@ -80,8 +80,6 @@
       "in a WAN partition, a `local` read fails after a transaction has used its table")           \
     X(DYNAMO_CUT_DESCRIBE, "dynamo-cut-describe", BUG,                                             \
       "DescribeTable fails in a WAN partition although the default levels are `local`")            \
-    X(SHARED_OVERLOAD, "shared-overload", DESIGN,                                                  \
-      "a native request is refused as OVERLOADED within a second of a front end's requests")       \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
       "a request fails while a new owner of its shard awaits its data, or an absent node")
 

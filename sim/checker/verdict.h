@@ -43,10 +43,11 @@
 //   L7  WAN          a write crosses once for each region,     messages as they are sent
 //                    and local requests wait for no other
 //   L8  catch-up     repair over a slow link wastes little     sim/check/thin.h
+//   L9  shares       light clients are served; quotas hold     sim/check/tenants.c
 //   --  broken state the invariants of one replica             states (states_check), and
 //                                                              messages as they are sent
 //
-// S1..S18 and L1..L8 number the promises of a store of this kind; L3 (membership agrees) and L5
+// S1..S18 and L1..L9 number the promises of a store of this kind; L3 (membership agrees) and L5
 // (hand-over of ownership ends) are seen by neither histories nor replicas and are judged
 // elsewhere.
 #ifndef SIM_CHECKER_VERDICT_H
@@ -85,6 +86,7 @@
     X(VERDICT_UNBOUNDED, "L6 unbounded")                                                           \
     X(VERDICT_WAN, "L7 WAN")                                                                       \
     X(VERDICT_CATCH_UP, "L8 catch-up")                                                             \
+    X(VERDICT_SHARES, "L9 shares")                                                                 \
     X(VERDICT_STATE, "broken state")
 
 enum verdict_kind {

@@ -104,7 +104,6 @@ uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                           .request = question->request,
                           .who = question->who};
 
-    frontend->asked_us = sim_now_us(frontend->setup.sim);
     host_step(frontend->setup.sim, node, &event);
     return event.ticket;
 }
@@ -144,7 +143,8 @@ void frontend_closed(struct frontend *frontend, uint32_t node)
 {
     for (; frontend; frontend = frontend->next) {
         frontend->lives[node] += 1;
-        frontend->workload->crashed(frontend->data, node);
+        if (frontend->workload->crashed)
+            frontend->workload->crashed(frontend->data, node);
     }
 }
 
@@ -159,7 +159,7 @@ static void phase_await(struct frontend *frontend, enum frontend_phase phase)
     struct sim *sim = frontend->setup.sim;
     uint64_t until_us = sim_now_us(sim) + PHASE_US_MAX;
 
-    while (frontend->workload->is_busy(frontend->data)) {
+    while (frontend->workload->is_busy && frontend->workload->is_busy(frontend->data)) {
         if (sim_step(sim, until_us))
             continue;
         verdict_add(frontend->setup.verdict, VERDICT_UNANSWERED,
@@ -180,8 +180,10 @@ void frontend_enter(struct frontend *frontend, enum frontend_phase phase)
 
 void frontend_judge(struct frontend *frontend)
 {
-    for (; frontend; frontend = frontend->next)
-        frontend->workload->judge(frontend->data);
+    for (; frontend; frontend = frontend->next) {
+        if (frontend->workload->judge)
+            frontend->workload->judge(frontend->data);
+    }
 }
 
 struct frontend *frontend_new(const struct frontend_setup *setup,

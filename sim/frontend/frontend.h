@@ -54,7 +54,7 @@ struct frontend_setup {
 
 struct frontend;
 
-// Only `resume` may be NULL. `data` is what `create` returned.
+// The members after `phase` may be NULL. `data` is what `create` returned.
 struct frontend_workload {
     void *(*create)(struct frontend *frontend);
     void (*destroy)(void *data); // after the world has been freed
@@ -74,7 +74,6 @@ struct frontend {
     uint64_t nodes;        // that may be up, a bit for each
     uint64_t operations;   // started; the workload counts these two
     uint64_t done;         // acknowledged
-    uint64_t asked_us;     // when it last passed a request to a node
     struct frontend *next; // another workload of the same run
     // private
     const struct frontend_workload *workload;

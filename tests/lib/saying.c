@@ -105,6 +105,11 @@ static void bucket_options(struct saying *saying, struct request *out)
         out->bucket_set.properties.ttl_ms = number(saying) >> 20;
     if (out->set & BUCKET_SET_STRICT)
         out->bucket_set.properties.strict = coin(saying);
+    if (coin(saying)) {
+        out->set |= BUCKET_SET_MAX_RATE | BUCKET_SET_MAX_BYTES;
+        out->bucket_set.properties.quota =
+            (struct quota){number(saying) >> 20, number(saying) >> 20};
+    }
 }
 
 void saying_request(struct saying *saying, enum method method, struct request *out)
@@ -329,13 +334,15 @@ void saying_reply(struct saying *saying, enum method method, struct reply *out)
     if (method == METHOD_KEYS)
         saying_keys(saying, out);
     if (method == METHOD_BUCKET_SET || method == METHOD_BUCKET_SHOW) {
-        out->rules.properties = (struct bucket_properties){(enum conflict_rule)below(saying, 2),
-                                                           level(saying),
-                                                           level(saying),
-                                                           level(saying),
-                                                           level(saying),
-                                                           number(saying),
-                                                           coin(saying)};
+        out->rules.properties =
+            (struct bucket_properties){(enum conflict_rule)below(saying, 2),
+                                       level(saying),
+                                       level(saying),
+                                       level(saying),
+                                       level(saying),
+                                       number(saying),
+                                       coin(saying),
+                                       {number(saying) >> 20, number(saying) >> 20}};
         out->rules.source = (enum properties_source)below(saying, 3);
     }
     if (method == METHOD_TOPOLOGY || method == METHOD_CLUSTER_INIT)

@@ -14,6 +14,8 @@
 
 static void same_properties(const struct bucket_properties *a, const struct bucket_properties *b)
 {
+    SAME(quota.max_rate);
+    SAME(quota.max_bytes);
     SAME(conflict);
     SAME(r);
     SAME(w);

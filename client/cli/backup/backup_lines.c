@@ -63,12 +63,13 @@ static void siblings_sort(struct writing *writing, struct quorate_item *item)
 static bool properties_write(struct writing *writing, const struct quorate_item *item)
 {
     struct bucket_properties properties = bucket_properties_default;
-    struct quorate_bucket rules;
+    struct bucket_rules rules;
 
     if (bucket_properties_decode(slice_of_bytes(item->values[item->value_count - 1].value),
                                  &properties))
         return false;
-    rules = result_bucket_of(&properties);
+    rules = (struct bucket_rules){result_bucket_of(&properties),
+                                  {properties.quota.max_rate, properties.quota.max_bytes}};
     rules_write(writing->out, item->key.key, &rules);
     return true;
 }

@@ -369,7 +369,7 @@ static int mark_set(struct cli *cli, unsigned change)
     struct quorate_client *client = cli_open(cli);
     struct quorate_result *result;
     int code = rules_set(client, quorate_text(RULES_RESTORE_MARK), change,
-                         &(struct quorate_bucket){.strict = true}, &result);
+                         &(struct bucket_rules){.properties.strict = true}, &result);
 
     quorate_result_free(result);
     quorate_close(client);

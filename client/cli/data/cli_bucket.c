@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // bucket set, bucket show.
 #include "base/err.h"
+#include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_rules.h"
@@ -14,7 +15,7 @@ static void bucket_json(struct buffer *out, const char *name, const struct quora
     json_open(out, NULL, '{');
     if (name)
         json_text(out, "bucket", name);
-    rules_add_json(out, result->bucket);
+    rules_add_json(out, &(struct bucket_rules){*result->bucket, result->quota});
     json_text(out, "source", result->source);
 }
 
@@ -30,6 +31,18 @@ static void source_text(struct output *output, const char *name, const char *sou
         output_format(output, "source    bucket: it has its own properties\n");
     else
         output_format(output, "source    unknown: the node that answered runs release 0.1\n");
+}
+
+static void quota_text(struct output *output, const struct quorate_quota *quota)
+{
+    struct buffer size = {0};
+
+    text_add_bytes(&size, quota->max_bytes);
+    if (quota->max_rate)
+        output_format(output, "max-rate  %" PRIu64 "/s\n", quota->max_rate);
+    if (quota->max_bytes)
+        output_format(output, "max-bytes %.*s\n", (int)size.size, (const char *)size.data);
+    buffer_done(&size);
 }
 
 static void bucket_text(struct output *output, const char *name,
@@ -53,6 +66,7 @@ static void bucket_text(struct output *output, const char *name,
     else
         output_format(output, "ttl       none\n");
     output_format(output, "strict    %s\n", bucket->strict ? "yes (owners only)" : "no");
+    quota_text(output, &result->quota);
     source_text(output, name, result->source);
 }
 
@@ -112,11 +126,12 @@ int command_bucket_set(struct cli *cli)
         return code;
     if (cli->set == 0) {
         complain("bucket set %s: nothing to set: give --conflict, --r, --w, --pr, --pw, --ttl, "
-                 "--strict or --reset",
+                 "--strict, --max-rate, --max-bytes or --reset",
                  cli->defaults ? "--default" : cli->arguments[0]);
         return err_exit(ERR_INVALID);
     }
     client = cli_open(cli);
-    code = rules_set(client, name_given(cli), cli->set, &cli->properties, &result);
+    code = rules_set(client, name_given(cli), cli->set,
+                     &(struct bucket_rules){cli->properties, cli->quota}, &result);
     return bucket_end(cli, client, code, result);
 }

@@ -378,7 +378,8 @@ static void rules_dump(struct slot *slot)
         dump->unread++;
         dump->code = code;
     } else if (rules_are_set(slot->key.key, result)) {
-        rules_write(&slot->line, slot->key.key, result->bucket);
+        rules_write(&slot->line, slot->key.key,
+                    &(struct bucket_rules){*result->bucket, result->quota});
         line_write(dump, &slot->line); // now, since it is no record
     }
     quorate_result_free(result);

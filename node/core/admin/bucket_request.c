@@ -31,6 +31,10 @@ static void properties_change(const struct request *request, struct bucket_prope
         properties->ttl_ms = wish->ttl_ms;
     if (request->set & BUCKET_SET_STRICT)
         properties->strict = wish->strict;
+    if (request->set & BUCKET_SET_MAX_RATE)
+        properties->quota.max_rate = wish->quota.max_rate;
+    if (request->set & BUCKET_SET_MAX_BYTES)
+        properties->quota.max_bytes = wish->quota.max_bytes;
 }
 
 static bool level_allowed(const struct node *node, int level, int lowest)
@@ -178,6 +182,7 @@ static void defaults_request(struct node *node, const struct origin *origin,
 
 void bucket_request(struct node *node, const struct origin *origin, const struct request *request)
 {
+    bool sets_quota = request->set & (BUCKET_SET_MAX_RATE | BUCKET_SET_MAX_BYTES);
     struct key key;
 
     if (!node->topology)
@@ -191,6 +196,14 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
     else if (request->set && request->bucket_set.reset)
         reply_error(node, origin, request->method, ERR_INVALID,
                     "reset restores all defaults and cannot be combined with other properties");
+    else if (sets_quota && !cluster_runs(node, RELEASE_0_4))
+        reply_error(node, origin, request->method, ERR_PRECONDITION,
+                    "quotas need release 0.4 on every member; nothing was changed; upgrade, then "
+                    "run: quorate cluster finalize");
+    else if (sets_quota && bucket_is_internal(request->bucket))
+        reply_error(
+            node, origin, request->method, ERR_INVALID,
+            "this bucket is internal and cannot have a quota: set it on the table or database");
     else if (!request->bucket.size)
         defaults_request(node, origin, request, &key);
     else if (node_holds(node, key.shard) && request->method == METHOD_BUCKET_SET)

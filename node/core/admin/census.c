@@ -4,6 +4,9 @@
 // the pass on a small node. On a larger one the pass continues in paced steps, and requests get the
 // previous result or, without a recent one, an extrapolation: the tree is in hash order, so the
 // records read so far are a sample.
+//
+// Quotas need current sizes, so the census then also follows each change in the store. It counts
+// again when the node serves other shards, and now and then to correct for corrupt records.
 #include "node/core/admin/census.h"
 
 #include "node/core/admin/api.h"
@@ -21,12 +24,16 @@ enum {
     PAUSE_US = 100000,
     PAUSE_RECORD_US = 10 * STEP_US / STEP_RECORDS,
     STALE_US = 60000000, // after its pause, a result is still preferred to an extrapolation
+    RECOUNT_PAUSES = 10, // between passes for quotas, in addition to STALE_US
     TOTALS_MAX = 1 << 16 // buckets
 };
 
 struct pass {
     struct totals totals;
-    uint64_t records; // that it has read
+    struct table stored; // with is_followed: hash of a bucket's name -> int64_t bytes
+    uint64_t served;     // a digest of the shards that the node served when the pass began
+    bool is_followed;    // `stored` includes all changes to the records that were read
+    uint64_t records;    // that it has read
     uint64_t began_us, ended_us;
 };
 
@@ -35,6 +42,7 @@ struct census {
     bool has_last, is_running;
     bool is_awaited; // the request that started the pass has waited for its pages
     uint64_t due_us;
+    uint64_t review_us; // when census_stored next considers a pass; 0: it was never called
     uint8_t after[TREE_KEY_SIZE]; // the running pass has read everything up to here
     bool has_after;
     bool is_inside; // `after` is not the end of its shard
@@ -117,6 +125,26 @@ void totals_list(const struct totals *totals, const struct request *request, dou
 
 // ---- a pass -------------------------------------------------------------------------------------
 
+static void stored_add(struct pass *pass, struct slice bucket, int64_t bytes)
+{
+    uint64_t hash = hash_64(bucket);
+    int64_t *stored = table_find(&pass->stored, hash);
+
+    if (!stored && pass->stored.count < TOTALS_MAX) {
+        stored = arena_new(&pass->totals.arena, sizeof *stored);
+        table_set(&pass->stored, hash, stored);
+    }
+    if (stored)
+        *stored += bytes;
+}
+
+static void pass_done(struct pass *pass)
+{
+    table_done(&pass->stored);
+    totals_done(&pass->totals);
+    *pass = (struct pass){0};
+}
+
 // The records of a group are neighbours, and share the first half of their tree keys.
 static void record_count(struct node *node, struct census *census, const struct store_item *item)
 {
@@ -124,6 +152,9 @@ static void record_count(struct node *node, struct census *census, const struct 
     struct object object = item->object;
     uint64_t group = bytes_u64_big(item->tree_key), expires_ms;
 
+    if (census->running.is_followed && object.count)
+        stored_add(&census->running, item->bucket,
+                   (int64_t)(item->key.size + versions_size(object.versions, object.count)));
     object_expire(&object, node->expiry_ms);
     if (object.count == 0 || item->bucket.size == 0 || bucket_class_of(item->bucket)->is_reserved)
         return;
@@ -187,7 +218,7 @@ static uint32_t shard_next(const struct census *census, uint32_t shards)
 
 static void pass_end(struct node *node, struct census *census)
 {
-    totals_done(&census->last.totals);
+    pass_done(&census->last);
     arena_done(&census->page);
     census->last = census->running;
     census->last.ended_us = node->now_us;
@@ -243,6 +274,29 @@ static bool is_small(struct node *node)
         work += 1 + replica.keys + (replica.bytes >> 10);
     }
     return work < FIRST_RECORDS;
+}
+
+static uint64_t served_digest(struct node *node)
+{
+    uint64_t digest = 0;
+
+    for (uint32_t shard = 0; shard < node->topology->shards; shard++)
+        digest += node_serves(node, shard) ? rng_mix(shard + 1) : 0;
+    return digest;
+}
+
+static void pass_begin(struct node *node, struct census *census, bool is_awaited)
+{
+    pass_done(&census->running);
+    census->is_running = true;
+    census->has_after = census->is_inside = false;
+    census->group = 0;
+    census->running.began_us = node->now_us;
+    census->running.served = served_digest(node);
+    census->running.is_followed = census->review_us != 0;
+    census->is_awaited = is_awaited;
+    pass_step(node, census, FIRST_RECORDS);
+    census->is_awaited = false;
 }
 
 static uint64_t pause_us(const struct census *census)
@@ -306,15 +360,8 @@ void census_list(struct node *node, const struct request *request, struct reply 
     node->admin->census = census;
     if (request->list.recount || idle_us > 2 * pause_us(census) + STALE_US)
         census->has_last = false;
-    if (pass_is_due(node, request)) {
-        census->is_running = true;
-        census->has_after = census->is_inside = false;
-        census->group = 0;
-        census->running.began_us = node->now_us;
-        census->is_awaited = is_small(node);
-        pass_step(node, census, FIRST_RECORDS);
-        census->is_awaited = false;
-    }
+    if (pass_is_due(node, request))
+        pass_begin(node, census, is_small(node));
     if (census->has_last)
         totals_list(&census->last.totals, request, 1, &node->arena, out);
     else
@@ -323,12 +370,61 @@ void census_list(struct node *node, const struct request *request, struct reply 
         (node->now_us - (census->has_last ? census->last : census->running).began_us) / 1000;
 }
 
+// ---- current sizes ------------------------------------------------------------------------------
+
+static void on_resize(void *data, const struct key *key, const uint8_t *tree_key, int64_t bytes)
+{
+    struct node *node = data;
+    struct census *census = node->admin->census;
+
+    if (!node->topology || !node_serves(node, key_tree_shard(tree_key, node->topology->shards)))
+        return;
+    if (census->last.is_followed)
+        stored_add(&census->last, key->bucket, bytes);
+    if (census->is_running && census->has_after &&
+        memcmp(tree_key, census->after, TREE_KEY_SIZE) <= 0)
+        stored_add(&census->running, key->bucket, bytes);
+}
+
+static bool recount_is_due(struct node *node, const struct census *census)
+{
+    if (census->is_running)
+        return !census->running.is_followed;
+    return !census->last.is_followed || census->last.served != served_digest(node) ||
+           node->now_us - census->last.ended_us > STALE_US + RECOUNT_PAUSES * pause_us(census);
+}
+
+uint64_t census_stored(struct node *node, struct slice bucket)
+{
+    struct census *census = node->admin->census ? node->admin->census : memory_new(sizeof *census);
+    const int64_t *stored;
+
+    node->admin->census = census;
+    if (node->now_us >= census->review_us) {
+        census->review_us = node->now_us + UPKEEP_US;
+        store_follow_sizes(node->store, on_resize, node);
+        if (recount_is_due(node, census))
+            pass_begin(node, census, false);
+    }
+    stored = table_find(census->last.is_followed ? &census->last.stored : &census->running.stored,
+                        hash_64(bucket));
+    return stored && *stored > 0 ? (uint64_t)*stored : 0;
+}
+
+uint32_t census_stored_share(const struct node *node)
+{
+    const struct census *census = node->admin->census;
+
+    return census && census->last.is_followed ? census->last.totals.share : 0;
+}
+
 void census_done(struct node *node)
 {
     if (!node->admin->census)
         return;
-    totals_done(&node->admin->census->last.totals);
-    totals_done(&node->admin->census->running.totals);
+    store_follow_sizes(node->store, NULL, NULL);
+    pass_done(&node->admin->census->last);
+    pass_done(&node->admin->census->running);
     arena_done(&node->admin->census->page);
     free(node->admin->census);
 }

@@ -23,6 +23,12 @@ void totals_list(const struct totals *totals, const struct request *request, dou
 // Fills in this node's own sizes, and starts a new count if one is due. Needs a topology.
 void census_list(struct node *node, const struct request *request, struct reply *out);
 
+// The current bytes of a bucket's keys and values in the shards that this node serves, including
+// expired values that are still stored. The first call starts a count. Until that ends, the result
+// is too low and the share of the key space that it covers is 0.
+uint64_t census_stored(struct node *node, struct slice bucket);
+uint32_t census_stored_share(const struct node *node);
+
 void census_tick(struct node *node);
 uint64_t census_deadline(const struct node *node); // UINT64_MAX: no count is running
 void census_done(struct node *node);

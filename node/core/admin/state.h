@@ -17,6 +17,8 @@ struct staged {
 struct admin_state {
     struct staged staged;
     struct census *census; // admin/census.c; NULL: sizes were never asked for
+    struct table meters;   // hash of a bucket's name -> struct meter (quota.c)
+    uint64_t metered_us;   // their last upkeep
 };
 
 #endif

@@ -14,6 +14,7 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 
 #include <stdlib.h>
@@ -160,6 +161,7 @@ static void bucket_learn(struct node *node, struct bucket *bucket, const struct 
     bucket->token.size = 0;
     token_encode(slice_of_text(BUCKET_PROPERTIES), bucket->name, &merged->rest, &bucket->token);
     bucket->known = true;
+    node->has_quotas |= quota_is_set(&bucket->properties.quota);
 }
 
 static void bucket_fetched(struct node *node, const struct poll *poll, int err,
@@ -351,7 +353,8 @@ void bucket_forget(struct node *node, struct slice name)
 
     if (!node->topology || bucket_key(node, name, &key))
         return;
-    bucket = bucket_find(node, &key);
+    // A new quota must also reach the nodes that have not used the bucket yet.
+    bucket = cluster_runs(node, RELEASE_0_4) ? bucket_take(node, &key) : bucket_find(node, &key);
     if (!bucket)
         return;
     bucket->outdated = true;

@@ -10,15 +10,9 @@
 
 #include "node/core/quorum/poll.h"
 
-// Sees to it that they are known when they are needed: this node only forwards as yet, but may have
-// to coordinate as a guest when it can ask nobody.
-void bucket_remember(struct node *node, struct slice name);
 void bucket_forget(struct node *node, struct slice name);
 // Its properties were written, or removed.
 void bucket_changed(struct node *node, const struct poll *poll, bool is_set, struct reply *reply);
 void buckets_done(struct node *node);
-
-// The properties that the last lookup gave, however old they are. It starts no read.
-const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
 
 #endif

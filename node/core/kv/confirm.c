@@ -19,6 +19,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
+#include "node/core/runtime/share.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
 #include "node/core/types/api.h"
@@ -156,7 +157,7 @@ static void get_add(struct node *node, struct confirming *confirming, struct ask
     confirm_encode(confirm, &confirming->question);
     buffer_add(&confirming->gets, get, sizeof *get);
     confirming->count += 1;
-    node->client_ops += get->origin.kind == ORIGIN_CLIENT;
+    origin_count(node, &get->origin, 1);
     op_account(node, &confirming->op, bytes_of(confirming) - before);
     if (confirming->op.deadline.item.key > due_us)
         op_expire_at(node, &confirming->op, due_us);
@@ -228,6 +229,8 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
     struct object seen;
     bool same;
 
+    if (node->tracks_flows)
+        share_note_remote(node, key->bucket);
     if (owners_generation(node, key->shard) != confirm->generation ||
         !owner_is_self(node, key->shard) || !at_hand_view(node, key, &view))
         return confirmed;
@@ -355,7 +358,7 @@ static void get_finish(struct node *node, const struct confirming *confirming, s
                               .is_late = confirming->is_late};
 
     get->is_done = true;
-    node->client_ops -= get->origin.kind == ORIGIN_CLIENT;
+    origin_count(node, &get->origin, -1);
     if (counts && (confirmed->state == CONFIRMED_SAME || confirmed->state == CONFIRMED_SEEN)) {
         if (origin_is_slow(node, &get->origin))
             node->detached = (struct detached){get->origin, key->bucket, key->key,

@@ -20,6 +20,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
@@ -178,7 +179,9 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         return;
     }
     forward = forward_new(node, origin, request, key);
-    if (may_coordinate(node, request, key->shard))
+    // This node needs the properties if it has to coordinate after all, and for the quota.
+    if (may_coordinate(node, request, key->shard) ||
+        (cluster_runs(node, RELEASE_0_4) && method_has_key(request->method)))
         bucket_remember(node, request->bucket);
     if (request->set & PUT_SET_EXPIRES && !request->write.expires_ms)
         forward->bucket_lacks_ttl = bucket_lacks_ttl(node, request->bucket);

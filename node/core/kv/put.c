@@ -341,7 +341,7 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
     delta_make(node, write);
     put->expires_ms = write->version.expires_ms;
     delta_encode_once(node, put, &write->delta);
-    if (!room_is_owed(node, &put->poll.op))
+    if (!room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket))
         err = store_apply(node->store, write->key, &write->delta, &node->arena, &position);
     node->counts.replica_writes += !err;
     if (err == ERR_OVERLOADED) {

@@ -15,6 +15,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/core/runtime/share.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
@@ -34,6 +35,8 @@ static int key_accept(struct node *node, uint64_t from, const struct message *me
 
     if (!node->topology)
         return ERR_NO_CLUSTER;
+    if (node->tracks_flows)
+        share_note_remote(node, message->replica.bucket);
     if (bucket_is_typed(message->replica.bucket))
         typed_met(node, from);
     err = range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,

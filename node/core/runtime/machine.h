@@ -95,11 +95,13 @@ struct origin {
     bool needs_majority : 1; // the request fails unless a majority answers that read (kv/behind.c)
     int8_t repair_err;       // why the local replica could not apply what was read, or 0
     uint8_t rereads;         // how often an expire has had to read again
-    uint32_t op;       // the low bits of the id of the last operation that had it, for the slow log
-    uint64_t claim;    // the OP_LOCK under which the request runs or waits; 0: none
-    uint64_t id;       // ticket, or the peer's op
-    uint64_t peer;     // node id
-    uint64_t since_us; // when the request came, however often it has begun anew since
+    uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
+    uint8_t flow, cost;  // share.c; flow 0: none
+    uint32_t delayed_us; // how long the request waited in its flow's queue
+    uint64_t claim;      // the OP_LOCK under which the request runs or waits; 0: none
+    uint64_t id;         // ticket, or the peer's op
+    uint64_t peer;       // node id
+    uint64_t since_us;   // when the request came, however often it has begun anew since
 };
 
 // A request that may be answered in this step without an operation of its own, described for the
@@ -285,6 +287,11 @@ struct node {
     struct kv_state *kv;
     struct admin_state *admin;
     struct gate *gate; // fetch/
+
+    struct shares *shares; // share.c
+    uint64_t ready_flows;  // a bit for each flow whose first waiting request may be able to start
+    bool tracks_flows;     // the node has recently been busy
+    bool has_quotas;       // set by kv/: it has seen a bucket with a quota
 };
 
 enum {

@@ -4,6 +4,7 @@
 #include "node/core/runtime/operation.h"
 
 #include "node/core/runtime/queue.h"
+#include "node/core/runtime/share.h"
 
 #include <stdlib.h>
 
@@ -83,8 +84,7 @@ void op_begin(struct node *node, struct op *op, const struct origin *origin, enu
     if (origin)
         op->origin = *origin;
     op->origin.op = (uint32_t)op->id;
-    if (op->origin.kind == ORIGIN_CLIENT)
-        node->client_ops += 1;
+    origin_count(node, &op->origin, 1);
     op_account(node, op, OP_COST);
     table_set(&node->ops, op->id, op);
     op_expire_at(node, op, node->now_us + (uint64_t)timeout_ms * 1000);
@@ -116,8 +116,7 @@ struct op *op_asked(const struct node *node, uint64_t asking)
 void op_origin_done(struct node *node, struct op *op)
 {
     check(op->origin.kind != ORIGIN_CLIENT || node->client_ops > 0);
-    if (op->origin.kind == ORIGIN_CLIENT)
-        node->client_ops -= 1;
+    origin_count(node, &op->origin, -1);
     op->origin.kind = ORIGIN_NONE;
     op->origin.claim = 0;
 }

@@ -29,7 +29,7 @@ struct op_form {
 };
 
 // Bytes that one counts for, of whatever kind: not sizeof, so that every build decides the same.
-enum { OP_COST = 1736 };
+enum { OP_COST = 1760 };
 
 static inline struct buffer *op_buffer(struct op *op, size_t index)
 {

@@ -6,6 +6,7 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/send.h"
+#include "node/core/runtime/share.h"
 
 #include <inttypes.h>
 
@@ -71,6 +72,8 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
         action = node_act(node, ACTION_REPLY);
         action->ticket = origin->id;
         action->reply = reply;
+        if (origin->flow && !reply->err)
+            share_measure(node, origin, reply->method);
     } else if (origin->kind == ORIGIN_PEER) {
         struct message message = {.kind = MESSAGE_FORWARDED, .op = origin->id, .reply = reply};
 

@@ -48,6 +48,7 @@ void lookup_begin(struct operation *op, struct lookup *lookup)
         struct place place = place_of_item(lookup->arena, lookup->table, &lookup->entries[i]);
         struct dynamo_question question = operation_question(DYNAMO_GET, &place);
 
+        question.is_follow_up = true; // or a page could need more than the whole rate quota
         *asked = (struct asked){lookup, i};
         lookup->items[i] = (struct attribute){.type = ATTRIBUTE_M};
         marks_ask(op, &question, item_found, asked);

@@ -51,6 +51,7 @@ struct dynamo_question marks_finish(const struct place *place, struct slice toke
     question.expires_ms = image->value.size ? image->expires_ms : 0;
     question.condition = DYNAMO_UNCHANGED;
     question.token = token;
+    question.is_follow_up = question.may_overfill = true;
     return question;
 }
 

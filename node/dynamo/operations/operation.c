@@ -166,7 +166,10 @@ int operation_store_fault(struct scope *scope, int err)
     else if (err == ERR_INVALID || err == ERR_TOO_LARGE)
         fault = FAULT_VALIDATION;
     scope->of_store |= scope->fault == FAULT_NONE;
-    return scope_refuse(scope, fault, "%s %s", err_code(err), err_text(err));
+    return scope_refuse(scope, fault, "%s %s%s", err_code(err), err_text(err),
+                        err == ERR_OVERLOADED || err == ERR_DISK_FULL
+                            ? ", or the table has reached its quota"
+                            : "");
 }
 
 void operation_fail(struct operation *op, int err)

@@ -279,6 +279,8 @@ static void item_write(struct operation *op, struct write *write)
     else if (write->first)
         question.condition = DYNAMO_ABSENT;
     question.token = write->token;
+    question.is_follow_up = write->reads || write->parent;
+    question.may_overfill = write->parent != NULL;
     ask(op, write, &question, item_written, write);
     buffer_done(&text);
 }

@@ -47,6 +47,7 @@ static void mark_put(struct operation *op, struct transact_action *action,
     question.condition = read->found ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
     question.token = read->token;
     question.priority = DYNAMO_FINISHING;
+    question.may_overfill = action->keeps_item || !action->mark.new.value.size;
     throttle_ask(op, &action->transact->completion.throttle, &question, marked, action);
     buffer_done(&value);
 }

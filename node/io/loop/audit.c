@@ -113,6 +113,10 @@ static void add_properties(struct buffer *out, const struct request *request)
         buffer_add_format(out, " ttl_ms=%" PRIu64, properties->ttl_ms);
     if (request->set & BUCKET_SET_STRICT)
         buffer_add_format(out, " strict=%s", properties->strict ? "yes" : "no");
+    if (request->set & BUCKET_SET_MAX_RATE)
+        buffer_add_format(out, " max_rate=%" PRIu64, properties->quota.max_rate);
+    if (request->set & BUCKET_SET_MAX_BYTES)
+        buffer_add_format(out, " max_bytes=%" PRIu64, properties->quota.max_bytes);
 }
 
 static bool is_change(const struct request *request)

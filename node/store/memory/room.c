@@ -2,6 +2,7 @@
 #include "node/store/memory/room.h"
 
 #include "base/err.h"
+#include "node/data/hash.h"
 #include "node/store/memory/state.h"
 
 enum {
@@ -182,4 +183,37 @@ int store_admit(const struct store *store, enum log_use use)
     if (refusal == ERR_IO || use == LOG_USE_PUT)
         return refusal;
     return is_over(store) ? ERR_OVERLOADED : 0;
+}
+
+// ---------------------------------------------------------------- light writers
+
+void room_sample(struct room *room, struct slice bucket)
+{
+    uint8_t *written = &room->written[hash_64(bucket) % ROOM_WRITERS];
+
+    for (; room->unsampled >= ROOM_SAMPLE_BYTES; room->unsampled -= ROOM_SAMPLE_BYTES) {
+        if (++*written > room->written_most)
+            room->written_most = *written;
+        if (room->written_most < UINT8_MAX)
+            continue;
+        room->written_most /= 2;
+        for (size_t i = 0; i < ROOM_WRITERS; i++)
+            room->written[i] /= 2;
+    }
+}
+
+bool store_favors(const struct store *store, struct slice bucket)
+{
+    enum { RATIO = 16 };
+
+    return store->room.written[hash_64(bucket) % ROOM_WRITERS] < store->room.written_most / RATIO;
+}
+
+int room_admit_put(const struct store *store, struct slice bucket)
+{
+    int err = store_refusal(store);
+
+    if (err == ERR_OVERLOADED && !room_refusal(store) && store_favors(store, bucket))
+        return store_admit(store, LOG_USE_RESERVE);
+    return err;
 }

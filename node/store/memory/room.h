@@ -15,10 +15,15 @@
 
 #include "node/store/wal/log.h"
 
+enum { ROOM_WRITERS = 256, ROOM_SAMPLE_BYTES = 64 << 10 };
+
 struct room {
     uint64_t tree;    // free bytes in the tree's file for objects, as of the last look
     bool few;         // too few for puts
     uint64_t look_ms; // when the next checkpoint is due, if there is anything for it
+    // Recent puts in units of ROOM_SAMPLE_BYTES, by the hash of their bucket.
+    uint8_t written[ROOM_WRITERS], written_most;
+    uint64_t unsampled; // bytes
 };
 
 struct memtable;
@@ -42,6 +47,19 @@ uint64_t room_due_ms(const struct store *store);
 
 // Whether something may be written now; `use` as of the log.
 int store_admit(const struct store *store, enum log_use use);
+
+void room_sample(struct room *room, struct slice bucket);
+
+// Notes a write for store_favors.
+static inline void room_count(struct room *room, struct slice bucket, uint64_t bytes)
+{
+    room->unsampled += bytes;
+    if (room->unsampled >= ROOM_SAMPLE_BYTES)
+        room_sample(room, bucket);
+}
+
+// store_admit for a put into this bucket.
+int room_admit_put(const struct store *store, struct slice bucket);
 
 // True when what holds up checkpoints must end now.
 bool checkpoint_presses(const struct store *store);

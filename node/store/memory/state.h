@@ -100,6 +100,9 @@ struct store {
     uint64_t checkpoints;
     uint64_t damaged;
     int fatal;
+
+    store_resized *resized; // see store_follow_sizes
+    void *resized_data;
 };
 
 static inline struct replica *replica_of(const struct store *store,

@@ -122,11 +122,9 @@ const struct acceptor *store_acceptor(const struct store *store, uint32_t shard,
 static int append(struct store *store, uint32_t shard, const struct log_record *record,
                   enum log_use use)
 {
-    int err = store_admit(store, use);
     uint64_t position;
+    int err = log_append(&store->log, record, use, &position);
 
-    if (!err)
-        err = log_append(&store->log, record, use, &position);
     if (!err)
         err = acceptor_replay(store, record, position);
     check(err != ERR_DAMAGED && shard == record->number);
@@ -141,7 +139,9 @@ int store_acceptor_put(struct store *store, uint32_t shard, const struct accepto
 
     acceptor_encode(acceptor, &bytes);
     record.value = buffer_slice(&bytes);
-    err = append(store, shard, &record, LOG_USE_RESERVE);
+    err = store_admit(store, LOG_USE_RESERVE);
+    if (!err)
+        err = append(store, shard, &record, LOG_USE_RESERVE);
     buffer_done(&bytes);
     return err;
 }
@@ -152,7 +152,8 @@ int store_acceptor_open(struct store *store, uint32_t shard, uint64_t settled,
     struct log_record record = {.type = LOG_OPEN, .number = shard};
     const struct acceptor *acceptor = &entry_take(store, shard)->acceptor;
     struct buffer bytes = {0};
-    int err = room_refusal(store);
+    struct reader written = reader_of(write->bytes); // begins with the bucket
+    int err = room_admit_put(store, reader_slice(&written, reader_u8(&written)));
 
     store_acceptor_settle(store, shard, settled);
     if (!err && acceptor->count == OPENS_MAX)

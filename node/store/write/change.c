@@ -126,6 +126,17 @@ bool shard_valid(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE
            replica_valid(replica, &store->dot_log, key_tree_shard(tree_key, store->shards));
 }
 
+void store_follow_sizes(struct store *store, store_resized *resized, void *data)
+{
+    store->resized = resized;
+    store->resized_data = data;
+}
+
+static int64_t stored_bytes(const struct key *key, const struct object *object)
+{
+    return object->count ? (int64_t)(key->key.size + object_bytes(object)) : 0;
+}
+
 void change_put(struct store *store, const struct change *change, const struct object *next,
                 uint64_t position)
 {
@@ -141,6 +152,9 @@ void change_put(struct store *store, const struct change *change, const struct o
     replica_account(replica, &change->key, &change->old, next);
     if (counted)
         replica_account(counted, &change->key, &change->old, next);
+    if (store->resized)
+        store->resized(store->resized_data, &change->key, change->tree_key,
+                       stored_bytes(&change->key, next) - stored_bytes(&change->key, &change->old));
     if (store->writes->tallies.count)
         tallies_follow(&store->writes->tallies, change, next);
     entry = object_replace(store, &change->key, change->tree_key, next, &old);

@@ -95,7 +95,10 @@ static int apply_admit(const struct store *store, const struct change *change,
     if (!dots_fit(store, change))
         return ERR_OVERLOADED;
     err = delta->count > 0 ? room_refusal(store) : 0; // also what comes from other owners
-    return err ? err : store_admit(store, delta_use(delta));
+    if (err)
+        return err;
+    return delta_use(delta) == LOG_USE_PUT ? room_admit_put(store, change->key.bucket)
+                                           : store_admit(store, LOG_USE_RESERVE);
 }
 
 // A log that cannot have another segment lives on those that checkpoints give back: there puts may
@@ -139,6 +142,8 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
     if (store->settings.watch)
         store->settings.watch(store->settings.watch_data, key, delta);
     change_apply(store, &change, delta, position);
+    if (delta->count)
+        room_count(&store->room, key->bucket, key->key.size + delta->versions[0].value.size);
     check(position > store->covered && position <= log_end(&store->log));
     *out_position = position;
     return 0;

@@ -296,12 +296,13 @@ static void all_bytes_come_back(void **state)
 
 static void rules_come_back(void **state)
 {
-    const struct quorate_bucket rules = {.lww = true,
-                                         .r = QUORATE_LEVEL_ONE,
-                                         .w = 3,
-                                         .pr = QUORATE_LEVEL_NONE,
-                                         .ttl_ms = 5,
-                                         .strict = true};
+    const struct bucket_rules rules = {.quota = {7, UINT64_C(1) << 53},
+                                       .properties = {.lww = true,
+                                                      .r = QUORATE_LEVEL_ONE,
+                                                      .w = 3,
+                                                      .pr = QUORATE_LEVEL_NONE,
+                                                      .ttl_ms = 5,
+                                                      .strict = true}};
     struct record record = {0};
     struct buffer line = {0};
     char why[160];
@@ -312,12 +313,13 @@ static void rules_come_back(void **state)
     assert_int_equal(record_read_json(buffer_slice(&line), &record, why), 0);
     assert_true(record.has_rules && record.count == 0);
     assert_bytes(record_key(&record).bucket, "b", 1);
-    assert_true(record.rules.lww && record.rules.strict);
-    assert_int_equal(record.rules.r, QUORATE_LEVEL_ONE);
-    assert_int_equal(record.rules.w, 3);
-    assert_int_equal(record.rules.pr, QUORATE_LEVEL_NONE);
-    assert_int_equal(record.rules.pw, QUORATE_LEVEL_DEFAULT);
-    assert_int_equal(record.rules.ttl_ms, 5);
+    assert_true(record.rules.properties.lww && record.rules.properties.strict);
+    assert_int_equal(record.rules.properties.r, QUORATE_LEVEL_ONE);
+    assert_int_equal(record.rules.properties.w, 3);
+    assert_int_equal(record.rules.properties.pr, QUORATE_LEVEL_NONE);
+    assert_int_equal(record.rules.properties.pw, QUORATE_LEVEL_DEFAULT);
+    assert_int_equal(record.rules.properties.ttl_ms, 5);
+    assert_memory_equal(&record.rules.quota, &rules.quota, sizeof rules.quota);
     assert_int_equal(
         record_read_json(slice_of_text("{\"key\":\"k\",\"value\":\"v\"}"), &record, why), 0);
     assert_false(record.has_rules);

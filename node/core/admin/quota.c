@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+// A quota applies to the whole cluster, but no request waits for another node. Instead, each node
+// reports its usage at every upkeep: how many requests it has received, and how many bytes it
+// stores.
+//
+// Each node fills a token bucket with the part of the rate that corresponds to its part of the
+// demand (Raghavan et al., "Cloud Control with Distributed Rate Limiting", 2007). Tokens arrive
+// once per upkeep, so that the items of a transaction tend to pass or fail together.
+//
+// A report is a varint with the share of the key space that the sender has counted. For each bucket
+// there follow a u8 size, the name, and varints with the requests and the bytes.
+#include "node/core/admin/quota.h"
+
+#include "node/core/admin/census.h"
+#include "node/core/admin/state.h"
+#include "node/core/kv/api.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/reply.h"
+#include "node/core/runtime/send.h"
+#include "node/data/hash.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    METERS_MAX = 2048,        // fewer than the buckets whose properties a node caches
+    REPORT_US = 2000000,      // between reports of a size that has not changed
+    IDLE_US = 10000000,       // after which a meter without a size quota is dropped
+    DEMAND_US = 4 * UPKEEP_US // the time constant of the demand's moving average
+};
+
+struct stored {
+    uint64_t node;
+    uint64_t bytes;
+    uint32_t share;
+};
+
+// Of this node, or of all others together.
+struct demand {
+    double requests; // since the last upkeep, including those that were refused
+    double per_s;
+};
+
+struct meter {
+    uint8_t name[BUCKET_SIZE_MAX], name_size;
+    struct demand own, others;
+    double spent;        // tokens missing from a full token bucket
+    double ceded_per_s;  // the part of the rate that the other nodes get
+    struct buffer peers; // struct stored
+    uint64_t peer_bytes; // their sum
+    double replicas;     // how often the reports and this node cover the key space
+    uint64_t reported_bytes;
+    uint64_t used_us, report_due_us;
+};
+
+static struct slice meter_name(const struct meter *meter)
+{
+    return slice_of(meter->name, meter->name_size);
+}
+
+static void meter_drop(struct node *node, struct meter *meter)
+{
+    table_remove(&node->admin->meters, hash_64(meter_name(meter)));
+    buffer_done(&meter->peers);
+    free(meter);
+}
+
+static struct meter *meter_least_used(const struct node *node)
+{
+    struct meter *meter, *oldest = NULL;
+
+    for (size_t at = 0; (meter = table_next(&node->admin->meters, &at));) {
+        if (!oldest || meter->used_us < oldest->used_us)
+            oldest = meter;
+    }
+    return oldest;
+}
+
+// Only a bucket that has requests displaces another. Otherwise the result may be NULL.
+static struct meter *meter_take(struct node *node, struct slice name, bool has_requests)
+{
+    uint64_t hash = hash_64(name);
+    struct meter *meter = table_find(&node->admin->meters, hash);
+
+    if (meter || (node->admin->meters.count == METERS_MAX && !has_requests))
+        return meter;
+    if (node->admin->meters.count == METERS_MAX)
+        meter_drop(node, meter_least_used(node));
+    meter = memory_new(sizeof *meter);
+    memcpy(meter->name, name.data, name.size);
+    meter->name_size = (uint8_t)name.size;
+    meter->replicas = replicas_count(node);
+    meter->used_us = node->now_us;
+    table_set(&node->admin->meters, hash, meter);
+    return meter;
+}
+
+// The last known quota stays in force while the properties are read again.
+static struct quota quota_of(struct node *node, struct slice bucket)
+{
+    bucket_remember(node, bucket);
+    return bucket_last_known(node, bucket)->quota;
+}
+
+// ---- requests -----------------------------------------------------------------------------------
+
+static bool is_full(struct node *node, const struct meter *meter, uint64_t max_bytes)
+{
+    uint64_t own = census_stored(node, meter_name(meter));
+
+    return own >= max_bytes ||
+           (double)own + (double)meter->peer_bytes >= (double)max_bytes * meter->replicas;
+}
+
+// The token bucket holds this node's part of one second, and may go into debt by one request.
+static bool token_take(struct meter *meter, uint64_t max_rate)
+{
+    if (meter->spent > 0 && meter->spent + meter->ceded_per_s >= (double)max_rate)
+        return false;
+    meter->spent += 1;
+    return true;
+}
+
+static void refuse(struct node *node, const struct origin *origin, enum method method, int err,
+                   uint64_t limit)
+{
+    struct reply *reply = reply_new(node, method);
+
+    reply->err = err;
+    reply->is_over_quota = true;
+    reply->text = slice_of_text(arena_text(
+        &node->arena, "the bucket has reached its quota of %" PRIu64 " %s", limit,
+        err == ERR_DISK_FULL ? "bytes; nothing was written; delete keys or raise --max-bytes"
+                             : "requests a second; nothing was done; retry with backoff"));
+    reply_send(node, origin, reply);
+}
+
+bool quota_refuses(struct node *node, const struct origin *origin, const struct request *request)
+{
+    bool stores = request->method == METHOD_PUT || request->method == METHOD_ADD;
+    struct quota quota;
+    struct meter *meter;
+
+    if (bucket_is_internal(request->bucket))
+        return false;
+    quota = quota_of(node, request->bucket);
+    if (!quota_is_set(&quota))
+        return false;
+    meter = meter_take(node, request->bucket, true);
+    meter->used_us = node->now_us;
+    meter->own.requests += !request->is_follow_up;
+    if (quota.max_bytes && stores && !request->may_overfill &&
+        is_full(node, meter, quota.max_bytes))
+        refuse(node, origin, request->method, ERR_DISK_FULL, quota.max_bytes);
+    else if (quota.max_rate && !request->is_follow_up && !token_take(meter, quota.max_rate))
+        refuse(node, origin, request->method, ERR_OVERLOADED, quota.max_rate);
+    else
+        return false;
+    return true;
+}
+
+// ---- reports ------------------------------------------------------------------------------------
+
+static void stored_note(struct meter *meter, struct stored report)
+{
+    struct stored *peers = (void *)meter->peers.data;
+
+    for (size_t i = 0; i < meter->peers.size / sizeof *peers; i++) {
+        if (peers[i].node == report.node) {
+            peers[i] = report;
+            return;
+        }
+    }
+    buffer_add(&meter->peers, &report, sizeof report);
+}
+
+void quotas_reported(struct node *node, uint64_t from, const struct message *message)
+{
+    struct reader reader = reader_of(message->payload);
+    uint64_t share = reader_varint(&reader);
+
+    if (!node->topology || share > SHARDS_MAX)
+        return;
+    while (reader_left(&reader)) {
+        struct slice name = reader_slice(&reader, reader_u8(&reader));
+        uint64_t requests = reader_varint(&reader);
+        uint64_t bytes = reader_varint(&reader);
+        struct meter *meter;
+
+        if (reader.failed || !name.size || requests > UINT32_MAX || bytes > QUOTA_MAX)
+            return;
+        meter = meter_take(node, name, requests > 0);
+        if (!meter)
+            continue;
+        if (requests)
+            meter->used_us = node->now_us;
+        meter->others.requests += (double)requests;
+        stored_note(meter, (struct stored){from, bytes, (uint32_t)share});
+    }
+}
+
+// ---- upkeep -------------------------------------------------------------------------------------
+
+static void demand_age(struct demand *demand, double seconds)
+{
+    const double memory_s = DEMAND_US / 1e6;
+
+    demand->per_s = (demand->per_s * memory_s + demand->requests) / (memory_s + seconds);
+    demand->requests = 0;
+}
+
+// While the demand is within the quota, a node may use all that the others leave.
+static void tokens_add(struct meter *meter, double max_rate, double seconds)
+{
+    double total;
+
+    demand_age(&meter->own, seconds);
+    demand_age(&meter->others, seconds);
+    total = meter->own.per_s + meter->others.per_s;
+    meter->ceded_per_s = meter->others.per_s * (total > max_rate ? max_rate / total : 1);
+    meter->spent -= (max_rate - meter->ceded_per_s) * seconds;
+    if (meter->spent < 0 || max_rate <= 0)
+        meter->spent = 0;
+    if (meter->spent > max_rate + 1) // the quota was lowered
+        meter->spent = max_rate + 1;
+}
+
+// Replicas that are down or not counted yet are taken to be like the others. That needs reports
+// about most replicas, because one large group makes a few of them look like a full bucket.
+static void peers_sum(struct node *node, struct meter *meter)
+{
+    struct stored *peers = (void *)meter->peers.data;
+    double covered = census_stored_share(node);
+    size_t kept = 0;
+
+    meter->peer_bytes = 0;
+    for (size_t i = 0; i < meter->peers.size / sizeof *peers; i++) {
+        if (!node_reachable(node, peers[i].node))
+            continue;
+        meter->peer_bytes += peers[i].share ? peers[i].bytes : 0;
+        covered += peers[i].share;
+        peers[kept++] = peers[i];
+    }
+    meter->peers.size = kept * sizeof *peers;
+    covered /= SHARDS_MAX;
+    meter->replicas = 2 * covered >= replicas_count(node) ? covered : replicas_count(node);
+}
+
+static void meter_upkeep(struct node *node, struct meter *meter, double seconds,
+                         struct buffer *report)
+{
+    struct quota quota = quota_of(node, meter_name(meter));
+    uint64_t bytes = quota.max_bytes ? census_stored(node, meter_name(meter)) : 0;
+
+    if (meter->own.requests > 0 || bytes != meter->reported_bytes ||
+        (quota.max_bytes && node->now_us >= meter->report_due_us)) {
+        buffer_add_u8(report, meter->name_size);
+        buffer_add_slice(report, meter_name(meter));
+        buffer_add_varint(report, (uint64_t)meter->own.requests);
+        buffer_add_varint(report, bytes);
+        meter->reported_bytes = bytes;
+        meter->report_due_us = node->now_us + REPORT_US;
+    }
+    tokens_add(meter, (double)quota.max_rate, seconds);
+    peers_sum(node, meter);
+    if (!quota.max_bytes && node->now_us - meter->used_us > IDLE_US)
+        meter_drop(node, meter);
+}
+
+static void report_send(struct node *node, struct slice buckets)
+{
+    struct buffer payload = {0};
+    struct message message = {.kind = MESSAGE_USAGE};
+
+    buffer_add_varint(&payload, census_stored_share(node));
+    buffer_add_slice(&payload, buckets);
+    message.payload = arena_copy(&node->arena, buffer_slice(&payload));
+    buffer_done(&payload);
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        uint64_t member = member_at(node, i);
+
+        if ((int)i != node->self && peer_has(node, member, FEATURE_0_4))
+            node_send(node, member, &message);
+    }
+}
+
+void quotas_upkeep(struct node *node)
+{
+    struct admin_state *admin = node->admin;
+    double seconds = (double)(node->now_us - admin->metered_us) / 1e6;
+    size_t count = admin->meters.count;
+    struct buffer report = {0};
+    uint64_t *hashes;
+
+    admin->metered_us = node->now_us;
+    if (!count || !node->topology)
+        return;
+    hashes = arena_alloc(&node->arena, count * sizeof *hashes);
+    for (size_t i = 0, at = 0; i < count; i++)
+        hashes[i] = hash_64(meter_name(table_next(&admin->meters, &at)));
+    ids_sort(hashes, count, sizeof *hashes);
+    for (size_t i = 0; i < count; i++)
+        meter_upkeep(node, table_find(&admin->meters, hashes[i]), seconds, &report);
+    if (report.size)
+        report_send(node, buffer_slice(&report));
+    buffer_done(&report);
+}
+
+void quotas_done(struct node *node)
+{
+    struct meter *meter;
+
+    for (size_t at = 0; (meter = table_next(&node->admin->meters, &at));) {
+        buffer_done(&meter->peers);
+        free(meter);
+    }
+    table_done(&node->admin->meters);
+}

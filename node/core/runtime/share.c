@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+// A window shrinks while its flow keeps a standing queue, which shows as in CoDel (Nichols and
+// Jacobson, "Controlling Queue Delay", 2012): even the fastest request of a round is much slower
+// than the fastest that the flow has had. Requests that wait for a distant region, a lock or a
+// silent peer do not raise that minimum, so they do not throttle their flow.
+//
+// The fastest request may itself have met a queue that other nodes keep up. So, as in BBR, all
+// flows drain for one round every DRAIN_MS, at the same cluster time.
+#include "node/core/runtime/share.h"
+
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/park.h"
+#include "node/core/runtime/reply.h"
+#include "node/data/hash.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    // Flow 0 means none. Clients that find no free flow share one of the last, by their bucket.
+    FLOWS = 64,
+    FLOWS_OWN = 47,
+    PROBES = 6,
+    // A request costs one unit, and one more for each COST_BYTES of its value.
+    COST_BYTES = 2048,
+    COST_MAX = 255,
+    WINDOW_MIN = 16,
+    LIGHT_RATIO = 4,     // the heaviest flow asks this many times more than a light one
+    LIGHT_REQUESTS = 16, // a flow with fewer in flight is always light
+    HEAVY_DEMAND = 256,  // without a flow that asks for so much, no request is delayed
+    QUEUE_US = 500,      // of delay that is never a standing queue
+    DRAIN_MS = 2048,
+    REMEMBER_US = 5000000 // how long the node counts as busy, or as serving a light flow
+};
+
+// The latencies of a flow's reads, or of its writes, without the time in the flow's queue.
+struct minimum {
+    uint64_t base_us;  // the lowest; 0: unknown
+    uint64_t round_us; // the lowest in this round
+    uint32_t cost;     // of the requests measured in this round
+};
+
+struct flow {
+    uint64_t id, bucket; // hashes
+    uint64_t demand;     // the cost of recent requests; it decays at each upkeep
+    uint32_t count;      // requests in flight, whether in progress or waiting
+    uint32_t running;    // the cost of those in progress
+    uint32_t window;
+    uint64_t round_began_us;
+    uint64_t period; // of cluster time, in which the flow last drained
+    bool is_draining;
+    struct minimum minima[2];
+    bool has_shrunk; // until then, the window grows fast
+    bool has_moved;  // a request has ended since the last upkeep, or the queue is new
+    struct wait_queue waiting;
+};
+
+struct shares {
+    struct flow flows[FLOWS];
+    const struct flow *heaviest; // by demand
+    uint64_t busy_until_us, contended_until_us;
+};
+
+static struct flow *flow_of(const struct node *node, const struct origin *origin)
+{
+    return &node->shares->flows[origin->flow];
+}
+
+static bool is_contended(const struct node *node)
+{
+    return node->now_us < node->shares->contended_until_us && !node->draining;
+}
+
+static uint32_t window_of(const struct flow *flow)
+{
+    return flow->is_draining ? WINDOW_MIN : flow->window;
+}
+
+static void flow_notify(struct node *node, const struct flow *flow)
+{
+    if (flow->waiting.first)
+        node->ready_flows |= UINT64_C(1) << (flow - node->shares->flows);
+}
+
+// ---- flows --------------------------------------------------------------------------------------
+
+static struct flow *flow_take(struct shares *shares, uint64_t id, uint64_t bucket)
+{
+    struct flow *idle = NULL;
+
+    for (uint64_t probe = 0; probe < PROBES; probe++) {
+        struct flow *flow = &shares->flows[1 + (id + probe) % FLOWS_OWN];
+
+        if (flow->id == id)
+            return flow;
+        if (!flow->count && (!idle || flow->demand < idle->demand))
+            idle = flow;
+    }
+    if (!idle)
+        return &shares->flows[1 + FLOWS_OWN + bucket % (FLOWS - 1 - FLOWS_OWN)];
+    *idle = (struct flow){.id = id, .window = WINDOW_MIN};
+    return idle;
+}
+
+static uint8_t cost_of(const struct request *request)
+{
+    size_t cost = 1 + request_write(request)->value.size / COST_BYTES;
+
+    return cost < COST_MAX ? (uint8_t)cost : COST_MAX;
+}
+
+static void contention_note(struct node *node)
+{
+    if (node->shares->heaviest->demand >= HEAVY_DEMAND)
+        node->shares->contended_until_us = node->now_us + REMEMBER_US;
+}
+
+void share_assign(struct node *node, const struct event *event, const struct request *request,
+                  struct origin *origin)
+{
+    struct shares *shares = node->shares;
+    uint64_t bucket = hash_64(request->bucket);
+    uint64_t client = (event->requester ? event->requester->id : 0) +
+                      (event->who.user.size ? 3 * hash_64(event->who.user) : 0);
+    struct flow *flow = flow_take(shares, bucket + client, bucket);
+
+    if (node->memory >= SHARE_BUSY_BYTES) {
+        node->tracks_flows = true;
+        shares->busy_until_us = node->now_us + REMEMBER_US;
+    }
+    origin->flow = (uint8_t)(flow - shares->flows);
+    origin->cost = cost_of(request);
+    flow->bucket = bucket;
+    flow->demand += origin->cost;
+    if (flow->demand > shares->heaviest->demand)
+        shares->heaviest = flow;
+    else if (flow->demand * LIGHT_RATIO < shares->heaviest->demand &&
+             !bucket_is_internal(request->bucket))
+        contention_note(node);
+}
+
+void share_note_remote(struct node *node, struct slice bucket)
+{
+    if (hash_64(bucket) != node->shares->heaviest->bucket && !bucket_is_internal(bucket))
+        contention_note(node);
+}
+
+void share_count(struct node *node, const struct origin *origin, int change)
+{
+    struct flow *flow = flow_of(node, origin);
+
+    flow->count += (uint32_t)change;
+    flow->running += (uint32_t)(change * origin->cost);
+    if (change < 0 && origin->cost && flow->waiting.first) {
+        flow->has_moved = true;
+        flow_notify(node, flow);
+    }
+}
+
+// A peer does not name its client, so its request counts with all flows of its bucket.
+bool share_is_light(const struct node *node, const struct origin *origin,
+                    const struct request *request)
+{
+    uint32_t count = flow_of(node, origin)->count, most = 0;
+    uint64_t bucket = origin->flow ? 0 : hash_64(request->bucket);
+
+    if (!origin->flow && (origin->kind != ORIGIN_PEER || !method_has_key(request->method)))
+        return false;
+    for (const struct flow *flow = node->shares->flows; flow < node->shares->flows + FLOWS;
+         flow++) {
+        if (!origin->flow && flow->bucket == bucket)
+            count += flow->count;
+        most = flow->count > most ? flow->count : most;
+    }
+    return count < node->client_ops && count < node->settings.operations_max &&
+           (count < LIGHT_REQUESTS || count * LIGHT_RATIO < most);
+}
+
+// ---- windows ------------------------------------------------------------------------------------
+
+// The window at which the round's latency would have been acceptable. A kind of request that is
+// rare in the round says too little.
+static uint32_t window_fit(const struct flow *flow, const struct minimum *minimum)
+{
+    uint64_t target_us = minimum->base_us + minimum->base_us / 2 + QUEUE_US;
+
+    if (minimum->cost < window_of(flow) / 4 || minimum->round_us <= target_us)
+        return flow->window;
+    return (uint32_t)(flow->window * target_us / minimum->round_us * 7 / 8);
+}
+
+static void window_adapt(struct flow *flow)
+{
+    uint32_t window = flow->window;
+
+    for (struct minimum *minimum = flow->minima; minimum < flow->minima + 2; minimum++) {
+        uint32_t fit = window_fit(flow, minimum);
+
+        // At the smallest window, the cause is elsewhere: a replica may be further away now.
+        if (fit < flow->window && flow->window == WINDOW_MIN)
+            minimum->base_us += minimum->base_us / 16 + 1;
+        window = fit < window ? fit : window;
+    }
+    if (window < flow->window)
+        flow->has_shrunk = true;
+    else if (flow->waiting.first)
+        window += flow->has_shrunk ? window / 8 : window / 2;
+    flow->window = window > WINDOW_MIN ? window : WINDOW_MIN;
+}
+
+static void round_begin(const struct node *node, struct flow *flow, bool is_draining)
+{
+    flow->minima[0].cost = flow->minima[1].cost = 0;
+    flow->round_began_us = node->now_us;
+    flow->is_draining = is_draining;
+    flow->period = node->wall_ms / DRAIN_MS;
+}
+
+void share_measure(struct node *node, const struct origin *origin, enum method method)
+{
+    struct flow *flow = flow_of(node, origin);
+    uint64_t began_us = origin->since_us + origin->delayed_us, took_us = node->now_us - began_us;
+    struct minimum *minimum;
+
+    if (!is_contended(node) || !took_us)
+        return;
+    if (flow->period != node->wall_ms / DRAIN_MS)
+        round_begin(node, flow, true);
+    if (began_us < flow->round_began_us)
+        return;
+    minimum = &flow->minima[method_writes(method)];
+    if (!minimum->base_us || took_us < minimum->base_us)
+        minimum->base_us = took_us;
+    if (!minimum->cost || took_us < minimum->round_us)
+        minimum->round_us = took_us;
+    minimum->cost += origin->cost;
+    if (flow->minima[0].cost + flow->minima[1].cost < window_of(flow))
+        return;
+    if (!flow->is_draining)
+        window_adapt(flow);
+    round_begin(node, flow, false);
+}
+
+// ---- waiting ------------------------------------------------------------------------------------
+
+static void delayed_ended(struct node *node, struct op *op)
+{
+    (void)node;
+    queue_remove(&((struct parked *)op)->turn);
+}
+
+static void delayed_refuse(struct node *node, struct op *op)
+{
+    reply_error(node, &op->origin, op->method, ERR_OVERLOADED,
+                arena_text(&node->arena,
+                           "%s: this client exceeds its share of %s (waited %" PRIu64
+                           " ms); nothing was done; retry with backoff",
+                           method_title(op->method), node->settings.self.name,
+                           op_age_us(node, op) / 1000));
+    op_end(node, op);
+}
+
+static const struct op_form delayed_form = {
+    .kind = OP_PARKED,
+    .size = sizeof(struct parked),
+    .ended = delayed_ended,
+    .look = delayed_refuse,
+    .timed_out = delayed_refuse,
+};
+
+static bool has_lock_id(const struct op *op, uint64_t id)
+{
+    return op && id && ((const struct parked *)op)->request.lock.id == id;
+}
+
+static bool window_is_full(const struct node *node, const struct flow *flow)
+{
+    return is_contended(node) && flow->running >= window_of(flow);
+}
+
+// A command that may hold a lock never waits. Its first requests wait and start together, because
+// the last of them may release the lock.
+static bool must_wait(const struct flow *flow, const struct request *request)
+{
+    if (request->lock.id && request->is_follow_up)
+        return has_lock_id(queue_last(&flow->waiting), request->lock.id);
+    return !request->is_continued && !bucket_is_internal(request->bucket);
+}
+
+bool share_delays(struct node *node, const struct origin *origin, const struct request *request)
+{
+    struct flow *flow = flow_of(node, origin);
+    struct origin waiting;
+    struct parked *parked;
+
+    if ((!flow->waiting.first && !window_is_full(node, flow)) || !must_wait(flow, request))
+        return false;
+    waiting = *origin;
+    waiting.cost = 0;
+    parked = (struct parked *)op_new(node, &delayed_form, &waiting, request->method,
+                                     request->timeout_ms);
+    parked->request = op_copy_request(node, &parked->op, request);
+    flow->has_moved |= !flow->waiting.first;
+    queue_append(&flow->waiting, &parked->turn, &parked->op);
+    op_look_at(node, &parked->op, node->now_us + op_time_us(&parked->op) / 2);
+    return true;
+}
+
+static void first_start(struct node *node, struct flow *flow)
+{
+    struct op *op = queue_first(&flow->waiting);
+
+    if (op->origin.kind == ORIGIN_NONE) { // its client has gone
+        op_end(node, op);
+        return;
+    }
+    queue_remove(&((struct parked *)op)->turn);
+    op->origin.delayed_us = (uint32_t)op_age_us(node, op);
+    op->origin.cost = cost_of(&((struct parked *)op)->request);
+    flow->running += op->origin.cost;
+    op_wake(node, op, 0, NULL);
+}
+
+bool shares_wake(struct node *node)
+{
+    for (; node->ready_flows; node->ready_flows &= node->ready_flows - 1) {
+        struct flow *flow = &node->shares->flows[__builtin_ctzll(node->ready_flows)];
+        uint64_t lock_id;
+
+        if (!flow->waiting.first || window_is_full(node, flow))
+            continue;
+        lock_id = ((struct parked *)queue_first(&flow->waiting))->request.lock.id;
+        do
+            first_start(node, flow);
+        while (has_lock_id(queue_first(&flow->waiting), lock_id));
+        return true;
+    }
+    return false;
+}
+
+// ---- state --------------------------------------------------------------------------------------
+
+// A node with small limits can be overloaded before it counts as busy.
+static bool always_tracks(const struct node *node)
+{
+    return node->settings.operations_max <= SHARE_RESERVE;
+}
+
+void shares_upkeep(struct node *node)
+{
+    struct shares *shares = node->shares;
+
+    if (!node->tracks_flows)
+        return;
+    node->tracks_flows = always_tracks(node) || node->now_us < shares->busy_until_us;
+    for (struct flow *flow = shares->flows; flow < shares->flows + FLOWS; flow++) {
+        flow->demand -= (flow->demand + 3) / 4;
+        // The requests in the window are stuck, and must not block those for other keys.
+        if (flow->waiting.first && !flow->has_moved && !node->room_count) {
+            flow->window = flow->running + WINDOW_MIN + flow->running / 2;
+            flow->is_draining = false;
+        }
+        flow->has_moved = false;
+        node->tracks_flows |= flow->waiting.first != NULL;
+        flow_notify(node, flow);
+    }
+}
+
+void shares_new(struct node *node)
+{
+    node->shares = memory_new(sizeof *node->shares);
+    node->shares->heaviest = node->shares->flows;
+    node->tracks_flows = always_tracks(node);
+    for (size_t i = 0; i < FLOWS; i++)
+        node->shares->flows[i].window = WINDOW_MIN;
+}
+
+void shares_done(struct node *node)
+{
+    free(node->shares);
+}

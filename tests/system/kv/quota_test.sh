@@ -1,0 +1,116 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Quotas through all four APIs, and in dumps and backups. The simulator checks how exact they are.
+# shellcheck disable=SC2016
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+# shellcheck source=tests/lib/nodes.sh
+. tests/lib/nodes.sh
+# shellcheck source=tests/lib/dynamo.sh
+. tests/lib/dynamo.sh
+need curl redis-cli
+
+start() {
+    for n in 1 2 3; do
+        node_start $n "$QUORATE_BIN/quorate-node" --redis 127.0.0.1:0 --http 127.0.0.1:0
+    done
+    nodes_found 16
+    soon 0 verify --wait 1m
+    http_port=$(sed -n 's/^http=.*://p' "$TMPDIR/ports1")
+    redis_port=$(sed -n 's/^redis=.*://p' "$TMPDIR/ports1")
+}
+
+redis() { out=$(redis-cli -h 127.0.0.1 -p "$redis_port" "$@" 2>&1); }
+http() { out=$(curl -si --noproxy '*' "${@:2}" "http://127.0.0.1:$http_port$1"); }
+dynamo() { http / -H "X-Amz-Target: DynamoDB_20120810.$1" -d "$2"; }
+
+# gives TEXT COMMAND...
+gives() {
+    "${@:2}"
+    [[ $out == *"$1"* ]] || fail "${*:2}: no '$1' in: $out"
+}
+
+# eventually TEXT COMMAND...: repeats the command until its output has the text.
+eventually() {
+    local deadline=$((SECONDS + 30))
+    while "${@:2}" && [[ $out != *"$1"* ]] && ((SECONDS < deadline)); do sleep 0.02; done
+    has "$1"
+}
+
+item() { echo '{"TableName":"links","Item":{"code":{"S":"'"$1"'"},"owner":{"S":"ada"}}}'; }
+key() { echo '{"TableName":"links","Key":{"code":{"S":"'"$1"'"}}}'; }
+
+start
+says 2 bucket set files --max-rate 0
+has 'or none'
+says 2 bucket set files --max-bytes much
+says 2 bucket set '$index.links.byOwner' --max-bytes 1M
+
+# Size: the native and HTTP APIs.
+says 0 put -b files --w all large "$(printf %02000d 0)"
+says 0 bucket set files --max-bytes 1K
+has 'max-bytes 1'
+eventually ' 507 ' http '/kv/files/probe?blind=overwrite' -X PUT -d x
+SOON_HAS='quota of 1024 bytes' soon 3 put -b files --blind overwrite probe x
+says 0 put -b other k v
+says 0 get -b files large
+says 0 del -b files large
+soon 0 put -b files k v
+
+# Size: a Redis command is refused as a whole.
+gives OK redis MSET a 1 b 2 c 3
+gives 2 redis HSET h f 1 g 2
+says 0 bucket set '$redis.0' --max-bytes 1
+eventually OOM redis SET a 1
+for command in 'MSET x 1 y 2' 'HSET x f 1 g 2' 'SADD x 1 2' 'INCR x' 'SETNX x 1' 'SET h 1' \
+    'RENAME a x' 'RENAME h x' 'SET x 1 EX 100'; do
+    # shellcheck disable=SC2086
+    gives OOM redis $command
+done
+gives OOM redis EVAL 'return redis.call("SET", KEYS[1], 1)' 1 x
+for pair in '0 EXISTS x y' '2 HLEN h' '1 EXPIRE a 1000' '1 HDEL h f' '2 GETDEL b' '2 DEL c h'; do
+    # shellcheck disable=SC2086
+    redis ${pair#* }
+    [ "$out" = "${pair%% *}" ] || fail "$pair: $out"
+done
+gives OK redis -n 1 SET x 1
+
+# Size: DynamoDB.
+gives ' 200 ' dynamo CreateTable "$dynamo_links"
+for code in a b c; do gives ' 200 ' dynamo PutItem "$(item $code)"; done
+says 0 bucket set '$table.links' --max-bytes 1
+eventually LimitExceededException dynamo PutItem "$(item a)"
+gives 'quota' dynamo TransactWriteItems '{"TransactItems":[{"Delete":'"$(key a)"'},{"Put":'"$(item x)"'}]}'
+gives ada dynamo GetItem "$(key a)"
+gives ' 200 ' dynamo TransactWriteItems '{"TransactItems":[{"Delete":'"$(key b)"'}]}'
+gives ' 200 ' dynamo DeleteItem "$(key c)"
+gives '"Count":1' dynamo Scan '{"TableName":"links","IndexName":"byOwner"}'
+
+# Rate. A command of many requests counts once, so even the lowest quota lets it pass.
+for bucket in files '$redis.1' '$table.links'; do says 0 bucket set "$bucket" --max-rate 1; done
+eventually ' 429 ' http /kv/files/k
+has 'Retry-After: 1'
+eventually TRYAGAIN redis -n 1 GET x
+eventually ProvisionedThroughputExceededException dynamo GetItem "$(key a)"
+eventually OK redis -n 1 MSET a 1 b 2 c 3 d 4
+says 0 bench read -b files --r 1 --connections 3 --operations 60 --warm-up 0 --format json
+has OVERLOADED
+
+# A backup is not limited, and a restore sets the quotas after it has written the keys.
+says 0 backup "$TMPDIR/backup"
+says 0 bucket set files --max-rate none
+[[ $out != *max-rate* ]] || fail "the rate quota remains: $out"
+SOON_HAS='"max_bytes":1024' soon 0 dump -b files --format json
+node_stop 1 2 3
+rm -r "$TMPDIR"/n[123]
+start
+says 0 restore "$TMPDIR/backup"
+says 0 bucket show files --format json
+has '"max_rate":1,"max_bytes":1024'
+eventually OOM redis SET a 1
+eventually ada dynamo GetItem "$(key a)"
+eventually LimitExceededException dynamo PutItem "$(item a)"
+[ "$failures" = 0 ]
