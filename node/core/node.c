@@ -24,6 +24,7 @@
 #include "node/core/quick_get.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/damaged.h"
+#include "node/core/repair/horizon.h"
 #include "node/core/repair/repair.h"
 #include "node/core/request.h"
 #include "node/core/runtime/machine.h"
@@ -298,6 +299,7 @@ static void sweep(struct node *node)
     uint64_t expiry_ms = locks_expiry_ms(node);
     uint32_t dropped = SWEEP_ITEMS;
 
+    horizons_advance(node);
     for (int round = 0; round < SWEEP_ROUNDS && dropped >= SWEEP_ITEMS / 4; round++) {
         dropped = store_sweep(node->store, expiry_ms, SWEEP_ITEMS);
         repair_spend(node, 0, dropped);
@@ -416,6 +418,11 @@ uint64_t node_deadline(const struct node *node)
     if (census_deadline(node) < due)
         due = census_deadline(node);
     return first && first->key < due ? first->key : due;
+}
+
+uint64_t node_expiry_ms(const struct node *node)
+{
+    return node->expiry_ms;
 }
 
 const struct topology *node_topology(const struct node *node)

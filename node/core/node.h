@@ -87,6 +87,9 @@ uint64_t node_deadline(const struct node *node);
 // EVENT_GATHERED.
 bool node_has_gathered(const struct node *node);
 
+// The cluster time that decided expiry in the last step; 0 while the node does not know it.
+uint64_t node_expiry_ms(const struct node *node);
+
 // NULL before cluster init. Valid until the next step.
 const struct topology *node_topology(const struct node *node);
 

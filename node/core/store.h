@@ -519,6 +519,10 @@ uint64_t store_end(const struct store *store);
 // nothing when nothing has an expiry.
 uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max);
 
+// The sweep keeps the shard's renewable records (renewal.h) that expire after the horizon. Returns
+// whether it may be keeping some that have expired by wall_ms.
+bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms, uint64_t wall_ms);
+
 // Asks for a compaction of the tree: beside reads and writes all of it is copied into a file
 // without holes, which takes the place of the old one. A checkpoint comes first. Does nothing while
 // one runs. It gives way: when so much is written that the next checkpoint must run it is given up.

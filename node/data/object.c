@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/hash.h"
+#include "node/data/renewal.h"
 
 enum { VERSION_SIZE_MIN = 8 + 1 + 8 + 1 + 1 }; // bytes of an encoded version
 
@@ -127,17 +128,13 @@ size_t versions_size(const struct version *versions, uint32_t count)
 
 uint32_t object_expire(struct object *object, uint64_t wall_ms)
 {
-    uint32_t kept = 0;
     uint32_t dropped;
 
-    for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = object->versions[i].expires_ms;
-
-        if (expires_ms == 0 || expires_ms > wall_ms)
-            object->versions[kept++] = object->versions[i];
-    }
-    dropped = object->count - kept;
-    object->count = kept;
+    if (object->count == 1 && !object->versions[0].expires_ms)
+        return 0;
+    dropped = object_drop_expired(object, wall_ms);
+    if (object->count > 1)
+        renewals_resolve(object);
     return dropped;
 }
 
@@ -281,7 +278,16 @@ uint64_t object_digest(uint64_t key_low, uint64_t key_high, const struct object 
 {
     uint64_t digest = 0;
 
-    for (uint32_t i = 0; i < object->count; i++)
-        digest ^= version_digest(key_low, key_high, &object->versions[i]);
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *version = &object->versions[i];
+        struct version renewed;
+
+        if (object->count > 1 && !version_is_renewal(version)) {
+            renewed =
+                (struct version){version->dot, .expires_ms = renewed_deadline(object, version)};
+            version = &renewed;
+        }
+        digest ^= version_digest(key_low, key_high, version);
+    }
     return digest;
 }

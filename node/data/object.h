@@ -81,7 +81,7 @@ int object_latest(const struct object *object);
 // Bytes of their values.
 size_t versions_size(const struct version *versions, uint32_t count);
 
-// Drops versions whose expiry has passed; returns how many.
+// Drops expired versions and counts them. Applies renewals (renewal.h): never store the result.
 uint32_t object_expire(struct object *object, uint64_t wall_ms);
 
 // A deep copy in the arena (values too).

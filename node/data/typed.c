@@ -75,6 +75,13 @@ static const struct version *newest_text(const struct version *versions, uint32_
     return newest;
 }
 
+struct dot typed_base(const struct version *versions, uint32_t count)
+{
+    const struct version *text = newest_text(versions, count);
+
+    return text ? text->dot : (struct dot){0};
+}
+
 void typed_view(const struct version *versions, uint32_t count, struct typed_view *out)
 {
     const struct version *text = newest_text(versions, count);
@@ -135,7 +142,6 @@ int typed_add(struct version *versions, uint32_t *count, const struct typed_adde
     if (__builtin_add_overflow(view.number, amount, &addition.total))
         return ERR_TOO_LARGE;
     addition.fresh = view.kind == TYPED_NOTHING;
-    addition.expires_ms = view.expires_ms;
     for (uint32_t i = 0; i < *count; i++) {
         bool folded = typed_read_sum(versions[i].value, &sum) == 0 &&
                       dot_compare(sum.text, base) == 0 &&

@@ -29,6 +29,9 @@ bool typed_is_text(struct slice value);
 // 0, or ERR_INVALID when the value is not a sum.
 int typed_read_sum(struct slice value, struct typed_sum *out);
 
+// The dot of the newest text; zero if there is none.
+struct dot typed_base(const struct version *versions, uint32_t count);
+
 // What the versions of a key amount to. A number is shown as its decimal digits.
 struct typed_view {
     enum typed_kind kind;
@@ -54,7 +57,6 @@ struct typed_addition {
     int64_t total;        // what the key then holds
     bool fresh;           // it held nothing
     bool unsettled;       // a sum was left alone for want of `settled`
-    uint64_t expires_ms;  // of what it is added to
 };
 
 // Adds to what the versions amount to. Those that are folded leave the list: the others stay, in

@@ -28,6 +28,9 @@ static bool time_set(struct task *task, int64_t number, enum expiry_unit unit)
         task->ttl_ms = TTL_MS_MAX;
     else if (is_moment && at_ms > 0)
         task->expires_ms = (uint64_t)at_ms;
+    // This node's clock may be ahead, so the cluster's time must have passed the moment too.
+    if (!task->ttl_ms && task->expires_ms > task->session->all->expiry_ms)
+        task->ttl_ms = 1;
     return true;
 }
 

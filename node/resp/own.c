@@ -20,13 +20,6 @@ static void get_make(struct task *task, uint32_t part, struct request *out)
     request_make(task, METHOD_GET, out);
 }
 
-static bool is_text(struct slice value)
-{
-    struct typed_sum sum;
-
-    return value.size && typed_read_sum(value, &sum);
-}
-
 // Texts that nobody has replaced; a counter is one value.
 static uint32_t count_texts(const struct reply *reply)
 {
@@ -36,7 +29,7 @@ static uint32_t count_texts(const struct reply *reply)
     if (view.kind == TYPED_NUMBER)
         return 1;
     for (uint32_t i = 0; i < reply->kv.version_count; i++)
-        count += is_text(reply->kv.versions[i].value);
+        count += typed_is_text(reply->kv.versions[i].value);
     return count;
 }
 
@@ -56,7 +49,7 @@ static void get_take(struct task *task, uint32_t part, const struct reply *reply
     for (uint32_t i = 0; view.kind == TYPED_TEXT && i < reply->kv.version_count; i++) {
         struct slice value = reply->kv.versions[i].value;
 
-        if (is_text(value))
+        if (typed_is_text(value))
             resp_text(out, slice_of(value.data + 1, value.size - 1));
     }
     task_done(task);

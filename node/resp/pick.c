@@ -12,6 +12,7 @@
 #include "node/resp/fields.h"
 #include "node/resp/gather.h"
 #include "node/resp/lock.h"
+#include "node/resp/rewrite.h"
 
 enum { WINDOW_EXTRA = 64, PICKS_MAX = 1000000 };
 
@@ -31,6 +32,8 @@ struct pick {
     struct record *beginning; // the same, of the first request
     uint32_t beginning_count;
     bool has_beginning;
+    bool empties; // SPOP removes all members, so the expired ones must go too
+    bool has_gone;
     const struct record **picked;
 };
 
@@ -66,6 +69,14 @@ static void delete_make(struct task *task, uint32_t part, struct request *out)
     out->write.token = record->token;
 }
 
+static void deletes_end(struct task *task)
+{
+    if (((struct pick *)task->state)->empties)
+        rewrite_purge(task, answer_picked);
+    else
+        answer_picked(task);
+}
+
 // Returns the size of the reply, approximately.
 static size_t choose(struct task *task, struct pick *pick)
 {
@@ -89,7 +100,7 @@ static size_t choose(struct task *task, struct pick *pick)
 
 static void window_end(struct task *task)
 {
-    static const struct round deletes = {.make = delete_make, .end = answer_picked};
+    static const struct round deletes = {.make = delete_make, .end = deletes_end};
     static const char scarce[] = "no memory for the reply: use a smaller count, or try later";
     const struct session *session = task->session;
     struct pick *pick = task->state;
@@ -117,7 +128,8 @@ static void window_end(struct task *task)
         return;
     }
     task_ask(task, &deletes, pick->pops ? (uint32_t)pick->count : 0);
-    task->is_last_round = true;
+    pick->empties = pick->pops && pick->has_gone && pick->count == pick->found_count;
+    task->is_last_round = !pick->empties;
 }
 
 // ---- the window ---------------------------------------------------------------------------------
@@ -172,6 +184,7 @@ static void page_end(struct task *task)
 
     for (const struct record *record = page->first; record; record = record->next)
         keep(task, pick, record);
+    pick->has_gone |= page->gone != NULL;
     pick->has_other |= page->is_other;
     if (!pick->has_beginning) {
         beginning_end(task, more);

@@ -19,4 +19,7 @@ struct rewrite {
 
 void rewrite_start(struct task *task, const struct rewrite *wish);
 
+// Deletes only the records of the first key that are gone, as the last step of a removal.
+void rewrite_purge(struct task *task, void (*then)(struct task *task));
+
 #endif

@@ -411,6 +411,7 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
     all->shards = topology_first_shards(topology);
     all->replicas = topology->replicas;
     all->has_regions = topology->regions.count;
+    all->has_renewals = topology->finalized;
     all->seed = topology->seed;
     all->self = self;
 }

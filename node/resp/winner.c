@@ -6,6 +6,7 @@
 #include "node/resp/gather.h"
 #include "node/resp/lock.h"
 #include "node/resp/replace.h"
+#include "node/resp/rewrite.h"
 #include "node/resp/single.h"
 
 #include <errno.h>
@@ -15,7 +16,7 @@
 
 enum { TRIES_MAX = 64 };
 
-enum change_kind { CHANGE_NOTHING, CHANGE_WRITE, CHANGE_DELETE };
+enum change_kind { CHANGE_NOTHING, CHANGE_WRITE, CHANGE_DELETE, CHANGE_PURGE };
 enum change_answer { ANSWER_OK, ANSWER_VIEW, ANSWER_NUMBER, ANSWER_ERROR };
 
 // What is to become of a text or a field, and what is answered then.
@@ -142,6 +143,10 @@ static void write_change(struct task *task)
     }
     if (winner->change.kind == CHANGE_NOTHING) {
         answer_change(task);
+        return;
+    }
+    if (winner->change.kind == CHANGE_PURGE) {
+        rewrite_purge(task, answer_change);
         return;
     }
     task_ask(task, &write_round, 1);
@@ -364,7 +369,7 @@ void winner_getset(struct task *task)
 static void getdel_judge(struct task *task, const struct typed_view *is, struct change *out)
 {
     (void)task;
-    out->kind = is->kind == TYPED_NOTHING ? CHANGE_NOTHING : CHANGE_DELETE;
+    out->kind = is->kind == TYPED_NOTHING ? CHANGE_PURGE : CHANGE_DELETE;
     out->answer = ANSWER_VIEW;
     out->view = *is;
 }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "node/data/group.h"
+#include "node/data/renewal.h"
 #include "node/data/typed_text.h"
 #include "sim/world/host.h"
 
@@ -94,8 +95,23 @@ static bool is_exempt(const struct consumer *consumer, enum exemption exemption,
 
 void watched_applied(struct watched *watched, const struct key *key, const struct delta *delta)
 {
-    if (watched)
-        replaced_note(&watched->replaced, key, delta);
+    const struct object object = {.versions = delta->versions, .count = delta->count};
+
+    if (!watched)
+        return;
+    replaced_note(&watched->replaced, key, delta);
+    for (uint32_t i = 0; i < delta->count; i++) {
+        if (version_is_renewal(&delta->versions[i]) &&
+            version_deadline(&object, &delta->versions[i]))
+            table_set(&watched->expiring, key->high, watched);
+    }
+}
+
+// An event shows a renewal only beside a value, whose expiry time then includes it.
+static bool is_shown_renewal(const struct key *key, const struct version *version)
+{
+    return bucket_is_redis(key->bucket) && version->value.size &&
+           version->value.data[0] == RENEWAL_TAG;
 }
 
 static bool node_stores(const struct watched_setup *setup, uint32_t node, struct key key,
@@ -146,7 +162,8 @@ static bool on_removed(void *data, const struct mirror_key *entry, const struct 
     struct dot dot = version->dot;
     bool is_replaced = replaced_anywhere(&watched->replaced, &entry->key, dot);
 
-    if (version->expires_ms || shows_types(consumer))
+    if (version->expires_ms || shows_types(consumer) ||
+        table_find(&watched->expiring, entry->key.high) || is_shown_renewal(&entry->key, version))
         return is_shown_replaced(consumer, &entry->key, dot);
     if (is_replaced)
         return !incidents_any(watched->setup.verdict->incidents, INCIDENT_FILL_RELAYED,
@@ -366,7 +383,8 @@ struct comparison {
     uint32_t node, shard;
     uint64_t expired_ms; // versions that expire by then may or may not be there
     bool is_final;
-    struct dot extra;    // the last difference
+    struct dot extra; // the last difference
+    const struct key *key;
     bool is_missing;     // from the mirror, not from the replica
     struct table stored; // the keys that the replica has
     struct arena arena;
@@ -387,7 +405,8 @@ static const struct version *version_extra(const struct comparison *comparison,
 
         if (same ? !slice_equal(same->value, version->value) ||
                        same->expires_ms != version->expires_ms
-                 : !may_have_expired(comparison, version))
+                 : !may_have_expired(comparison, version) &&
+                       !is_shown_renewal(comparison->key, version))
             return version;
     }
     return NULL;
@@ -431,9 +450,13 @@ static bool views_compare(struct comparison *comparison, const struct object *st
 static bool key_differs(struct comparison *comparison, const struct object *stored,
                         const struct object *mirrored, uint64_t expired_ms)
 {
+    struct object resolved; // with the deadlines of its renewals
     bool differs;
 
     comparison->expired_ms = expired_ms;
+    object_copy(&comparison->arena, stored, &resolved);
+    object_expire(&resolved, 0);
+    stored = &resolved;
     if (!shows_types(comparison->consumer))
         return versions_compare(comparison, stored, mirrored);
     differs = views_compare(comparison, stored, mirrored, expired_ms);
@@ -452,6 +475,7 @@ static void key_compare(struct comparison *comparison, const struct key *key,
 {
     const struct consumer *consumer = comparison->consumer;
 
+    comparison->key = key;
     if (!key_differs(comparison, stored, mirrored,
                      sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS))
         return;
@@ -587,11 +611,11 @@ static bool mutant_is_rejected(struct consumer *consumer, struct mirror_key *mut
 }
 
 // Whether `object` has a version that `other` lacks, and that has not expired.
-static bool has_lasting_extra(const struct consumer *consumer, const struct object *object,
-                              const struct object *other)
+static bool has_lasting_extra(const struct consumer *consumer, const struct key *key,
+                              const struct object *object, const struct object *other)
 {
-    struct comparison now = {.expired_ms =
-                                 sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS};
+    struct comparison now = {
+        .key = key, .expired_ms = sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS};
 
     return version_extra(&now, object, other);
 }
@@ -599,8 +623,8 @@ static bool has_lasting_extra(const struct consumer *consumer, const struct obje
 static void key_mutate(struct consumer *consumer, struct mirror_key *entry)
 {
     const struct watched_setup *setup = &consumer->watched->setup;
-    bool has_value = has_lasting_extra(consumer, &entry->object, &(struct object){0});
-    bool has_changed = has_lasting_extra(consumer, &entry->previous, &entry->object);
+    bool has_value = has_lasting_extra(consumer, &entry->key, &entry->object, &(struct object){0});
+    bool has_changed = has_lasting_extra(consumer, &entry->key, &entry->previous, &entry->object);
     uint32_t shard = key_shard(&entry->key, consumer->progress.shards), node = 0;
 
     while (node < sim_nodes(setup->sim) && !replica_clock(consumer, node, shard))
@@ -736,6 +760,7 @@ void consumer_done(struct consumer *consumer)
 
 void watched_done(struct watched *watched)
 {
+    table_done(&watched->expiring);
     replaced_done(&watched->replaced);
     buffer_done(&watched->acks);
     arena_done(&watched->arena);

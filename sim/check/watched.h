@@ -34,7 +34,8 @@ struct watched_setup {
 struct watched {
     struct watched_setup setup;
     struct replaced replaced;
-    struct buffer acks; // acknowledged strict quorum writes, in order
+    struct table expiring; // records to which a renewal has given a deadline
+    struct buffer acks;    // acknowledged strict quorum writes, in order
     bool is_healed;
     struct arena arena;
 };

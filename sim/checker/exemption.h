@@ -56,16 +56,10 @@
       "a read before convergence is stale, and the key was written as two types")                  \
     X(REDIS_TTL_CLOCK, "redis-ttl-clock", DESIGN,                                                  \
       "a time to live is wrong after it was set or read while a clock was years off")              \
-    X(REDIS_EXPIRE_INCREMENT, "redis-expire-increment", BUG,                                       \
-      "an increment is lost to a change of its key's expiry during faults")                        \
+    X(REDIS_UNFINALIZED, "redis-unfinalized", DESIGN,                                              \
+      "a change of expiry that began before `cluster finalize` undoes a concurrent write")         \
     X(REDIS_SCRIPT_FIELD, "redis-script-field", BUG,                                               \
       "a script's HINCRBY is lost because a replica lacked the value that the script had read")    \
-    X(REDIS_EXPIREAT_CLOCK, "redis-expireat-clock", BUG,                                           \
-      "an absolute expiry time removes its key at once after one clock was years off")             \
-    X(REDIS_EXPIRE_RACE, "redis-expire-race", BUG,                                                 \
-      "a change of expiry undoes a concurrent write or removal during faults")                     \
-    X(REDIS_EXPIRED_RETURNS, "redis-expired-returns", BUG,                                         \
-      "a value returns after a removal that took it for expired")                                  \
     X(DYNAMO_EVENTUAL_READ, "dynamo-eventual-read", LEVEL,                                         \
       "a read without ConsistentRead is stale at `local` or after DeleteTable")                    \
     X(DYNAMO_INDEX_DROPPED, "dynamo-index-dropped", DESIGN,                                        \

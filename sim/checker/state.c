@@ -6,6 +6,7 @@
 #include "sim/checker/state.h"
 
 #include "base/check.h"
+#include "node/data/renewal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -208,7 +209,7 @@ static void versions_compare(struct comparison *comparison, const struct replica
 
         if (order == 0 && !version_is_same(it, &b->versions[n]))
             difference(comparison, key, "value, stamp or expiry differ of version", it->dot);
-        else if (order && !it->expires_ms)
+        else if (order && !it->expires_ms && !version_deadline(order < 0 ? a : b, it))
             difference(comparison, key,
                        order < 0 ? "only the first has version" : "only the second has version",
                        it->dot);

@@ -41,7 +41,6 @@ static void draw_op(const struct redis_row *row, struct redis_target *target, st
 
     action->elements = draw_elements(row, target, rng);
     op->is_conditional = row->flags & ROW_CAS;
-    op->is_absolute = has(row, "$S") || has(row, "$T");
     op->is_script = row->flags & ROW_SCRIPT;
     op->is_of_lock = row->flags & ROW_LOCK;
     op->is_snapshot = action->elements == REDIS_ALL;

@@ -88,6 +88,13 @@ static bool allows(const struct sight *sight, enum exemption exemption)
     return sight->allowed >> exemption & 1;
 }
 
+// Until the cluster is finalized, a change of expiry writes a copy of the value.
+static bool copies_value(const struct sight *sight, const struct redis_op *op)
+{
+    return (op->action.verb == VERB_EXPIRE || is_script_expiry(op)) && op->is_unfinalized &&
+           allows(sight, EXEMPT_REDIS_UNFINALIZED);
+}
+
 static bool key_had(const struct sight *sight, unsigned incidents, uint64_t from, uint64_t to)
 {
     return incidents_on_key(sight->incidents, incidents, sight->key->hash, from, to);
@@ -111,9 +118,6 @@ static bool sets_near_expiry(const struct sight *sight, const struct redis_op *o
 {
     if (op->ttl_ms || !op->action.ttl || !key_had(sight, INCIDENT_CLOCK_FAR, 0, sight->by->ended))
         return op->ttl_ms;
-    if (op->is_absolute && allows(sight, EXEMPT_REDIS_EXPIREAT_CLOCK) &&
-        key_had(sight, INCIDENT_CLOCK_FAR, 0, op->ended))
-        return true;
     return allows(sight, EXEMPT_EARLY_EXPIRY) &&
            key_had(sight, INCIDENT_CLOCK_TRUSTED, 0, sight->by->ended);
 }
@@ -195,8 +199,7 @@ static bool may_race(const struct sight *sight, const struct redis_op *rewrite,
     if (rewrite->is_calm && write->is_calm)
         return false;
     if (rewrite->action.verb == VERB_EXPIRE)
-        return allows(sight, is_increment(write) ? EXEMPT_REDIS_EXPIRE_INCREMENT
-                                                 : EXEMPT_REDIS_EXPIRE_RACE);
+        return copies_value(sight, rewrite);
     return allows(sight, EXEMPT_REDIS_REWRITE_RACE);
 }
 
@@ -213,7 +216,8 @@ static bool may_be_undone(const struct sight *sight, const struct redis_op *remo
         return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (!rewrites(op) || !touches(sight, op) || op->ended < removal->began ||
-            op->began > sight->by->ended)
+            op->began > sight->by->ended ||
+            (op->action.verb == VERB_EXPIRE && !copies_value(sight, op)))
             continue;
         if (op->began <= removal->ended || is_increment(op) ? may_race(sight, op, removal)
                                                             : may_miss(sight, op, removal))
@@ -238,21 +242,6 @@ static bool has_found(const struct sight *sight, const struct redis_op *removal)
     }
 }
 
-// A removal leaves an expired value to the sweep. Until then, a node whose time lags, or that does
-// not know the time yet, still shows the value. On a healthy cluster, order.c limits the lag.
-static bool may_have_expired(const struct sight *sight, const struct redis_op *write,
-                             const struct redis_op *removal)
-{
-    if (!allows(sight, EXEMPT_REDIS_EXPIRED_RETURNS))
-        return false;
-    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
-        if (sets_near_expiry(sight, op) && may_apply(op) && op->began <= removal->ended &&
-            (op->ended >= write->began || !resets_ttl(write)))
-            return true;
-    }
-    return false;
-}
-
 static bool supersedes(const struct sight *sight, const struct redis_op *op,
                        const struct redis_op *write)
 {
@@ -264,7 +253,7 @@ static bool supersedes(const struct sight *sight, const struct redis_op *op,
     if (may_miss(sight, op, write))
         return false;
     if (op->action.verb == VERB_REMOVE)
-        return has_found(sight, op) || !may_have_expired(sight, write, op);
+        return true;
     return op->action.verb == VERB_PUT && !stamps_may_be_inverted(sight);
 }
 
@@ -297,8 +286,7 @@ static bool counts_removed(const struct sight *sight, const struct redis_op *inc
 {
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (op->action.verb != VERB_REMOVE && op->began <= removal->ended && touches(sight, op) &&
-            (op->action.verb == VERB_EXPIRE || is_script_expiry(op) ||
-             counts(sight, increment, op)))
+            (copies_value(sight, op) || counts(sight, increment, op)))
             return true;
     }
     return false;
@@ -337,8 +325,7 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
     if (!is_increment(increment) || increment->is_calm)
         return false;
     if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
-        return allows(sight, EXEMPT_REDIS_EXPIRE_INCREMENT) &&
-               may_be_unordered(sight, increment, op);
+        return copies_value(sight, op) && may_be_unordered(sight, increment, op);
     if (may_hide_its_base(sight, increment, op))
         return true;
     if (is_increment(op) || !allows(sight, EXEMPT_STALE_INCREMENT))
@@ -361,7 +348,8 @@ static bool keeps_stamp(const struct sight *sight, const struct redis_op *op)
 static bool may_overtake(const struct sight *sight, const struct redis_op *op,
                          const struct redis_op *write)
 {
-    return !is_increment(write) && (is_script_expiry(op) || !is_increment(op)) &&
+    return !is_increment(write) &&
+           (copies_value(sight, op) || (!is_increment(op) && op->action.verb != VERB_EXPIRE)) &&
            may_miss(sight, op, write);
 }
 

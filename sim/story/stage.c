@@ -354,6 +354,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         (uint32_t)stage_number(stage, phrase_value(words, "founders", "0"), settings.nodes);
     settings.founders = settings.founders ? settings.founders : settings.nodes;
     settings.seed = stage_number(stage, phrase_value(words, "seed", "1"), UINT32_MAX);
+    settings.finalizes = phrase_flag(words, "finalized");
     settings.old_nodes = last_nodes(stage, words, "old", settings.nodes);
     settings.previous_nodes = last_nodes(stage, words, "previous", settings.nodes);
     settings.dot_log_bytes =

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "node/data/group.h"
+#include "node/data/renewal.h"
 #include "node/data/typed.h"
 
 #include <inttypes.h>
@@ -68,6 +69,8 @@ void say_value(const struct stage *stage, struct slice value, struct buffer *out
             say_dot(stage, sum.text, out);
         return;
     }
+    if (value.size && value.data[0] == RENEWAL_TAG)
+        value = slice_of_text("renewal");
     text_add_shown(out, typed_is_text(value) ? slice_of(value.data + 1, value.size - 1) : value);
 }
 

@@ -33,6 +33,7 @@ struct fronts {
     struct dynamo *dynamo;
     struct sessions sessions;
     struct session session;
+    uint64_t redis_delay_us;
     struct buffer pending;
     struct buffer input;
     struct buffer response;
@@ -275,6 +276,8 @@ static void redis_settle(struct fronts *fronts)
         for (size_t at = 0; at < fronts->pending.size; at += sizeof(struct pending)) {
             const struct pending *pending = (const void *)(fronts->pending.data + at);
 
+            if (fronts->redis_delay_us)
+                world_run(fronts->world, fronts->redis_delay_us);
             session_reply(&fronts->session, pending->id, reply_await(fronts, pending->ticket));
         }
         fronts->pending.size = 0;
@@ -289,7 +292,7 @@ static void redis_run(struct fronts *fronts, struct slice text)
     size_t size = 0, taken = 0, step = 0;
 
     redis_encode(text, &fronts->input);
-    fronts->sessions.now_ms = records_wall_ms(&fronts->records);
+    fronts->sessions.now_ms = fronts->sessions.expiry_ms = records_wall_ms(&fronts->records);
     while (taken < fronts->input.size) {
         if (step == 0 && size < fronts->input.size)
             arrived(fronts, &size);
@@ -334,6 +337,7 @@ static void redis_init(struct fronts *fronts)
                                          .commands_max = 128,
                                          .held_max = 64 << 20,
                                          .may_flush = true,
+                                         .has_renewals = true,
                                          .self = world_node(fronts->world, 0)->member.id,
                                          .shards = SHARDS,
                                          .seed = records_topology(&fronts->records)->seed};
@@ -348,14 +352,23 @@ struct fronts *fronts_new(void)
         .ask = records_ask, .wall_ms = records_wall_ms, .topology = records_topology};
     struct fronts *fronts = memory_new(sizeof *fronts);
 
-    fronts->world = world_new(&(struct world_settings){
-        .nodes = 1, .seed = 1, .delay_us_max = 1, .value_size_max = VALUE_MAX, .indexed = true});
+    fronts->world = world_new(&(struct world_settings){.nodes = 1,
+                                                       .seed = 1,
+                                                       .delay_us_max = 1,
+                                                       .value_size_max = VALUE_MAX,
+                                                       .indexed = true,
+                                                       .finalizes = true});
     check(world_init(fronts->world, SHARDS, 1) == 0);
     world_run(fronts->world, 10000000);
     records_init(&fronts->records, &driver, fronts);
     fronts->dynamo = dynamo_new(&fronts->records.store);
     redis_init(fronts);
     return fronts;
+}
+
+void fronts_delay_redis(struct fronts *fronts, uint64_t us)
+{
+    fronts->redis_delay_us = us;
 }
 
 void fronts_free(struct fronts *fronts)

@@ -21,4 +21,7 @@ void fronts_free(struct fronts *fronts);
 // That of the native protocol is "OK" or an error code, followed by the encoded reply.
 struct slice fronts_run(struct fronts *fronts, struct slice request);
 
+// From now on, this much time passes before the Redis front end gets each reply of the store.
+void fronts_delay_redis(struct fronts *fronts, uint64_t us);
+
 #endif

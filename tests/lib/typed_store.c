@@ -466,6 +466,7 @@ const char *typed_store_say(struct typed_store *store, const char *bytes)
     struct slice rest = slice_of_text(bytes);
     size_t size = 1;
 
+    store->all.expiry_ms = store->all.now_ms;
     while (size && rest.size) {
         size = session_take(&store->session, rest);
         rest = slice_of(rest.data + size, rest.size - size);

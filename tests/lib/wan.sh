@@ -61,7 +61,8 @@ wan_node() {
     [ "$1" = 1 ] || join=(--join 10.78.1.1:7401)
     ip netns exec "$net_prefix$region" "$QUORATE_BIN/quorate-node" --data "${TMPDIR:?}/n$1" \
         --name "n$1" --region "$region" --listen "$address:7400" --peer "$address:7402" \
-        --gossip "$address:7401" --memory 64M "${join[@]}" >>"$TMPDIR/n$1.log" 2>&1 &
+        --gossip "$address:7401" --redis "$address:6379" --memory 64M "${join[@]}" \
+        >>"$TMPDIR/n$1.log" 2>&1 &
     net_pids[$1]=$!
 }
 

@@ -35,6 +35,7 @@
 #include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
+#include "node/core/types/api.h"
 
 #include <inttypes.h>
 
@@ -248,22 +249,25 @@ static bool is_over(const struct node *node, const struct task *task)
     return op->origin.kind == ORIGIN_NONE || node->now_us >= op->deadline.item.key;
 }
 
-static void task_decide(struct node *node, struct task *task, const struct clock *context)
+static void task_decide(struct node *node, struct task *task, const struct object *merged)
 {
     struct leading *leading = term_find(node, task->poll.key.shard);
+    struct request request = task_wish(task);
+    size_t size = put_renews(&request) ? versions_size(merged->versions, merged->count)
+                                       : request.write.value.size;
 
     if (is_over(node, task)) {
         task_fail(node, task, ERR_UNAVAILABLE,
                   "timed out before the condition was evaluated: nothing was done");
         return;
     }
-    if (!term_has_room(node, leading, task_wish(task).write.value.size)) {
+    if (!term_has_room(node, leading, size)) {
         task_fail(node, task, ERR_OVERLOADED,
                   "too many conditional writes are in flight for this shard: nothing was written; "
                   "retry with backoff");
         return;
     }
-    task_write(node, task, context);
+    task_write(node, task, merged);
     task->number = term_open(leading, task->write.size);
     task->state = TASK_ACCEPTS;
     round_begin(node, &task->poll);
@@ -332,7 +336,7 @@ static void task_judge(struct node *node, struct task *task)
     } else if ((why = task_refusal(node, task, &merged))) {
         task_reply_refused(node, task, &merged, unanimous, why);
     } else if (task_suits(node, task, &merged)) {
-        task_decide(node, task, &merged.rest);
+        task_decide(node, task, &merged);
         return;
     }
     task_end(node, task);

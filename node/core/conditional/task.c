@@ -15,6 +15,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/era.h"
 #include "node/core/types/api.h"
+#include "node/data/renewal.h"
 #include "node/data/typed.h"
 
 #include <stdlib.h>
@@ -215,7 +216,7 @@ bool tasks_have_old_write(struct node *node)
 
 // ---- its write ----------------------------------------------------------------------------------
 
-void task_write(struct node *node, struct task *task, const struct clock *context)
+void task_write(struct node *node, struct task *task, const struct object *merged)
 {
     struct request request = task_wish(task);
     uint64_t ttl_ms = request.write.ttl_ms ? request.write.ttl_ms : task->poll.properties.ttl_ms;
@@ -235,9 +236,16 @@ void task_write(struct node *node, struct task *task, const struct clock *contex
     // What is void in the end leaves a hole in clocks.
     task->dot = version.dot = store_mint(node->store, task->poll.key.shard);
     store_skip(node->store, task->poll.key.shard, task->dot.counter);
-    clock_copy(&delta.context, context);
+    clock_copy(&delta.context, &merged->rest);
     clock_add(&delta.context, task->dot);
     clock_add(&delta.dots, task->dot);
+    if (put_renews(&request)) {
+        struct object left = object_surviving(node, merged, node->expiry_ms);
+
+        delta.versions = left.versions;
+        delta.count = left.count;
+        delta_renew(&node->arena, &delta, version, node->expiry_ms);
+    }
     task->expires_ms = version.expires_ms;
     task->write.size = 0;
     written_encode(&(struct written){request.bucket, request.key, delta}, &task->write);

@@ -67,8 +67,8 @@ bool task_is_first(const struct task *task);
 // Nobody waits for it any more. Whose turn it is then: 0: nobody's.
 uint64_t task_step_out(struct node *node, struct task *task);
 
-// Makes its write, with a new dot that counts as issued, in the knowledge of this context.
-void task_write(struct node *node, struct task *task, const struct clock *context);
+// Makes its write, with a new dot that counts as issued, from the object that it has read.
+void task_write(struct node *node, struct task *task, const struct object *merged);
 
 // The write, in the arena: what is sent may outlive the task.
 void task_written(struct node *node, const struct task *task, struct written *out);

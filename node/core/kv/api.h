@@ -80,6 +80,7 @@ typedef void put_completed(struct node *node, struct reply *reply);
 struct derived_write {
     struct write_params params;
     bool deletes;
+    const struct object *renewed; // if set, the write keeps these versions and adds a renewal
     const struct bucket_properties *properties;
     struct slice trace;       // of the read before it
     put_completed *completed; // or NULL

@@ -17,6 +17,8 @@
 //
 // Too weak a read would bring back what was replaced or deleted long ago. That is why no stand-in
 // counts in it, and why a bucket can ask for more answers than a quorum but not for fewer.
+//
+// In a finalized cluster, a Redis record is not copied. It gets a renewal (node/data/renewal.h).
 #include "node/core/kv/expire.h"
 
 #include "node/core/kv/api.h"
@@ -27,7 +29,9 @@
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/read_repair.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/time/api.h"
 #include "node/core/types/api.h"
 
 #include <inttypes.h>
@@ -145,12 +149,81 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
     put_start_derived(node, &poll->op.origin, request, &key, &write);
 }
 
+// ---- renewals -----------------------------------------------------------------------------------
+
+// A record that a command has read is renewed as of that read. Returns false if it has no value.
+static bool renewal_write(struct node *node, const struct origin *origin,
+                          const struct request *request, const struct key *key,
+                          struct derived_write write)
+{
+    uint64_t read_ms = request->write.read_expires_ms;
+    struct object left = object_surviving(
+        node, write.renewed, read_ms && read_ms <= node->expiry_ms ? read_ms - 1 : node->expiry_ms);
+    struct typed_view view;
+
+    typed_view(left.versions, left.count, &view);
+    if (view.kind == TYPED_NOTHING)
+        return false;
+    write.renewed = &left;
+    write.params =
+        (struct write_params){.ttl_ms = request->write.ttl_ms,
+                              .expires_ms = request->write.expires_ms,
+                              .has_token = true,
+                              .token = context_token(node, key->bucket, key->key, &left.rest)};
+    put_start_derived(node, origin, request, key, &write);
+    return true;
+}
+
+static void renew_merged(struct node *node, struct poll *poll, const struct request *request,
+                         const struct object *merged)
+{
+    struct key key = poll->key;
+    struct object latest = with_own(node, &key, merged), copy;
+    struct derived_write write = {
+        .renewed = &copy, .properties = &poll->properties, .trace = buffer_slice(&poll->trace)};
+
+    key.bucket = request->bucket; // these outlast the read
+    key.key = request->key;
+    object_copy(&node->arena, &latest, &copy);
+    if (renewal_write(node, &poll->op.origin, request, &key, write))
+        return;
+    if (request->write.follows_read)
+        reply_outcome(node, &poll->op, reply_new(node, METHOD_EXPIRE));
+    else
+        refuse(node, poll, &copy, 0);
+}
+
+// Returns false, and does nothing, if this replica may lack a write that the command has read.
+static bool renew_own(struct node *node, const struct origin *origin, const struct request *request,
+                      const struct key *key, const struct bucket_properties *properties)
+{
+    struct clock read = clock_in(&node->arena);
+    struct store_view stored;
+    struct object own, copy;
+
+    if (token_decode(request->write.token, key->bucket, key->key, &read) ||
+        store_read(node->store, key, &node->arena, &stored))
+        return false;
+    own = object_seen(node, key->shard, &stored.object);
+    if (!clock_covers(&own.rest, &read))
+        return false;
+    object_copy(&node->arena, &own, &copy);
+    if (!renewal_write(node, origin, request, key,
+                       (struct derived_write){.renewed = &copy, .properties = properties}))
+        reply_send(node, origin, reply_new(node, METHOD_EXPIRE));
+    return true;
+}
+
+// ---- starting -----------------------------------------------------------------------------------
+
 static int read_level(const struct node *node, const struct request *request,
                       const struct bucket_properties *properties)
 {
     uint32_t replicas = replicas_count(node);
     int quorum = level_resolve(LEVEL_QUORUM, replicas);
 
+    if (request->write.follows_read && request->pw != LEVEL_DEFAULT) // as a script has read
+        return LEVEL_QUORUM;
     if (request->r != LEVEL_DEFAULT)
         return request->r;
     if (level_pick(request->w, properties->w, 0) == LEVEL_LOCAL && properties->r != LEVEL_ALL)
@@ -158,21 +231,34 @@ static int read_level(const struct node *node, const struct request *request,
     return level_resolve(properties->r, replicas) > quorum ? properties->r : LEVEL_QUORUM;
 }
 
+// Only a finalized node sends a request without the value, to continue a renewal that has begun.
 void expire_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties)
 {
-    struct get_first first = {properties, write_again};
+    const struct write_params *params = &request->write;
+    bool continues = params->follows_read && !params->value.size;
+    bool renews =
+        bucket_class_of(key->bucket)->has_kinds && (continues || cluster_runs(node, RELEASE_0_4));
+    struct get_first first = {properties, renews ? renew_merged : write_again};
     struct request wish = *request;
     struct origin reader = *origin;
 
-    if (request->write.follows_read) {
-        if (request->write.read_expires_ms && request->write.read_expires_ms <= node->expiry_ms)
-            reply_send(node, origin,
-                       reply_new(node, METHOD_EXPIRE)); // others may have seen it gone
-        else
-            put_start(node, origin, request, key, properties);
+    if (!continues && params->read_expires_ms && params->read_expires_ms <= node->expiry_ms) {
+        reply_send(node, origin, reply_new(node, METHOD_EXPIRE)); // others may have seen it gone
         return;
     }
+    if (params->follows_read && !renews) {
+        put_start(node, origin, request, key, properties);
+        return;
+    }
+    if (params->follows_read && renew_own(node, origin, request, key, properties))
+        return;
+    if (params->follows_read && params->ttl_ms && !clocks_wait(node)) { // as of the lock's time
+        wish.write.expires_ms = node->begin_ms + params->ttl_ms;
+        wish.write.ttl_ms = 0;
+        wish.set = PUT_SET_EXPIRES;
+    }
+    wish.write.value = wish.write.token = (struct slice){0};
     wish.r = read_level(node, request, properties);
     // Where it had to wait with its write it begins anew, and so does its read.
     reader.rereads = 0;

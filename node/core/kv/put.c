@@ -40,6 +40,7 @@
 #include "node/core/shard/takeover.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
+#include "node/data/renewal.h"
 
 #include <inttypes.h>
 
@@ -50,6 +51,7 @@ struct write {
     const struct request *request;
     const struct write_params *params;
     bool deletes;
+    const struct object *renewed;
     struct slice trace;
     const struct key *key;
     const struct bucket_properties *properties;
@@ -227,9 +229,18 @@ static void delta_make(struct node *node, struct write *write)
     clock_add(&write->delta.dots, dot);
     if (write->request->method == METHOD_ADD) {
         addition_join(node, &write->found, &write->version, &write->delta);
+    } else if (write->renewed) {
+        write->delta.versions = write->renewed->versions;
+        write->delta.count = write->renewed->count;
     } else if (!write->deletes) {
         write->delta.versions = &write->version;
         write->delta.count = 1;
+    }
+    if (write->renewed || write->found.renews) {
+        struct version renewal = write->version;
+
+        renewal.dot.counter += write->found.renews; // the sum has the first dot
+        delta_renew(&node->arena, &write->delta, renewal, node->expiry_ms);
     }
 }
 
@@ -471,6 +482,7 @@ void put_start_derived(struct node *node, const struct origin *origin,
     struct write write = {.request = request,
                           .params = &derived->params,
                           .deletes = derived->deletes,
+                          .renewed = derived->renewed,
                           .trace = derived->trace,
                           .key = key,
                           .properties = derived->properties,

@@ -294,7 +294,7 @@ static bool ends_some(const struct node *node, const struct delta *delta,
         for (uint32_t j = 0; j < delta->count; j++)
             there |= dot_compare(delta->versions[j].dot, dot) == 0;
         if (!there && clock_contains(&delta->context, dot) &&
-            !version_over(node, &object->versions[i]))
+            !version_over(node, object, &object->versions[i]))
             return true;
     }
     return false;

@@ -15,6 +15,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/data/renewal.h"
 
 #include <inttypes.h>
 
@@ -46,9 +47,12 @@ static bool holds(const struct object *object, struct dot dot)
     return false;
 }
 
-bool version_over(const struct node *node, const struct version *version)
+bool version_over(const struct node *node, const struct object *object,
+                  const struct version *version)
 {
-    return version->expires_ms && version->expires_ms <= node->expiry_ms;
+    uint64_t deadline_ms = version_deadline(object, version);
+
+    return deadline_ms && deadline_ms <= node->expiry_ms;
 }
 
 // The versions of both, by dot; false when ours has all of theirs already.
@@ -64,7 +68,7 @@ static bool versions_unite(struct node *node, const struct object *ours,
     for (uint32_t i = 0; i < theirs->count; i++) {
         const struct version *version = &theirs->versions[i];
 
-        if (holds(ours, version->dot) || version_over(node, version))
+        if (holds(ours, version->dot) || version_over(node, theirs, version))
             continue;
         while (at < ours->count && dot_compare(ours->versions[at].dot, version->dot) < 0)
             out->versions[out->count++] = ours->versions[at++];

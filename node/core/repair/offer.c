@@ -283,7 +283,7 @@ static void batch_add(struct node *node, uint64_t to, struct batch *batch,
 static bool wants_more(const struct own_copy *own, const struct peer_copy *other)
 {
     if (!other->owner || !other->actor || other->offer.flags & OFFER_WAITS ||
-        word_is_lacking(own, other->node))
+        word_is_lacking(own, other->node) || other->horizon_step == HORIZON_OFFER)
         return true;
     if (!own->owned)
         return !clock_covers(&other->offer.clock, &own->ours.clock);
@@ -512,6 +512,8 @@ static void peer_copy_set(struct node *node, struct own_copy *own, struct peer_c
         return; // overtaken on the way: a life's durable clock only grows
     backlog_judge(node, own, other);
     other->actor = offers->actor;
+    if (other->horizon_step == HORIZON_OFFER)
+        other->horizon_step = HORIZON_WRITES;
     offer_copy(&other->offer, offer);
     other->offer.flags &= ~(uint32_t)(OFFER_ASK | OFFER_WORD | OFFER_ENTERED);
     own_copy_doubt(node, own);

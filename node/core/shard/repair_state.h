@@ -21,6 +21,9 @@ enum {
     RESTS_PAGE = 64,
 };
 
+// What the horizon (repair/horizon.c) awaits from another replica.
+enum horizon_step { HORIZON_PING, HORIZON_OFFER, HORIZON_WRITES, HORIZON_DONE };
+
 // What another node is known to have of a shard durably, and how things stand with it.
 struct peer_copy {
     uint64_t node;
@@ -43,6 +46,7 @@ struct peer_copy {
     // backlog; 0: none
     uint64_t it_lacks_us; // since when it lacks something of ours
     uint64_t we_lack_us;  // since when we lack something of its
+    enum horizon_step horizon_step;
 };
 
 // A node whose word our copy needs before it counts (takeover.c).
@@ -109,6 +113,11 @@ struct own_copy {
     bool adopt_versions; // rests have been: those that fills brought are next
     bool has_adopt_after;
     uint8_t adopt_after[TREE_KEY_SIZE];
+    struct {
+        uint64_t reached_ms; // this replica has the writes that were acknowledged before
+        uint64_t next_ms;    // the time that the current round is to prove; 0: no round
+        uint64_t begun_us;   // of the last round
+    } horizon;
 };
 
 // What members say about themselves beside their offers.

@@ -18,6 +18,7 @@
 #include "node/core/time/api.h"
 #include "node/core/time/state.h"
 #include "node/data/process.h"
+#include "node/data/renewal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -151,7 +152,8 @@ bool clocks_wait(const struct node *node)
 bool clocks_doubt(const struct node *node, const struct version *versions, uint32_t count)
 {
     for (uint32_t i = 0; clocks_wait(node) && i < count; i++) {
-        if (versions[i].expires_ms && versions[i].expires_ms <= node->wall_ms)
+        if (versions[i].expires_ms &&
+            (versions[i].expires_ms <= node->wall_ms || version_is_renewal(&versions[i])))
             return true;
     }
     return false;

@@ -78,7 +78,10 @@ struct object object_shown(struct node *node, const struct object *merged, enum 
 // The same, none left out. In a typed bucket none when they amount to nothing.
 struct object object_there(struct node *node, const struct key *key, const struct object *merged);
 
-// The same as the reply to a get. In typed buckets all versions count, and may amount to nothing.
+// The versions that have not expired by then, as they are stored, for a write that keeps them.
+struct object object_surviving(struct node *node, const struct object *stored, uint64_t wall_ms);
+
+// Fills the reply to a get. In typed buckets all versions count, and may amount to nothing.
 void reply_versions(struct node *node, struct reply *reply, const struct key *key,
                     const struct object *merged, enum conflict_rule rule);
 
@@ -102,6 +105,9 @@ void tally_merge(struct node *node, const struct poll *poll, struct reply *reply
 // Somebody has begun to use them: he has seen that all members know them.
 void typed_met(struct node *node, uint64_t from);
 
+// Whether a script asks for a renewal by compare-and-set. It does so only in a finalized cluster.
+bool put_renews(const struct request *request);
+
 // ---- typed_write.c ------------------------------------------------------------------------------
 
 struct found {
@@ -109,6 +115,7 @@ struct found {
     bool replaced;       // there was a value
     uint64_t expires_ms; // of the new version, unless the request says when
     bool keeps_expiry;   // even if the request says when: a script adds to a field that exists
+    bool renews;         // add: a script also changes the expiry of the counter
     int64_t total;       // add: what the key then holds
     struct slice value;  // add: the new version's
     struct object left;  // add: the versions that stay beside it

@@ -4,6 +4,7 @@
 
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/data/renewal.h"
 
 #include <inttypes.h>
 
@@ -29,6 +30,17 @@ struct object object_there(struct node *node, const struct key *key, const struc
     typed_view(there.versions, there.count, &view);
     there.count = view.kind == TYPED_NOTHING ? 0 : there.count;
     return there;
+}
+
+struct object object_surviving(struct node *node, const struct object *stored, uint64_t wall_ms)
+{
+    struct object left = *stored;
+
+    left.versions = arena_alloc(&node->arena, left.count * sizeof *left.versions);
+    if (left.count)
+        memcpy(left.versions, stored->versions, left.count * sizeof *left.versions);
+    object_drop_expired(&left, wall_ms);
+    return left;
 }
 
 void reply_versions(struct node *node, struct reply *reply, const struct key *key,

@@ -11,6 +11,7 @@
 #include "node/core/runtime/release.h"
 #include "node/core/types/api.h"
 #include "node/core/types/state.h"
+#include "node/data/renewal.h"
 
 #include <stdlib.h>
 
@@ -98,6 +99,14 @@ int ordered_refusal(struct node *node, const char **out_text)
     return ERR_PRECONDITION;
 }
 
+bool put_renews(const struct request *request)
+{
+    return request->lock.mode && request->method == METHOD_PUT &&
+           request->write.condition == CONDITION_UNCHANGED &&
+           bucket_class_of(request->bucket)->has_kinds &&
+           slice_is(request->write.value, RENEWAL_REQUEST);
+}
+
 static const char *record_wrong(const struct request *request)
 {
     struct slice group, rest;
@@ -120,7 +129,8 @@ static const char *record_wrong(const struct request *request)
                "for members";
     if (request->method == METHOD_ADD && has_kinds && rest.size && rest.data[0] == GROUP_SET)
         return "add: a set member cannot be incremented";
-    if (request->method == METHOD_PUT && !typed_is_text(request->write.value))
+    if (request->method == METHOD_PUT && !typed_is_text(request->write.value) &&
+        !put_renews(request))
         return "a value in a typed bucket must be a zero byte followed by a string";
     return NULL;
 }

@@ -8,14 +8,19 @@
 // of the one that it replaces, would count twice where a replica has missed the one between.
 #include "node/core/types/api.h"
 
-#include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/release.h"
 #include "node/core/types/kind.h"
 #include "node/core/types/settled.h"
 
-// An add that follows a read holds only for the string that was read. It changes the expiry only if
-// the new sum is all that remains, because every version expires by itself.
+static bool states_expiry(const struct request *request)
+{
+    return request->write.ttl_ms || request->set & PUT_SET_EXPIRES;
+}
+
+// An add that follows a read holds only for the string that was read. Without a renewal, it can
+// change the expiry only if the new sum is all that remains.
 static bool is_as_read(const struct request *request, const struct typed_addition *addition,
-                       const struct object *left)
+                       const struct found *found)
 {
     int64_t read;
 
@@ -23,7 +28,7 @@ static bool is_as_read(const struct request *request, const struct typed_additio
         return request->write.value.size == 0;
     return typed_integer(request->write.value, &read) &&
            read == addition->total - request->write.amount &&
-           (left->count == 0 || !(request->write.ttl_ms || request->set & PUT_SET_EXPIRES));
+           (found->left.count == 0 || found->renews || !states_expiry(request));
 }
 
 static int add_look(struct node *node, const struct request *request, const struct key *key,
@@ -38,11 +43,12 @@ static int add_look(struct node *node, const struct request *request, const stru
     struct buffer value = {0};
     int err;
 
-    found->left = object_unexpired(node, stored);
+    found->left = object_surviving(node, stored, node->expiry_ms);
     err = typed_add(found->left.versions, &found->left.count, &adder, request->write.amount,
                     &addition);
-    if (request->write.follows_read && is_text &&
-        (err || !is_as_read(request, &addition, &found->left))) {
+    found->renews = request->write.follows_read && is_text && found->replaced &&
+                    states_expiry(request) && cluster_runs(node, RELEASE_0_4);
+    if (request->write.follows_read && is_text && (err || !is_as_read(request, &addition, found))) {
         found->refusal = "the counter is not as it was read: nothing was written";
         return ERR_CONFLICT;
     }
@@ -54,8 +60,6 @@ static int add_look(struct node *node, const struct request *request, const stru
     if (addition.unsettled)
         lives_settle(node, key->shard);
     found->total = addition.total;
-    if (!addition.fresh)
-        found->expires_ms = addition.expires_ms;
     found->keeps_expiry = request->write.follows_read && !is_text && !addition.fresh;
     typed_write_sum(&addition.sum, &value);
     found->value = arena_copy(&node->arena, buffer_slice(&value));
@@ -82,7 +86,8 @@ int found_look(struct node *node, const struct request *request, const struct ke
     record_view(node, stored, &view);
     found.replaced = view.kind != TYPED_NOTHING;
     // A field lives as long as its hash, whoever writes it.
-    if (bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) != GROUP_TEXT)
+    if (request->method == METHOD_ADD ||
+        (bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) != GROUP_TEXT))
         found.expires_ms = view.expires_ms;
     if (asks_kind(request, key, found.replaced)) {
         struct neighbour neighbour = neighbour_look(node, key, true);

@@ -240,6 +240,7 @@ static void work(struct loop_due *due)
         return;
     follow_stream(conn);
     conn->redis->sessions.now_ms = loop_wall_ms();
+    conn->redis->sessions.expiry_ms = node_expiry_ms(conn->redis->port.loop->turn.node);
     session_work(&conn->session);
     if (conn->is_closed && session_is_idle(&conn->session))
         port_conn_free(&conn->base);
@@ -293,6 +294,7 @@ static size_t take(struct stream *stream, struct slice bytes)
     if (!conn->base.is_admitted && !is_let_in(conn))
         return bytes.size;
     conn->redis->sessions.now_ms = loop_wall_ms();
+    conn->redis->sessions.expiry_ms = node_expiry_ms(conn->redis->port.loop->turn.node);
     conn->base.is_taking = true;
     size = session_take(&conn->session, bytes);
     conn->base.is_taking = false;

@@ -59,14 +59,16 @@ static void learn(struct atomic *atomic, const struct scan_item *item)
         atomic->bytes += item->versions[i].value.size;
 }
 
+// After a conflict, an absent record may be one that has just expired.
 static void learn_reply(struct atomic *atomic, struct slice key, const struct reply *reply)
 {
-    learn(atomic, &(struct scan_item){.key = key,
-                                      .versions = reply->kv.versions,
-                                      .version_count = reply->kv.version_count,
-                                      .token = reply->kv.found || !reply->kv.unanimous
-                                                   ? reply->kv.token
-                                                   : (struct slice){0}});
+    learn(atomic,
+          &(struct scan_item){.key = key,
+                              .versions = reply->kv.versions,
+                              .version_count = reply->kv.version_count,
+                              .token = reply->kv.found || !reply->kv.unanimous || atomic->conflicts
+                                           ? reply->kv.token
+                                           : (struct slice){0}});
 }
 
 static void page_make(struct task *task, uint32_t part, struct request *out)

@@ -4,7 +4,9 @@
 //     set or deleted           compare-and-set against what was read
 //     incremented              an add, which replaces no other node's increments. The coordinator
 //                              refuses it unless it holds the value that was read.
-//     given another expiry     the same add, if one node holds all increments; else compare-and-set
+//     given another expiry     a renewal, which is part of that add or else a compare-and-set
+//
+// Before finalization, an expiry rewrites the value, unless one node has all increments.
 //
 // A hash or set takes one write for each changed record, in the phases below. The lock hides the
 // steps from other commands. Writes that can meet a conflict come first, so that the run can be
@@ -12,7 +14,9 @@
 //
 // A run that has found a record absent makes sure that it stays so, as DEL does (rewrite.c), if it
 // may write. It need not have called DEL: a script that releases a lock does not, if it finds none.
+// For a string, that delete is conditional too, because a lock may just have been renewed.
 #include "node/resp/script/commit.h"
+#include "node/data/renewal.h"
 
 enum phase {
     PHASE_NONE,
@@ -67,6 +71,11 @@ static bool is_in_phase(const struct commit *commit, const struct draft_record *
     return phase == PHASE_WRITE && (record->is_replaced || record->is_added);
 }
 
+static bool has_renewals(const struct commit *commit)
+{
+    return commit->draft->task->session->all->has_renewals;
+}
+
 static enum method method_of(const struct commit *commit, const struct draft_record *record)
 {
     if (!record->is.bytes.size)
@@ -75,6 +84,8 @@ static enum method method_of(const struct commit *commit, const struct draft_rec
         return METHOD_EXPIRE;
     if (record->is_replaced)
         return METHOD_PUT;
+    if (record->kind == GROUP_TEXT && has_renewals(commit))
+        return record->is_added ? METHOD_ADD : METHOD_PUT;
     if (record->kind == GROUP_TEXT && changes_expiry(record))
         return record->is_one_sum && !commit->is_retry ? METHOD_ADD : METHOD_PUT;
     return METHOD_ADD;
@@ -127,13 +138,16 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     if (method != METHOD_DELETE)
         expiry_make(commit, record, out);
     out->write.value = record->is.bytes;
+    if (method == METHOD_PUT && !record->is_replaced && !record->is_added && has_renewals(commit))
+        out->write.value = slice_of_text(RENEWAL_REQUEST);
     if (method == METHOD_EXPIRE) {
         out->write.value = record->was.bytes;
         out->write.stamp = record->was.stamp;
         out->write.read_expires_ms = record->was.expiry.at_ms;
     }
     if (commit->phase == PHASE_CONDITIONAL ||
-        (record->kind == GROUP_TEXT && method == METHOD_PUT)) {
+        (record->kind == GROUP_TEXT &&
+         (method == METHOD_PUT || (method == METHOD_DELETE && has_renewals(commit))))) {
         out->write.condition = record->was.bytes.size ? CONDITION_UNCHANGED : CONDITION_ABSENT;
         out->w = out->pw = LEVEL_DEFAULT;
     }
@@ -165,7 +179,7 @@ static void phase_end(struct task *task)
 {
     const struct commit *commit = task->state;
 
-    if (!commit->has_written && commit->phase != PHASE_GONE)
+    if (!commit->has_written && (commit->phase != PHASE_GONE || commit->has_conflict))
         commit->then(task, true);
     else if (commit->has_conflict)
         say_failure(task, ERR_CONFLICT, (struct slice){0});

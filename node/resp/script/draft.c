@@ -368,6 +368,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
                                    .self = draft->seed, // SPOP draws from it
                                    .shards = outer->shards,
                                    .seed = outer->seed,
+                                   .expiry_ms = outer->expiry_ms,
                                    .now_ms = outer->now_ms};
     session_init(&draft->session, &draft->all, draft);
     draft->session.scope = draft->task->scope;

@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/renewal.h"
 
 #include <stdlib.h>
 
@@ -272,7 +273,7 @@ uint64_t object_bytes(const struct object *object)
 static bool object_expires(const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
-        if (object->versions[i].expires_ms)
+        if (version_deadline(object, &object->versions[i]))
             return true;
     }
     return false;
@@ -281,7 +282,7 @@ static bool object_expires(const struct object *object)
 void replica_expect(struct replica *replica, const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = object->versions[i].expires_ms;
+        uint64_t expires_ms = version_deadline(object, &object->versions[i]);
 
         if (expires_ms && expires_ms < replica->due_ms)
             replica->due_ms = expires_ms;

@@ -29,6 +29,8 @@ struct replica {
     uint64_t expiring;    // objects with a version that expires
     uint64_t due_ms;      // none of them before this; 0: not known
     uint64_t seen_due_ms; // the same of those that the present round of the sweep saw
+    uint64_t horizon_ms;  // see store_limit_sweep; 0: no limit
+    bool has_renewable;   // the sweep has met an expired record to which the horizon applies
     uint64_t digest;
     uint64_t dots;
     uint64_t rests;    // records stored with a rest, be it one that the clock has caught up with

@@ -4,6 +4,7 @@
 
 #include "base/err.h"
 #include "node/data/group.h"
+#include "node/data/renewal.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
@@ -11,7 +12,7 @@
 #include "node/store/write/registry.h"
 #include "node/store/write/write_state.h"
 
-enum { RECHECK_MS = 60000, LOCKABLE_DELAY_MS = 2000 };
+enum { RECHECK_MS = 60000, LOCKABLE_DELAY_MS = 2000, RENEWING_DELAY_MS = 600000 };
 
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
@@ -24,7 +25,7 @@ uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
     if (change_begin(store, &key, &store->arena, &change) || !change.found)
         return 0;
     object_copy(&store->arena, &change.old, &next);
-    dropped = object_expire(&next, wall_ms);
+    dropped = object_drop_expired(&next, wall_ms);
     if (dropped)
         change_put(store, &change, &next, position);
     return dropped;
@@ -33,7 +34,7 @@ uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
 static bool item_is_due(const struct store_item *item, uint64_t wall_ms)
 {
     for (uint32_t i = 0; i < item->object.count; i++) {
-        uint64_t expires_ms = item->object.versions[i].expires_ms;
+        uint64_t expires_ms = version_deadline(&item->object, &item->object.versions[i]);
 
         if (expires_ms && expires_ms <= wall_ms)
             return true;
@@ -41,13 +42,49 @@ static bool item_is_due(const struct store_item *item, uint64_t wall_ms)
     return false;
 }
 
+static uint64_t time_before(uint64_t wall_ms, uint64_t delay_ms)
+{
+    return wall_ms > delay_ms ? wall_ms - delay_ms : 0;
+}
+
+// A hash or set is renewed in the order in which it is swept, and that can last beyond its old
+// deadline. The records that follow a renewed one therefore get more time.
+static uint64_t group_time(struct write_state *state, const struct store_item *item,
+                           uint64_t wall_ms)
+{
+    uint64_t since_ms = renewed_since(&item->object, wall_ms);
+    uint64_t limit_ms = time_before(wall_ms, RENEWING_DELAY_MS);
+
+    if (since_ms != UINT64_MAX) {
+        state->renewed_group = bytes_u64_big(item->tree_key);
+        state->renewed_since_ms = since_ms;
+        return wall_ms;
+    }
+    if (state->renewed_group != bytes_u64_big(item->tree_key) || state->renewed_since_ms > wall_ms)
+        return wall_ms;
+    return state->renewed_since_ms > limit_ms ? state->renewed_since_ms : limit_ms;
+}
+
 // The records of a Redis key must expire together. If the first owner's time lags behind ours, it
 // would take a record that we have dropped for deleted, and still find the others.
-static uint64_t sweep_time(const struct store_item *item, uint64_t wall_ms)
+static uint64_t sweep_time(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
+    struct replica *replica = replica_of(store, item->tree_key);
+
     if (!bucket_class_of(item->bucket)->is_lockable)
         return wall_ms;
-    return wall_ms > LOCKABLE_DELAY_MS ? wall_ms - LOCKABLE_DELAY_MS : 0;
+    replica->has_renewable |= item_is_due(item, wall_ms);
+    if (replica->horizon_ms && replica->horizon_ms < wall_ms)
+        wall_ms = replica->horizon_ms;
+    return group_time(store->writes, item, time_before(wall_ms, LOCKABLE_DELAY_MS));
+}
+
+bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms, uint64_t wall_ms)
+{
+    struct replica *replica = &store->replicas[shard];
+
+    replica->horizon_ms = horizon_ms ? horizon_ms : 1;
+    return replica->has_renewable && replica->expiring && replica->due_ms <= wall_ms;
 }
 
 static uint32_t sweep_item(struct store *store, const struct store_item *item, uint64_t wall_ms)
@@ -108,6 +145,7 @@ static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
         err = walk_step(store, &left, &walk);
         if (err == ERR_NOT_FOUND) {
             shard_seen(replica, wall_ms);
+            store->writes->renewed_group = 0;
             if (!sweep_pass(store))
                 return false;
             continue;
@@ -118,7 +156,7 @@ static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
         arena_reset(&store->arena);
         if (!walk.damaged && walk.found.body.size &&
             object_read(store, walk.tree_key, &walk.found, &store->arena, &item) == 0) {
-            uint32_t gone = sweep_item(store, &item, sweep_time(&item, wall_ms));
+            uint32_t gone = sweep_item(store, &item, sweep_time(store, &item, wall_ms));
 
             *dropped += gone;
             if (!gone)

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/renewal.h"
 #include "node/data/tally.h"
 #include "node/store/write/change.h"
 #include "node/store/write/write_state.h"
@@ -108,7 +109,7 @@ static void note(struct followed *followed, const struct key *key, const struct 
         return;
     left = arena_alloc(arena, object->count * sizeof *left);
     for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = object->versions[i].expires_ms;
+        uint64_t expires_ms = version_deadline(object, &object->versions[i]);
 
         if (expires_ms && expires_ms <= followed->judged_ms)
             continue;

@@ -14,6 +14,8 @@ struct write_state {
     bool strip_under_way;
     bool rests_empty; // TREE_RESTS was seen empty, and no checkpoint since
     uint8_t sweep_at[TREE_KEY_SIZE];
+    uint64_t renewed_group; // the last one in which the sweep has met an unexpired renewal
+    uint64_t renewed_since_ms;
 };
 
 #endif

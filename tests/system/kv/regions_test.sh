@@ -46,6 +46,25 @@ serves() {
     lacks "$1" "$2-7"
 }
 
+# redis_at NUMBER: sends the commands on standard input to that node, and prints the replies.
+redis_at() {
+    # shellcheck disable=SC2016
+    net_in "${wan_region_of[$1]}" bash -c 'exec 3<>"/dev/tcp/$0/6379"; cat >&3; echo quit >&3; cat <&3' \
+        "$(wan_address "$1")" | tr -d '\r'
+}
+
+# A rate limiter counts 20 requests in each region at once.
+limiter_runs() {
+    local number clients=()
+    for number in 1 4 7; do
+        printf 'quorate level local local\nincr hits\nexpire hits 3600\n%.0s' {1..20} |
+            redis_at $number >"$TMPDIR/limiter$number" &
+        clients+=($!)
+    done
+    wait "${clients[@]}"
+    grep '^-' "$TMPDIR"/limiter? && fail 'the rate limiter got errors'
+}
+
 node_kill() {
     kill -KILL "${net_pids[$1]}"
     wait "${net_pids[$1]}" 2>/dev/null
@@ -62,7 +81,9 @@ wan_spread
 wan_in us put everywhere 'value of everywhere' --w each "${patient[@]}" >/dev/null || fail 'w=each'
 printf 'everywhere\tvalue of everywhere\n' >>"$TMPDIR/expected"
 
+limiter_runs
 wan_cut
+limiter_runs
 for region in "${wan_regions[@]}"; do
     serves "$region" "$region"
     reads "$region" everywhere
@@ -80,6 +101,8 @@ wan_node 5
 
 wan_heal
 net_wait 'equal replicas' 120 wan_in eu verify --wait 10s
+hits=$(printf 'get hits\nquorate level quorum all\ndel hits\n' | redis_at 7 | sed -n 2p)
+[ "$hits" = 120 ] || fail "the rate limiter has counted $hits of 120 requests"
 wan_in eu dump --format tsv "${patient[@]}" 2>/dev/null | sort | diff - <(sort "$TMPDIR/expected") ||
     fail 'the cluster has other keys than were acknowledged'
 for region in "${wan_regions[@]}"; do

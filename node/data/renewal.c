@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/data/renewal.h"
+
+#include "node/data/typed.h"
+
+struct renewal {
+    struct dot text;
+    uint64_t since_ms;
+    uint64_t deadline_ms; // 0: never
+};
+
+// A malformed renewal applies to nothing and has expired.
+static struct renewal renewal_decode(const struct version *version)
+{
+    struct reader reader = reader_of(version->value);
+    bool is_tagged = reader_u8(&reader) == RENEWAL_TAG;
+    struct renewal renewal;
+
+    renewal.text.actor = reader_u64(&reader);
+    renewal.text.counter = reader_varint(&reader);
+    renewal.since_ms = reader_varint(&reader);
+    renewal.deadline_ms = reader_varint(&reader);
+    if (!is_tagged || !reader_finished(&reader) || renewal.deadline_ms >= EXPIRES_RENEWAL)
+        return (struct renewal){.text = version->dot, .deadline_ms = 1};
+    return renewal;
+}
+
+static struct slice renewal_encode(struct arena *arena, const struct renewal *renewal)
+{
+    uint8_t *bytes = arena_alloc(arena, 1 + 8 + 3 * VARINT_SIZE_MAX), *at;
+
+    bytes[0] = RENEWAL_TAG;
+    bytes_put_u64(bytes + 1, renewal->text.actor);
+    at = bytes_put_varint(bytes + 1 + 8, renewal->text.counter);
+    at = bytes_put_varint(at, renewal->since_ms);
+    at = bytes_put_varint(at, renewal->deadline_ms);
+    return slice_of(bytes, (size_t)(at - bytes));
+}
+
+// ---- deadlines ----------------------------------------------------------------------------------
+
+static bool outlasts(uint64_t deadline_ms, uint64_t wall_ms)
+{
+    return !deadline_ms || deadline_ms > wall_ms;
+}
+
+static bool belongs_to_text(const struct version *version, struct dot text)
+{
+    struct typed_sum sum = {.text = version->dot};
+
+    if (version_is_renewal(version))
+        sum.text = renewal_decode(version).text;
+    else
+        (void)typed_read_sum(version->value, &sum);
+    return dot_compare(sum.text, text) == 0;
+}
+
+// Only its timestamp shows whether a sum without a text was created after the deadline.
+static bool renewal_applies(const struct version *version, const struct version *value)
+{
+    struct renewal renewal = renewal_decode(version);
+
+    return belongs_to_text(value, renewal.text) && outlasts(value->expires_ms, renewal.since_ms) &&
+           (renewal.text.counter || value->stamp <= version->stamp ||
+            outlasts(renewal.deadline_ms, value->stamp >> STAMP_LOGICAL_BITS));
+}
+
+// A PERSIST whose value was deleted concurrently must not stay for ever.
+static uint64_t own_deadline(const struct object *object, const struct version *renewal)
+{
+    uint64_t deadline_ms = renewal_decode(renewal).deadline_ms;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (deadline_ms || !version_is_renewal(&object->versions[i]))
+            return deadline_ms;
+    }
+    return (renewal->stamp >> STAMP_LOGICAL_BITS) + 1;
+}
+
+uint64_t renewed_deadline(const struct object *object, const struct version *version)
+{
+    const struct version *newest = NULL;
+
+    if (version_is_renewal(version))
+        return own_deadline(object, version);
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *other = &object->versions[i];
+
+        if (version_is_renewal(other) && (!newest || other->stamp >= newest->stamp) &&
+            renewal_applies(other, version))
+            newest = other;
+    }
+    return newest ? renewal_decode(newest).deadline_ms : version->expires_ms;
+}
+
+// The values are judged first, because their deadlines depend on the renewals.
+uint32_t object_drop_expired(struct object *object, uint64_t wall_ms)
+{
+    uint32_t count = object->count;
+    bool has_value = false;
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct version *version = &object->versions[i];
+
+        if (version_is_renewal(version))
+            continue;
+        if (outlasts(version_deadline(object, version), wall_ms))
+            has_value = true;
+        else
+            version->expires_ms = UINT64_MAX; // marks it for the second pass
+    }
+    object->count = 0;
+    for (uint32_t i = 0; has_value && i < count; i++) {
+        const struct version *version = &object->versions[i];
+
+        if (version_is_renewal(version) ? outlasts(renewal_decode(version).deadline_ms, wall_ms)
+                                        : version->expires_ms != UINT64_MAX)
+            object->versions[object->count++] = *version;
+    }
+    return count - object->count;
+}
+
+void renewals_resolve(struct object *object)
+{
+    struct version *versions = object->versions;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (!version_is_renewal(&versions[i]))
+            versions[i].expires_ms = renewed_deadline(object, &versions[i]);
+    }
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (version_is_renewal(&versions[i]))
+            versions[i].expires_ms = renewal_decode(&versions[i]).deadline_ms;
+    }
+}
+
+uint64_t renewed_since(const struct object *object, uint64_t wall_ms)
+{
+    uint64_t since_ms = UINT64_MAX;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        struct renewal renewal;
+
+        if (!version_is_renewal(&object->versions[i]))
+            continue;
+        renewal = renewal_decode(&object->versions[i]);
+        if (outlasts(renewal.deadline_ms, wall_ms) && renewal.since_ms < since_ms)
+            since_ms = renewal.since_ms;
+    }
+    return since_ms;
+}
+
+// ---- writing ------------------------------------------------------------------------------------
+
+// The latest `since` with which a renewal applies to this value, or can replace this renewal.
+static uint64_t since_needed(const struct version *version)
+{
+    if (version_is_renewal(version))
+        return renewal_decode(version).since_ms;
+    return version->expires_ms ? version->expires_ms - 1 : UINT64_MAX;
+}
+
+void delta_renew(struct arena *arena, struct delta *delta, struct version wanted, uint64_t wall_ms)
+{
+    struct renewal renewal = {typed_base(delta->versions, delta->count), wall_ms,
+                              wanted.expires_ms};
+    struct version *versions = arena_alloc(arena, (delta->count + 1) * sizeof *versions);
+    uint32_t count = 0, at;
+
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct version *version = &delta->versions[i];
+
+        if (!belongs_to_text(version, renewal.text))
+            continue;
+        if (since_needed(version) < renewal.since_ms)
+            renewal.since_ms = since_needed(version);
+        if (version->stamp >= wanted.stamp)
+            wanted.stamp = version->stamp + 1;
+        if (!version_is_renewal(version))
+            versions[count++] = *version;
+    }
+    for (at = count; at && dot_compare(versions[at - 1].dot, wanted.dot) > 0; at--)
+        versions[at] = versions[at - 1];
+    versions[at] = (struct version){wanted.dot, wanted.stamp, EXPIRES_RENEWAL,
+                                    renewal_encode(arena, &renewal)};
+    delta->versions = versions;
+    delta->count = count + 1;
+    clock_add(&delta->context, wanted.dot);
+    clock_add(&delta->dots, wanted.dot);
+}

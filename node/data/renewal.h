@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// A renewal changes the expiry of a Redis record without rewriting its value. It is one more
+// version in the record, so it merges with concurrent increments, and it cannot undo a concurrent
+// write or delete:
+//
+//     a1:+5  b1:+2    EXPIRE at A, INCR at B    a1:+5  a2:renewal  b2:+3
+//
+// A renewal states that the record lives from `since` until its deadline. It applies to one text
+// and the sums on it, except for those whose own lifetime lies outside that interval: they belong
+// to an earlier or a later key of the same name. If several renewals apply, the newest one wins.
+//
+//     u8 2, u64 actor and varint counter of the text (0, 0: none), varint since, varint deadline
+#ifndef NODE_DATA_RENEWAL_H
+#define NODE_DATA_RENEWAL_H
+
+#include "node/data/object.h"
+
+// The stored `expires_ms` of a renewal. No client can write it, so it identifies a renewal without
+// the name of the bucket.
+#define EXPIRES_RENEWAL (UINT64_C(1) << 62)
+
+// A compare-and-set with this value renews the record instead of replacing it.
+#define RENEWAL_REQUEST "\2"
+enum { RENEWAL_TAG = 2 };
+
+static inline bool version_is_renewal(const struct version *version)
+{
+    return version->expires_ms == EXPIRES_RENEWAL;
+}
+
+uint64_t renewed_deadline(const struct object *object, const struct version *version);
+
+// When a version of a stored object expires; 0: never.
+static inline uint64_t version_deadline(const struct object *object, const struct version *version)
+{
+    return object->count == 1 && !version_is_renewal(version) ? version->expires_ms
+                                                              : renewed_deadline(object, version);
+}
+
+// Drops the expired versions, and all renewals if no value remains. Returns how many it dropped.
+// Unlike object_expire, it changes no version, so the result may be stored.
+uint32_t object_drop_expired(struct object *object, uint64_t wall_ms);
+
+// Sets `expires_ms` of each version to its deadline. The result is only for readers.
+void renewals_resolve(struct object *object);
+
+// The earliest `since` among the renewals that last beyond wall_ms; UINT64_MAX if there is none.
+uint64_t renewed_since(const struct object *object, uint64_t wall_ms);
+
+// The delta has all unexpired versions of a record, as they are stored. Keeps those that make up
+// its value, and adds a renewal with the dot, stamp and expiry of `wanted`.
+void delta_renew(struct arena *arena, struct delta *delta, struct version wanted, uint64_t wall_ms);
+
+#endif
