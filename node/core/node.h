@@ -122,6 +122,13 @@ int node_refusal(struct node *node, const struct identity *who, const struct req
 int node_refusal_in(struct node *node, const struct identity *who, unsigned rights,
                     struct slice bucket, const char **out_text);
 
+// Whether reads of the bucket stay in one of several regions by default, as far as the node knows.
+bool node_reads_locally(const struct node *node, struct slice bucket);
+
+// Appends the records whose provisional values have delayed a feed's mark since the previous call.
+// Each is a bucket and a key, both preceded by their size as a varint.
+void node_take_provisional(struct node *node, struct buffer *out);
+
 bool node_has_user(const struct node *node, struct slice user);
 
 // What is stored of the password of a user, valid until the next step; empty: he has none, or there

@@ -332,10 +332,11 @@ uint64_t store_dots_room(const struct store *store);
 // ---------------------------------------------------------------- the change log
 
 enum store_change_kind {
-    STORE_CHANGE_KEY,      // the dots were applied to this key
-    STORE_CHANGE_NAMELESS, // to a key whose name this replica does not know
-    STORE_CHANGE_VOID,     // to no key of this shard
-    STORE_CHANGE_FOLD      // `fold` has replaced them
+    STORE_CHANGE_KEY,        // the dots were applied to this key
+    STORE_CHANGE_NAMELESS,   // to a key whose name this replica does not know
+    STORE_CHANGE_VOID,       // to no key of this shard
+    STORE_CHANGE_FOLD,       // `fold` has replaced them
+    STORE_CHANGE_PLACEHOLDER // to this key, which was absent before and after (bucket_class.h)
 };
 
 // An entry of the change log; valid only during the call that is given it.

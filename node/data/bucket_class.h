@@ -12,10 +12,13 @@ struct bucket_class {
     bool has_kinds;   // a group is one string, hash or set, and clients know it by the group's name
     bool is_lockable; // a command locks a group for several requests, and is not retried
     bool is_walkable; // the index also lists the whole bucket, group by group
+    bool locks_records; // a latest read can lock one record until a conditional write
     // NULL, or recognizes a value that a transaction has put in place of another. Writes without a
     // condition must not replace it, and the change feed shows what `committed` extracts from it.
     bool (*is_provisional)(struct slice value);
     int (*committed)(struct slice value, struct slice *out_value, uint64_t *out_expires_ms);
+    // NULL, or recognizes a value that stands for an absent record and has replaced no visible one.
+    bool (*is_placeholder)(struct slice value);
 };
 
 // For a name that begins with BUCKET_SYSTEM_PREFIX.

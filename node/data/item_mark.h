@@ -8,7 +8,8 @@
 //     image    item (empty: absent), varint expiry
 //     record   u8 state, u64 attempt, u64 start time, u64 digest, names of the items
 //
-// Byte strings are preceded by their size as a varint.
+// Byte strings are preceded by their size as a varint. A placeholder has `changes` 2, and
+// always a new image.
 #ifndef NODE_DATA_ITEM_MARK_H
 #define NODE_DATA_ITEM_MARK_H
 
@@ -27,6 +28,7 @@ struct item_mark {
     uint64_t attempt;
     struct item_image old;
     struct item_image new;
+    bool is_placeholder; // of an absent item, in a finalized cluster: the feed has no event for it
 };
 
 enum transact_state {
@@ -48,6 +50,7 @@ struct transact_record {
 // Whether the value of a record in this bucket is a mark.
 bool item_is_marked(struct slice bucket, struct slice value);
 bool item_is_mark(struct slice value); // in the bucket of a table
+bool item_is_placeholder(struct slice value);
 
 // The readers return slices of `value`, or ERR_DAMAGED.
 void item_mark_write(const struct item_mark *mark, struct buffer *out);
@@ -63,6 +66,11 @@ static inline bool transact_has_committed(enum transact_state state)
 {
     return state == TRANSACT_COMMITTED || state == TRANSACT_DONE;
 }
+
+// What to store in place of the mark. The feed could not tell the delete of a placeholder from that
+// of an item, so a placeholder is replaced with one that has already expired.
+const struct item_image *item_mark_replacement(const struct item_mark *mark,
+                                               enum transact_state state);
 
 static inline const struct item_image *item_mark_image(const struct item_mark *mark,
                                                        enum transact_state state)

@@ -158,9 +158,10 @@ enum {
     SCAN_BYTES_MAX = 1 << 20
 };
 
-enum lock_mode { LOCK_NONE, LOCK_SHARED, LOCK_EXCLUSIVE };
+// LOCK_TRY is exclusive, and fails with ERR_CONFLICT instead of waiting. Only records have it.
+enum lock_mode { LOCK_NONE, LOCK_SHARED, LOCK_EXCLUSIVE, LOCK_TRY };
 
-// How a request of the Redis front end uses the lock of its key (core/lock.c).
+// How a request of a front end uses the lock of its key (core/kv/lock.c).
 struct lock_use {
     uint64_t id;   // of the command, unique at its node; 0: the lock is held for this request only
     uint8_t mode;  // enum lock_mode

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "node/dynamo/expressions/lexer.h"
 #include "node/dynamo/operations/catalog.h"
+#include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/engine.h"
 #include "node/dynamo/operations/marks.h"
 #include "node/dynamo/operations/operations.h"
@@ -54,6 +55,7 @@ struct dynamo *dynamo_new(struct dynamo_store *store)
     struct dynamo *dynamo = memory_new(sizeof *dynamo);
 
     dynamo->store = store;
+    TAILQ_INIT(&dynamo->deadlines);
     return dynamo;
 }
 
@@ -61,6 +63,7 @@ void dynamo_free(struct dynamo *dynamo)
 {
     if (!dynamo)
         return;
+    dynamo->is_ending = true;
     marks_abandon(dynamo);
     sweeps_abandon(dynamo);
     check(dynamo->operations == 0);
@@ -73,6 +76,7 @@ void dynamo_free(struct dynamo *dynamo)
 void dynamo_tick(struct dynamo *dynamo, const struct dynamo_duty *duty)
 {
     dynamo->duty = *duty;
+    deadlines_tick(dynamo);
     marks_resume(dynamo);
     upkeep_tick(dynamo);
     transact_sweeper_tick(dynamo);
@@ -245,6 +249,12 @@ static bool is_consistent(const struct json *request)
     return any;
 }
 
+static bool is_repeatable(const struct named *named, const struct json *request)
+{
+    return named->begin == transact_write_items ? json_member(request, "ClientRequestToken") != NULL
+                                                : named->begin != items_update;
+}
+
 void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
                   void (*then)(void *who, const struct dynamo_response *response), void *who)
 {
@@ -261,6 +271,7 @@ void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
         operation_reject(op, &op->scope);
     } else {
         ignored_report(&dynamo->ignored, request, named->name, ignored);
+        deadline_start(op, is_repeatable(named, op->request));
         if (named->right == DYNAMO_READ && is_consistent(op->request))
             catalog_guard(op, named->begin);
         else if (named->right == DYNAMO_READ)

@@ -27,9 +27,12 @@ struct dynamo_duty {
     bool is_keeper;   // this node does the background work on tables
     bool has_keepers; // every member runs a release that does so when it is the keeper
     bool has_regions;
+    bool is_finalized;        // no member can return to release 0.3
+    uint64_t expiry_ms;       // as in a request
+    struct slice provisional; // from node_take_provisional; valid during the tick
 };
 
-// Starts and resumes background work. Call it a few times a second.
+// Starts and resumes background work, and ends overdue requests. Call it a few times a second.
 void dynamo_tick(struct dynamo *dynamo, const struct dynamo_duty *duty);
 
 // What an operation needs of who asks.
@@ -47,8 +50,9 @@ const char *dynamo_operation_name(size_t index);
 struct dynamo_request {
     struct slice target; // the header X-Amz-Target: DynamoDB_20120810.GetItem
     struct slice body;
-    uint64_t now_ms; // since 1970
-    uint64_t random; // becomes the id of a table that is created
+    uint64_t now_ms;    // since 1970
+    uint64_t expiry_ms; // cluster time, by which items expire; 0: unknown, so none does
+    uint64_t random;    // becomes the id of a table that is created
     // Says why who asks has no such right to a table, by the bucket that its items are in; NULL: he
     // has it. Asked before dynamo_begin returns. NULL itself: everybody may do everything.
     const char *(*refusal)(void *asker, enum dynamo_right right, struct slice bucket);
@@ -64,7 +68,7 @@ struct dynamo_response {
 };
 
 // Calls `then` exactly once: at once when the request is refused, otherwise when the store has
-// answered. The request is copied.
+// answered or the deadline has passed (operations/deadline.h). The request is copied.
 void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
                   void (*then)(void *who, const struct dynamo_response *response), void *who);
 

@@ -65,6 +65,9 @@ static const enum condition conditions[] = {[DYNAMO_ALWAYS] = CONDITION_ANY,
                                             [DYNAMO_ABSENT] = CONDITION_ABSENT,
                                             [DYNAMO_UNCHANGED] = CONDITION_UNCHANGED};
 
+static const uint8_t lock_modes[] = {
+    [DYNAMO_SHARED] = LOCK_SHARED, [DYNAMO_EXCLUSIVE] = LOCK_EXCLUSIVE, [DYNAMO_TRY] = LOCK_TRY};
+
 static struct slice written(const struct buffer *bytes, size_t from)
 {
     return slice_of(bytes->data + from, bytes->size - from);
@@ -134,7 +137,9 @@ static void request_make(struct record_question *question, const struct dynamo_q
     buffer_reserve(bytes, from->bucket.size + from->group.size + from->rest.size +
                               from->value.size + from->token.size + 16); // nothing moves
     request_init(request, methods[from->verb]);
-    request->timeout_ms = TIMEOUT_MS;
+    request->timeout_ms = from->timeout_ms ? from->timeout_ms : TIMEOUT_MS;
+    request->lock = (struct lock_use){from->lock.id, lock_modes[from->lock.mode],
+                                      from->lock.releases, from->lock.is_bare};
     request->is_continued = from->priority == DYNAMO_FINISHING;
     request->is_follow_up = from->is_follow_up || from->priority == DYNAMO_PACED ||
                             (request->is_continued && from->verb != DYNAMO_PUT);
@@ -233,6 +238,13 @@ static bool runs_0_3(struct dynamo_store *store)
     struct records *records = (struct records *)(void *)store;
 
     return !records->driver->runs_0_3 || records->driver->runs_0_3(records);
+}
+
+static bool is_local(struct dynamo_store *store, struct slice bucket)
+{
+    struct records *records = (struct records *)(void *)store;
+
+    return records->driver->is_local && records->driver->is_local(records, bucket);
 }
 
 // ---- replies into answers -----------------------------------------------------------------------
@@ -421,8 +433,8 @@ bool records_work(struct records *records)
 
 void records_init(struct records *records, const struct records_driver *driver, void *data)
 {
-    *records =
-        (struct records){.store = {ask, runs_0_3}, .driver = driver, .data = data, .tick = 1};
+    *records = (struct records){
+        .store = {ask, runs_0_3, is_local}, .driver = driver, .data = data, .tick = 1};
     TAILQ_INIT(&records->paced);
     TAILQ_INIT(&records->deferred);
     TAILQ_INIT(&records->waiting);

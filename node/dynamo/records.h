@@ -28,6 +28,7 @@ struct records_driver {
     uint64_t (*wall_ms)(struct records *records);
     const struct topology *(*topology)(struct records *records); // NULL without a cluster
     bool (*runs_0_3)(struct records *records); // see dynamo_runs_0_3; NULL: always
+    bool (*is_local)(struct records *records, struct slice bucket); // NULL: never
 };
 
 struct records {

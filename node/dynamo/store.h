@@ -36,6 +36,22 @@ enum dynamo_priority {
     DYNAMO_PACED,     // background work, which the store may delay
 };
 
+// The lock of an item queues its competitors. A DYNAMO_LATEST read acquires it, or fails with
+// ERR_CONFLICT after a while. No result depends on the lock, so a store may ignore it.
+enum dynamo_lock_mode {
+    DYNAMO_UNLOCKED,
+    DYNAMO_SHARED,
+    DYNAMO_EXCLUSIVE,
+    DYNAMO_TRY, // exclusive, without waiting
+};
+
+struct dynamo_lock {
+    uint64_t id; // 0: it is held for this question only
+    enum dynamo_lock_mode mode;
+    bool releases; // after this question
+    bool is_bare;  // the question only releases it
+};
+
 struct dynamo_record {
     struct slice group;
     struct slice rest;
@@ -85,6 +101,8 @@ struct dynamo_question {
     uint64_t ttl_ms; // instead of expires_ms; it counts in cluster time, not by this node's clock
     enum dynamo_condition condition;
     struct slice token;
+    struct dynamo_lock lock;
+    uint32_t timeout_ms; // 0: the store's own limit
     void (*then)(void *who, const struct dynamo_answer *answer);
     void *who;
 };
@@ -93,12 +111,19 @@ struct dynamo_store {
     // Answers by question->then, exactly once and after this call has returned.
     void (*ask)(struct dynamo_store *store, const struct dynamo_question *question);
     bool (*runs_0_3)(struct dynamo_store *store);
+    // Whether DYNAMO_DEFAULT reads of the bucket must not wait for other regions. NULL: never.
+    bool (*is_local)(struct dynamo_store *store, struct slice bucket);
 };
 
 // Whether every member of the cluster runs release 0.3 or later.
 static inline bool dynamo_runs_0_3(struct dynamo_store *store)
 {
     return store->runs_0_3(store);
+}
+
+static inline bool dynamo_is_local(struct dynamo_store *store, struct slice bucket)
+{
+    return store->is_local && store->is_local(store, bucket);
 }
 
 #endif

@@ -204,7 +204,7 @@ static int prefix_read(struct reader *reader, struct request *out)
         write->value = reader_slice(reader, reader_varint(reader));
         write->token = reader_slice(reader, reader_varint(reader));
     }
-    reader->failed |= flags >= 2 * ADDS || !out->lock.mode || out->lock.mode > LOCK_EXCLUSIVE;
+    reader->failed |= flags >= 2 * ADDS || !out->lock.mode;
     return flags & (ADDS | REWRITES);
 }
 

@@ -68,12 +68,6 @@
       "a replaced value is seen after a corrupt data file has exposed deleted records")            \
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \
       "replicas with equal clocks differ after a data file has hidden records of the shard")       \
-    X(DYNAMO_NO_DEADLINE, "dynamo-no-deadline", BUG,                                               \
-      "a call that competes with others takes over ten seconds on a healthy cluster")              \
-    X(DYNAMO_CUT_READ, "dynamo-cut-read", BUG,                                                     \
-      "in a WAN partition, a `local` read fails after a transaction has used its table")           \
-    X(DYNAMO_CUT_DESCRIBE, "dynamo-cut-describe", BUG,                                             \
-      "DescribeTable fails in a WAN partition although the default levels are `local`")            \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
       "a request fails while a new owner of its shard awaits its data, or an absent node")
 

@@ -110,4 +110,7 @@ call_record result_create_table, result_describe_table, result_list_tables, resu
 call_record result_delete_table, result_describe_ttl, result_update_ttl;
 call_record result_tag, result_untag, result_list_tags, result_limits;
 
+// The value of a numeric attribute; 0 if there is none.
+uint32_t call_attribute(const struct json *item, const char *name);
+
 #endif

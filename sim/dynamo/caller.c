@@ -96,6 +96,7 @@ static void arrived(void *data, uint64_t number)
         return;
     }
     body_write(call, &body);
+    request.expiry_ms = node_expiry_ms(host_node(sim, call->node));
     request.body = buffer_slice(&body);
     request.target =
         slice_of_text(arena_text(&caller->arena, "DynamoDB_20120810.%s", call->kind->operation));

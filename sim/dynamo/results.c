@@ -43,7 +43,7 @@ static uint32_t number_in(struct slice text)
     return number;
 }
 
-static uint32_t attribute_of(const struct json *item, const char *name)
+uint32_t call_attribute(const struct json *item, const char *name)
 {
     return number_in(json_member_text(json_member(item, name), "N"));
 }
@@ -97,13 +97,13 @@ static void table_note(const struct call *call, struct model *model, enum model_
 static uint32_t item_note(struct call *call, struct model *model, uint32_t target,
                           const struct json *json)
 {
-    struct model_item item = {attribute_of(json, "v"),
-                              json_member(json, "w") ? attribute_of(json, "w") : SAW_UNKNOWN,
-                              attribute_of(json, "n"), attribute_of(json, "g")};
+    struct model_item item = {call_attribute(json, "v"),
+                              json_member(json, "w") ? call_attribute(json, "w") : SAW_UNKNOWN,
+                              call_attribute(json, "n"), call_attribute(json, "g")};
 
     if (!json)
         return SAW_EMPTY;
-    if (attribute_of(json, "c") != target % MODEL_KEYS || !item.writer)
+    if (call_attribute(json, "c") != target % MODEL_KEYS || !item.writer)
         verdict_add(model->verdict, VERDICT_DYNAMO, "call %" PRIu32 " returned a malformed item",
                     call->number);
     model_add_item(model, target, &item);
@@ -126,10 +126,10 @@ static const struct json *item_among(const struct call *call, struct model *mode
     const struct json *found = NULL;
 
     for (const struct json *one = first; one; one = one->next) {
-        if (attribute_of(one, "c") != key)
+        if (call_attribute(one, "c") != key)
             continue;
         // An item that moves in an index during a scan can appear at both places.
-        if (found && (!call->index || attribute_of(one, "v") == attribute_of(found, "v")))
+        if (found && (!call->index || call_attribute(one, "v") == call_attribute(found, "v")))
             verdict_add(model->verdict, VERDICT_DYNAMO, "call %" PRIu32 " returned an item twice",
                         call->number);
         found = one;
@@ -151,7 +151,7 @@ void result_get(struct call *call, struct model *model)
 static bool is_in_page(const struct call *call, uint32_t key)
 {
     const struct json *last = json_member(call->body, "LastEvaluatedKey");
-    uint32_t end = attribute_of(last, "c");
+    uint32_t end = call_attribute(last, "c");
 
     if (key < call->least || (call->below && key >= call->below))
         return false;
@@ -169,10 +169,11 @@ static void order_check(const struct call *call, struct model *model, bool is_qu
     uint32_t count = one != NULL;
 
     for (; one && one->next; one = one->next, count++) {
-        bool ascends = attribute_of(one, "c") < attribute_of(one->next, "c");
+        bool ascends = call_attribute(one, "c") < call_attribute(one->next, "c");
 
         if (call->index != CALL_BY_H && (is_query || call->is_ordered) &&
-            attribute_of(one, hash) == attribute_of(one->next, hash) && ascends == call->is_reverse)
+            call_attribute(one, hash) == call_attribute(one->next, hash) &&
+            ascends == call->is_reverse)
             verdict_add(model->verdict, VERDICT_DYNAMO,
                         "call %" PRIu32 " returned items out of order", call->number);
     }
@@ -186,7 +187,7 @@ static void listed_note(struct call *call, struct model *model, uint32_t key, bo
     const struct json *item = item_among(call, model, first_of(call->body, "Items"), key);
     uint32_t target = call->table * MODEL_KEYS + key;
     uint32_t group = is_query ? call->group : 0;
-    bool is_asked_for = call->index ? !item || !group || attribute_of(item, "g") == group
+    bool is_asked_for = call->index ? !item || !group || call_attribute(item, "g") == group
                                     : !is_query || key % 2 == call->key % 2;
     struct model_access miss = access_of(call, target, EFFECT_MISS, SAW_EMPTY);
 
@@ -277,7 +278,7 @@ static void change_note(struct call *call, struct model *model, enum model_effec
         (call->condition == CALL_ALWAYS || call->condition == CALL_IF_PRESENT))
         access.outcome = OUTCOME_REFUSED;
     if (is_update && !has_failed)
-        saw = attribute_of(item, "w");
+        saw = call_attribute(item, "w");
     if (call->status == 200 && (is_update || call->wants_old))
         access.saw = saw;
     else if (!has_failed)
@@ -310,7 +311,7 @@ static bool is_unprocessed(const struct call *call, uint32_t target)
     const struct json *left = json_member(call->body, "UnprocessedItems");
 
     for (left = first_of(left, table_name(target / MODEL_KEYS)); left; left = left->next) {
-        if (attribute_of(left->first->first, "c") == target % MODEL_KEYS)
+        if (call_attribute(left->first->first, "c") == target % MODEL_KEYS)
             return true;
     }
     return false;
@@ -410,14 +411,15 @@ void result_delete_table(struct call *call, struct model *model)
 void result_describe_table(struct call *call, struct model *model)
 {
     const struct json *one = first_of(json_member(call->body, "Table"), "GlobalSecondaryIndexes");
+    enum model_effect effect = call->is_local ? EFFECT_GLANCE : EFFECT_READ;
     bool has_index = false;
 
     for (; one; one = one->next)
         has_index |= slice_is(json_member_text(one, "IndexName"), "byh") &&
                      !slice_is(json_member_text(one, "IndexStatus"), "DELETING");
-    table_note(call, model, EFFECT_READ);
+    table_note(call, model, effect);
     if (call->status == 200 && call->table == MODEL_STABLE)
-        add(call, model, REGISTER_INDEX, EFFECT_READ, has_index ? SAW_SOME : SAW_EMPTY);
+        add(call, model, REGISTER_INDEX, effect, has_index ? SAW_SOME : SAW_EMPTY);
 }
 
 void result_list_tables(struct call *call, struct model *model)

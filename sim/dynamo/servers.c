@@ -120,6 +120,14 @@ static bool runs_0_3(struct records *records)
            node_has_keepers(host_node(server->frontend->setup.sim, server->node));
 }
 
+static bool is_local(struct records *records, struct slice bucket)
+{
+    const struct server *server = records->data;
+
+    return !server->is_ending &&
+           node_reads_locally(host_node(server->frontend->setup.sim, server->node), bucket);
+}
+
 static void tick(void *data, uint64_t number)
 {
     struct server *server = data;
@@ -130,22 +138,28 @@ static void tick(void *data, uint64_t number)
         .monotonic_ms = sim_now_us(sim) / 1000,
         .is_keeper = !server->is_idle && node_keeps_group(node, slice_of_text(DYNAMO_TABLES_BUCKET),
                                                           slice_of_text(DYNAMO_TABLES_GROUP)),
+        .expiry_ms = node_expiry_ms(node),
         .has_keepers = node_has_keepers(node),
         .has_regions = node_topology(node) && node_topology(node)->regions.count};
+    struct buffer provisional = {0};
 
     if (rng_below(&server->rng, 4) == 0)
         pages_compare(&server->frontend->setup, server->node, &server->rng);
     if (server->delays && rng_below(&server->rng, 100) == 0)
         host_lose_index(sim, server->node);
+    duty.is_finalized = node_is_finalized(node);
+    node_take_provisional(node, &provisional);
+    duty.provisional = buffer_slice(&provisional);
     records_tick(&server->records);
     dynamo_tick(server->dynamo, &duty);
+    buffer_done(&provisional);
     frontend_after(server->frontend, server->node, RECORDS_TICK_MS * 1000,
                    (struct frontend_call){tick, server, number});
 }
 
 struct dynamo *server_open(struct server *server)
 {
-    static const struct records_driver driver = {ask, NULL, wall_ms, topology, runs_0_3};
+    static const struct records_driver driver = {ask, NULL, wall_ms, topology, runs_0_3, is_local};
 
     if (!server->dynamo) {
         records_init(&server->records, &driver, server);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sim/dynamo/audit.h"
+#include "sim/dynamo/mirror.h"
 #include "sim/world/host.h"
 
 #include <inttypes.h>
@@ -18,6 +19,7 @@ enum {
     KINDS_MAX = 64,
     PREPARE_TRIES = 10,
     DEADLINE_US = 10000000,
+    MIRROR_US = 200000,
     ROUND_CALM_US = 1000000,
     AUDIT_PAUSE_US = 10000000, // items expire sooner
     AUDITS_MAX = 30            // the background check of indexes has run several times by then
@@ -36,11 +38,11 @@ struct play {
     uint32_t key;
     bool churns;           // this round only creates and deletes its item, and scans an index
     bool is_transactional; // half of this run's calls are transactions
-    bool has_transacted;   // on the table that is never deleted
     uint32_t tokens;
     uint32_t open;  // bursts, or other calls of this phase, that have not ended
     uint32_t tries; // of this phase
     struct audit audit;
+    struct mirror mirror;
     bool is_busy;
 };
 
@@ -256,10 +258,7 @@ static bool must_succeed_locally(const struct play *play, const struct call *cal
 // L4. NULL if the call was answered as well as it had to be.
 static const char *availability_problem(const struct play *play, const struct call *call)
 {
-    struct verdict *verdict = play->frontend->setup.verdict;
-
-    if (must_succeed(play) && call->ended - call->began > DEADLINE_US &&
-        !(play->frontend->setup.clients > 1 && verdict_exempts(verdict, EXEMPT_DYNAMO_NO_DEADLINE)))
+    if (must_succeed(play) && call->ended - call->began > DEADLINE_US)
         return "took over ten seconds on a healthy cluster";
     // A write that races DeleteTable may end with an unknown outcome even without faults.
     if (!call_failed_with(call, "InternalServerError", "") ||
@@ -267,12 +266,7 @@ static const char *availability_problem(const struct play *play, const struct ca
         return NULL;
     if (must_succeed(play))
         return "failed on a healthy cluster";
-    if (!must_succeed_locally(play, call) ||
-        (call->kind->record == result_describe_table
-             ? verdict_exempts(verdict, EXEMPT_DYNAMO_CUT_DESCRIBE)
-             : play->has_transacted && verdict_exempts(verdict, EXEMPT_DYNAMO_CUT_READ)))
-        return NULL;
-    return "failed in a healthy region";
+    return must_succeed_locally(play, call) ? "failed in a healthy region" : NULL;
 }
 
 static void burst_next(void *data, const struct call *before)
@@ -298,8 +292,6 @@ static void burst_next(void *data, const struct call *before)
         shuttle_draw(burst, &call);
     else if (before && before->token && before->kind->record == result_transact_write)
         transaction_follow(play, before, &call);
-    for (uint32_t i = 0; i < call.action_count; i++)
-        play->has_transacted |= call.actions[i].target / MODEL_KEYS == MODEL_STABLE;
     caller_send(&play->caller, &call, burst_next, burst);
 }
 
@@ -331,6 +323,16 @@ static void round_under_faults(void *data, uint64_t phase)
         return;
     round_begin(play);
     later(play, 1 + draw(play, 2 * pause_us), round_under_faults);
+}
+
+static void mirror_under_faults(void *data, uint64_t phase)
+{
+    struct play *play = data;
+
+    if (phase != play->phase)
+        return;
+    mirror_step(&play->mirror);
+    later(play, MIRROR_US, mirror_under_faults);
 }
 
 // ---- the phases without faults ------------------------------------------------------------------
@@ -442,6 +444,8 @@ static void on_phase(void *data, enum frontend_phase phase)
         table_created(play, NULL);
     else if (phase == FRONTEND_FAULTS)
         round_under_faults(play, phase);
+    if (phase == FRONTEND_FAULTS)
+        mirror_under_faults(play, phase);
     // These scans see the indexes before further writes or the background check can repair them.
     if (phase == FRONTEND_CORE)
         audit_begin(&play->audit, &play->caller, node_draw(play));
@@ -480,6 +484,7 @@ static void *on_create(struct frontend *frontend)
     play->frontend = frontend;
     play->epoch_s = (host_wall_ms(sim, 0) - sim_now_us(sim) / 1000) / 1000;
     caller_init(&play->caller, frontend);
+    play->mirror.caller = &play->caller;
     rng_init(&play->rng, rng_mix(rng_mix(frontend->setup.seed) ^ 0xd1a0));
     for (uint32_t i = 0; call_kinds[i].operation; i++) {
         check(i < KINDS_MAX);
@@ -495,6 +500,7 @@ static void *on_create(struct frontend *frontend)
 
 static void on_destroy(void *data)
 {
+    buffer_done(&((struct play *)data)->mirror.cursor);
     caller_done(&((struct play *)data)->caller);
     free(data);
 }

@@ -163,7 +163,8 @@ static void responded(void *who, const struct dynamo_response *response)
 static void send(struct run *run, const char *operation, const char *body)
 {
     struct buffer target = {0}, text = {0};
-    struct dynamo_request request = {.now_ms = run->memory.now_ms, .random = ++run->requests};
+    struct dynamo_request request = {
+        .now_ms = run->memory.now_ms, .expiry_ms = run->memory.now_ms, .random = ++run->requests};
 
     buffer_add_format(&target, "DynamoDB_20120810.%s", operation);
     if (!body)

@@ -39,7 +39,8 @@ void dynamo_client_begin(struct dynamo_client *client, const char *operation, co
 {
     struct buffer text = {0};
     struct buffer target = {0};
-    struct dynamo_request request = {.now_ms = client->memory.now_ms,
+    struct dynamo_request request = {.now_ms = client->memory.now_ms + client->ahead_ms,
+                                     .expiry_ms = client->memory.now_ms,
                                      .random = ++client->random,
                                      .refusal = refusal,
                                      .warn = warn,

@@ -10,6 +10,7 @@
 struct dynamo_client {
     struct dynamo_memory memory;
     struct dynamo *dynamo;
+    uint64_t ahead_ms; // of the node's own clock, against cluster time
     uint64_t random;
     unsigned denied;    // bits of enum dynamo_right that it has not to `plain`
     int status;         // of the last answer

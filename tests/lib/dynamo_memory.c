@@ -33,7 +33,7 @@ static bool runs_0_3(struct dynamo_store *store)
 
 void dynamo_memory_init(struct dynamo_memory *memory, uint64_t seed)
 {
-    *memory = (struct dynamo_memory){.store = {ask, runs_0_3}};
+    *memory = (struct dynamo_memory){.store = {.ask = ask, .runs_0_3 = runs_0_3}};
     rng_init(&memory->rng, seed);
 }
 

@@ -62,7 +62,7 @@ wan_node() {
     ip netns exec "$net_prefix$region" "$QUORATE_BIN/quorate-node" --data "${TMPDIR:?}/n$1" \
         --name "n$1" --region "$region" --listen "$address:7400" --peer "$address:7402" \
         --gossip "$address:7401" --redis "$address:6379" --memory 64M "${join[@]}" \
-        >>"$TMPDIR/n$1.log" 2>&1 &
+        --http "$address:7403" >>"$TMPDIR/n$1.log" 2>&1 &
     net_pids[$1]=$!
 }
 

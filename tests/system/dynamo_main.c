@@ -84,7 +84,7 @@ static void serve(struct client *client)
         hang_up(client);
         return;
     }
-    memory.now_ms = request.now_ms;
+    memory.now_ms = request.expiry_ms = request.now_ms;
     client->keep_alive = http.keep_alive;
     request.target = http.headers[HEADER_TARGET];
     request.body = http.body;

@@ -72,6 +72,8 @@ static void on_tick(uv_timer_t *timer)
     struct import *import = timer->data;
 
     records_tick(&import->records);
+    dynamo_tick(import->dynamo, &(struct dynamo_duty){.now_ms = cli_wall_ms(),
+                                                      .monotonic_ms = uv_now(timer->loop)});
     work(import);
 }
 

@@ -23,6 +23,9 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
 
 bool leftover_is_open(const struct node *node, uint32_t shard); // as far as this owner knows
 
+// Asks the front end to resolve the provisional value of a key. It may drop the request.
+void leftover_report(struct node *node, const struct key *key);
+
 // ---- task.c -------------------------------------------------------------------------------------
 
 // What the line of a key is found by. Two keys that share it wait for each other, and that is all.

@@ -61,3 +61,25 @@ void leftover_upkeep(struct node *node)
             (void)term_begin(node, shard, &err, &text); // else later
     }
 }
+
+void leftover_report(struct node *node, const struct key *key)
+{
+    enum { REPORTS_SIZE_MAX = 16 << 10 };
+    struct buffer *reports = &node->conditional->provisional;
+    size_t before = reports->size;
+
+    if (before >= REPORTS_SIZE_MAX)
+        return;
+    buffer_add_varint(reports, key->bucket.size);
+    buffer_add_slice(reports, key->bucket);
+    buffer_add_varint(reports, key->key.size);
+    buffer_add_slice(reports, key->key);
+    if (memmem(reports->data, before, reports->data + before, reports->size - before))
+        reports->size = before;
+}
+
+void node_take_provisional(struct node *node, struct buffer *out)
+{
+    buffer_add_slice(out, buffer_slice(&node->conditional->provisional));
+    node->conditional->provisional.size = 0;
+}

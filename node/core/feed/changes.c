@@ -16,6 +16,7 @@
 #include "node/core/auth/api.h"
 #include "node/core/feed/events.h"
 #include "node/core/feed/idle.h"
+#include "node/core/feed/provisional.h"
 #include "node/core/feed/start.h"
 #include "node/core/feed/steer.h"
 #include "node/core/kv/api.h"
@@ -92,13 +93,16 @@ static void goal_drop(struct cursor *cursor)
         cursor->places[shard].goal.count = 0;
 }
 
-static bool goal_is_met(const struct cursor *cursor)
+static bool goal_is_met(struct node *node, const struct changes *changes)
 {
+    const struct cursor *cursor = &changes->cursor;
+
     for (uint32_t shard = 0; shard < cursor->shards; shard++) {
         if (!clock_covers(&cursor->places[shard].done, &cursor->places[shard].goal))
             return false;
     }
-    return cursor->goal_ms && all_have(cursor, CURSOR_LOG);
+    return cursor->goal_ms && all_have(cursor, CURSOR_LOG) &&
+           !provisional_delays_mark(node, changes->request.bucket, cursor);
 }
 
 // An owner that has nothing more, and still lacks the goal after seconds, may be cut off from the
@@ -249,7 +253,7 @@ static void changes_reply(struct node *node, struct op *op)
     }
     reply->feed = events_show(node, &changes->events, request->feed.raw || !request->bucket.size,
                               changes->rule);
-    if (request->feed.mark_ms && goal_is_met(cursor)) {
+    if (request->feed.mark_ms && goal_is_met(node, changes)) {
         reply->feed.events[reply->feed.count++] =
             (struct feed_event){.kind = FEED_MARK, .time_ms = cursor->goal_ms};
         cursor->marked_ms = cursor->goal_ms;
@@ -277,8 +281,8 @@ static void poll_finish(struct node *node, struct changes *changes)
 {
     uint64_t left_us =
         changes->wait_end_us > node->now_us ? changes->wait_end_us - node->now_us : 0;
-    bool has_news = changes->events.count > 0 ||
-                    (changes->request.feed.mark_ms && goal_is_met(&changes->cursor));
+    bool has_news =
+        changes->events.count > 0 || (changes->request.feed.mark_ms && goal_is_met(node, changes));
     uint64_t pause_us = has_more(changes) ? YIELD_US : changes->pause_us;
 
     if (!has_news && !has_more(changes) &&
@@ -681,7 +685,7 @@ static void clocks_take(const struct node *node, struct changes *changes, uint64
         if (at->outcome != FED_CURRENT || rank < 0 || has_quorum(node, steer))
             continue;
         steer->clocks |= (uint8_t)(1U << rank);
-        if (!clock_covers(&steer->place->done, &at->place.done))
+        if (changes->cursor.provisional.size || !clock_covers(&steer->place->done, &at->place.done))
             clock_join(&steer->place->goal, &at->place.done);
     }
 }
@@ -701,6 +705,7 @@ static void changes_take(struct node *node, struct changes *changes, uint64_t fr
     }
     if (events_append(node, &changes->events, answer->events, keys_left(changes)))
         return;
+    provisional_note(node, &changes->request, answer->events, &changes->cursor, &changes->arena);
     op_account(node, &changes->op, answer->events.size);
     if (answer->events.size)
         steer_page_arrived(node, from, node->now_us - changes->round_us,

@@ -129,16 +129,17 @@ struct feed_page events_show(struct node *node, const struct events *events, boo
                              enum conflict_rule rule)
 {
     struct reader reader = reader_of(arena_copy(&node->arena, buffer_slice(&events->bytes)));
-    struct feed_page page = {.count = events->count, .time_ms = node->wall_ms};
+    struct feed_page page = {.time_ms = node->wall_ms};
 
-    page.events = arena_alloc(&node->arena, (page.count + 1) * sizeof *page.events);
-    for (uint32_t i = 0; i < page.count; i++) {
+    page.events = arena_alloc(&node->arena, (events->count + 1) * sizeof *page.events);
+    for (uint32_t i = 0; i < events->count; i++) {
         struct feed_record record;
 
         check(feed_record_decode(&reader, &node->arena, &record) == 0);
         if (record.event.kind == FEED_PUT)
             key_show(node, &record, raw, rule);
-        page.events[i] = record.event;
+        if (raw || !record.is_quiet)
+            page.events[page.count++] = record.event;
     }
     return page;
 }

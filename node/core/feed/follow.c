@@ -17,6 +17,7 @@ struct following {
     uint32_t keys_max;
     struct feed_shard **lagging; // by shard; NULL: nothing is missing, or it was not asked for
     struct table given;          // the high halves of the hashes of the keys in this answer
+    struct table quiet;          // the same for those that cause no delete event
     struct clock missing;
     bool is_full; // a key did not fit into the answer
 };
@@ -37,7 +38,9 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
         return DELIVERED;
     if (key_locate(node, change->bucket, change->key, &key))
         return WITHHELD;
-    if (table_find(&following->given, key.high))
+    giving->is_quiet = change->kind == STORE_CHANGE_PLACEHOLDER;
+    if (table_find(&following->given, key.high) ||
+        (giving->is_quiet && table_find(&following->quiet, key.high)))
         return DELIVERED;
     if (!giving_has_room(giving, following->keys_max))
         return NO_ROOM;
@@ -45,7 +48,7 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     place->is_damaged |= err == ERR_DAMAGED || err == ERR_IO; // a later read may succeed
     if (err)
         return WITHHELD;
-    table_set(&following->given, key.high, following);
+    table_set(giving->is_quiet ? &following->quiet : &following->given, key.high, following);
     return DELIVERED;
 }
 
@@ -93,7 +96,7 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
         clock_intersect(&following->missing, &place->shown);
     if ((change->low & (following->giving->ask.shards - 1)) == shard->shard ||
         is_anywhere(change)) {
-        if (change->kind == STORE_CHANGE_KEY)
+        if (change->key.size)
             delivery = key_deliver(following, place, change);
         else if (change->kind == STORE_CHANGE_NAMELESS)
             delivery = WITHHELD;
@@ -126,7 +129,7 @@ static bool repeat_take(void *data, const struct store_change *change)
     struct feed_shard *shard = following->lagging[change->low & (shards - 1)];
     struct key key;
 
-    if (shard && change->kind == STORE_CHANGE_KEY &&
+    if (shard && change->key.size &&
         shard->place.done.count < shard->place.shown.count + AHEAD_RUNS / shards &&
         !key_locate(following->giving->node, change->bucket, change->key, &key) &&
         table_find(&following->given, key.high))
@@ -200,5 +203,6 @@ void follow_log(struct giving *giving, uint32_t keys_max)
         if (following.lagging[giving->ask.list[i].shard])
             shard_settle(&giving->ask.list[i], reached, end);
     }
+    table_done(&following.quiet);
     table_done(&following.given);
 }

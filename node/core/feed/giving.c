@@ -3,6 +3,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/shard/copies.h"
+#include "node/data/placeholder.h"
 
 // Versions count for more than their bytes, so that a reply has a bounded number of them.
 enum { VERSION_BYTES = 64 };
@@ -29,10 +30,14 @@ bool giving_has_room(const struct giving *giving, uint32_t keys_max)
 void giving_add(struct giving *giving, const struct key *key, const struct object *stored)
 {
     struct feed_record record = {{.kind = FEED_PUT, .bucket = key->bucket, .key = key->key},
-                                 object_seen(giving->node, key->shard, stored)};
+                                 object_seen(giving->node, key->shard, stored),
+                                 false};
     size_t before = giving->events.size;
     uint8_t tree_key[TREE_KEY_SIZE];
 
+    giving->is_quiet &=
+        !stored->count || versions_are_placeholder(key->bucket, stored->versions, stored->count);
+    record.is_quiet = giving->is_quiet;
     key_tree(key, tree_key);
     record.event.hash = feed_hash(tree_key);
     feed_record_encode(&record, &giving->events);

@@ -14,6 +14,7 @@ struct giving {
     size_t bytes;
     bool only_fetches; // the keys are counted and their pages loaded, but nothing is read
     uint64_t ticket;   // for those pages
+    bool is_quiet;     // the next key needs no event if it is absent; cleared if it is present
 };
 
 // Whether the feed's bucket and prefix select this key.

@@ -70,7 +70,7 @@ struct idle {
 
 static bool is_unwanted(void *data, const struct store_change *change)
 {
-    return change->kind == STORE_CHANGE_KEY && !giving_wants(data, change->bucket, change->key);
+    return change->key.size && !giving_wants(data, change->bucket, change->key);
 }
 
 static bool has_changes(struct node *node, struct idle *idle)

@@ -145,6 +145,7 @@ static bool page_give(struct giving *giving, struct cursor_place *place,
         if (item->object.count && giving_wants(giving, key.bucket, key.key)) {
             if (!giving_has_room(giving, giving->ask.keys_max))
                 return false;
+            giving->is_quiet = true; // the sweep deletes it
             giving_add(giving, &key, &item->object);
         }
         place->has_after = true;

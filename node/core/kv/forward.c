@@ -185,7 +185,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         bucket_remember(node, request->bucket);
     if (request->set & PUT_SET_EXPIRES && !request->write.expires_ms)
         forward->bucket_lacks_ttl = bucket_lacks_ttl(node, request->bucket);
-    if (request->lock.mode == LOCK_SHARED)
+    if (request->lock.mode == LOCK_SHARED && bucket_class_of(key->bucket)->is_lockable)
         op_look_at(node, &forward->poll.op, node->now_us + FORWARD_SILENT_US);
     if (!forward_next(node, forward))
         forward_nobody(node, forward);

@@ -40,6 +40,12 @@ struct locality locality_by_region(const struct node *node, const struct request
     return locality;
 }
 
+bool node_reads_locally(const struct node *node, struct slice bucket)
+{
+    return node->topology && node->topology->regions.count > 1 &&
+           bucket_last_known(node, bucket)->r == LEVEL_LOCAL;
+}
+
 bool locality_admit(struct node *node, const struct origin *origin, const struct request *request,
                     uint32_t shard)
 {

@@ -15,8 +15,12 @@
 // each side of a partition has its own, and it expires when its holder goes quiet. A command that
 // has lost its lock acquires it again and continues. Its deletes carry the causal context of its
 // reads and its conditions are judged by the shard's leader, so it destroys nothing unseen.
+//
+// In a bucket that locks records, the lock only queues the competitors for a compare-and-set at the
+// shard's leader. Only reads acquire it, their wait is limited, and writes never wait.
 #include "node/core/kv/lock.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/state.h"
 #include "node/core/runtime/operation.h"
@@ -35,6 +39,8 @@
 enum {
     // A claim expires this long, plus the round-trip time, after its last request was answered.
     IDLE_US = 500000,
+    RECORD_IDLE_US = 3000000, // the same for a record, whose holder works on others meanwhile
+    RECORD_WAIT_US = 2000000, // after which a request for a record's lock fails with ERR_CONFLICT
     // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
     HEARTBEAT_US = 50000,
     HANDOVER_US = 2000000 // covers the requests that were in flight when a first owner changed
@@ -49,6 +55,7 @@ struct claim {
     uint32_t shard;
     uint32_t ranks; // of the owners among which its holder chooses the first
     bool is_exclusive;
+    bool is_of_record;
     bool is_granted;
     bool is_released;  // it ends when `pending` reaches 0
     uint32_t pending;  // requests that have been neither applied nor answered
@@ -115,15 +122,15 @@ static void claim_ended(struct node *node, struct op *op)
         free(table_remove(&node->kv->locks, lock->group));
 }
 
-static struct key_lock *lock_of(struct node *node, const struct key *key)
+static struct key_lock *lock_of(struct node *node, uint64_t group)
 {
-    struct key_lock *lock = table_find(&node->kv->locks, key->low);
+    struct key_lock *lock = table_find(&node->kv->locks, group);
 
     if (lock)
         return lock;
     lock = memory_new(sizeof *lock);
-    lock->group = key->low;
-    table_set(&node->kv->locks, key->low, lock);
+    lock->group = group;
+    table_set(&node->kv->locks, group, lock);
     return lock;
 }
 
@@ -132,10 +139,11 @@ static struct claim *claim_new(struct node *node, const struct request *request,
 {
     struct claim *claim = (struct claim *)op_new(node, &claim_form, NULL, request->method, 0);
 
-    claim->lock = lock_of(node, key);
+    claim->is_of_record = bucket_class_of(key->bucket)->locks_records;
+    claim->lock = lock_of(node, claim->is_of_record ? line_of(key) : key->low);
     claim->name = name;
     claim->shard = key->shard;
-    claim->is_exclusive = request->lock.mode == LOCK_EXCLUSIVE;
+    claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE;
     if (name)
         table_set(&node->kv->claims, name, claim);
     queue_append(queue_of(claim), &claim->turn, &claim->op);
@@ -259,6 +267,55 @@ bool lock_applies(const struct node *node, const struct request *request)
     return request->lock.mode || node->kv->locks.count || request->method == METHOD_EXPIRE;
 }
 
+static const char record_is_locked[] = "other requests are using the record: nothing was done";
+
+static void claim_overdue(struct node *node, struct op *op)
+{
+    if (((struct claim *)op)->is_granted)
+        return;
+    queue_wake(node, &op->waiters, ERR_CONFLICT, record_is_locked);
+    op_end(node, op);
+}
+
+// Finds or creates the claim of a request that has just arrived. NULL if it gets none.
+static struct claim *record_claim(struct node *node, struct origin *origin,
+                                  const struct request *request, const struct key *key)
+{
+    uint64_t name = claim_name(origin, request, line_of(key));
+    struct claim *claim = name ? table_find(&node->kv->claims, name) : NULL;
+    bool acquires = request->method == METHOD_GET && !request->lock.is_bare &&
+                    (request->lock.mode != LOCK_TRY || !table_find(&node->kv->locks, line_of(key)));
+
+    if (!claim && acquires) {
+        claim = claim_new(node, request, key, name);
+        if (!claim->is_granted)
+            op_look_at(node, &claim->op, node->now_us + RECORD_WAIT_US);
+    }
+    if (claim)
+        claim_enter(node, claim, origin, request);
+    return claim;
+}
+
+static bool record_admit(struct node *node, struct origin *origin, const struct request *request,
+                         const struct key *key)
+{
+    struct claim *claim = (struct claim *)op_find(node, origin->claim); // if it starts again
+
+    if (!claim)
+        claim = record_claim(node, origin, request, key);
+    if (request->lock.is_bare) {
+        reply_send(node, origin, reply_new(node, request->method));
+    } else if (request->method != METHOD_GET || (claim && claim->is_granted)) {
+        return true;
+    } else if (claim) {
+        node->kv->serves_locks = true;
+        park_in(node, origin, request, &claim->op.waiters);
+    } else {
+        reply_error(node, origin, request->method, ERR_CONFLICT, record_is_locked);
+    }
+    return false;
+}
+
 bool lock_admit(struct node *node, struct origin *origin, const struct request *request,
                 const struct key *key, struct lock_time *time)
 {
@@ -266,6 +323,8 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     bool only_releases = request->lock.is_bare && request->lock.releases;
     uint64_t name;
 
+    if (request->lock.mode && bucket_class_of(key->bucket)->locks_records)
+        return record_admit(node, origin, request, key);
     if (!claim && !needs_claim(node, request, key))
         return true;
     if (!claim) {
@@ -315,8 +374,8 @@ static bool claim_has_moved(const struct node *node, const struct claim *claim)
 
 static void claim_review(struct node *node, struct claim *claim)
 {
-    uint64_t due_us =
-        node->now_us + IDLE_US + (claim->peer ? peer_distance_us(node, claim->peer) : 0);
+    uint64_t due_us = node->now_us + (claim->is_of_record ? RECORD_IDLE_US : IDLE_US) +
+                      (claim->peer ? peer_distance_us(node, claim->peer) : 0);
 
     if (claim->pending == 0 && (claim->is_released || claim_has_moved(node, claim)))
         op_end(node, &claim->op);
@@ -453,5 +512,6 @@ static const struct op_form claim_form = {
     .size = sizeof(struct claim),
     .ended = claim_ended,
     .peer_gone = lock_peer_gone,
+    .look = claim_overdue,
     .timed_out = op_end,
 };

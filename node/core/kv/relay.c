@@ -225,7 +225,9 @@ bool forward_next(struct node *node, struct forward *forward)
         request->write.ttl_ms = ttl_for_old_owner(node, forward);
         request->set = request->method == METHOD_EXPIRE ? EXPIRE_SET_TTL : 0;
     }
-    if (request->lock.mode && !peer_has(node, answer->node, FEATURE_0_3))
+    if (request->lock.mode &&
+        !peer_has(node, answer->node,
+                  bucket_class_of(request->bucket)->locks_records ? FEATURE_0_4 : FEATURE_0_3))
         request->lock = (struct lock_use){0};
     if (!cluster_has_regions(node) && !peer_has(node, answer->node, FEATURE_0_3)) {
         request->r = request->r == LEVEL_LOCAL ? LEVEL_QUORUM : request->r;

@@ -38,3 +38,8 @@ bool node_has_keepers(const struct node *node)
 {
     return cluster_runs(node, RELEASE_0_3);
 }
+
+bool node_is_finalized(const struct node *node)
+{
+    return cluster_runs(node, RELEASE_0_4);
+}

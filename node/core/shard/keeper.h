@@ -14,4 +14,6 @@ bool node_keeps_group(struct node *node, struct slice bucket, struct slice group
 // Whether every member runs release 0.3 or later, in which the leader does this work.
 bool node_has_keepers(const struct node *node);
 
+bool node_is_finalized(const struct node *node); // its cluster, with release 0.4
+
 #endif

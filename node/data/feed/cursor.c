@@ -157,6 +157,25 @@ void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena)
     cursor->shards = shards;
 }
 
+void cursor_provisional_encode(const struct cursor_provisional *entry, struct buffer *out)
+{
+    buffer_add_varint(out, entry->key.size);
+    buffer_add_slice(out, entry->key);
+    buffer_add_u64(out, entry->dot.actor);
+    buffer_add_varint(out, entry->dot.counter);
+}
+
+bool cursor_provisional_next(struct reader *reader, struct cursor_provisional *out)
+{
+    if (!reader_left(reader))
+        return false;
+    out->key = reader_slice(reader, reader_varint(reader));
+    out->dot.actor = reader_u64(reader);
+    out->dot.counter = reader_varint(reader);
+    reader->failed |= !out->key.size || !out->dot.counter;
+    return !reader->failed;
+}
+
 void cursor_encode(const struct cursor *cursor, struct buffer *out)
 {
     size_t begin = out->size;
@@ -170,6 +189,7 @@ void cursor_encode(const struct cursor *cursor, struct buffer *out)
     buffer_add_varint(out, cursor->goal_ms);
     for (uint32_t shard = 0; shard < cursor->shards; shard++)
         cursor_place_encode(&cursor->places[shard], out);
+    buffer_add_slice(out, cursor->provisional);
     buffer_add_u64(out, hash_64(slice_of(out->data + begin, out->size - begin)));
 }
 
@@ -202,6 +222,10 @@ int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
         if (cursor.runs > cursor_runs_max(cursor.shards))
             return ERR_INVALID;
     }
+    cursor.provisional = arena_copy(
+        arena, slice_of(body.data + body.size - reader_left(&reader), reader_left(&reader)));
+    for (struct cursor_provisional entry; cursor_provisional_next(&reader, &entry);)
+        ;
     if (!reader_finished(&reader))
         return ERR_INVALID;
     *out = cursor;

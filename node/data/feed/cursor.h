@@ -50,7 +50,17 @@ struct cursor {
     uint64_t marked_ms;          // the time of the last mark
     uint64_t goal_ms;            // the time of the pending mark; 0: there is none
     struct cursor_place *places; // by shard
+    struct slice provisional;    // encoded cursor_provisionals
 };
+
+// A key whose last event had a provisional version. Layout: sized key, u64 actor, varint counter.
+struct cursor_provisional {
+    struct slice key;
+    struct dot dot;
+};
+
+void cursor_provisional_encode(const struct cursor_provisional *entry, struct buffer *out);
+bool cursor_provisional_next(struct reader *reader, struct cursor_provisional *out); // false: none
 
 // An empty place whose clocks grow in the arena.
 struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state);
@@ -65,7 +75,7 @@ int cursor_place_decode(struct reader *reader, struct arena *arena, struct curso
 void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena);
 
 // Layout: u8 version (1), u64 cluster, u64 filter, varints epoch, shards, marked_ms and goal_ms,
-// the places, and a u64 checksum of all that.
+// the places, any provisional keys, and a u64 checksum of all that.
 void cursor_encode(const struct cursor *cursor, struct buffer *out);
 
 // Decoded clocks take far more memory than their bytes, so the runs of a cursor are limited.

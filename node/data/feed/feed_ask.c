@@ -74,7 +74,7 @@ void feed_record_encode(const struct feed_record *record, struct buffer *out)
 {
     const struct feed_event *event = &record->event;
 
-    buffer_add_u8(out, (uint8_t)event->kind);
+    buffer_add_u8(out, (uint8_t)(record->is_quiet ? FEED_DELETE : event->kind));
     if (event->kind == FEED_PUT) {
         buffer_add_u16(out, (uint16_t)event->hash);
         sized_write(event->bucket, out);
@@ -92,11 +92,14 @@ int feed_record_decode(struct reader *reader, struct arena *arena, struct feed_r
     struct feed_event *event = &out->event;
 
     *event = (struct feed_event){.kind = (enum feed_event_kind)number_read(reader, FEED_SWEEP)};
+    out->is_quiet = event->kind == FEED_DELETE;
+    if (out->is_quiet)
+        event->kind = FEED_PUT;
     if (event->kind != FEED_PUT) {
         event->first = reader_u16(reader);
         event->last = reader_u16(reader);
         event->reason = (enum feed_reason)number_read(reader, FEED_UNREACHABLE);
-        return reader->failed || event->kind == FEED_DELETE ? ERR_PROTOCOL : 0;
+        return reader->failed ? ERR_PROTOCOL : 0;
     }
     event->hash = reader_u16(reader);
     event->bucket = sized_read(reader, BUCKET_SIZE_MAX);

@@ -53,6 +53,7 @@ int feed_ask_decode(struct slice bytes, struct arena *arena, struct feed_ask *ou
 struct feed_record {
     struct feed_event event; // FEED_PUT, FEED_RESET or FEED_SWEEP, without versions
     struct object object;    // FEED_PUT: the stored versions, perhaps none, and the full context
+    bool is_quiet; // FEED_PUT: only placeholders have changed; encoded as the kind FEED_DELETE
 };
 
 // Layout: u8 kind; for a key u16 hash, bucket, key and object; otherwise u16 first, u16 last and

@@ -199,7 +199,7 @@ static void item_got(struct operation *op, void *what, const struct dynamo_answe
     int err = answer->err;
 
     if (err == 0 && fits)
-        err = item_read(&arena, one->part->table, answer, op->now_ms, &item);
+        err = item_read(&arena, one->part->table, answer, op->expiry_ms, &item);
     if (err) {
         operation_store_fault(&op->scope, err);
         batch->failed++;

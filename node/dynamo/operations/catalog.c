@@ -183,6 +183,30 @@ void operation_table(struct operation *op, struct slice name, operation_with_tab
         catalog_read(op, name, searched, search);
 }
 
+static void searched_briefly(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    if (answer->err)
+        search_nearby(op, what);
+    else
+        searched_nearby(op, what, answer);
+}
+
+void catalog_describe(struct operation *op, struct slice name, operation_with_table *then)
+{
+    enum { QUORUM_WAIT_MS = 1000 };
+    struct search *search = arena_alloc(&op->arena, sizeof *search);
+    struct place place = place_of_table(name);
+    struct dynamo_question question = operation_question(DYNAMO_GET, &place);
+
+    *search = (struct search){name, then, NULL};
+    question.level = DYNAMO_QUORUM;
+    question.timeout_ms = QUORUM_WAIT_MS;
+    if (op->dynamo->duty.has_regions)
+        operation_ask(op, &question, searched_briefly, search);
+    else
+        catalog_read(op, name, searched, search);
+}
+
 // ---- consistent reads ---------------------------------------------------------------------------
 
 struct guard {

@@ -20,6 +20,10 @@ typedef void catalog_then(struct operation *op, void *what, struct known *known,
 // Reads a description that reflects every change acknowledged before this call.
 void catalog_read(struct operation *op, struct slice name, catalog_then *then, void *what);
 
+// operation_table for DescribeTable. If descriptions are read at `local` and no quorum answers
+// within a second, the region's own replicas do.
+void catalog_describe(struct operation *op, struct slice name, operation_with_table *then);
+
 // Makes the operation a consistent read, which `begin` can start again.
 void catalog_guard(struct operation *op, void (*begin)(struct operation *op));
 

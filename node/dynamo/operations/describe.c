@@ -4,6 +4,7 @@
 // of its table. A size that is not available is left out; it never fails the operation.
 #include "base/err.h"
 #include "base/json.h"
+#include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/operations/upkeep.h"
 
@@ -125,5 +126,5 @@ static void described(struct operation *op, void *what, const struct table *tabl
 
 void tables_describe(struct operation *op)
 {
-    operation_table(op, json_member_text(op->request, "TableName"), described, NULL);
+    catalog_describe(op, json_member_text(op->request, "TableName"), described);
 }

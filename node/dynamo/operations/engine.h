@@ -8,6 +8,8 @@
 #include "node/dynamo/schema/ignored.h"
 #include "node/dynamo/schema/known.h"
 
+#include <sys/queue.h>
+
 enum { FETCH_CHAINS = 256 };
 
 struct dynamo {
@@ -23,6 +25,10 @@ struct dynamo {
     struct sweep *stalled;
     struct resolver *blocked; // by transactions, until the next tick (marks.h)
     struct transact_sweeper *sweeper;
+    TAILQ_HEAD(, deadline) deadlines; // of unanswered requests, oldest first
+    bool is_ending;                   // the store takes no more questions
+    uint32_t tidying;                 // reads of items that delay a feed (transactions/sweeper.c)
+    uint64_t locks;                   // the last ID of an item's lock
 };
 
 // With one use, which the caller leaves when it has begun.

@@ -25,7 +25,7 @@ static void got(struct operation *op, void *what, const struct dynamo_answer *an
     bool consistent = params_flag(op->request, "ConsistentRead");
     bool found;
 
-    if (answer->err || item_read(&op->arena, get->table, answer, op->now_ms, &item)) {
+    if (answer->err || item_read(&op->arena, get->table, answer, op->expiry_ms, &item)) {
         operation_fail(op, answer->err ? answer->err : ERR_DAMAGED);
         return;
     }

@@ -178,7 +178,7 @@ static void entry_fill(struct operation *op, struct sweep *sweep, const struct t
     question = operation_question(DYNAMO_PUT, &place);
     write_entry(&sweep->arena, sweep->table, index, item, &text);
     question.value = buffer_slice(&text);
-    question.expires_ms = table_expires_ms(sweep->table, item, op->now_ms);
+    question.expires_ms = table_expires_ms(sweep->table, item, operation_time_ms(op));
     question.condition = DYNAMO_ABSENT;
     question.priority = sweep->priority;
     sweep_wait(sweep);

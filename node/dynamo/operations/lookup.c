@@ -30,7 +30,7 @@ static void item_found(struct operation *op, void *what, const struct dynamo_ans
 
     if (answer->err)
         lookup->err = answer->err;
-    else if (item_read(lookup->arena, lookup->table, answer, op->now_ms, item))
+    else if (item_read(lookup->arena, lookup->table, answer, op->expiry_ms, item))
         lookup->err = ERR_DAMAGED;
     if (!key_equal(&keys->hash, entry, item) || !key_equal(&keys->range, entry, item))
         item->count = 0;

@@ -3,15 +3,16 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/engine.h"
 
 #include <stdlib.h>
 
-// There is no timer finer than a tick, so a waiter first polls the record. Most transactions end
-// within these few round trips.
+// Requests normally wait for the item's lock, and meet no undecided mark. They do if its coordinator
+// is slow or dead, or if a node of release 0.3 is involved. They then read the record a few times
+// in a row, and afterwards once per tick.
 enum {
-    POLLS_PER_TICK = 8,
-    PREPARE_POLLS = 32,
+    QUICK_POLLS = 8,
     WRITE_TICKS = 4,
     PERSIST_TICKS = 28, // more than twice TRANSACT_OVERDUE_MS, for clocks that differ
     FINISHES_MAX = 100  // marks of other transactions that one read removes
@@ -94,12 +95,24 @@ static void deliver(struct resolver *resolver, const struct dynamo_answer *answe
     free(resolver);
 }
 
+static void image_deliver(struct resolver *resolver, const struct item_image *image)
+{
+    deliver(resolver,
+            &(struct dynamo_answer){.found = image->value.size > 0, .value = image->value});
+}
+
 static void give_up(struct resolver *resolver, int err, const char *why)
 {
     struct dynamo_answer answer = {.err = err, .why = slice_of_text(why)};
 
     operation_note(resolver->op, &answer);
     deliver(resolver, &answer);
+}
+
+static bool is_late(const struct resolver *resolver)
+{
+    return deadline_is_near(resolver->op) &&
+           (resolver->reader.policy == MARKS_PREPARE || resolver->reader.policy == MARKS_WRITE);
 }
 
 static void finished(struct operation *op, void *what, const struct dynamo_answer *answer)
@@ -109,7 +122,7 @@ static void finished(struct operation *op, void *what, const struct dynamo_answe
     (void)op;
     if (answer->err && answer->err != ERR_PRECONDITION)
         deliver(resolver, answer);
-    else if (++resolver->finishes == FINISHES_MAX)
+    else if (++resolver->finishes == FINISHES_MAX || (resolver->finishes > 1 && is_late(resolver)))
         give_up(resolver, ERR_OVERLOADED, "too many transactions are using the item");
     else
         item_fetch(resolver);
@@ -132,9 +145,11 @@ static bool is_older(const struct transact_record *own, const struct transact_re
 
 static uint32_t polls_max(const struct marks_reader *reader, const struct transact_record *other)
 {
+    if (reader->policy == MARKS_TIDY)
+        return 0;
     if (reader->policy == MARKS_PREPARE)
-        return is_older(reader->own, other) ? PREPARE_POLLS : 0;
-    return POLLS_PER_TICK * (reader->policy == MARKS_WRITE ? WRITE_TICKS : PERSIST_TICKS);
+        return is_older(reader->own, other) ? QUICK_POLLS : 0;
+    return QUICK_POLLS + (reader->policy == MARKS_WRITE ? WRITE_TICKS : PERSIST_TICKS);
 }
 
 static void blocked(struct resolver *resolver, const struct transact_record *record,
@@ -145,11 +160,12 @@ static void blocked(struct resolver *resolver, const struct transact_record *rec
                                        resolver->reader.priority};
 
     abort.record.state = TRANSACT_ABORTED;
-    if (marks_age_ms(op, record) >= TRANSACT_OVERDUE_MS) {
+    if (marks_age_ms(op, record) >=
+        (resolver->reader.policy == MARKS_TIDY ? DEADLINE_MS : TRANSACT_OVERDUE_MS)) {
         marks_record_put(op, &abort, aborted, resolver);
-    } else if (resolver->polls++ >= polls_max(&resolver->reader, record)) {
+    } else if (resolver->polls++ >= polls_max(&resolver->reader, record) || is_late(resolver)) {
         give_up(resolver, ERR_CONFLICT, "Transaction is ongoing for the item");
-    } else if (resolver->reader.policy == MARKS_PREPARE || resolver->polls % POLLS_PER_TICK) {
+    } else if (resolver->polls <= QUICK_POLLS) {
         record_fetch(resolver);
     } else {
         resolver->next_waiting = op->dynamo->blocked;
@@ -176,12 +192,12 @@ static void record_fetched(struct operation *op, void *what, const struct dynamo
     image = item_mark_image(&resolver->mark, record.state);
     // Without its record, the mark may since have been committed and removed.
     if (resolver->reader.policy == MARKS_READ && record.state != TRANSACT_MISSING) {
-        deliver(resolver,
-                &(struct dynamo_answer){.found = image->value.size > 0, .value = image->value});
+        image_deliver(resolver, image);
     } else if (record.state == TRANSACT_PREPARING) {
         blocked(resolver, &record, answer->token);
     } else {
-        question = marks_finish(&resolver->reader.place, resolver->token, image);
+        question = marks_finish(&resolver->reader.place, resolver->token,
+                                item_mark_replacement(&resolver->mark, record.state));
         question.priority = resolver->reader.priority;
         operation_ask(op, &question, finished, resolver);
     }
@@ -193,6 +209,8 @@ static void fetch(struct resolver *resolver, const struct place *place, operatio
 
     question.level = DYNAMO_LATEST;
     question.priority = resolver->reader.priority;
+    question.lock = resolver->reader.lock;
+    resolver->reader.lock = (struct dynamo_lock){0};
     operation_ask(resolver->op, &question, then, resolver);
 }
 
@@ -216,6 +234,8 @@ static void item_fetched(struct operation *op, void *what, const struct dynamo_a
     resolver->token = arena_copy(&resolver->arena, answer->token);
     if (item_mark_read(arena_copy(&resolver->arena, answer->value), &resolver->mark))
         give_up(resolver, ERR_DAMAGED, "the transaction mark of the item is corrupt");
+    else if (resolver->reader.policy == MARKS_LOCAL)
+        image_deliver(resolver, &resolver->mark.old);
     else
         record_fetch(resolver);
 }
@@ -234,10 +254,23 @@ static struct resolver *resolver_new(struct operation *op, const struct marks_re
     return resolver;
 }
 
+static void item_locked(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    struct resolver *resolver = what;
+
+    if (answer->err == ERR_CONFLICT && resolver->reader.policy == MARKS_PERSIST)
+        item_fetch(resolver);
+    else if (answer->err == ERR_CONFLICT && resolver->reader.policy == MARKS_WRITE)
+        give_up(resolver, ERR_OVERLOADED,
+                "too many requests are writing the item: nothing was written");
+    else
+        item_fetched(op, resolver, answer);
+}
+
 void marks_get(struct operation *op, const struct marks_reader *reader, operation_then *then,
                void *what)
 {
-    item_fetch(resolver_new(op, reader, then, what));
+    fetch(resolver_new(op, reader, then, what), &reader->place, item_locked);
 }
 
 static void waiters_wake(struct dynamo *dynamo, bool fails)
@@ -269,6 +302,7 @@ void marks_abandon(struct dynamo *dynamo)
 // ---- listings -----------------------------------------------------------------------------------
 
 struct listing {
+    enum marks_policy policy;
     struct slice bucket;
     operation_then *then;
     void *what;
@@ -309,11 +343,16 @@ static void listed_copy(struct operation *op, struct listing *listing,
     struct arena *arena = &listing->arena;
     struct marks_reader reader = {.policy = MARKS_READ};
     struct listed *listed;
+    struct item_mark mark;
 
     *to = (struct dynamo_record){.group = arena_copy(arena, from->group),
                                  .rest = arena_copy(arena, from->rest)};
     if (!item_is_marked(listing->bucket, from->value)) {
         to->value = arena_copy(arena, from->value);
+        return;
+    }
+    if (listing->policy == MARKS_LOCAL && item_mark_read(from->value, &mark) == 0) {
+        to->value = arena_copy(arena, mark.old.value);
         return;
     }
     listed = arena_alloc(arena, sizeof *listed);
@@ -340,6 +379,8 @@ static void listing_fetched(struct operation *op, void *what, const struct dynam
         (struct dynamo_answer){.records = records, .count = answer->count, .more = answer->more};
     for (uint32_t i = 0; i < answer->count; i++)
         listed_copy(op, listing, &answer->records[i], &records[i]);
+    if (!listing->open)
+        listing_deliver(op, listing, &listing->answer);
 }
 
 void marks_ask(struct operation *op, const struct dynamo_question *question, operation_then *then,
@@ -349,11 +390,14 @@ void marks_ask(struct operation *op, const struct dynamo_question *question, ope
                                   .policy = MARKS_READ};
     struct listing *listing;
 
+    if (question->level == DYNAMO_DEFAULT && dynamo_is_local(op->store, question->bucket))
+        reader.policy = MARKS_LOCAL;
     if (question->verb == DYNAMO_GET) {
         operation_ask(op, question, item_fetched, resolver_new(op, &reader, then, what));
         return;
     }
     listing = memory_new(sizeof *listing);
-    *listing = (struct listing){.bucket = question->bucket, .then = then, .what = what};
+    *listing = (struct listing){
+        .policy = reader.policy, .bucket = question->bucket, .then = then, .what = what};
     operation_ask(op, question, listing_fetched, listing);
 }

@@ -9,6 +9,7 @@
 //   preparing                  the old item      waits, aborts an overdue record, or gives up
 //
 // Records are always read with DYNAMO_LATEST: a stale "missing" would undo a committed write.
+// A read that must stay in its region reads no record, and gets the old item.
 #ifndef NODE_DYNAMO_OPERATIONS_MARKS_H
 #define NODE_DYNAMO_OPERATIONS_MARKS_H
 
@@ -21,10 +22,12 @@ enum { TRANSACT_OVERDUE_MS = 3000 };
 
 // What to do about a transaction that is still preparing.
 enum marks_policy {
+    MARKS_LOCAL,   // return the old item, whatever the state of the transaction
     MARKS_READ,    // return the old item; the answer's token and version are not valid then
     MARKS_PREPARE, // wait-die: wait a few round trips for a younger transaction only
     MARKS_WRITE,   // wait for up to a second
     MARKS_PERSIST, // wait until it is overdue
+    MARKS_TIDY,    // do not wait, and abort it only after its client's deadline
 };
 
 struct marks_reader {
@@ -32,9 +35,11 @@ struct marks_reader {
     enum marks_policy policy;
     enum dynamo_priority priority;
     const struct transact_record *own; // of MARKS_PREPARE; NULL counts as the oldest transaction
+    struct dynamo_lock lock;           // that the first read acquires
 };
 
-// A linearizable read of one item. ERR_CONFLICT if the policy gives up.
+// A linearizable read of one item. ERR_CONFLICT if the policy gives up. If the lock is not free in
+// time, MARKS_WRITE fails with ERR_OVERLOADED, which SDKs retry, and MARKS_PERSIST does without it.
 void marks_get(struct operation *op, const struct marks_reader *reader, operation_then *then,
                void *what);
 

@@ -19,6 +19,7 @@ struct operation *operation_new(struct dynamo *dynamo, const struct dynamo_reque
     op->store = dynamo->store;
     op->scope.arena = &op->arena;
     op->now_ms = request->now_ms;
+    op->expiry_ms = request->expiry_ms;
     op->random = request->random;
     op->open = 1;
     dynamo->operations++;
@@ -29,6 +30,7 @@ struct operation *operation_new_own(struct dynamo *dynamo, uint64_t now_ms)
 {
     struct operation *op = operation_new(dynamo, &(struct dynamo_request){.now_ms = now_ms});
 
+    op->expiry_ms = dynamo->duty.expiry_ms;
     op->responded = true;
     return op;
 }
@@ -73,7 +75,8 @@ static void answered(void *who, const struct dynamo_answer *answer)
     struct pending *pending = who;
     struct operation *op = pending->op;
 
-    operation_note(op, answer);
+    if (pending->then != operation_ignore)
+        operation_note(op, answer);
     pending->then(op, pending->what, answer);
     free(pending);
     operation_leave(op);
@@ -90,6 +93,30 @@ void operation_ask(struct operation *op, const struct dynamo_question *question,
     asked.who = pending;
     op->open++;
     op->store->ask(op->store, &asked);
+}
+
+void operation_ignore(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    (void)op;
+    (void)what;
+    (void)answer;
+}
+
+struct dynamo_lock operation_lock(struct operation *op, enum dynamo_lock_mode mode)
+{
+    return (struct dynamo_lock){.id = ++op->dynamo->locks + op->random, .mode = mode};
+}
+
+void operation_unlock(struct operation *op, const struct place *place, struct dynamo_lock *lock)
+{
+    struct dynamo_question question = operation_question(DYNAMO_GET, place);
+
+    question.level = DYNAMO_LATEST;
+    question.priority = DYNAMO_FINISHING;
+    question.lock = (struct dynamo_lock){lock->id, lock->mode, .releases = true, .is_bare = true};
+    if (lock->mode && !op->dynamo->is_ending)
+        operation_ask(op, &question, operation_ignore, NULL);
+    *lock = (struct dynamo_lock){0};
 }
 
 // ---- responses ----------------------------------------------------------------------------------

@@ -20,6 +20,8 @@ struct operation {
     struct buffer body; // of the response
     const char *why;    // the store failed last, in its words; NULL: it has said none
     uint64_t now_ms;
+    uint64_t expiry_ms; // see dynamo_request
+    uint64_t age_ms;    // of its request, at the last tick before the response
     uint64_t random;
     uint64_t cache_ms; // how old a table description may be; 0: it is read afresh
     uint32_t open;     // questions without an answer, and callers that still use it
@@ -30,6 +32,12 @@ struct operation {
     void *who;
 };
 
+// Cluster time if it is known, and otherwise the node's own.
+static inline uint64_t operation_time_ms(const struct operation *op)
+{
+    return op->expiry_ms ? op->expiry_ms : op->now_ms;
+}
+
 typedef void operation_then(struct operation *op, void *what, const struct dynamo_answer *answer);
 
 // A question about the record at that place; its verb and more may be set before it is asked.
@@ -37,6 +45,15 @@ struct dynamo_question operation_question(enum dynamo_verb verb, const struct pl
 
 void operation_ask(struct operation *op, const struct dynamo_question *question,
                    operation_then *then, void *what);
+
+// For the answers to questions that only tidy up.
+operation_then operation_ignore;
+
+// A new claim to an item's lock, for dynamo_question.lock.
+struct dynamo_lock operation_lock(struct operation *op, enum dynamo_lock_mode mode);
+
+// Releases the lock without waiting, and clears it. Does nothing if it is clear.
+void operation_unlock(struct operation *op, const struct place *place, struct dynamo_lock *lock);
 
 // Keeps the store's explanation of a failure for the response.
 void operation_note(struct operation *op, const struct dynamo_answer *answer);

@@ -320,7 +320,7 @@ static void query_in(struct operation *op, void *what, const struct table *table
         return;
     }
     query->global = page->index && page->index->is_global ? page->index : NULL;
-    query->now_ms = op->now_ms;
+    query->now_ms = op->expiry_ms;
     question_make(op, query);
     query->gather.limit = query->question.is_ordered ? UINT32_MAX : page->limit;
     query->gather.size_max = GATHER_SIZE_MAX;

@@ -112,7 +112,7 @@ static int record_add(struct operation *op, struct scan *scan, const struct dyna
     if (index && index->is_global)
         scan->entries[scan->count++] = item;
     else if ((!index || table_has_keys(&index->keys, &item)) &&
-             !item_is_over(scan->page.table, &item, op->now_ms))
+             !item_is_over(scan->page.table, &item, op->expiry_ms))
         page_add(op, &scan->page, &item);
     return 0;
 }

@@ -5,6 +5,7 @@
 #include "node/dynamo/expressions/judge.h"
 #include "node/dynamo/operations/alter.h"
 #include "node/dynamo/operations/catalog.h"
+#include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/marks.h"
 
@@ -23,6 +24,7 @@ static void attempt(struct operation *op, struct write *write);
 
 static void finish(struct operation *op, struct write *write)
 {
+    operation_unlock(op, &write->place, &write->lock);
     write->then(op, write);
 }
 
@@ -74,13 +76,6 @@ static void finish_unconfirmed(struct operation *op, struct write *write, const 
 
 // ---- the table, afterwards ----------------------------------------------------------------------
 
-void write_ignore(struct operation *op, void *what, const struct dynamo_answer *answer)
-{
-    (void)op;
-    (void)what;
-    (void)answer; // readers skip a record that stays behind
-}
-
 bool write_table_is_gone(struct arena *arena, const struct table *table,
                          const struct dynamo_answer *answer)
 {
@@ -98,10 +93,10 @@ static void leftovers_delete(struct operation *op, void *what, const struct dyna
     struct dynamo_question question = operation_question(DYNAMO_DELETE, &write->place);
 
     if (write_table_is_gone(&write->arena, write->table, answer)) {
-        operation_ask(op, &question, write_ignore, NULL);
+        operation_ask(op, &question, operation_ignore, NULL);
         for (const struct entry *one = write->fresh; one; one = one->next) {
             question = operation_question(DYNAMO_DELETE, &one->place);
-            operation_ask(op, &question, write_ignore, NULL);
+            operation_ask(op, &question, operation_ignore, NULL);
         }
     }
     finish_unconfirmed(op, write, "the table was deleted meanwhile");
@@ -207,7 +202,7 @@ static void entry_write(struct operation *op, struct entry *entry, operation_the
 
     write_entry(&write->arena, write->table, entry->index, &write->new, &text);
     question.value = buffer_slice(&text);
-    question.expires_ms = table_expires_ms(write->table, &write->new, op->now_ms);
+    question.expires_ms = table_expires_ms(write->table, &write->new, operation_time_ms(op));
     question.condition = entry->token.size ? DYNAMO_UNCHANGED : DYNAMO_ALWAYS;
     question.token = entry->token;
     write->entries++;
@@ -233,7 +228,7 @@ static void item_stored(struct operation *op, struct write *write)
         question.condition = DYNAMO_UNCHANGED;
         question.token = one->token;
         if (one->token.size)
-            operation_ask(op, &question, write_ignore, NULL);
+            operation_ask(op, &question, operation_ignore, NULL);
     }
     for (struct entry *one = write->fresh; one && !write->found; one = one->next)
         entry_write(op, one, entry_rewritten);
@@ -241,20 +236,32 @@ static void item_stored(struct operation *op, struct write *write)
         conclude(op, write);
 }
 
+// A write that still has to repair index entries (write.h) does not give way to other requests.
+static bool must_repair(const struct write *write)
+{
+    return write->kind == WRITE_RENEW || (write->fresh && write->table->time_to_live.size);
+}
+
 static void item_written(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct write *write = what;
     struct slice why = answer->why.size ? answer->why : slice_of_text(err_text(answer->err));
 
-    if (answer->err == ERR_PRECONDITION && ++write->attempts < ATTEMPTS_MAX) {
+    if (!answer->err || answer->err == ERR_PRECONDITION)
+        write->lock = (struct dynamo_lock){0};
+    if (answer->err == ERR_PRECONDITION && ++write->attempts < ATTEMPTS_MAX &&
+        (!deadline_is_near(op) || !write->reads || must_repair(write))) {
         attempt(op, write);
     } else if (err_outcome_unknown(answer->err)) {
         finish_uncertain(op, write,
                          arena_text(&write->arena, "%s %s", err_code(answer->err),
                                     scope_shown(&write->scope, why)));
+    } else if (answer->err == ERR_PRECONDITION) {
+        op->why = "OVERLOADED too many requests are writing the item: nothing was written";
+        operation_store_fault(&write->scope, ERR_OVERLOADED);
+        finish(op, write);
     } else if (answer->err) {
-        operation_store_fault(&write->scope,
-                              answer->err == ERR_PRECONDITION ? ERR_OVERLOADED : answer->err);
+        operation_store_fault(&write->scope, answer->err);
         finish(op, write);
     } else {
         item_stored(op, write);
@@ -272,7 +279,7 @@ static void item_write(struct operation *op, struct write *write)
     if (write->kind != WRITE_DELETE) {
         attribute_write_members(&write->new, &text);
         question.value = buffer_slice(&text);
-        question.expires_ms = table_expires_ms(write->table, &write->new, op->now_ms);
+        question.expires_ms = table_expires_ms(write->table, &write->new, operation_time_ms(op));
     }
     if (write->reads)
         question.condition = write->found ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
@@ -281,6 +288,8 @@ static void item_write(struct operation *op, struct write *write)
     question.token = write->token;
     question.is_follow_up = write->reads || write->parent;
     question.may_overfill = write->parent != NULL;
+    question.lock = write->lock;
+    question.lock.releases = write->reads;
     ask(op, write, &question, item_written, write);
     buffer_done(&text);
 }
@@ -340,8 +349,8 @@ static void stale_read(struct operation *op, struct entry *entry)
 static bool is_due(const struct operation *op, const struct write *write)
 {
     return write->attempts || write->kind != WRITE_UPDATE ||
-           table_expires_ms(write->table, &write->old, op->now_ms) !=
-               table_expires_ms(write->table, &write->new, op->now_ms);
+           table_expires_ms(write->table, &write->old, operation_time_ms(op)) !=
+               table_expires_ms(write->table, &write->new, operation_time_ms(op));
 }
 
 struct entry_move write_entry_move(struct arena *arena, const struct write *write,
@@ -420,14 +429,15 @@ static int old_read(struct operation *op, struct write *write, const struct dyna
     write->old = (struct attribute){.type = ATTRIBUTE_M};
     if (answer->err)
         return operation_store_fault(&write->scope, answer->err);
-    if (item_read(&write->arena, write->table, answer, write->kind == WRITE_RENEW ? 0 : op->now_ms,
-                  &write->old))
+    if (item_read(&write->arena, write->table, answer,
+                  write->kind == WRITE_RENEW ? 0 : op->expiry_ms, &write->old))
         return operation_store_fault(&write->scope, ERR_DAMAGED);
     return 0;
 }
 
 static void refuse(struct operation *op, struct write *write)
 {
+    operation_unlock(op, &write->place, &write->lock);
     write->new = write->old;
     if (write->attempts)
         indexes_update(op, write);
@@ -448,22 +458,24 @@ static void judge(struct operation *op, void *what, const struct dynamo_answer *
 {
     struct write *write = what;
 
-    if (write_evaluate(op, write, answer))
+    if (write_evaluate(op, write, answer)) {
         refuse(op, write);
-    else if ((write->kind == WRITE_DELETE && !write->found) || creates_nothing(write))
+    } else if ((write->kind == WRITE_DELETE && !write->found) || creates_nothing(write)) {
+        operation_unlock(op, &write->place, &write->lock);
         conclude(op, write);
-    else
+    } else {
         indexes_update(op, write);
+    }
 }
 
-// A write that still has to repair index entries (write.h) does not give way to a transaction.
 static void attempt(struct operation *op, struct write *write)
 {
-    bool must_repair =
-        write->kind == WRITE_RENEW || (write->fresh && write->table->time_to_live.size);
-    struct marks_reader reader = {write->place, must_repair ? MARKS_PERSIST : MARKS_WRITE,
-                                  write->parent ? DYNAMO_FINISHING : DYNAMO_NORMAL, NULL};
+    struct marks_reader reader = {.place = write->place,
+                                  .policy = must_repair(write) ? MARKS_PERSIST : MARKS_WRITE,
+                                  .priority = write->parent ? DYNAMO_FINISHING : DYNAMO_NORMAL,
+                                  .lock = operation_lock(op, DYNAMO_EXCLUSIVE)};
 
+    write->lock = reader.lock;
     arena_reset(&write->arena);
     write->stale = write->fresh = NULL;
     write->reads = true;

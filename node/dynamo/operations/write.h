@@ -48,8 +48,9 @@ struct write {
     struct arena arena; // of one attempt
     struct place place; // may be given
     struct slice token;
-    bool reads; // before it writes
-    bool first; // it does not, since the store can judge: there must be no such item
+    struct dynamo_lock lock; // from the read of the item until its write
+    bool reads;              // before it writes
+    bool first;              // it does not, since the store can judge: there must be no such item
     bool found;
     bool is_stored;       // the store has acknowledged the item
     bool is_orphaned;     // its table has been deleted
@@ -81,9 +82,6 @@ struct entry_move write_entry_move(struct arena *arena, const struct write *writ
 // Whether a latest read of the table's description proves that it has been deleted.
 bool write_table_is_gone(struct arena *arena, const struct table *table,
                          const struct dynamo_answer *answer);
-
-// For the answers to deletions that only tidy up.
-operation_then write_ignore;
 
 // Calls `then` once, perhaps at once. The write is the caller's, and outlives the operation's last
 // answer: it lies in the operation's arena.

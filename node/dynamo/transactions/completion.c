@@ -33,6 +33,8 @@ static void record_close(struct operation *op, struct completion *completion)
 
     done.record.state = TRANSACT_DONE;
     done.record.names = (struct slice){0};
+    for (uint32_t i = 0; i < completion->count; i++)
+        operation_unlock(op, &completion->items[i].place, &completion->items[i].lock);
     if (completion->finished)
         completion->finished(op, completion);
     if (completion->err || state == TRANSACT_MISSING || state == TRANSACT_DONE)
@@ -65,6 +67,8 @@ static void item_finished(struct operation *op, void *what, const struct dynamo_
 {
     struct completion_item *item = what;
 
+    if (!answer->err || answer->err == ERR_PRECONDITION)
+        item->lock = (struct dynamo_lock){0};
     if (answer->err == ERR_PRECONDITION)
         item_fetch(op, item);
     else
@@ -74,10 +78,12 @@ static void item_finished(struct operation *op, void *what, const struct dynamo_
 static void item_finish(struct operation *op, struct completion_item *item,
                         const struct item_mark *mark, struct slice token)
 {
-    const struct item_image *image = item_mark_image(mark, item->completion->record.state);
+    const struct item_image *image = item_mark_replacement(mark, item->completion->record.state);
     struct dynamo_question question = marks_finish(&item->place, token, image);
 
     question.priority = item->completion->priority;
+    question.lock = item->lock;
+    question.lock.releases = item->lock.mode;
     throttle_ask(op, &item->completion->throttle, &question, item_finished, item);
 }
 

@@ -19,6 +19,7 @@ struct completion_item {
     bool may_be_marked;
     const struct item_mark *mark; // with its token; NULL: the item has to be read
     struct slice token;
+    struct dynamo_lock lock; // the coordinator's; it is released with the mark
 };
 
 struct completion {

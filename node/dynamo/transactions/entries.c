@@ -38,7 +38,7 @@ static void index_plan(struct operation *op, struct transact_action *action,
                        const struct table_index *index)
 {
     struct write *write = &action->write;
-    uint64_t old_ms = table_expires_ms(write->table, &write->old, op->now_ms);
+    uint64_t old_ms = table_expires_ms(write->table, &write->old, operation_time_ms(op));
     uint64_t new_ms = action->mark.new.expires_ms;
     struct entry_move move = write_entry_move(&action->arena, write, index);
     struct transact_entry *entry;
@@ -188,9 +188,9 @@ void transact_leftovers_delete(struct operation *op, const struct transact_actio
 {
     struct dynamo_question question = operation_question(DYNAMO_DELETE, &action->write.place);
 
-    operation_ask(op, &question, write_ignore, NULL);
+    operation_ask(op, &question, operation_ignore, NULL);
     for (const struct transact_entry *one = action->entries; one; one = one->next) {
         question = operation_question(DYNAMO_DELETE, &one->place);
-        operation_ask(op, &question, write_ignore, NULL);
+        operation_ask(op, &question, operation_ignore, NULL);
     }
 }

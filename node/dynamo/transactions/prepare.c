@@ -1,27 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-// Prepares all items in parallel: each is read, evaluated, and replaced with a mark by
+// Locks and reads all items, evaluates the actions, and then replaces each item with a mark by
 // compare-and-set. A mark has no expiry, so a committed write cannot vanish with the old item.
+//
+// The locks make competitors take turns; only the marks make the transaction serializable. All
+// locks are tried at once. If one is busy, the transaction releases those after it in the order of
+// the items' names, waits for it, and tries the rest again. Waiting in one order cannot deadlock.
 #include "base/err.h"
+#include "node/dynamo/operations/deadline.h"
+#include "node/dynamo/operations/engine.h"
 #include "node/dynamo/transactions/transact.h"
+
+#include <stdlib.h>
 
 enum { ATTEMPTS_MAX = 20 };
 
-static void attempt(struct operation *op, struct transact_action *action);
+static void attempt(struct operation *op, struct transact_action *action,
+                    enum dynamo_lock_mode mode);
+static void reads_ended(struct operation *op, struct transact *transact);
+
+static struct completion_item *item_of(const struct transact_action *action)
+{
+    return &action->transact->completion.items[action - action->transact->actions];
+}
 
 static void action_end(struct operation *op, struct transact *transact)
 {
     if (--transact->open == 0)
-        transact->then(op, transact);
+        (transact->is_marking ? transact->then : reads_ended)(op, transact);
 }
 
 static void marked(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct transact_action *action = what;
     struct transact *transact = action->transact;
-    struct completion_item *item = &transact->completion.items[action - transact->actions];
+    struct completion_item *item = item_of(action);
 
-    if (answer->err == ERR_PRECONDITION && ++action->attempts < ATTEMPTS_MAX) {
-        attempt(op, action);
+    if (answer->err == ERR_PRECONDITION && ++action->attempts < ATTEMPTS_MAX &&
+        !deadline_is_near(op)) {
+        attempt(op, action, DYNAMO_UNLOCKED);
         return;
     }
     item->may_be_marked = !answer->err || err_outcome_unknown(answer->err);
@@ -36,16 +52,16 @@ static void marked(struct operation *op, void *what, const struct dynamo_answer 
     action_end(op, transact);
 }
 
-static void mark_put(struct operation *op, struct transact_action *action,
-                     const struct dynamo_answer *read)
+static void mark_put(struct operation *op, struct transact_action *action)
 {
     struct dynamo_question question = operation_question(DYNAMO_PUT, &action->write.place);
     struct buffer value = {0};
 
     item_mark_write(&action->mark, &value);
     question.value = buffer_slice(&value);
-    question.condition = read->found ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
-    question.token = read->token;
+    question.condition = action->mark.old.value.size ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
+    question.token = action->token;
+    question.lock = item_of(action)->lock;
     question.priority = DYNAMO_FINISHING;
     question.may_overfill = action->keeps_item || !action->mark.new.value.size;
     throttle_ask(op, &action->transact->completion.throttle, &question, marked, action);
@@ -64,8 +80,9 @@ static void image_make(struct operation *op, struct transact_action *action)
 
     if (write->new.count)
         attribute_write_members(&write->new, &text);
-    action->mark.new = (struct item_image){arena_copy(&action->arena, buffer_slice(&text)),
-                                           table_expires_ms(write->table, &write->new, op->now_ms)};
+    action->mark.new =
+        (struct item_image){arena_copy(&action->arena, buffer_slice(&text)),
+                            table_expires_ms(write->table, &write->new, operation_time_ms(op))};
     action->new_size = size_of(&write->new);
     transact_entries_plan(op, action);
     buffer_done(&text);
@@ -79,9 +96,10 @@ static void evaluate(struct operation *op, struct transact_action *action,
     struct write *write = &action->write;
     struct item_image old = {arena_copy(&action->arena, answer->value), answer->expires_ms};
 
+    action->token = arena_copy(&action->arena, answer->token);
     write->scope = (struct scope){.arena = &write->arena};
-    action->mark =
-        (struct item_mark){transact->completion.key, transact->completion.record.attempt, old, old};
+    action->mark = (struct item_mark){transact->completion.key, transact->completion.record.attempt,
+                                      old, old, !answer->found && op->dynamo->duty.is_finalized};
     transact->size -= transact->is_read ? action->old_size : action->new_size;
     action->new_size = 0;
     if (write_evaluate(op, write, answer) == 0 && !action->keeps_item)
@@ -102,32 +120,97 @@ static void item_fetched(struct operation *op, void *what, const struct dynamo_a
     struct transact_action *action = what;
     struct transact *transact = action->transact;
 
-    if (answer->err == ERR_CONFLICT)
+    if (answer->err == ERR_CONFLICT && !transact->is_marking &&
+        item_of(action)->lock.mode == DYNAMO_TRY)
+        action->is_busy = true;
+    else if (answer->err == ERR_CONFLICT)
         transact_conflict(action);
     else if (answer->err)
         transact_fail(op, transact, answer->err);
     else
         evaluate(op, action, answer);
-    if (transact_has_failed(op, transact))
-        action_end(op, transact);
+    if (transact->is_marking && !transact_has_failed(op, transact))
+        mark_put(op, action);
     else
-        mark_put(op, action, answer);
+        action_end(op, transact);
 }
 
-static void attempt(struct operation *op, struct transact_action *action)
+static void attempt(struct operation *op, struct transact_action *action,
+                    enum dynamo_lock_mode mode)
 {
-    struct marks_reader reader = {action->write.place, MARKS_PREPARE, DYNAMO_FINISHING,
-                                  &action->transact->completion.record};
+    struct marks_reader reader = {.place = action->write.place,
+                                  .policy = MARKS_PREPARE,
+                                  .priority = DYNAMO_FINISHING,
+                                  .own = &action->transact->completion.record};
 
+    if (mode)
+        reader.lock = item_of(action)->lock = operation_lock(op, mode);
     arena_reset(&action->arena);
     action->entries = NULL;
+    action->is_busy = false;
     marks_get(op, &reader, item_fetched, action);
+}
+
+// ---- the order of the locks ---------------------------------------------------------------------
+
+static void locks_try(struct operation *op, struct transact *transact)
+{
+    transact->open = transact->count - transact->locked;
+    while (transact->locked < transact->count)
+        attempt(op, transact->order[transact->locked++],
+                transact->open > 1 ? DYNAMO_TRY : DYNAMO_EXCLUSIVE);
+}
+
+static void locks_release(struct operation *op, struct transact *transact, uint32_t from)
+{
+    while (transact->locked > from) {
+        struct completion_item *item = item_of(transact->order[--transact->locked]);
+
+        operation_unlock(op, &item->place, &item->lock);
+    }
+}
+
+static void reads_ended(struct operation *op, struct transact *transact)
+{
+    uint32_t busy = 0;
+
+    while (busy < transact->locked && !transact->order[busy]->is_busy)
+        busy++;
+    if (busy < transact->locked && deadline_is_near(op))
+        transact_conflict(transact->order[busy]);
+    if (transact_has_failed(op, transact)) {
+        locks_release(op, transact, 0);
+        transact->then(op, transact);
+    } else if (busy < transact->locked) {
+        locks_release(op, transact, busy);
+        transact->open = 1;
+        attempt(op, transact->order[transact->locked++], DYNAMO_EXCLUSIVE);
+    } else if (transact->locked < transact->count) {
+        locks_try(op, transact);
+    } else {
+        transact->is_marking = true;
+        transact->open = transact->count;
+        for (uint32_t i = 0; i < transact->count; i++)
+            mark_put(op, &transact->actions[i]);
+    }
+}
+
+static int by_name(const void *left, const void *right)
+{
+    const struct place *a = &(*(struct transact_action *const *)left)->write.place;
+    const struct place *b = &(*(struct transact_action *const *)right)->write.place;
+    int order = slice_compare(a->bucket, b->bucket);
+
+    order = order ? order : slice_compare(a->group, b->group);
+    return order ? order : slice_compare(a->rest, b->rest);
 }
 
 void transact_prepare(struct operation *op, struct transact *transact, transact_then *then)
 {
     transact->then = then;
-    transact->open = transact->count;
+    transact->order = arena_alloc(&op->arena, transact->count * sizeof(struct transact_action *));
     for (uint32_t i = 0; i < transact->count; i++)
-        attempt(op, &transact->actions[i]);
+        transact->order[i] = &transact->actions[i];
+    qsort(transact->order, transact->count, sizeof(struct transact_action *), by_name);
+    locks_try(op, transact);
 }

@@ -65,7 +65,7 @@ static int old_item_add(struct operation *op, struct transact_action *action)
     struct attribute item;
     int err = item_read(&arena, action->write.table,
                         &(struct dynamo_answer){.found = value.size > 0, .value = value},
-                        op->now_ms, &item);
+                        op->expiry_ms, &item);
 
     if (!err && item.count) {
         action->old_size = attribute_item_size(&item);

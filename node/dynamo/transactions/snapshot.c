@@ -2,12 +2,13 @@
 // TransactGetItems. If two rounds of linearizable reads find the same versions without marks, all
 // items had these values between the rounds. That proves nothing about an absent item: deletes
 // leave no tombstones, so it may have existed in between. Then the items are read by a transaction
-// that marks them and changes nothing.
+// that marks them and changes nothing. The same is done with items that keep changing.
 #include "base/err.h"
+#include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/transactions/api.h"
 #include "node/dynamo/transactions/transact.h"
 
-enum { ROUNDS_MAX = 6 };
+enum { ROUNDS_MAX = 2 };
 
 static void round_begin(struct operation *op, struct transact *transact);
 
@@ -37,7 +38,7 @@ static void round_end(struct operation *op, struct transact *transact)
     if (is_open && any_is_absent(transact))
         transact_coordinate(op, transact);
     else if (is_open && (transact->is_changing || transact->tries == 1))
-        round_begin(op, transact);
+        (transact->tries < ROUNDS_MAX ? round_begin : transact_coordinate)(op, transact);
     else if (transact->err)
         tables_checked(op, transact);
     else
@@ -56,7 +57,7 @@ static void item_fetched(struct operation *op, void *what, const struct dynamo_a
     transact->is_changing |= differs;
     if (answer->err && answer->err != ERR_CONFLICT)
         transact_fail(op, transact, answer->err);
-    else if (answer->err || (differs && transact->tries == ROUNDS_MAX))
+    else if (answer->err || (differs && transact->tries > 1 && deadline_is_near(op)))
         transact_conflict(action);
     if (--transact->open == 0)
         round_end(op, transact);
@@ -66,6 +67,7 @@ static void round_begin(struct operation *op, struct transact *transact)
 {
     struct marks_reader reader = {.policy = transact->count > 1 ? MARKS_PREPARE : MARKS_READ};
 
+    reader.lock.mode = transact->count > 1 ? DYNAMO_SHARED : DYNAMO_UNLOCKED;
     transact->tries++;
     transact->is_changing = false;
     transact->open = transact->count;

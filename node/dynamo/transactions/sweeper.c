@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keeper (upkeep.h) walks the transaction records and completes the overdue ones. No request
 // waits for this, since requests resolve the marks that they meet. It removes the marks that no
-// request meets, which would keep their items from expiring.
+// request meets, which would keep their items from expiring. Any node also removes the marks that
+// one of its feeds is waiting for.
 #include "base/check.h"
+#include "node/data/group.h"
 #include "node/dynamo/operations/engine.h"
 #include "node/dynamo/transactions/api.h"
 #include "node/dynamo/transactions/completion.h"
@@ -100,11 +102,37 @@ static void page_read(struct operation *op, struct transact_sweeper *sweeper)
     operation_ask(op, &question, listed, sweeper);
 }
 
+static void tidied(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    (void)what;
+    (void)answer; // the feed reports the item again if its mark stays
+    op->dynamo->tidying--;
+}
+
+static void provisional_tidy(struct dynamo *dynamo)
+{
+    struct operation *op = operation_new_own(dynamo, dynamo->duty.now_ms);
+    struct reader names = reader_of(arena_copy(&op->arena, dynamo->duty.provisional));
+    struct marks_reader reader = {.policy = MARKS_TIDY};
+
+    while (reader_left(&names)) {
+        reader.place.bucket = reader_slice(&names, reader_varint(&names));
+        if (group_decode(reader_slice(&names, reader_varint(&names)), &reader.place.group,
+                         &reader.place.rest))
+            continue;
+        dynamo->tidying++;
+        marks_get(op, &reader, tidied, NULL);
+    }
+    operation_leave(op);
+}
+
 void transact_sweeper_tick(struct dynamo *dynamo)
 {
     struct transact_sweeper *sweeper = dynamo->sweeper;
     struct operation *op;
 
+    if (dynamo->duty.provisional.size && !dynamo->tidying)
+        provisional_tidy(dynamo);
     if (!dynamo->duty.is_keeper || !dynamo->duty.has_keepers)
         return;
     if (!sweeper) {

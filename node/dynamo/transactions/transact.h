@@ -36,6 +36,8 @@ struct transact_action {
     struct arena arena;
     struct item_mark mark; // a Get returns the old image
     uint64_t version;
+    struct slice token;
+    bool is_busy; // another request holds the item's lock
     size_t old_size, new_size;
     struct transact_entry *entries;
     enum fault fault; // why the action cancels the transaction
@@ -54,6 +56,9 @@ struct transact {
     transact_then *then;
     uint32_t open;
     uint32_t tries;
+    struct transact_action **order; // in which locks are awaited
+    uint32_t locked;                // the actions before this place in `order` have been read
+    bool is_marking;
     struct transact_entry *next_entry;
     bool is_changing;  // a read has seen another version than the one before
     size_t size;       // of the items that it writes or returns
@@ -72,7 +77,7 @@ void transact_tables_check(struct operation *op, struct transact *transact, tran
 // coordinator.c: runs the protocol, responds and frees the transaction.
 void transact_coordinate(struct operation *op, struct transact *transact);
 
-// prepare.c: evaluates all actions, and marks their items as long as none has failed.
+// prepare.c: locks the items and evaluates the actions, and marks the items if none has failed.
 void transact_prepare(struct operation *op, struct transact *transact, transact_then *then);
 
 // entries.c: notes what the evaluated action changes in global indexes.

@@ -92,11 +92,19 @@ static bool runs_0_3(struct records *records)
     return node && node_has_keepers(node);
 }
 
+static bool is_local(struct records *records, struct slice bucket)
+{
+    const struct node *node = ((struct web *)records->data)->port.loop->turn.node;
+
+    return node && node_reads_locally(node, bucket);
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct web *web = timer->data;
     struct node *node = web->port.loop->turn.node;
     struct dynamo_duty duty = {.now_ms = loop_wall_ms(), .monotonic_ms = loop_now_us() / 1000};
+    struct buffer provisional = {0};
 
     if (!node)
         return;
@@ -104,13 +112,18 @@ static void on_tick(uv_timer_t *timer)
                                       slice_of_text(DYNAMO_TABLES_GROUP));
     duty.has_keepers = node_has_keepers(node);
     duty.has_regions = node_topology(node) && node_topology(node)->regions.count;
+    duty.expiry_ms = node_expiry_ms(node);
+    duty.is_finalized = node_is_finalized(node);
+    node_take_provisional(node, &provisional);
+    duty.provisional = buffer_slice(&provisional);
     records_tick(&web->tables.records);
     dynamo_tick(web->tables.dynamo, &duty);
+    buffer_done(&provisional);
 }
 
 void web_tables_init(struct web *web)
 {
-    static const struct records_driver driver = {ask, wake, wall_ms, topology, runs_0_3};
+    static const struct records_driver driver = {ask, wake, wall_ms, topology, runs_0_3, is_local};
     struct web_tables *tables = &web->tables;
     struct loop *loop = web->port.loop;
 
@@ -281,6 +294,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
     struct dynamo_request request = {.target = http->headers[HEADER_TARGET],
                                      .body = http->body,
                                      .now_ms = loop_wall_ms(),
+                                     .expiry_ms = node_expiry_ms(conn->web->port.loop->turn.node),
                                      .random = rng_u64(&tables->rng),
                                      .refusal = refusal,
                                      .warn = warn,

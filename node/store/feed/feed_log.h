@@ -23,7 +23,7 @@ void feed_log_open(struct store *store);
 
 // The record that ends at this position has added these dots to the key's shard.
 void feed_log_note(struct store *store, const struct key *key, const struct clock *dots,
-                   uint64_t position);
+                   uint64_t position, bool is_placeholder);
 
 // The shard's clock is about to take this fold.
 void feed_log_note_fold(struct store *store, uint32_t shard, struct run fold, uint64_t position);

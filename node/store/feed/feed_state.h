@@ -13,7 +13,7 @@
 //     u8      kind (enum store_change_kind) << 5 | log2 of the number of shards
 //     u16     the low bits of the key's hash; for a fold, the shard
 //     varint  number of runs; for each: u64 actor, varint first, varint last - first
-//     then, for STORE_CHANGE_KEY: u8 bucket size, u16 key size, bucket, key
+//     then, for a key or a placeholder: u8 bucket size, u16 key size, bucket, key
 //
 // The runs of a fold are those that it replaced, followed by the fold itself.
 #ifndef NODE_STORE_FEED_FEED_STATE_H

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/placeholder.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
 #include "node/store/read/absence.h"
@@ -199,7 +200,7 @@ void dots_enter(struct store *store, const struct change *change, uint64_t posit
     replica->changed = true;
     store->clock_changes += 1;
     replica_log_dots(replica, &store->dot_log, shard, change->tree_key, &change->dots);
-    feed_log_note(store, &change->key, &change->dots, position);
+    feed_log_note(store, &change->key, &change->dots, position, change->is_placeholder);
     dots_evict(store);
     check(replica->counter >= own);
     check(replica->dots <= store->dot_log.count);
@@ -226,6 +227,9 @@ void change_apply(struct store *store, struct change *change, const struct delta
 {
     struct object next = change_result(store, change, delta);
 
+    change->is_placeholder =
+        versions_are_placeholder(change->key.bucket, delta->versions, delta->count) &&
+        clock_size(&change->dots) == 1 && clock_contains(&change->dots, delta->versions->dot);
     dots_enter(store, change, position);
     change_put(store, change, &next, position);
 }

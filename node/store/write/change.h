@@ -17,6 +17,7 @@ struct change {
     bool damaged;        // nobody knows what (change_begin_anyway)
     struct clock passed; // by fills: what the key has seen beyond clock and rest
     struct clock dots;   // new ones
+    bool is_placeholder; // the only new dot is that of a placeholder (bucket_class.h)
 };
 
 // What is stored of a key. ERR_DAMAGED, ERR_COLLISION, ERR_IO.

@@ -250,7 +250,7 @@ static void a_marked_item_shows_its_old_image(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
     struct item_mark mark = {
-        slice_of_text("t"), 1, {slice_of_text("old"), 0}, {slice_of_text("new"), 0}};
+        slice_of_text("t"), 1, {slice_of_text("old"), 0}, {slice_of_text("new"), 0}, false};
     struct request put = typed_put("item", "", "");
     struct buffer text = {0}, value = {0};
     struct slice shown;

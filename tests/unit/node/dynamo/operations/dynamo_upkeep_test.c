@@ -32,8 +32,10 @@ static void keep(struct dynamo_client *c, int seconds)
 {
     for (int i = 0; i < 4 * seconds; i++) {
         c->memory.now_ms += 250;
-        dynamo_tick(c->dynamo,
-                    &(struct dynamo_duty){c->memory.now_ms, c->memory.now_ms, true, true, false});
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.now_ms = c->memory.now_ms,
+                                                     .monotonic_ms = c->memory.now_ms,
+                                                     .is_keeper = true,
+                                                     .has_keepers = true});
         dynamo_client_drain(c);
     }
 }

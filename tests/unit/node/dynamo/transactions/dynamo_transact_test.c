@@ -46,8 +46,11 @@ static void pass(struct dynamo_client *c, int seconds, bool is_keeper)
 {
     for (int i = 0; i < 4 * seconds; i++) {
         c->memory.now_ms += 250;
-        dynamo_tick(c->dynamo, &(struct dynamo_duty){c->memory.now_ms, c->memory.now_ms, is_keeper,
-                                                     true, false});
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.now_ms = c->memory.now_ms,
+                                                     .monotonic_ms = c->memory.now_ms,
+                                                     .is_keeper = is_keeper,
+                                                     .has_keepers = true,
+                                                     .is_finalized = true});
         dynamo_client_drain(c);
     }
 }
@@ -442,6 +445,32 @@ static void a_waiting_write_ends_with_its_node(void **state)
     at_each_step(NULL, stopped);
 }
 
+static void a_silent_store_cannot_delay_the_response(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    c->status = 0;
+    dynamo_client_begin(c, "UpdateItem", "{" A ADD "}");
+    for (uint64_t ms = 250; ms < 10000; ms += 250)
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.monotonic_ms = ms});
+    assert_int_equal(c->status, 400);
+    assert_non_null(strstr((char *)c->body.data, "InternalServerError','message':'TIMEOUT"));
+    c->status = 0;
+    dynamo_client_drain(c);
+    assert_int_equal(c->status, 0);
+}
+
+static void a_fast_clock_expires_no_item(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    ttl_enable(c);
+    c->ahead_ms = 2000000;
+    assert_false(has_moved(c));
+    write_says(c, move, "{}");
+    assert_true(has_moved(c));
+}
+
 // ---- tables that change -------------------------------------------------------------------------
 
 static void indexed(struct dynamo_client *c, struct frozen *frozen)
@@ -585,6 +614,8 @@ int main(void)
                                        TEST(limits_are_those_of_amazon),
                                        TEST(a_token_counts_for_ten_minutes),
                                        TEST(other_requests_ask_no_more),
+                                       TEST(a_silent_store_cannot_delay_the_response),
+                                       TEST(a_fast_clock_expires_no_item),
                                        cmocka_unit_test(the_sweeper_leaves_all_or_nothing),
                                        cmocka_unit_test(a_retry_takes_effect_once),
                                        cmocka_unit_test(writes_are_blocked_for_three_seconds),

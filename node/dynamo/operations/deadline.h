@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Every request is answered within ten seconds. An operation stops competing for items after
+// DEADLINE_COMPETE_MS, which leaves it time to report that nothing was written. If the store is too
+// slow even for that, the client is told that the outcome is unknown, and the operation runs to its
+// end without a client.
+#ifndef NODE_DYNAMO_OPERATIONS_DEADLINE_H
+#define NODE_DYNAMO_OPERATIONS_DEADLINE_H
+
+#include "node/dynamo/operations/operation.h"
+
+enum { DEADLINE_COMPETE_MS = 3000, DEADLINE_MS = 9000 };
+
+// Intercepts the operation's response. `is_repeatable`: the request may take effect twice.
+void deadline_start(struct operation *op, bool is_repeatable);
+
+// Whether a request must give up instead of waiting or trying again. Background work never must.
+static inline bool deadline_is_near(const struct operation *op)
+{
+    return op->age_ms >= DEADLINE_COMPETE_MS;
+}
+
+// Updates the ages of the unanswered requests, and answers the overdue ones.
+void deadlines_tick(struct dynamo *dynamo);
+
+#endif

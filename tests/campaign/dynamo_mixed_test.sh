@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Transactions, updates and snapshots compete for three items through all nodes, at each stage of an
+# upgrade from release 0.3, whose nodes neither take nor grant the locks of items.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+# shellcheck source=tests/lib/dynamo.sh
+. tests/lib/dynamo.sh
+need python3
+# shellcheck source=tests/lib/released.sh
+. tests/lib/released.sh
+released_build 7f95ae4d quorate-node quorate
+old=$PWD/build/released/7f95ae4d
+# shellcheck source=tests/lib/nodes.sh
+. tests/lib/nodes.sh
+
+# Every node must continue the same feed, for a client of release 0.3.
+follow() {
+    local port
+    for port in "${node_clients[@]}"; do
+        "$old/quorate" watch -b "\$table.hot" --from snapshot --once --cursor "$TMPDIR/cursor" \
+            -e "127.0.0.1:$port" >>"$TMPDIR/events" || fail "the feed at port $port"
+    done
+}
+
+compete() {
+    python3 tests/lib/contend.py check 6 6 "${http[@]}" || fail "$1"
+    follow
+}
+
+http=()
+for n in 1 2 3; do
+    http[n]=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
+    node_start $n "$old/quorate-node" --http "${http[n]}"
+done
+nodes_found 16
+for n in 1 2 3; do
+    node_stop $n
+    node_start $n "$QUORATE_BIN/quorate-node" --http "${http[n]}"
+    node_ready $n || exit 1
+    soon 0 cluster status
+    compete "with $n upgraded"
+done
+soon 0 cluster finalize
+compete 'after finalizing'
+[ "$(grep -cF '\"n\":{\"N\":\"144\"}' "$TMPDIR/events")" -ge 3 ] || fail 'the feed lacks the last items'
+
+# A check of an absent item has no event, and a delete has one.
+: >"$TMPDIR/events"
+dynamo_connect "${http[1]#*:}"
+dynamo_ask TransactWriteItems '{"TransactItems":[{"Delete":{"TableName":"hot","Key":{"id":{"S":"a"}}}},
+    {"ConditionCheck":{"TableName":"hot","Key":{"id":{"S":"z"}},
+        "ConditionExpression":"attribute_not_exists(id)"}}]}' 200 '{}'
+follow
+[ "$(grep -c '"event":"delete"' "$TMPDIR/events")" = 1 ] || fail "not one delete: $(cat "$TMPDIR/events")"
+[ "$failures" = 0 ]
