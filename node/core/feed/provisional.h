@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A provisional value (bucket_class.h) is shown as the value before it, although its transaction may
+// A provisional value (bucket_class.h) is shown as the value before it, although its writer may
 // have committed. The cursor therefore lists such keys until their next event, and a mark waits for
 // those whose provisional version belongs to its goal.
 #ifndef NODE_CORE_FEED_PROVISIONAL_H
