@@ -80,7 +80,7 @@ endef
 
 .PHONY: all asan clang tsan demo test test-unit test-system test-s3 check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak soak-cluster plants sim-reference install dist deb clean \
-        bench-balance bench-members bench-uncached bench-regions bench-grow bench-processes bench-large \
+        bench-balance bench-members bench-uncached bench-regions bench-grow bench-processes bench-large bench-size \
         deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
@@ -161,6 +161,10 @@ bench-processes: deps ## benchmark a node with several processes against a node 
 bench-large: deps ## benchmark writes to a large data file against RocksDB; needs rocksdb-tools
 	$(Q)$(MAKE) CFG=release cfg-programs
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/large.sh
+
+bench-size: deps ## measure writes, restart, compaction and join under a memory limit; MB=2000; needs root
+	$(Q)$(MAKE) CFG=release cfg-programs
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/size.sh
 
 bench-balance: deps ## measure what cluster plan balance does to ten nodes under Zipfian load
 	$(Q)$(MAKE) CFG=release cfg-programs

@@ -193,8 +193,8 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 0, 0, command_slow, &slow_table},
     {"compact", "",
      "Reclaim disk space on the given nodes\v"
-     "Compacts the data file of each endpoint in turn, while the node keeps serving. If a node's "
-     "write load is too high, or it lacks the free space for a copy of its data, it is left "
+     "Compacts the data file of each endpoint in turn, while the node keeps serving. If a node "
+     "lacks the free space for a copy of its data, it is left "
      "unchanged: exit code 3.",
      OPTIONS_SHOW, 0, 0, command_compact, NULL},
     {"user", "WHAT [NAME [RIGHTS [BUCKET]]]",

@@ -380,16 +380,16 @@ key's causal context. Colour and progress appear only on terminals.
 	and needs admin permission. The exit code is 3 if a member did not report.
 
 *compact*
-	Reclaims disk space. The data file never shrinks by itself, and random writes leave its pages
-	partly empty. Each endpoint in turn compacts its data file while it keeps serving, and the command
+	Reclaims disk space. A node does so by itself only after half of its data has been
+	deleted. Each endpoint in turn compacts its data file while it keeps serving, and the command
 	prints the size before and after and the duration.
 
 	Compaction needs free space for a second copy of the data. It is optional, because new writes reuse
 	the space that deletes freed. Later writes grow the file again by about the size of a checkpoint:
 	some 100 MiB by default, and less for a small file.
 
-	If writes fill the memtable during compaction, the node abandons it. The exit code is then 3 and
-	nothing has changed; retry under a lighter load. If a node stops responding, the remaining endpoints
+	If space runs out, the exit code is 3 and
+	nothing has changed. If a node stops responding, the remaining endpoints
 	are skipped. Interrupting the command does not interrupt the node.
 
 *cert init*, *cert node* NAME HOST..., *cert client* NAME

@@ -526,10 +526,10 @@ bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms,
 
 // Asks for a compaction of the tree: beside reads and writes all of it is copied into a file
 // without holes, which takes the place of the old one. A checkpoint comes first. Does nothing while
-// one runs. It gives way: when so much is written that the next checkpoint must run it is given up.
+// a requested one runs, and restarts an automatic one.
 void store_compact(struct store *store);
 
-// How it stands with the last one that was asked for.
+// How it stands with the last one, requested or automatic.
 void store_compaction(const struct store *store, struct compaction *out);
 
 struct store_totals {

@@ -289,6 +289,9 @@ Limits, and what happens when they are reached:
 *hedge-min* _TIME_ (1)
 	The minimum delay before a hedged read to another replica.
 
+*reclaim-min* _SIZE_ (8M)
+	The node compacts its data file when that frees half of it and at least this much. 0: never.
+
 *log-segment* _SIZE_ (16M), *memtable* _SIZE_ (about an eighth of *memory*), *map-initial* _SIZE_ (1G)
 	The size of a write-ahead log segment (at least twice the largest value), the
 	memtable size that triggers a checkpoint, and the initial LMDB map size.
@@ -334,8 +337,7 @@ _DIR_/identity
 	lets the node rejoin after its disk is lost.
 
 _DIR_/log, _DIR_/tree
-	The write-ahead log and the LMDB data file. _DIR_/tree-new exists while *quorate
-	compact* runs.
+	The write-ahead log and the LMDB data file. _DIR_/tree-new exists during a compaction.
 
 _DIR_/ring
 	The node's ports and its gossip peers, for the next start. Safe to delete.

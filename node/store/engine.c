@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compact.h"
+#include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
@@ -152,6 +153,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     index_check_turn(store);
     fetch_turn_end(store);
     views_end(store);
+    reclaim_turn(store);
     store->fatal = tree_turn(store, now_ms);
     checkpoint_spread(store);
     if (!store->fatal)
@@ -178,6 +180,8 @@ uint64_t store_deadline(const struct store *store)
         deadline = checkpoint_retry_due(store);
     if (room_due_ms(store) < deadline)
         deadline = room_due_ms(store);
+    if (reclaim_due(store) < deadline)
+        deadline = reclaim_due(store);
     if (relax_due(store) < deadline)
         deadline = relax_due(store);
     if (count_due(store) < deadline)

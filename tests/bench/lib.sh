@@ -57,9 +57,9 @@ bench_forget() {
     bench_pids=("${left[@]}")
 }
 
-# Until the command succeeds; fails after 20 seconds.
+# Until the command succeeds; fails after bench_patience seconds (20).
 bench_await() {
-    local tries=200
+    local tries=$((${bench_patience:-20} * 10))
     until "$@" >/dev/null 2>&1; do
         tries=$((tries - 1))
         [ "$tries" -gt 0 ] || return 1

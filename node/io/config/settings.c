@@ -407,6 +407,10 @@ const struct option_row settings_table[] = {
      option_word, AT(store.indexed), "yes", .words = switch_words, .rare = true, .later = true},
     {"feed-max", "SIZE", "Disk space for the change log; with 0, feeds can only take snapshots",
      option_size, AT(store.feed_bytes), "256M", 0, 1024 * GIB, .later = true},
+    {"reclaim-min", "SIZE",
+     "Compact the data file automatically if that frees at least half of it and this much; 0: "
+     "never",
+     option_size, AT(store.reclaim_bytes), "8M", 0, 1024 * GIB, .rare = true, .later = true},
     {"map-initial", "SIZE", "Initial LMDB map size; it grows automatically", option_size,
      AT(store.map_bytes), "1G", 64 * KIB, 1024 * GIB, .rare = true},
     {0},

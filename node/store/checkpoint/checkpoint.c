@@ -272,6 +272,7 @@ static void run(struct store *store)
     check(store->frozen && checkpoint->load.position <= store->log.synced);
     store->checkpoint.state = CHECKPOINT_RUNNING;
     checkpoint->tight = room_is_short(store);
+    checkpoint->load.prefetches = store_cache(store)->is_partial && store->tree->calls->prefetch;
     checkpoint->job.work = checkpoint_work;
     store->tree->calls->submit(store->tree, &checkpoint->job);
 }
@@ -317,6 +318,8 @@ static bool step_adopt(struct store *store)
         position_adopt(store);
     broken_take(store, buffer_slice(&load->sums.broken));
     absence_adopt_all(store, &load->sums.cuts);
+    if (store->sums && !key_set_count(&store->broken))
+        sums_merge(store->sums, store->shards);
     load->from = load->to;
     if (load->from < load->object_count) {
         checkpoint->step = STEP_OBJECTS;

@@ -32,6 +32,15 @@ static int object_write(struct tree *tree, struct memtable_entry *entry)
     return tree->calls->remove(tree, TREE_RESTS, key);
 }
 
+// The page that a write has read may have been evicted before its checkpoint.
+static void objects_prefetch(struct tree *tree, struct checkpoint_load *load)
+{
+    enum { AHEAD = 64 };
+
+    while (load->prefetched < load->object_count && load->prefetched < load->to + AHEAD)
+        tree->calls->prefetch(tree, load->objects[load->prefetched++].entry->tree_key);
+}
+
 // From load->from on, until the transaction has changed so much; one at least.
 static int objects_write(struct tree *tree, struct checkpoint_load *load, uint64_t changed_max)
 {
@@ -39,6 +48,8 @@ static int objects_write(struct tree *tree, struct checkpoint_load *load, uint64
 
     load->to = load->from;
     while (!err && load->to < load->object_count && tree->calls->changed(tree) < changed_max) {
+        if (load->prefetches)
+            objects_prefetch(tree, load);
         memtable_expect_next(&load->objects[load->to], load->object_count - load->to);
         err = object_write(tree, load->objects[load->to++].entry);
     }
@@ -96,7 +107,7 @@ static int records_write(struct tree *tree, struct checkpoint_load *load)
 static struct sums_change change_of(const struct checkpoint_load *load)
 {
     return (struct sums_change){load->objects + load->from, load->to - load->from, load->voids,
-                                load->void_count};
+                                load->void_count, load->from == 0};
 }
 
 static int sums_commit(struct checkpoint *checkpoint)
@@ -129,10 +140,22 @@ static int void_purge(const struct checkpoint *checkpoint, const struct checkpoi
     return err;
 }
 
+static int voids_verify(const struct checkpoint *checkpoint)
+{
+    const struct sums_change change = change_of(&checkpoint->load);
+    struct tree *tree = checkpoint->tree;
+    int err = tree->calls->begin(tree);
+
+    if (!err)
+        err = sums_before_purge(tree, checkpoint->sums, &change);
+    tree->calls->abort(tree);
+    return err;
+}
+
 static int voids_purge(const struct checkpoint *checkpoint)
 {
     const struct checkpoint_load *load = &checkpoint->load;
-    int err = 0;
+    int err = load->void_count ? voids_verify(checkpoint) : 0;
 
     for (size_t i = 0; i < load->void_count && !err; i++) {
         err = void_purge(checkpoint, &load->voids[i], TREE_OBJECTS);

@@ -39,7 +39,9 @@ struct checkpoint_load {
     size_t size_at; // in `records`: of the last one, see load_begin
     size_t record_at;
     uint64_t position;
-    bool is_tidy; // STEP_TIDY found room for its transactions
+    bool prefetches;   // the data file is not fully cached
+    size_t prefetched; // objects whose pages have been requested
+    bool is_tidy;      // STEP_TIDY found room for its transactions
 };
 
 struct checkpoint {
@@ -66,10 +68,24 @@ struct compact {
     struct tree_job job; // first: the job is the compaction
     struct tree *tree;
     enum compact_phase phase;
-    atomic_bool stop;
+    bool is_first;     // of the steps
+    bool rests;        // after this step, because no checkpoint waits
+    bool is_automatic; // no operator has asked for it
     uint64_t position; // the tree shall have everything up to here before
+    uint64_t live;     // bytes in use when the copy began
     uint64_t asked_ms;
     struct compaction reported;
+};
+
+// See reclaim.h.
+struct reclaim {
+    uint64_t due_ms;
+    uint64_t checkpoints; // at the last look; each one causes a look
+    uint64_t weight;      // the most data seen since the last checkpoint for deletes
+    uint64_t peak;        // the most bytes in use in this data file; 0: not known yet
+    uint64_t retry_at_ms; // no compaction starts before this
+    uint64_t position;    // the end of the log at the last look
+    uint32_t idle_looks;  // since that last moved
 };
 
 enum relax_state {
@@ -90,6 +106,7 @@ struct relax {
 struct checkpointer {
     struct checkpoint checkpoint;
     struct compact compact;
+    struct reclaim reclaim;
     struct relax relax;
 };
 

@@ -5,14 +5,22 @@
 #include "node/store/checkpoint/compact.h"
 
 #include "base/err.h"
+#include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/checkpointer.h"
 
+// After a failure, automatic compaction waits for a minute and a multiple of the time that was
+// lost.
+enum { RETRY_MS = 60000, RETRY_TIMES = 20 };
+
+// A request restarts an automatic compaction, whose copy may have held data that is deleted by now.
 void store_compact(struct store *store)
 {
     struct compact *compact = &store->checkpointer->compact;
 
-    if (compact->phase != COMPACT_NONE || store->fatal)
+    if ((compact->phase != COMPACT_NONE && !compact->is_automatic) || store->fatal)
         return;
+    compact_cancel(store);
+    compact->is_automatic = false;
     compact->phase = COMPACT_WANTED;
     compact->position = log_end(&store->log);
     compact->asked_ms = store->now_ms;
@@ -22,6 +30,12 @@ void store_compact(struct store *store)
     };
     if (store->covered < compact->position)
         store->checkpoint.requested = true;
+}
+
+void compact_start_automatic(struct store *store)
+{
+    store_compact(store);
+    store->checkpointer->compact.is_automatic = true;
 }
 
 void store_compaction(const struct store *store, struct compaction *out)
@@ -34,21 +48,18 @@ void store_compaction(const struct store *store, struct compaction *out)
 // What is reported of a copy that failed; the last one of all other errors.
 static const struct failure {
     int err;
-    int reported;
     const char *text;
 } failures[] = {
-    {ERR_AGAIN, ERR_OVERLOADED,
-     "the node is writing too fast to compact now: try again when the write load is lower"},
-    {ERR_DISK_FULL, ERR_DISK_FULL,
+    {ERR_DISK_FULL,
      "there is not enough free space for a copy of the data file: free some disk space, then try "
      "again; new writes reuse the space of deleted keys even without compaction"},
-    {ERR_SHUTDOWN, ERR_SHUTDOWN, "the node is shutting down: start it, then try again"},
-    {ERR_DAMAGED, ERR_DAMAGED,
+    {ERR_SHUTDOWN, "the node is shutting down: start it, then try again"},
+    {ERR_DAMAGED,
      "the data file is corrupt and cannot be copied: stop the node and start it once with "
      "--rebuild to copy its shards from other replicas"},
-    {ERR_READ_ONLY, ERR_READ_ONLY,
+    {ERR_READ_ONLY,
      "cannot create the copy in the data directory: give the node's user write permission there"},
-    {0, ERR_IO, "reading the data file or writing its copy failed: check the disk"},
+    {ERR_IO, "reading the data file or writing its copy failed: check the disk"},
 };
 
 static void end(struct store *store, int err)
@@ -57,57 +68,79 @@ static void end(struct store *store, int err)
     const struct failure *failure = failures;
 
     compact->phase = COMPACT_NONE;
-    store->checkpoint.is_copying = false;
+    compact_cancel(store);
     compact->reported.state = err ? COMPACTION_FAILED : COMPACTION_DONE;
     compact->reported.elapsed_ms = store->now_ms - compact->asked_ms;
     if (!err)
         return;
-    while (failure->err && failure->err != err)
+    store->checkpointer->reclaim.retry_at_ms =
+        store->now_ms + RETRY_MS + RETRY_TIMES * compact->reported.elapsed_ms;
+    while (failure->err != ERR_IO && failure->err != err)
         failure += 1;
-    compact->reported.err = failure->reported;
+    compact->reported.err = failure->err;
     compact->reported.text = slice_of_text(failure->text);
 }
 
 // ---------------------------------------------------------------- the job
 
+// A rest is as long as its step, which leaves half of the disk's time to requests.
 static int compact_work(struct tree_job *job)
 {
     struct compact *compact = (struct compact *)job;
+    struct tree *tree = compact->tree;
+    uint64_t began_us = compact->rests ? tree->pause(0, 0) : 0;
+    int err = tree->calls->compact(tree, compact->is_first);
 
-    return compact->tree->calls->compact(compact->tree, &compact->stop);
+    if (err == ERR_AGAIN && compact->rests)
+        tree->pause(began_us, 1);
+    return err;
 }
 
-static void run(struct store *store)
+static void copy_begin(struct store *store)
 {
     struct compact *compact = &store->checkpointer->compact;
 
     log_trim(&store->log);
     compact->phase = COMPACT_COPYING;
-    store->checkpoint.is_copying = true;
+    compact->is_first = true;
+    compact->live = store->room.live;
     compact->reported.bytes_before =
         store->tree->calls->used(store->tree); // the checkpoint is in it
     compact->tree = store->tree;
     compact->job.work = compact_work;
-    atomic_store(&compact->stop, false);
-    store->tree->calls->submit(store->tree, &compact->job);
+    atomic_store(&store->tree->is_copy_cancelled, false);
 }
 
-static int ended(struct store *store)
+static void step_submit(struct store *store)
 {
     struct compact *compact = &store->checkpointer->compact;
 
-    if (compact->job.err) {
-        end(store, compact->job.err);
-        return 0;
-    }
-    if (store->tree->calls->adopt(store->tree)) {
+    compact->rests = store->tree->pause && !checkpoint_due(store);
+    store->checkpoint.is_copying = true;
+    store->tree->calls->submit(store->tree, &compact->job);
+}
+
+static int step_ended(struct store *store)
+{
+    struct compact *compact = &store->checkpointer->compact;
+    int err = compact->job.err;
+
+    store->checkpoint.is_copying = compact->is_first = false;
+    if (!err && store->tree->calls->adopt(store->tree)) {
         end(store, ERR_IO);
         return ERR_IO;
     }
-    store->tree_bytes = store->tree->calls->used(store->tree);
-    room_look(store);
-    compact->reported.bytes_after = store->tree_bytes;
-    end(store, 0);
+    if (!err) {
+        store->tree_bytes = store->tree->calls->used(store->tree);
+        room_look(store);
+        // Deletes during the copy count towards the next compaction.
+        store->checkpointer->reclaim.peak =
+            compact->live < store->room.file ? compact->live : store->room.file;
+    }
+    if (err == ERR_AGAIN || compact->phase == COMPACT_WANTED) // it goes on, or was restarted
+        return 0;
+    compact->reported.bytes_after = err ? 0 : store->tree_bytes;
+    end(store, err);
     return 0;
 }
 
@@ -117,37 +150,39 @@ int compact_turn(struct store *store)
 {
     struct compact *compact = &store->checkpointer->compact;
 
-    if (compact->phase == COMPACT_WANTED) {
-        if (store->checkpoint.state == CHECKPOINT_WAITING)
-            end(store, ERR_DISK_FULL);
-        else if (store->checkpoint.state == CHECKPOINT_IDLE && store->covered >= compact->position)
-            run(store);
+    if (compact_copying(store)) {
+        int err = store->tree->calls->poll(store->tree) ? step_ended(store) : 0;
+
+        if (err || compact_copying(store) || checkpoint_due(store))
+            return err;
     }
-    if (compact->phase != COMPACT_COPYING)
+    if (compact->phase != COMPACT_NONE && store->checkpoint.state == CHECKPOINT_WAITING)
+        end(store, ERR_DISK_FULL);
+    if (store->checkpoint.state != CHECKPOINT_IDLE)
         return 0;
-    if (store->tree->calls->poll(store->tree))
-        return ended(store);
-    if (checkpoint_presses(store))
-        atomic_store(&compact->stop, true);
+    if (compact->phase == COMPACT_WANTED && store->covered >= compact->position)
+        copy_begin(store);
+    if (compact->phase == COMPACT_COPYING)
+        step_submit(store);
     return 0;
 }
 
 void compact_cancel(struct store *store)
 {
-    atomic_store(&store->checkpointer->compact.stop, true);
+    atomic_store(&store->tree->is_copy_cancelled, true);
 }
 
 int compact_stop(struct store *store)
 {
-    struct compact *compact = &store->checkpointer->compact;
     int err = 0;
 
     compact_cancel(store);
-    if (compact->phase == COMPACT_COPYING) {
+    if (compact_copying(store)) {
         store->tree->calls->wait(store->tree);
-        err = compact_turn(store);
+        store->tree->calls->poll(store->tree);
+        err = step_ended(store);
     }
-    if (compact->phase == COMPACT_WANTED)
+    if (store->checkpointer->compact.phase != COMPACT_NONE)
         end(store, ERR_SHUTDOWN);
     return err;
 }

@@ -2,17 +2,18 @@
 // A compaction: the tree copied into a file that is as small as can be.
 //
 //     none ─▶ wanted ─(checkpoint done)─▶ copying ─▶ none (done, or failed)
-//                                            │ memtable full: told to stop
 //
-// No checkpoint runs while the tree is copied. So the copy is given up as soon as the memtable is
-// as full as it may become behind a checkpoint: puts are not refused for it.
+// The copy is made in steps, which take turns with checkpoints on the tree's thread. One step runs
+// after each checkpoint, and further ones until the next checkpoint is due.
 #ifndef NODE_STORE_CHECKPOINT_COMPACT_H
 #define NODE_STORE_CHECKPOINT_COMPACT_H
 
 struct store;
 
-// One move of the state machine, between turns and while no checkpoint is being written. ERR_IO for
-// ever.
+// Starts a compaction that no operator has asked for. None may be running.
+void compact_start_automatic(struct store *store);
+
+// One move of the state machine, between turns. ERR_IO for ever.
 int compact_turn(struct store *store);
 
 // Gives up the one that is wanted or copied, and waits for that. ERR_IO for ever.

@@ -7,7 +7,6 @@ enum {
     LOOK_MS = 10000,     // how often
     SHRINK_MS = 5,       // between two extents that are given back
     LARGE_KEYS = 4096,   // that a checkpoint writes: some ten MiB of pages
-    LONG_LOG = 64 << 20, // leaves more spare segments than stay anyway
     CALM_KEYS = 1000,    // so many new ones between two looks are hardly any,
     CALM_BYTES = 8 << 20 // and so much of the log
 };
@@ -29,7 +28,7 @@ void relax_later(struct store *store, size_t keys)
     if (keys >= LARGE_KEYS || relax->reopens)
         relax->reopens = store->tree_bytes <= TREE_BYTES_MAX;
     if (relax->reopens || store->extents.spare.size > 0 ||
-        store->covered >= relax->trimmed + LONG_LOG)
+        store->covered >= relax->trimmed + store->settings.segment_bytes)
         relax->state = RELAX_WATCHING;
     look_later(store);
 }

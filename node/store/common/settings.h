@@ -28,6 +28,7 @@ struct store_settings {
     // For simulations: is told of each delta that was appended to the log. NULL: nobody is.
     void (*watch)(void *data, const struct key *key, const struct delta *delta);
     void *watch_data;
+    uint64_t reclaim_bytes; // the least gain for an automatic compaction; 0: there is none
 };
 
 enum { LOG_MEMTABLES = 4 }; // a log as long as so many memtables calls for a checkpoint

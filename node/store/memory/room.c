@@ -23,6 +23,8 @@ void room_look(struct store *store)
     store->tree->calls->room(store->tree, &found);
     small = SMALL_TIMES * found.small;
     room->tree = found.free > small ? found.free - small : 0;
+    room->live = found.live;
+    room->file = found.live + found.free;
     room->few = room->tree < (room->few ? ENOUGH_TIMES * few : few);
     room->look_ms = store->now_ms + store->settings.retry_ms;
 }
@@ -88,12 +90,6 @@ enum { LOG_MEMTABLE_MIN = 32 << 20 };
 // checkpoint is mostly one transaction, which memory must hold and writers may have to wait for.
 enum { LARGE_BYTES_MAX = 32 << 20 };
 
-// A compaction is not given up for them.
-static uint64_t large_bytes(const struct store *store)
-{
-    return compact_copying(store) ? 0 : memtable_large_bytes(store->active);
-}
-
 // Whether the memtable has so many thousandths of what it may have.
 static bool is_filled(const struct store *store, uint64_t share)
 {
@@ -102,7 +98,7 @@ static bool is_filled(const struct store *store, uint64_t share)
 
     return memtable_bytes(store->active) * SPREAD_WHOLE >= settings->memtable_bytes * share ||
            keys * SPREAD_WHOLE >= settings->memtable_keys * share ||
-           large_bytes(store) * SPREAD_WHOLE >= LARGE_BYTES_MAX * share;
+           memtable_large_bytes(store->active) * SPREAD_WHOLE >= LARGE_BYTES_MAX * share;
 }
 
 // A checkpoint costs what the memtable holds, not what it may hold. So where few keys are written
@@ -128,7 +124,7 @@ uint32_t room_filled(const struct store *store, uint64_t position)
     uint64_t keys =
         (uint64_t)memtable_keys(store->active) * SPREAD_WHOLE / store->settings.memtable_keys;
     uint64_t log = (log_end(&store->log) - position) * SPREAD_WHOLE / log_max(store);
-    uint64_t large = large_bytes(store) * SPREAD_WHOLE / LARGE_BYTES_MAX;
+    uint64_t large = memtable_large_bytes(store->active) * SPREAD_WHOLE / LARGE_BYTES_MAX;
     uint64_t most = bytes > keys ? bytes : keys;
 
     most = large > most ? large : most;
@@ -137,7 +133,7 @@ uint32_t room_filled(const struct store *store, uint64_t position)
 }
 
 // Deletes and repairs go on for a while, so that a full disk or a slow checkpoint can be left
-// again; and so do puts until a copy of the tree has been given up.
+// again; and so do puts during a step of a compaction.
 static bool is_over(const struct store *store)
 {
     uint64_t budget = store->settings.memtable_bytes;

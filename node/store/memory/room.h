@@ -19,6 +19,8 @@ enum { ROOM_WRITERS = 256, ROOM_SAMPLE_BYTES = 64 << 10 };
 
 struct room {
     uint64_t tree;    // free bytes in the tree's file for objects, as of the last look
+    uint64_t live;    // bytes of its pages in use, as of then
+    uint64_t file;    // and of all its pages
     bool few;         // too few for puts
     uint64_t look_ms; // when the next checkpoint is due, if there is anything for it
     // Recent puts in units of ROOM_SAMPLE_BYTES, by the hash of their bucket.

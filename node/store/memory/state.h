@@ -111,7 +111,7 @@ static inline struct replica *replica_of(const struct store *store,
     return &store->replicas[key_tree_shard(tree_key, store->shards)];
 }
 
-// True while the tree is being copied: nothing else may be submitted to it.
+// True during a step of a compaction: nothing else may be submitted to the tree.
 static inline bool compact_copying(const struct store *store)
 {
     return store->checkpoint.is_copying;

@@ -7,6 +7,8 @@
 //                              ├─ as they should: there is nothing
 //                              └─ not so: the block is broken, and the key damaged
 //
+// The block is not read if its filter shows that the key is not in the sum.
+//
 // A broken block is one until the machine says that all of its keys have been asked of others; then
 // the sum is taken from the tree as it is. That one key of it was fixed says nothing of the next.
 // That the sums agree again says nothing either: what is there now may be hidden and in no sum.
@@ -115,7 +117,7 @@ int absence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
     if (key_set_has(&store->reads->removed, tree_key))
         return 0;
     // Where nothing is to be there nothing can be missing.
-    return block.sum || is_broken(store, &block) ? block_check(store, tree_key, &block) : 0;
+    return block.may_have || is_broken(store, &block) ? block_check(store, tree_key, &block) : 0;
 }
 
 int presence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])

@@ -27,6 +27,14 @@ struct adder {
                struct tree_sum *out);
 };
 
+static void block_append(struct sum_block *block, const struct tree_sum *sum, struct buffer *blocks)
+{
+    block->sums[0] = sum->sum;
+    block->sizes[0] = (uint8_t)(1 + sum->count);
+    block->filter = sum->filter;
+    buffer_add(blocks, block, sizeof *block);
+}
+
 static int cut(struct adder adder, struct cutting *cutting, uint32_t blocks_max,
                struct buffer *blocks)
 {
@@ -38,8 +46,7 @@ static int cut(struct adder adder, struct cutting *cutting, uint32_t blocks_max,
             return err;
         if (cutting->records && sum.count)
             key_short(cutting->left.first, sum.first, cutting->next.first);
-        cutting->next.sums[0] = sum.sum;
-        buffer_add(blocks, &cutting->next, sizeof cutting->next);
+        block_append(&cutting->next, &sum, blocks);
         cutting->sum += sum.sum;
         cutting->records += sum.count;
         cutting->more = sum.more;
@@ -65,6 +72,8 @@ static int block_add_up(struct adder adder, const struct sum_range *block, struc
 
     if (!err && all.more)
         err = cut(adder, &cutting, UINT32_MAX, blocks);
+    else if (!err && !block->is_sized)
+        block_append(&cutting.next, &all, blocks);
     if (!err)
         *out_sum = all.more ? cutting.sum : all.sum;
     return err;

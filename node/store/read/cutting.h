@@ -21,7 +21,8 @@ int cutting_step(struct tree *tree, struct cutting *cutting, uint32_t blocks_max
                  struct buffer *blocks);
 
 // Computes the checksum of a block from the tree. If the block has too many keys, appends the
-// blocks that it should be split into. ERR_IO.
+// blocks that it should be split into. Otherwise, if its size is unknown, appends the block itself
+// with its size and filter. ERR_IO.
 int cutting_add_up(struct tree *tree, const struct sum_range *block, struct buffer *blocks,
                    uint32_t *out_sum);
 

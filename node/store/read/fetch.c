@@ -50,6 +50,7 @@ uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
 {
     const struct memtable_entry *entry;
     struct cache *cache = store->tree->cache;
+    struct sum_range block;
     uint64_t ticket;
 
     *out_bytes = 0;
@@ -63,7 +64,10 @@ uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
         return 0;
     }
     ticket = cache->calls->fetch_key(cache, tree_key, out_bytes);
-    return ticket || *out_bytes ? ticket : fetch_block(store, tree_key);
+    if (ticket || *out_bytes)
+        return ticket;
+    sums_find(store->sums, tree_key, &block);
+    return block.may_have ? fetch_block(store, tree_key) : 0;
 }
 
 uint64_t fetch_object_proven(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],

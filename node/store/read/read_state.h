@@ -15,6 +15,7 @@ struct sum_piece {
     bool stored;  // in a record; else it never had a key
     bool changed; // other than by a checkpoint: the record has others
     bool next;    // the checkpoint under way has made new ones, on the other side
+    bool shrunk;  // it has lost keys since sums_merge
 };
 
 struct sums {
@@ -22,6 +23,7 @@ struct sums {
     uint32_t count;  // of pieces, a power of two
     uint64_t serial; // of the checkpoint that made the tree's
     bool ahead;      // another one is under way; nobody changes blocks until sums_adopt
+    bool is_exact;   // see sums.h; belongs to the job while `ahead`
 };
 
 // See count.h.
@@ -61,6 +63,9 @@ struct read_state {
 
     // Keys of broken blocks whose last change removed the record (see absence_follow).
     struct key_set removed;
+
+    uint64_t skipped;       // deleted records that walks have passed
+    uint64_t skipped_since; // the number of checkpoints when that count began
 
     struct count count;
     struct recount recount;

@@ -23,6 +23,7 @@ struct sums *sums_new(uint32_t shards, uint32_t pieces)
 
     check(pieces > 0 && pieces <= SUMS_PIECES_MAX && (pieces & (pieces - 1)) == 0);
     sums->count = pieces;
+    sums->is_exact = true;
     sums->pieces = memory_new(pieces * sizeof *sums->pieces);
     for (uint32_t i = 0; i < pieces * each; i++) {
         struct sum_piece *piece = &sums->pieces[i / each];
@@ -32,7 +33,7 @@ struct sums *sums_new(uint32_t shards, uint32_t pieces)
             piece_reserve(piece, each);
         piece->known = true;
         piece->blocks[piece->count++] =
-            (struct sum_block){.first = {(uint8_t)(front >> 8), (uint8_t)front}};
+            (struct sum_block){.first = {(uint8_t)(front >> 8), (uint8_t)front}, .sizes = {1}};
     }
     return sums;
 }
@@ -73,12 +74,18 @@ static uint32_t block_of(const struct sum_piece *piece, const uint8_t *tree_key)
     return low;
 }
 
+static bool block_may_have(const struct sum_block *block, int side, const uint8_t *tree_key)
+{
+    return !block->sizes[side] || key_filter_may_have(&block->filter, tree_key_sum(tree_key));
+}
+
 // With the sum of one side.
 static void block_read(const struct sums *sums, const uint8_t *tree_key, bool next,
                        struct sum_range *out)
 {
     const struct sum_piece *piece = &sums->pieces[sums_piece_of(sums, tree_key)];
     uint32_t at = block_of(piece, tree_key);
+    int side = piece->side ^ (next && piece->next);
 
     memcpy(out->keys.first, piece->blocks[at].first, TREE_KEY_SIZE);
     if (at + 1 < piece->count) {
@@ -88,7 +95,9 @@ static void block_read(const struct sums *sums, const uint8_t *tree_key, bool ne
         memset(out->keys.last, 0xff, TREE_KEY_SIZE);
         out->keys.last[0] = (uint8_t)(tree_key[0] | (256 / sums->count - 1));
     }
-    out->sum = piece->blocks[at].sums[piece->side ^ (next && piece->next)];
+    out->sum = piece->blocks[at].sums[side];
+    out->is_sized = piece->blocks[at].sizes[side] > 0;
+    out->may_have = out->sum && block_may_have(&piece->blocks[at], side, tree_key);
     out->known = piece->known;
 }
 
@@ -113,12 +122,14 @@ static void blocks_put(struct sum_piece *piece, uint32_t at, uint32_t gone,
 
     if (count > gone)
         piece_reserve(piece, piece->count - gone + count);
-    memmove(&piece->blocks[at + count], &piece->blocks[at + gone], behind * sizeof *blocks);
+    if (count != gone)
+        memmove(&piece->blocks[at + count], &piece->blocks[at + gone], behind * sizeof *blocks);
     for (uint32_t i = 0; i < count; i++) {
         struct sum_block *block = &piece->blocks[at + i];
 
         *block = blocks[i];
         block->sums[piece->side] = blocks[i].sums[0];
+        block->sizes[piece->side] = blocks[i].sizes[0];
     }
     piece->count = at + count + behind;
     check(at == 0 || blocks_ascend(&piece->blocks[at - 1]));
@@ -137,6 +148,7 @@ void sums_cut(struct sums *sums, const struct sum_block *blocks, uint32_t count)
         sum -= blocks[i].sums[0];
     blocks_put(piece, at, 1, blocks, count);
     piece->changed |= sum != 0;
+    sums->is_exact &= sum == 0;
 }
 
 void sums_take(struct sums *sums, uint32_t piece, const struct sum_block *blocks, uint32_t count)
@@ -147,6 +159,52 @@ void sums_take(struct sums *sums, uint32_t piece, const struct sum_block *blocks
     blocks_put(into, 0, into->count, blocks, count);
     into->known = true;
     into->changed = true;
+    sums->is_exact = false;
+}
+
+// Returns false if the result might have too many keys.
+static bool block_absorb(struct sum_block *into, const struct sum_block *next, int side)
+{
+    int size =
+        into->sizes[side] && next->sizes[side] ? into->sizes[side] + next->sizes[side] - 1 : 0;
+
+    if (size ? size - 1 > SUMS_BLOCK_CUT : into->sums[side] && next->sums[side])
+        return false;
+    into->sums[side] += next->sums[side];
+    into->sizes[side] = (uint8_t)size;
+    if (next->sizes[side] > 1)
+        key_filter_join(&into->filter, &next->filter);
+    return true;
+}
+
+// The piece counts as changed, because the head names a broken block only by its first key.
+static void piece_merge(struct sum_piece *piece, uint32_t shards)
+{
+    struct sum_block *last = piece->blocks;
+    uint32_t count = 1;
+
+    for (uint32_t i = 1; i < piece->count; i++) {
+        const struct sum_block *next = &piece->blocks[i];
+
+        if (key_tree_shard(last->first, shards) == key_tree_shard(next->first, shards) &&
+            block_absorb(last, next, piece->side))
+            continue;
+        last = &piece->blocks[count++];
+        *last = *next;
+    }
+    piece->changed |= count < piece->count;
+    piece->shrunk = false;
+    piece->count = count;
+    piece_reserve(piece, count);
+}
+
+void sums_merge(struct sums *sums, uint32_t shards)
+{
+    check(!sums->ahead);
+    for (uint32_t i = 0; i < sums->count; i++) {
+        if (sums->pieces[i].shrunk)
+            piece_merge(&sums->pieces[i], shards);
+    }
 }
 
 // ---------------------------------------------------------------- a checkpoint
@@ -159,8 +217,10 @@ static void piece_next(struct sum_piece *piece)
     if (piece->next)
         return;
     piece->next = true;
-    for (uint32_t i = 0; i < piece->count; i++)
+    for (uint32_t i = 0; i < piece->count; i++) {
         piece->blocks[i].sums[other] = piece->blocks[i].sums[piece->side];
+        piece->blocks[i].sizes[other] = piece->blocks[i].sizes[piece->side];
+    }
 }
 
 static void sums_next(struct sums *sums)
@@ -185,21 +245,38 @@ static void sums_next_void(struct sums *sums, const struct key_range *shard)
             continue;
         piece_next(piece);
         for (uint32_t at = block_of(piece, shard->first); at < piece->count; at++) {
-            if (memcmp(piece->blocks[at].first, shard->last, TREE_KEY_SIZE) <= 0)
-                piece->blocks[at].sums[!piece->side] = 0;
+            if (memcmp(piece->blocks[at].first, shard->last, TREE_KEY_SIZE) > 0)
+                break;
+            piece->blocks[at].sums[!piece->side] = 0;
+            piece->blocks[at].sizes[!piece->side] = 1;
         }
+        piece->shrunk = true;
     }
 }
 
+// A block that outgrows its limit or its filter loses its size, so blocks_look verifies it.
 static void sums_next_key(struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZE], bool gained)
 {
     struct sum_piece *piece = piece_of(sums, tree_key);
     uint32_t sum = tree_key_sum(tree_key);
+    int side = !piece->side;
+    struct sum_block *block;
 
     if (!piece->known)
         return;
     piece_next(piece);
-    piece->blocks[block_of(piece, tree_key)].sums[!piece->side] += gained ? sum : 0 - sum;
+    block = &piece->blocks[block_of(piece, tree_key)];
+    block->sums[side] += gained ? sum : 0 - sum;
+    if (!gained) {
+        if (block->sizes[side])
+            block->sizes[side] -= 1;
+        piece->shrunk = true;
+    } else if (block->sizes[side] > SUMS_BLOCK_MAX || block_may_have(block, side, tree_key)) {
+        block->sizes[side] = 0;
+    } else {
+        block->sizes[side] += 1;
+        key_filter_add(&block->filter, sum);
+    }
 }
 
 void sums_adopt(struct sums *sums)
@@ -268,6 +345,7 @@ static bool piece_decode(struct sums *sums, uint32_t piece, struct slice body)
         sums_take(sums, piece, (const struct sum_block *)(void *)blocks.data, count);
         sums->pieces[piece].changed = false;
         sums->pieces[piece].stored = true;
+        sums->pieces[piece].shrunk = true;
     }
     buffer_done(&blocks);
     return sound;
@@ -282,6 +360,11 @@ static bool piece_decode(struct sums *sums, uint32_t piece, struct slice body)
 // Then the position is another one; or it has only stripped records, which is not logged: where
 // that takes a record away there is one rest less.
 #define PIECE_NAME "sums:%02x"
+
+// This record exists while the sums are exact. It repeats the head's serial number and position, so
+// a commit by a release that does not know it makes it invalid.
+#define EXACT_NAME "sums-exact"
+enum { EXACT_SIZE = 16 };
 
 // How a piece stands in the head.
 enum { PIECE_UNKNOWN, PIECE_EMPTY, PIECE_STORED };
@@ -305,6 +388,7 @@ void sums_gather(struct store *store, uint64_t position, struct sums_load *load)
         return;
     check(!store->sums->ahead);
     store->sums->ahead = true;
+    store->sums->is_exact &= key_set_count(&store->broken) == 0;
     record_begin(head);
     buffer_add_u64(head, store->sums->serial + 1);
     buffer_add_u64(head, position);
@@ -358,9 +442,44 @@ static void voids_take(struct sums *sums, const struct sums_change *change)
         sums_next_void(sums, &change->voids[i].range);
 }
 
+// A purge leaves hidden records behind.
+int sums_before_purge(struct tree *tree, struct sums *sums, const struct sums_change *change)
+{
+    for (size_t i = 0; i < change->void_count; i++) {
+        struct key_range left = change->voids[i].range;
+
+        while (sums->is_exact && !range_is_empty(&left)) {
+            struct sum_range block;
+            struct tree_sum shown;
+            int err;
+
+            sums_find(sums, left.first, &block);
+            err = tree->calls->sum_next(tree, &block.keys, UINT32_MAX, &shown);
+            if (err)
+                return err;
+            sums->is_exact = shown.sum == block.sum;
+            range_pass(&left, block.keys.last);
+        }
+    }
+    return 0;
+}
+
+static int exact_remove(struct tree *tree)
+{
+    return tree->calls->remove(tree, TREE_META, slice_of_text(EXACT_NAME));
+}
+
+static int exact_write(struct tree *tree, const struct buffer *head)
+{
+    uint8_t record[TREE_RECORD_HEADER_SIZE + EXACT_SIZE];
+
+    memcpy(record, head->data, sizeof record);
+    return record_put(tree, TREE_META, slice_of_text(EXACT_NAME), record, sizeof record);
+}
+
 int sums_purge(struct tree *tree, struct sums *sums, const struct sums_change *change)
 {
-    int err = 0;
+    int err = sums->is_exact ? 0 : exact_remove(tree);
 
     voids_take(sums, change);
     for (uint32_t i = 0; i < sums->count && !err; i++) {
@@ -370,19 +489,41 @@ int sums_purge(struct tree *tree, struct sums *sums, const struct sums_change *c
     return err;
 }
 
-static void objects_take(struct sums *sums, const struct sums_change *change)
+// Returns how many records the tree should have afterwards.
+static uint64_t objects_take(struct sums *sums, const struct sums_change *change, uint64_t records)
 {
     for (size_t i = 0; i < change->object_count; i++) {
         const struct memtable_entry *entry = change->objects[i].entry;
 
-        if (entry->beneath != (entry->record != NULL))
-            sums_next_key(sums, entry->tree_key, entry->record != NULL);
+        if (entry->beneath == (entry->record != NULL))
+            continue;
+        sums_next_key(sums, entry->tree_key, entry->record != NULL);
+        records = entry->record ? records + 1 : records - 1;
     }
+    return records;
 }
 
-// Adds up the blocks of all keys that are written, as the transaction leaves them. A record that
-// was hidden when it was to be removed may be shown again since. What is written over it is in the
-// tree then and not in the sum: were it hidden in its turn, nobody would miss it.
+// The number of keys in the new sums, or UINT64_MAX until every block has been verified.
+static uint64_t keys_count(const struct sums *sums)
+{
+    uint64_t keys = 0;
+
+    for (uint32_t i = 0; i < sums->count; i++) {
+        const struct sum_piece *piece = &sums->pieces[i];
+
+        for (uint32_t at = 0; at < piece->count; at++) {
+            uint8_t size = piece->blocks[at].sizes[piece->side ^ piece->next];
+
+            if (!piece->known || !size)
+                return UINT64_MAX;
+            keys += size - 1U;
+        }
+    }
+    return keys;
+}
+
+// Verifies the blocks of written keys, as the transaction leaves them. With exact sums, it does so
+// only for a key that had no record, and only if the filter cannot confirm that.
 //
 // Blocks that have grown too large are cut here. Under sustained writes a checkpoint is always
 // running, so lookups never get to cut them, and every new key would pay for a longer walk.
@@ -390,17 +531,20 @@ static int blocks_look(struct tree *tree, const struct sums *sums, const struct 
                        struct sums_load *load)
 {
     struct sum_range block = {0};
+    bool is_verified = false;
     int err = 0;
 
     load->broken.size = load->cuts.size = 0; // it may have been tried before
     for (size_t i = 0; i < change->object_count && !err; i++) {
-        const uint8_t *tree_key = change->objects[i].entry->tree_key;
+        const struct memtable_entry *entry = change->objects[i].entry;
         uint32_t shown;
 
-        if (i > 0 && range_has(&block.keys, tree_key))
+        if ((sums->is_exact && entry->beneath) ||
+            (is_verified && range_has(&block.keys, entry->tree_key)))
             continue;
-        block_read(sums, tree_key, true, &block);
-        if (!block.known)
+        block_read(sums, entry->tree_key, true, &block);
+        is_verified = !sums->is_exact || (entry->record ? !block.is_sized : block.may_have);
+        if (!is_verified || !block.known)
             continue;
         err = cutting_add_up_next(tree, &block, &load->cuts, &shown);
         if (!err && shown != block.sum)
@@ -425,14 +569,23 @@ int sums_write(struct tree *tree, struct sums *sums, const struct sums_change *c
                struct sums_load *load)
 {
     struct buffer *head = &load->head;
+    size_t bare = TREE_RECORD_HEADER_SIZE + HEAD_SIZE; // a head without broken blocks
+    struct tree_count count;
     int err;
 
     if (!sums)
         return 0;
     voids_take(sums, change);
-    objects_take(sums, change);
+    count = tree->calls->count(tree);
+    if (!sums->is_exact && change->is_first && load->head_size == bare)
+        sums->is_exact = keys_count(sums) == count.before;
+    if (objects_take(sums, change, count.before) != count.after)
+        sums->is_exact = false; // a put or a removal has missed a hidden record
     err = blocks_look(tree, sums, change, load);
     broken_add(load);
+    sums->is_exact &= head->size == bare;
+    if (!err)
+        err = sums->is_exact ? exact_write(tree, head) : exact_remove(tree);
     for (uint32_t i = 0; i < sums->count && !err; i++) {
         const struct sum_piece *piece = &sums->pieces[i];
         bool stored = piece->stored || piece->next;
@@ -511,8 +664,10 @@ static void broken_load(struct store *store, struct slice keys)
 // block adds up to this, so the others are asked before "nothing" is believed.
 static void piece_doubt(struct sum_piece *piece)
 {
-    for (uint32_t i = 0; i < piece->count; i++)
+    for (uint32_t i = 0; i < piece->count; i++) {
         piece->blocks[i].sums[piece->side] = UINT32_C(0x10575d05);
+        piece->blocks[i].sizes[piece->side] = 0;
+    }
     piece->known = piece->changed = true;
 }
 
@@ -535,7 +690,7 @@ static int piece_load(struct store *store, uint32_t piece, uint8_t stands)
 static int head_read(struct store *store, struct slice head)
 {
     struct reader reader = reader_of(head);
-    struct slice broken;
+    struct slice broken, exact;
     int err = 0;
 
     store->sums->serial = reader_u64(&reader);
@@ -547,6 +702,13 @@ static int head_read(struct store *store, struct slice head)
     for (uint32_t i = 0; i < store->sums->count && !err; i++)
         err = piece_load(store, i, reader_u8(&reader));
     broken_load(store, broken);
+    if (!err)
+        err = record_load(store, EXACT_NAME, &exact);
+    store->sums->is_exact = !err && slice_equal(exact, slice_of(head.data, EXACT_SIZE));
+    for (uint32_t i = 0; i < store->sums->count; i++)
+        store->sums->is_exact &= !store->sums->pieces[i].changed; // its record was corrupt
+    if (!broken.size)
+        sums_merge(store->sums, store->shards);
     return err;
 }
 
@@ -557,6 +719,7 @@ int sums_load(struct store *store)
 
     if (!store->sums)
         return 0;
+    store->sums->is_exact = false;
     for (uint32_t i = 0; i < store->sums->count; i++)
         store->sums->pieces[i].known = false;
     err = record_get(store->tree, TREE_META, slice_of_text(SUMS_HEAD_NAME), &head);

@@ -8,6 +8,10 @@
 // A sum changes when a key gets its first record or loses its last one, with the checkpoint that
 // carries it out. While one is under way there are two: what the tree has, and what it will have.
 //
+// The sums are *exact* while the tree has no record, visible or hidden, that they lack. Only then
+// may a checkpoint overwrite a record without verifying its block. Otherwise the old record might
+// be such a stray, and the loss of the new one would go unnoticed.
+//
 // All of this is the loop's thread's, but while a checkpoint is `ahead`: then nobody changes
 // blocks, and the tree's thread makes the new sums beside the others.
 #ifndef NODE_STORE_READ_SUMS_H
@@ -26,6 +30,9 @@ enum {
 struct sum_block {
     uint8_t first[TREE_KEY_SIZE]; // up to the next one's
     uint32_t sums[2];
+    // These are only in memory, and are learned whenever the block is verified.
+    uint8_t sizes[2];         // 1 + the number of keys in each sum; 0: unknown, as is the filter
+    struct key_filter filter; // has every key in the sums
 };
 
 struct sums;
@@ -41,6 +48,8 @@ struct sum_range {
     struct key_range keys;
     uint32_t sum;
     bool known;
+    bool is_sized; // its size and its filter are known
+    bool may_have; // false: the key that was asked for is certainly not in the sum
 };
 
 // The block of a key.
@@ -53,6 +62,9 @@ void sums_cut(struct sums *sums, const struct sum_block *blocks, uint32_t count)
 
 // The same for all blocks of a piece, which is known from now on.
 void sums_take(struct sums *sums, uint32_t piece, const struct sum_block *blocks, uint32_t count);
+
+// Merges neighbouring blocks that deletes have left nearly empty. Not while a job has the sums.
+void sums_merge(struct sums *sums, uint32_t shards);
 
 // The tree has now what a checkpoint made; nothing when that has been said already.
 void sums_adopt(struct sums *sums);
@@ -74,6 +86,7 @@ struct sums_change {
     size_t object_count;
     const struct checkpoint_void *voids;
     size_t void_count;
+    bool is_first; // of its checkpoint
 };
 
 // What a checkpoint writes of the sums. The checkpoint owns it.
@@ -81,7 +94,7 @@ struct sums_load {
     struct buffer head;
     size_t head_size;     // without what the job adds
     struct buffer broken; // the first keys of blocks that the job found so
-    struct buffer cuts;   // struct sum_block: what the job would cut oversized blocks into
+    struct buffer cuts;   // struct sum_block: replacements for the blocks that the job verified
 };
 
 #define SUMS_HEAD_NAME "sums"
@@ -101,6 +114,9 @@ bool sums_behind(const struct store *store);
 // In its transaction.
 int sums_write(struct tree *tree, struct sums *sums, const struct sums_change *change,
                struct sums_load *load);
+
+// Verifies the shards that are about to be purged, in a transaction that need not be committed.
+int sums_before_purge(struct tree *tree, struct sums *sums, const struct sums_change *change);
 
 // Before records of erased shards are taken away, in the same transaction: nothing of them is to be
 // there any more, however many a crash leaves.

@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
+#include "node/store/read/read_state.h"
 
 // The first key of a range that the tree has, in a shard that was not erased.
 static int tree_key_next(struct store *store, enum tree_table table, const struct key_range *range,
@@ -71,13 +72,26 @@ int walk_step(struct store *store, struct key_range *range, struct walk_item *ou
     return out->damaged ? 0 : err;
 }
 
+// Deleted records stay in the memtable until a checkpoint. One is requested when walks have spent
+// about as much on passing them as it will cost.
+static void deleted_pass(struct store *store)
+{
+    enum { SKIPPED_MIN = 1 << 15 };
+    struct read_state *reads = store->reads;
+
+    if (store->frozen || reads->skipped_since != store->checkpoints)
+        reads->skipped = 0;
+    reads->skipped_since = store->checkpoints;
+    if (++reads->skipped > SKIPPED_MIN + 2 * (uint64_t)memtable_keys(store->active))
+        store->checkpoint.requested = true;
+}
+
 int walk_next(struct store *store, struct key_range *range, struct walk_item *out)
 {
     int err;
 
-    do
-        err = walk_step(store, range, out);
-    while (!err && !out->damaged && out->found.body.size == 0);
+    while (!(err = walk_step(store, range, out)) && !out->damaged && out->found.body.size == 0)
+        deleted_pass(store);
     return err;
 }
 

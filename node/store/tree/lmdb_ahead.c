@@ -144,6 +144,20 @@ const struct lmdb_node *lmdb_ahead_node(const struct lmdb_view *view, const stru
     return index < 0 ? NULL : node_at(view, &search, index, has_key ? TREE_KEY_SIZE : 0);
 }
 
+uint64_t lmdb_ahead_leaf(const struct lmdb_view *view, const struct lmdb_table *table,
+                         const uint8_t *key)
+{
+    struct search search = {.key = {bytes_u64_big(key), bytes_u64_big(key + 8)}};
+
+    page_go(view, &search, table->root);
+    for (int level = 1; level < table->depth; level++) {
+        level_search(view, &search, 1, LMDB_BRANCH);
+        page_leave(view, &search);
+    }
+    return search.page ? (uint64_t)((const uint8_t *)search.page - view->bytes) / view->page_size
+                       : LMDB_NO_PAGE;
+}
+
 static void place_add(const struct lmdb_ahead *ahead, const struct search *search,
                       const uint8_t *key)
 {

@@ -32,6 +32,11 @@ bool lmdb_ahead_begin(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint
 int lmdb_ahead_seek(const struct lmdb_view *view, const struct lmdb_page *page,
                     enum lmdb_page_kind kind, const uint8_t *key);
 
+// The number of the leaf for a tree key, found without touching that leaf. LMDB_NO_PAGE if the
+// table is empty or looks corrupt.
+uint64_t lmdb_ahead_leaf(const struct lmdb_view *view, const struct lmdb_table *table,
+                         const uint8_t *key);
+
 // A node of a page that lmdb_ahead_seek has accepted. NULL if the index is -1, or if the node and
 // its key do not lie within the page.
 const struct lmdb_node *lmdb_ahead_node(const struct lmdb_view *view, const struct lmdb_page *page,

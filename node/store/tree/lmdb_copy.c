@@ -2,14 +2,13 @@
 // Records come in key order and are appended, so that each page is filled before the next is begun:
 // a tree written in random order is two thirds full.
 //
-// The copy is written in small transactions, each synced: little memory is held, the log's syncs
-// never stand behind many dirty pages, and there is something to stop between. Room on the disk is
-// looked at as often, since the log needs some meanwhile. Behind each it rests for as long as that
-// took, so that others find the processor and the disk free.
+// Each transaction is small and is synced, so the log's syncs never wait behind many dirty pages.
+// Pages of the copy are validated before they are changed, like those of the original.
 #include "node/store/tree/lmdb_copy.h"
 
 #include "base/err.h"
 #include "node/store/common/os.h"
+#include "node/store/tree/lmdb_scan.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,22 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum {
-    TRANSACTION_BYTES = 2 << 20,
-    ROOM_SPARE = 32 << 20, // left to the log
-    MAP_SPARE = 64 << 20,
-    REST_US_MAX = 200000,
-};
-
-struct copying {
-    const struct lmdb_copy *copy;
-    struct lmdb_env to;
-    MDB_txn *read;
-    MDB_txn *write;     // NULL: none begun
-    MDB_cursor *writer; // of the write transaction
-    uint64_t bytes;     // in it
-    uint64_t rested_us; // until when it did
-};
+enum { STEP_BYTES = 2 << 20, MAP_SPARE = 64 << 20 };
 
 // ---------------------------------------------------------------- files
 
@@ -65,144 +49,191 @@ static int file_place(const char *path)
     return rename(from, to) == 0 ? 0 : os_err(errno);
 }
 
-int lmdb_copy_place(const struct lmdb_copy *copy, bool *out_placed)
+void lmdb_copy_discard(struct lmdb_copy *copy, int err)
 {
-    int directory = open(copy->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int err = directory < 0 ? os_err(errno) : file_place(copy->path);
-
-    *out_placed = directory >= 0 && !err;
-    if (*out_placed) {
-        lmdb_copy_remove(copy->path);
-        if (!copy->no_sync && fsync(directory) != 0)
-            err = ERR_IO;
-    }
-    if (directory >= 0)
-        close(directory);
-    return err;
+    if (!copy->to.env)
+        return;
+    lmdb_copy_abort(copy);
+    lmdb_env_close(&copy->to);
+    lmdb_copy_remove(copy->path);
+    buffer_done(&copy->last);
+    copy->err = err;
 }
 
-// ---------------------------------------------------------------- room
-
-// Of the pages in use: the copy has no more.
-static uint64_t bytes_needed(const struct lmdb_env *from)
+static int room_check(const struct lmdb_copy *copy, uint64_t bytes)
 {
-    uint64_t tables[TREE_TABLES];
-    uint64_t bytes = 0;
-
-    (void)lmdb_env_tables(from, tables);
-    for (int table = 0; table < TREE_TABLES; table++)
-        bytes += tables[table];
-    return bytes;
+    return lmdb_env_room(copy->from) < bytes + copy->spare_bytes ? ERR_DISK_FULL : 0;
 }
 
-static int room_check(const struct copying *copying, uint64_t bytes)
+static uint64_t size_of(const struct lmdb_env *env)
 {
-    return lmdb_env_room(copying->copy->from) < bytes + ROOM_SPARE ? ERR_DISK_FULL : 0;
+    return (uint64_t)lmdb_env_status(env).st_size;
 }
 
-// ---------------------------------------------------------------- records
+// ---------------------------------------------------------------- transactions
 
-static int transaction_begin(struct copying *copying, int table)
+// A mirrored transaction cannot be repeated, so the map grows before it is full.
+static int map_reserve(struct lmdb_copy *copy, uint64_t size)
 {
-    int code = mdb_txn_begin(copying->to.env, NULL, 0, &copying->write);
+    uint64_t wanted = copy->from->map_bytes;
 
-    if (!code)
-        code = mdb_cursor_open(copying->write, copying->to.tables[table], &copying->writer);
-    copying->bytes = 0;
-    return lmdb_env_err(&copying->to, code);
-}
-
-static void writer_close(struct copying *copying)
-{
-    if (copying->writer)
-        mdb_cursor_close(copying->writer);
-    copying->writer = NULL;
-}
-
-static int copy_sync(struct copying *copying)
-{
-    if (copying->copy->no_sync)
+    if (copy->to.map_bytes >= wanted && copy->to.map_bytes >= size + size / 2 + MAP_SPARE)
         return 0;
-    return lmdb_env_err(&copying->to, mdb_env_sync(copying->to.env, 1));
+    if (wanted < 2 * (size + MAP_SPARE))
+        wanted = 2 * (size + MAP_SPARE);
+    return lmdb_env_grow(&copy->to, lmdb_env_map_bytes(wanted));
 }
 
-static void rest(struct copying *copying)
+// Corruption of the copy is ERR_IO, because ERR_DAMAGED would blame the original.
+static int copy_err(const struct lmdb_copy *copy, int code)
 {
-    uint64_t took_us = os_clock_us() - copying->rested_us;
+    int err = lmdb_env_err(&copy->to, code);
 
-    (void)usleep((useconds_t)(took_us < REST_US_MAX ? took_us : REST_US_MAX));
-    copying->rested_us = os_clock_us();
+    return err == ERR_DAMAGED ? ERR_IO : err;
 }
 
-static int transaction_end(struct copying *copying)
+static int transaction_begin(struct lmdb_copy *copy)
 {
-    MDB_txn *write = copying->write;
-    int err;
-
-    writer_close(copying);
-    copying->write = NULL; // freed whatever comes out
-    err = lmdb_env_err(&copying->to, mdb_txn_commit(write));
-    if (!err)
-        err = copy_sync(copying);
-    if (!err)
-        rest(copying);
-    if (!err && atomic_load(copying->copy->stop))
-        err = ERR_AGAIN;
-    return err ? err : room_check(copying, 0);
-}
-
-static int record_copy(struct copying *copying, int table, MDB_val *key, MDB_val *value)
-{
-    int err = copying->write ? 0 : transaction_begin(copying, table);
+    uint64_t size = size_of(&copy->to);
+    int err = atomic_load(copy->is_cancelled) ? ERR_SHUTDOWN : room_check(copy, 0);
 
     if (!err)
-        err = lmdb_env_err(&copying->to, mdb_cursor_put(copying->writer, key, value, MDB_APPEND));
-    copying->bytes += key->mv_size + value->mv_size;
-    if (!err && copying->bytes >= TRANSACTION_BYTES)
-        err = transaction_end(copying);
-    return err;
-}
-
-// All records of a table, as many as it should have.
-static int table_copy(struct copying *copying, int table)
-{
-    const struct lmdb_env *from = copying->copy->from;
-    MDB_cursor *reader;
-    MDB_val key, value;
-    MDB_stat stat;
-    size_t copied = 0;
-    int err = lmdb_env_err(from, mdb_cursor_open(copying->read, from->tables[table], &reader));
-
+        err = map_reserve(copy, size);
     if (err)
         return err;
-    err = lmdb_env_err(from, mdb_stat(copying->read, from->tables[table], &stat));
-    while (!err) {
-        err = lmdb_env_err(from, mdb_cursor_get(reader, &key, &value, MDB_NEXT));
-        if (!err)
-            err = record_copy(copying, table, &key, &value);
-        copied += !err;
-    }
-    mdb_cursor_close(reader);
-    if (err != ERR_NOT_FOUND)
-        return err;
-    if (copied != stat.ms_entries)
-        return ERR_DAMAGED;
-    return copying->write ? transaction_end(copying) : 0;
+    if (lmdb_guard_begin(&copy->guard, copy->to.seen, size, lmdb_env_names) ||
+        !lmdb_seal_holds(&copy->seal, &copy->guard.commit.seal))
+        return ERR_IO;
+    return copy_err(copy, mdb_txn_begin(copy->to.env, NULL, 0, &copy->write));
 }
 
-// ---------------------------------------------------------------- the whole
-
-static int copy_open(struct copying *copying)
+static int transaction_commit(struct lmdb_copy *copy)
 {
-    const struct lmdb_copy *copy = copying->copy;
-    uint64_t bytes = bytes_needed(copy->from);
-    uint64_t map_bytes = copy->from->map_bytes;
-    char path[PATH_MAX];
-    int err =
-        lmdb_env_err(copy->from, mdb_txn_begin(copy->from->env, NULL, MDB_RDONLY, &copying->read));
+    struct lmdb_commit commit;
+    int code = mdb_txn_commit(copy->write);
 
+    copy->write = NULL;
+    if (!code && !copy->no_sync)
+        code = mdb_env_sync(copy->to.env, 1);
+    if (code)
+        return copy_err(copy, code);
+    if (lmdb_commit_open(copy->to.seen, size_of(&copy->to), LMDB_FREE_LOOK_MAX, &commit,
+                         &copy->guard.flaw))
+        return ERR_IO;
+    copy->seal = commit.seal;
+    return 0;
+}
+
+void lmdb_copy_abort(struct lmdb_copy *copy)
+{
+    if (copy->write)
+        mdb_txn_abort(copy->write);
+    copy->write = NULL;
+}
+
+static int record_write(struct lmdb_copy *copy, enum tree_table table, struct slice key,
+                        struct slice value, unsigned flags)
+{
+    MDB_val name = val_of(key);
+    MDB_val content = val_of(value);
+
+    if (lmdb_guard_put(&copy->guard, table, key))
+        return ERR_IO;
+    return copy_err(copy, mdb_put(copy->write, copy->to.tables[table], &name, &content, flags));
+}
+
+static int record_remove(struct lmdb_copy *copy, enum tree_table table, struct slice key)
+{
+    MDB_val name = val_of(key);
+
+    if (lmdb_guard_remove(&copy->guard, table, key))
+        return ERR_IO;
+    return copy_err(copy, mdb_del(copy->write, copy->to.tables[table], &name, NULL));
+}
+
+// ---------------------------------------------------------------- copying
+
+static int record_append_copy(void *data, struct slice key, struct slice value)
+{
+    struct lmdb_copy *copy = data;
+
+    return record_write(copy, copy->table, key, value, MDB_APPEND);
+}
+
+// Moves the cursor on by so many bytes, and commits.
+static int cursor_advance(struct lmdb_copy *copy, int64_t bytes)
+{
+    struct lmdb_scan scan = {
+        .env = copy->from, .budget = bytes, .visit = record_append_copy, .data = copy};
+    int err = copy->write ? 0 : transaction_begin(copy);
+
+    while (!err && copy->table < TREE_TABLES) {
+        scan.table = copy->table;
+        scan.after = buffer_slice(&copy->last);
+        err = lmdb_scan_run(&scan);
+        if (!err) {
+            copy->table += 1;
+            copy->last.size = 0;
+        } else if (scan.after.data != copy->last.data) {
+            copy->last.size = 0;
+            buffer_add_slice(&copy->last, scan.after);
+        }
+    }
+    return err && err != ERR_AGAIN ? err : transaction_commit(copy);
+}
+
+static void copy_advance(struct lmdb_copy *copy, uint64_t bytes)
+{
+    int err;
+
+    do {
+        uint64_t step = bytes < STEP_BYTES ? bytes : STEP_BYTES;
+
+        err = cursor_advance(copy, (int64_t)step);
+        bytes -= step;
+    } while (!err && bytes && copy->table < TREE_TABLES);
+    if (err)
+        lmdb_copy_discard(copy, err);
+}
+
+int lmdb_copy_step(struct lmdb_copy *copy)
+{
+    if (copy->to.env)
+        copy_advance(copy, STEP_BYTES);
+    if (!copy->to.env)
+        return copy->err;
+    return copy->table < TREE_TABLES ? ERR_AGAIN : 0;
+}
+
+void lmdb_copy_mirror(struct lmdb_copy *copy, enum tree_table table, struct slice key,
+                      const struct slice *value)
+{
+    int err;
+
+    if (!copy->to.env || table > copy->table ||
+        (table == copy->table && slice_compare(key, buffer_slice(&copy->last)) > 0))
+        return;
+    err = copy->write ? 0 : transaction_begin(copy);
     if (!err)
-        err = room_check(copying, bytes);
+        err = value ? record_write(copy, table, key, *value, 0) : record_remove(copy, table, key);
+    if (err)
+        lmdb_copy_discard(copy, err);
+}
+
+void lmdb_copy_commit(struct lmdb_copy *copy, uint64_t bytes)
+{
+    if (copy->to.env)
+        copy_advance(copy, 2 * bytes);
+}
+
+// ---------------------------------------------------------------- beginning and end
+
+static int copy_open(struct lmdb_copy *copy)
+{
+    uint64_t tables[TREE_TABLES];
+    char path[PATH_MAX];
+    int err = room_check(copy, lmdb_env_tables(copy->from, tables));
+
     if (!err)
         err = path_of(copy->path, "-new", path);
     if (err)
@@ -211,41 +242,59 @@ static int copy_open(struct copying *copying)
     if (mkdir(path, 0700) != 0)
         return os_err(errno);
     os_write_in_place(path);
-    if (map_bytes < bytes + MAP_SPARE)
-        map_bytes = bytes + MAP_SPARE;
-    return lmdb_env_open(path, map_bytes, MDB_NOSYNC, &copying->to);
+    return lmdb_env_open(path, copy->from->map_bytes, MDB_NOSYNC, &copy->to);
 }
 
-static int copy_fill(struct copying *copying)
+void lmdb_copy_begin(struct lmdb_copy *copy)
 {
-    int err = 0;
-
-    for (int table = 0; table < TREE_TABLES && !err; table++)
-        err = table_copy(copying, table);
-    if (!err)
-        err = copy_sync(copying);
-    if (!err && !copying->copy->no_sync) // it was made without, and goes on with it
-        err = lmdb_env_err(&copying->to, mdb_env_set_flags(copying->to.env, MDB_NOSYNC, 0));
-    return err;
-}
-
-int lmdb_copy_make(const struct lmdb_copy *copy, struct lmdb_env *out)
-{
-    struct copying copying = {.copy = copy, .rested_us = os_clock_us()};
-    int err = copy_open(&copying);
-
-    if (!err)
-        err = copy_fill(&copying);
-    writer_close(&copying);
-    if (copying.write)
-        mdb_txn_abort(copying.write);
-    if (copying.read)
-        mdb_txn_abort(copying.read);
-    if (err) {
-        lmdb_env_close(&copying.to);
+    lmdb_copy_discard(copy, 0);
+    copy->table = TREE_OBJECTS;
+    copy->seal = (struct lmdb_seal){0};
+    copy->err = copy_open(copy);
+    if (copy->err)
         lmdb_copy_remove(copy->path);
-        return err;
+}
+
+// Returns UINT64_MAX if the list of tables is corrupt.
+static uint64_t records_count(const struct lmdb_env *env, int table)
+{
+    struct lmdb_commit commit;
+    struct lmdb_table found;
+    struct lmdb_flaw flaw;
+
+    if (lmdb_commit_open(env->seen, size_of(env), 0, &commit, &flaw) ||
+        lmdb_commit_table(&commit, lmdb_env_names[table], &found, &flaw))
+        return UINT64_MAX;
+    return found.records;
+}
+
+static int copy_finish(struct lmdb_copy *copy)
+{
+    for (int table = 0; table < TREE_TABLES; table++) {
+        if (records_count(copy->from, table) != records_count(&copy->to, table))
+            return ERR_DAMAGED;
     }
-    *out = copying.to;
-    return 0;
+    return copy->no_sync ? 0 : copy_err(copy, mdb_env_set_flags(copy->to.env, MDB_NOSYNC, 0));
+}
+
+int lmdb_copy_place(struct lmdb_copy *copy, struct lmdb_env *out)
+{
+    int directory = open(copy->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int err = directory < 0 ? os_err(errno) : copy_finish(copy);
+
+    if (!err)
+        err = file_place(copy->path);
+    if (err) {
+        lmdb_copy_discard(copy, err);
+    } else {
+        *out = copy->to;
+        copy->to = (struct lmdb_env){0};
+        buffer_done(&copy->last);
+        lmdb_copy_remove(copy->path);
+        if (!copy->no_sync && fsync(directory) != 0)
+            err = ERR_IO;
+    }
+    if (directory >= 0)
+        close(directory);
+    return err;
 }

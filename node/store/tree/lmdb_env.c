@@ -30,6 +30,11 @@ int lmdb_env_fd(const struct lmdb_env *env)
     return env->env && mdb_env_get_fd(env->env, &fd) == 0 ? fd : -1;
 }
 
+void lmdb_env_prefetch(const struct lmdb_env *env, uint64_t offset, uint64_t size)
+{
+    (void)posix_fadvise(lmdb_env_fd(env), (off_t)offset, (off_t)size, POSIX_FADV_WILLNEED);
+}
+
 uint64_t lmdb_env_room(const struct lmdb_env *env)
 {
     return os_free_bytes(lmdb_env_fd(env));
@@ -329,6 +334,7 @@ void lmdb_env_use(const struct lmdb_env *env, struct tree_room *out)
         return;
     page_bytes = lmdb_env_page_bytes(env);
     used += META_PAGES * page_bytes;
+    out->live = used;
     out->small = tree_small_bytes(tables);
     if ((info.me_last_pgno + 1) * page_bytes > used)
         out->free = (info.me_last_pgno + 1) * page_bytes - used;

@@ -17,6 +17,11 @@ struct lmdb_env {
     const uint8_t *seen; // the file as LMDB has it, mapped once more; for lmdb_guard
 };
 
+static inline MDB_val val_of(struct slice slice)
+{
+    return (MDB_val){slice.size, (void *)(uintptr_t)slice.data};
+}
+
 // Names of the tables.
 extern const char *const lmdb_env_names[TREE_TABLES];
 
@@ -44,6 +49,9 @@ int lmdb_env_err(const struct lmdb_env *env, int code);
 
 // The descriptor of its file; -1 if it is not open.
 int lmdb_env_fd(const struct lmdb_env *env);
+
+// Starts to read a part of its file into the page cache.
+void lmdb_env_prefetch(const struct lmdb_env *env, uint64_t offset, uint64_t size);
 
 // Bytes free on its disk, UINT64_MAX when nobody can tell.
 uint64_t lmdb_env_room(const struct lmdb_env *env);

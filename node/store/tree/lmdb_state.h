@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "node/store/common/worker.h"
 #include "node/store/tree/lmdb_ahead.h"
+#include "node/store/tree/lmdb_copy.h"
 #include "node/store/tree/lmdb_fault.h"
 #include "node/store/tree/lmdb_guard.h"
 
@@ -34,8 +35,9 @@ struct tree_lmdb {
     struct lmdb_guard guard;
     struct lmdb_seal seal;            // of the last commit of this life
     MDB_cursor *writers[TREE_TABLES]; // where the last put went; NULL: none yet
-    struct lmdb_env copy;             // made by a job, until it is adopted
-    int copy_err;                     // it has its place, but perhaps not durably
+    struct lmdb_copy copying;
+    struct lmdb_env copy; // made by a job, until it is adopted
+    int copy_err;         // it has its place, but perhaps not durably
     struct workers workers;
     struct work work;     // that it is given:
     struct tree_job *job; // until it is polled
@@ -54,11 +56,6 @@ static inline int lmdb_err(const struct tree_lmdb *lmdb, int code)
     if (err == ERR_DAMAGED)
         lmdb_fault_end(lmdb->path, mdb_strerror(code), LMDB_FAULT_NOWHERE);
     return err;
-}
-
-static inline MDB_val val_of(struct slice slice)
-{
-    return (MDB_val){slice.size, (void *)(uintptr_t)slice.data};
 }
 
 #endif

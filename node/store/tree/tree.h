@@ -7,6 +7,7 @@
 #define NODE_STORE_TREE_TREE_H
 
 #include "base/bytes.h"
+#include "node/store/common/key_filter.h"
 #include "node/store/common/keys.h"
 
 #include <stdatomic.h>
@@ -33,6 +34,7 @@ struct tree_sum {
     uint32_t count;
     uint8_t first[TREE_KEY_SIZE]; // of those added, when there are any
     uint8_t last[TREE_KEY_SIZE];
+    struct key_filter filter;
     bool more; // keys_max was reached, and the range has another one
 };
 
@@ -57,6 +59,7 @@ static inline bool tree_sum_add(struct tree_sum *sum, const uint8_t tree_key[TRE
         memcpy(sum->first, tree_key, TREE_KEY_SIZE);
     memcpy(sum->last, tree_key, TREE_KEY_SIZE);
     sum->sum += tree_key_sum(tree_key);
+    key_filter_add(&sum->filter, tree_key_sum(tree_key));
     sum->count += 1;
     return true;
 }
@@ -64,6 +67,13 @@ static inline bool tree_sum_add(struct tree_sum *sum, const uint8_t tree_key[TRE
 struct tree_room {
     uint64_t free;  // bytes in the file that transactions use before it grows
     uint64_t small; // bytes of the tables beside the objects that a checkpoint may write anew
+    uint64_t live;  // bytes of the pages in use
+};
+
+// The number of object records, including those that a corrupt page hides.
+struct tree_count {
+    uint64_t before; // the open transaction
+    uint64_t after;
 };
 
 struct tree;
@@ -112,16 +122,20 @@ struct tree_calls {
     // What `sum` will give when the transaction has been committed.
     int (*sum_next)(struct tree *tree, const struct key_range *range, uint32_t keys_max,
                     struct tree_sum *out);
+    struct tree_count (*count)(struct tree *tree);
+    // Starts to load the page that a put or removal of this object will change. May be NULL.
+    void (*prefetch)(struct tree *tree, const uint8_t tree_key[TREE_KEY_SIZE]);
     // About how many bytes the commit would write for the objects so far. LMDB has them in memory.
     uint64_t (*changed)(struct tree *tree);
     int (*commit)(struct tree *tree);
     void (*abort)(struct tree *tree);
 
-    // Inside a job, without a transaction: copies all tables into a fresh file, as small as can be,
-    // and puts it in the place of the one that there is; a crash leaves either of the two.
-    // Reads go on in the old one until `adopt`, which must follow a 0. ERR_AGAIN: `stop` was set;
-    // ERR_DISK_FULL; ERR_READ_ONLY; ERR_DAMAGED; others: nothing has changed then.
-    int (*compact)(struct tree *tree, const atomic_bool *stop);
+    // Inside a job, without a transaction: one step of copying all tables into a new, packed file.
+    // Transactions may run between the steps. ERR_AGAIN: more steps are needed. 0: the copy has
+    // atomically replaced the file, and reads use the old one until `adopt`, which must follow.
+    // After any other result the copy is gone and the file is unchanged: ERR_SHUTDOWN (cancelled),
+    // ERR_DISK_FULL, ERR_READ_ONLY, ERR_DAMAGED, ERR_IO.
+    int (*compact)(struct tree *tree, bool is_first);
 
     // Bytes on disk.
     uint64_t (*used)(struct tree *tree);
@@ -147,6 +161,7 @@ struct tree {
     // In a job: waits so many times as long as has passed, and returns the time. NULL: the tree
     // has no disk, and its jobs take no time of their own.
     uint64_t (*pause)(uint64_t since_us, uint32_t times);
+    atomic_bool is_copy_cancelled; // set by the loop: the next job discards a compaction's copy
 };
 
 // Ends a transaction: commits it unless there was an error. Returns that, or the commit's.

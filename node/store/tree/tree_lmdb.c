@@ -29,7 +29,8 @@
 #include <unistd.h>
 
 enum {
-    MAP_STEP = 64 << 20, // least growth
+    MAP_STEP = 64 << 20,   // least growth
+    COPY_SPARE = 32 << 20, // of the disk, besides one log segment
     MAP_MIN = 256 << 10,
     BEHIND = 5, // niceness of the thread that writes: requests come first
 };
@@ -46,6 +47,16 @@ static void guard_must(const struct tree_lmdb *lmdb, int err)
 static uint64_t file_size(const struct tree_lmdb *lmdb)
 {
     return (uint64_t)lmdb_env_status(&lmdb->env).st_size;
+}
+
+// On a full disk, a checkpoint needs the space more than a compaction does.
+static int write_err(struct tree_lmdb *lmdb, int code)
+{
+    int err = lmdb_err(lmdb, code);
+
+    if (err == ERR_DISK_FULL)
+        lmdb_copy_discard(&lmdb->copying, err);
+    return err;
 }
 
 static int lmdb_begin(struct tree *tree)
@@ -96,7 +107,8 @@ static int lmdb_put(struct tree *tree, enum tree_table table, struct slice key, 
     code = writer_open(lmdb, table);
     if (!code)
         code = mdb_cursor_put(lmdb->writers[table], &name, &content, 0);
-    return lmdb_err(lmdb, code);
+    lmdb_copy_mirror(&lmdb->copying, table, key, &value);
+    return write_err(lmdb, code);
 }
 
 static int lmdb_remove(struct tree *tree, enum tree_table table, struct slice key)
@@ -110,8 +122,9 @@ static int lmdb_remove(struct tree *tree, enum tree_table table, struct slice ke
         guard_must(lmdb, lmdb_guard_remove(&lmdb->guard, table, key));
         writer_close(lmdb, table); // which must not stand where something goes
         code = mdb_del(lmdb->write, lmdb->env.tables[table], &name, NULL);
+        lmdb_copy_mirror(&lmdb->copying, table, key, NULL);
     }
-    return code == MDB_NOTFOUND ? 0 : lmdb_err(lmdb, code);
+    return code == MDB_NOTFOUND ? 0 : write_err(lmdb, code);
 }
 
 static bool is_behind(const struct key_range *range, const MDB_val *key)
@@ -140,12 +153,13 @@ static int lmdb_remove_some(struct tree *tree, enum tree_table table, const stru
             break;
         guard_must(lmdb,
                    lmdb_guard_remove(&lmdb->guard, table, slice_of(name.mv_data, name.mv_size)));
+        lmdb_copy_mirror(&lmdb->copying, table, slice_of(name.mv_data, name.mv_size), NULL);
         code = mdb_cursor_del(cursor, 0);
         removed += !code;
     }
     mdb_cursor_close(cursor);
     if (code && code != MDB_NOTFOUND)
-        return lmdb_err(lmdb, code);
+        return write_err(lmdb, code);
     *out_removed = removed;
     return 0;
 }
@@ -159,6 +173,26 @@ static int lmdb_sum_next(struct tree *tree, const struct key_range *range, uint3
     if (!code)
         code = lmdb_keys_sum(lmdb->writers[TREE_OBJECTS], range, keys_max, NULL, out);
     return lmdb_err(lmdb, code);
+}
+
+static struct tree_count lmdb_count(struct tree *tree)
+{
+    struct tree_lmdb *lmdb = lmdb_of(tree);
+    MDB_stat stat = {0};
+
+    (void)mdb_stat(lmdb->write, lmdb->env.tables[TREE_OBJECTS], &stat); // else the commit fails too
+    return (struct tree_count){lmdb->guard.routes[TREE_OBJECTS].table.records, stat.ms_entries};
+}
+
+static void lmdb_prefetch(struct tree *tree, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    struct tree_lmdb *lmdb = lmdb_of(tree);
+    const struct lmdb_guard *guard = &lmdb->guard;
+    uint64_t leaf =
+        lmdb_ahead_leaf(&guard->commit.view, &guard->routes[TREE_OBJECTS].table, tree_key);
+
+    if (leaf != LMDB_NO_PAGE)
+        lmdb_env_prefetch(&lmdb->env, leaf * tree->page_bytes, tree->page_bytes);
 }
 
 static uint64_t lmdb_changed(struct tree *tree)
@@ -186,10 +220,12 @@ static int lmdb_commit(struct tree *tree)
 
     writers_close(lmdb);
     lmdb->write = NULL; // freed whatever comes out
-    err = lmdb_err(lmdb, mdb_txn_commit(write));
-    if (!err)
-        commit_seal(lmdb);
-    return err;
+    err = write_err(lmdb, mdb_txn_commit(write));
+    if (err)
+        return err;
+    commit_seal(lmdb);
+    lmdb_copy_commit(&lmdb->copying, lmdb_changed(tree));
+    return 0;
 }
 
 static void lmdb_abort(struct tree *tree)
@@ -197,6 +233,7 @@ static void lmdb_abort(struct tree *tree)
     struct tree_lmdb *lmdb = lmdb_of(tree);
 
     writers_close(lmdb);
+    lmdb_copy_abort(&lmdb->copying);
     if (lmdb->write)
         mdb_txn_abort(lmdb->write);
     lmdb->write = NULL;
@@ -214,25 +251,18 @@ static int lmdb_grow(struct tree *tree)
 
 // ---------------------------------------------------------------- compacting
 
-static int lmdb_compact(struct tree *tree, const atomic_bool *stop)
+static int lmdb_compact(struct tree *tree, bool is_first)
 {
     struct tree_lmdb *lmdb = lmdb_of(tree);
-    const struct lmdb_copy copy = {&lmdb->env, lmdb->path, stop, lmdb->flags & MDB_NOSYNC};
-    struct lmdb_env made;
-    bool placed = false;
-    int err = lmdb_copy_make(&copy, &made);
+    int err;
 
+    if (is_first)
+        lmdb_copy_begin(&lmdb->copying);
+    err = lmdb_copy_step(&lmdb->copying);
     if (err)
         return err;
-    err = lmdb_copy_place(&copy, &placed);
-    if (!placed) {
-        lmdb_env_close(&made);
-        lmdb_copy_remove(lmdb->path);
-        return err;
-    }
-    lmdb->copy = made;
-    lmdb->copy_err = err;
-    return 0;
+    lmdb->copy_err = lmdb_copy_place(&lmdb->copying, &lmdb->copy);
+    return lmdb->copy.env ? 0 : lmdb->copy_err;
 }
 
 static void old_close(struct work *work)
@@ -324,6 +354,7 @@ static void lmdb_close(struct tree *tree)
     lmdb_cache_close(lmdb);
     workers_stop(&lmdb->workers);
     lmdb_read_close(lmdb);
+    lmdb_copy_discard(&lmdb->copying, ERR_SHUTDOWN);
     lmdb_env_close(&lmdb->copy);
     lmdb_env_close(&lmdb->env);
     lmdb_places_free(lmdb->ahead.places);
@@ -332,10 +363,11 @@ static void lmdb_close(struct tree *tree)
 }
 
 static const struct tree_calls lmdb_calls = {
-    lmdb_get,   lmdb_expect,  lmdb_next,        lmdb_sum,      lmdb_turn_end, lmdb_submit,
-    lmdb_poll,  lmdb_wait,    lmdb_grow,        lmdb_adopt,    lmdb_reopen,   lmdb_begin,
-    lmdb_put,   lmdb_remove,  lmdb_remove_some, lmdb_sum_next, lmdb_changed,  lmdb_commit,
-    lmdb_abort, lmdb_compact, lmdb_used,        lmdb_room,     lmdb_close,
+    lmdb_get,      lmdb_expect,  lmdb_next,     lmdb_sum,     lmdb_turn_end,
+    lmdb_submit,   lmdb_poll,    lmdb_wait,     lmdb_grow,    lmdb_adopt,
+    lmdb_reopen,   lmdb_begin,   lmdb_put,      lmdb_remove,  lmdb_remove_some,
+    lmdb_sum_next, lmdb_count,   lmdb_prefetch, lmdb_changed, lmdb_commit,
+    lmdb_abort,    lmdb_compact, lmdb_used,     lmdb_room,    lmdb_close,
 };
 
 // ---------------------------------------------------------------- opening
@@ -378,6 +410,13 @@ int tree_lmdb_open(const char *path, const struct engine_place *place,
         lmdb->aligned_bytes = lmdb->tree.page_bytes;
     if (lmdb->aligned_bytes)
         lmdb->ahead.places = lmdb_places_new();
+    lmdb->copying = (struct lmdb_copy){
+        .from = &lmdb->env,
+        .path = lmdb->path,
+        .is_cancelled = &lmdb->tree.is_copy_cancelled,
+        .spare_bytes = COPY_SPARE + settings->segment_bytes,
+        .no_sync = place->no_sync,
+    };
     workers_start(&lmdb->workers, 1, place->wake, place->wake_data);
     lmdb_cache_open(lmdb, place);
     *out = &lmdb->tree;

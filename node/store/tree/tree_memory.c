@@ -40,6 +40,7 @@ struct tree_memory {
     uint64_t *room;  // on the disk, for more than that
     uint64_t plenty; // the same when nobody limits it
     uint64_t limit;
+    uint64_t copied;      // by the current compaction
     struct faults faults; // of commits
 };
 
@@ -353,6 +354,22 @@ static int memory_sum_next(struct tree *tree, const struct key_range *range, uin
                     range, keys_max, out);
 }
 
+static struct tree_count memory_count(struct tree *tree)
+{
+    const struct tree_array *objects = &memory_of(tree)->tables[TREE_OBJECTS];
+    const struct tree_array *changes = &memory_of(tree)->changes[TREE_OBJECTS];
+    struct tree_count count = {objects->count, objects->count};
+
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct tree_record *change = changes->records[i];
+        struct tree_record **old = record_find(objects, key_of(change));
+
+        count.after += !change->removed;
+        count.after -= old && !change_misses(change, *old);
+    }
+    return count;
+}
+
 static uint64_t memory_changed(struct tree *tree)
 {
     return memory_of(tree)->changed;
@@ -425,10 +442,19 @@ static int memory_grow_map(struct tree *tree)
     return 0;
 }
 
-// Its arrays have no holes: there is only something that may fail.
-static int memory_compact(struct tree *tree, const atomic_bool *stop)
+// The arrays have no holes, so the steps only take time, may fail, and return the free space.
+static int memory_compact(struct tree *tree, bool is_first)
 {
-    return atomic_load(stop) ? ERR_AGAIN : faults_next(&memory_of(tree)->faults);
+    enum { STEP_BYTES = 16 << 10 };
+    struct tree_memory *memory = memory_of(tree);
+    int err = atomic_load(&tree->is_copy_cancelled) ? ERR_SHUTDOWN : faults_next(&memory->faults);
+
+    memory->copied = (is_first ? 0 : memory->copied) + STEP_BYTES;
+    if (err || memory->copied < memory->bytes)
+        return err ? err : ERR_AGAIN;
+    *memory->room += memory->file - memory->bytes;
+    memory->file = memory->bytes;
+    return 0;
 }
 
 static int memory_nothing(struct tree *tree)
@@ -451,7 +477,8 @@ static void memory_room(struct tree *tree, struct tree_room *out)
         for (size_t i = 0; i < memory->tables[table].count; i++)
             tables[table] += record_bytes(memory->tables[table].records[i]);
     }
-    *out = (struct tree_room){memory->file - memory->bytes, tree_small_bytes(tables)};
+    *out =
+        (struct tree_room){memory->file - memory->bytes, tree_small_bytes(tables), memory->bytes};
 }
 
 static void memory_close(struct tree *tree)
@@ -470,11 +497,11 @@ static void memory_close(struct tree *tree)
 }
 
 static const struct tree_calls memory_calls = {
-    memory_get,      memory_expect,  memory_next,   memory_sum,      memory_turn_end,
-    memory_submit,   memory_poll,    memory_wait,   memory_grow_map, memory_nothing,
-    memory_nothing,  memory_begin,   memory_put,    memory_remove,   memory_remove_some,
-    memory_sum_next, memory_changed, memory_commit, memory_abort,    memory_compact,
-    memory_used,     memory_room,    memory_close,
+    memory_get,      memory_expect,  memory_next, memory_sum,      memory_turn_end,
+    memory_submit,   memory_poll,    memory_wait, memory_grow_map, memory_nothing,
+    memory_nothing,  memory_begin,   memory_put,  memory_remove,   memory_remove_some,
+    memory_sum_next, memory_count,   NULL,        memory_changed,  memory_commit,
+    memory_abort,    memory_compact, memory_used, memory_room,     memory_close,
 };
 
 struct tree *tree_memory_new(void)

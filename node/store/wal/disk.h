@@ -19,7 +19,7 @@ enum disk_op {
     DISK_SYNC,    // puts what ended writes gave a segment on stable storage, beside later ones
     DISK_PREPARE, // makes a segment: a dropped one renamed, else a new one of zeros; durably
     DISK_DROP,    // gives a segment up: kept for a later prepare, or removed
-    DISK_TRIM,    // removes dropped segments, but for a few
+    DISK_TRIM,    // removes dropped segments
     DISK_BALLAST, // makes the reserve that disk_calls.release gave up; spare segments go for it
 };
 

@@ -25,7 +25,7 @@
 
 enum {
     NAME_MAX_SIZE = 32,
-    SPARES_FEW = 4 // that stay at a start, after a trim, and where room is getting short
+    SPARES_FEW = 4 // that stay at a start and where room is getting short
 };
 
 // When a light write takes longer the kernel has held it up, and may hold up the next ones.
@@ -421,7 +421,7 @@ static int job_do(struct disk_file *file, const struct disk_job *job)
     case DISK_DROP:
         return drop_do(file, job->segment);
     case DISK_TRIM:
-        spares_remove(file, SPARES_FEW);
+        spares_remove(file, 0);
         return 0;
     case DISK_BALLAST:
         return ballast_do(file);

@@ -140,7 +140,7 @@ uint64_t log_durable(const struct log *log);
 // Gives up all segments that end at or below the position.
 void log_drop(struct log *log, uint64_t position);
 
-// Few spare segments will be needed for some time, or their room is: the others go.
+// Removes the dropped segments that were kept for reuse.
 void log_trim(struct log *log);
 
 // Gives the reserve and spare segments up, for the tree; false when there were none. The reserve is

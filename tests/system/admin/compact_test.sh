@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # quorate compact: trees become smaller while writes go on and every value stays, one node after the
-# other; a node that writes too fast is left as it is; one that is killed meanwhile starts well.
+# other; a node survives a kill in the middle, finishes under any load, and needs no command after deletes.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/cluster.sh
@@ -72,17 +72,18 @@ says 0 verify --wait 20s
 all_are third
 cluster_end || fail 'a node did not end well'
 
-# ---- one that is killed, and writes too fast ---------------------------------------------------
+# ---- one that is killed, and is saturated ------------------------------------------------------
 
 client=127.0.0.1:$("$free_port")
 window=16 # its memtable is very small
 export QUORATE_ENDPOINTS=$client
 
+# node_start DIRECTORY [SETTING...]
 node_start() {
-    "$QUORATE_BIN/quorate-node" --data killed --listen "$client" --peer 127.0.0.1:0 \
-        --gossip 127.0.0.1:0 --memtable 256K 2>>node.log &
+    "$QUORATE_BIN/quorate-node" --data "$1" --listen "$client" --peer 127.0.0.1:0 \
+        --gossip 127.0.0.1:0 "${@:2}" 2>>node.log &
     node=$!
-    for _ in $(seq 200); do
+    for _ in $(seq 2000); do
         "$quorate" ping >/dev/null 2>&1 && return
         sleep 0.02
     done
@@ -90,35 +91,63 @@ node_start() {
 }
 
 trap 'kill -KILL "$node" 2>/dev/null' EXIT
-node_start
+node_start killed --memtable 256K
 "$quorate" cluster init --nodes 1 --replicas 1 >init 2>&1 || fail "init: $(cat init)"
 load first
-for delay in 0 0.01 0.02 0.04; do
+
+# ballast BUCKET KEYS
+ballast() {
+    says 0 bench write -b "$1" --keys "$2" --value-size 3900 --timeout 30s --load-only
+}
+
+saturate() {
+    "$quorate" bench write -b fast --depth 4 --duration 300 --keys 100000 --timeout 30s >bench 2>&1 &
+    bench=$!
+}
+
+size_of() { stat -c %s "$1/data.mdb" 2>/dev/null || echo 0; }
+
+ballast ballast 3000
+for mib in 0 3 6; do
+    saturate
     "$quorate" compact >/dev/null 2>&1 &
     compacting=$!
-    sleep $delay
-    kill -KILL "$node"
-    wait "$node" 2>/dev/null
-    kill "$compacting" 2>/dev/null
-    wait "$compacting" 2>/dev/null
-    node_start
+    while [ "$(size_of killed/tree-new)" -le $((mib << 20)) ] && kill -0 "$compacting" 2>/dev/null; do :; done
+    kill -KILL "$node" "$compacting" "$bench" 2>/dev/null
+    wait "$node" "$compacting" "$bench" 2>/dev/null
+    node_start killed --memtable 256K
     [ -e killed/tree-new ] && fail 'half a copy is left'
     all_are first
 done
+saturate
 says 0 compact
+kill -INT "$bench" || fail "the writes ended early: $(cat bench)"
+wait "$bench"
 all_are first
+kill "$node"
+wait "$node" || fail "the node ends with $?: $(tail -n 3 node.log)"
 
-"$quorate" bench write -b fast --depth 16 --duration 30 --keys 100000 >bench 2>&1 &
+# ---- default settings: nine tenths of the keys are deleted under load --------------------------
+
+keys=1000
+node_start shrinks
+says 0 cluster init --nodes 1 --replicas 1
+load first
+ballast kept 900
+ballast doomed 18000
+"$quorate" bench write -b light --rate 300 --duration 300 --keys 100 --timeout 30s >bench 2>&1 &
 bench=$!
-for _ in $(seq 50); do
-    out=$("$quorate" compact 2>&1)
-    code=$?
-    [ "$code" = 0 ] || break
+before=$(size_of shrinks/tree)
+says 0 bucket drop doomed --yes
+for _ in $(seq 1200); do
+    [ "$(size_of shrinks/tree)" -gt $((before / 2)) ] || break
+    sleep 0.1
 done
-[ "$code" = 3 ] || fail "it does not give way: exit code $code: $out"
-has "$client: the node is writing too fast to compact now: try again when the write load is lower"
+[ "$(size_of shrinks/tree)" -le $((before / 2)) ] || fail "the data file has not shrunk from $before bytes"
+echo "the data file shrank from $before to $(size_of shrinks/tree) bytes"
 kill -INT "$bench"
 wait "$bench"
+grep -q 'failed' bench && fail "writes failed meanwhile: $(cat bench)"
 all_are first
 kill "$node"
 wait "$node" || fail "the node ends with $?: $(tail -n 3 node.log)"

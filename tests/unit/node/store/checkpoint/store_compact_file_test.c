@@ -440,38 +440,6 @@ static void test_leftovers_go_at_start(void **state)
     site_done(&site);
 }
 
-struct stopped {
-    struct tree_job job;
-    struct tree *tree;
-    atomic_bool stop;
-};
-
-static int stopped_work(struct tree_job *job)
-{
-    struct stopped *stopped = (struct stopped *)job;
-
-    return stopped->tree->calls->compact(stopped->tree, &stopped->stop);
-}
-
-static void test_it_stops_when_told(void **state)
-{
-    struct stopped stopped = {.job.work = stopped_work};
-    struct site site;
-
-    (void)state;
-    site_make(&site);
-    stopped.tree = site.store->tree;
-    atomic_store(&stopped.stop, true);
-    stopped.tree->calls->submit(stopped.tree, &stopped.job);
-    stopped.tree->calls->wait(stopped.tree);
-    assert_ptr_equal(stopped.tree->calls->poll(stopped.tree), &stopped.job);
-    assert_int_equal(stopped.job.err, ERR_AGAIN);
-    assert_null(strchr(calls, 'r'));
-    assert_false(is_there(&site, "tree-new"));
-    all_check(&site, "second");
-    site_done(&site);
-}
-
 // A copy that nobody went over to.
 static void test_the_store_goes_meanwhile(void **state)
 {
@@ -501,7 +469,6 @@ int main(void)
         cmocka_unit_test(test_each_call_fails),
         cmocka_unit_test(test_it_wants_room),
         cmocka_unit_test(test_leftovers_go_at_start),
-        cmocka_unit_test(test_it_stops_when_told),
         cmocka_unit_test(test_the_store_goes_meanwhile),
     };
 

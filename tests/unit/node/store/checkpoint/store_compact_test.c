@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a compaction runs, what it waits for, when it gives way, and what is told of it; over a tree
-// in memory, whose copy is nothing but a moment that can last and can fail.
+// When a compaction runs, what it waits for, how it takes turns, and what is told of it; over a
+// tree in memory, whose steps copy nothing but can last and can fail.
 #include "base/err.h"
 #include "node/store/checkpoint/checkpointer.h"
 #include "node/store/memory/state.h"
@@ -123,37 +123,80 @@ static void test_no_checkpoint_runs_beside_it(void **state)
     kit_done(&kit);
 }
 
-// Puts until the memtable wants to go to the tree; none is refused.
-static void press(struct kit *kit)
+static void put_range(struct kit *kit, int from, int to)
 {
-    for (int i = 0; !checkpoint_presses(kit->store); i++) {
-        assert_int_equal(put_number(kit, i % KEYS, 4000), 0);
+    for (int i = from; i < to; i++) {
+        assert_int_equal(put_number(kit, i, 2000), 0);
         kit_turn(kit);
     }
 }
 
-static void test_it_gives_way(void **state)
+static void test_it_takes_turns_with_checkpoints(void **state)
 {
     struct kit kit;
 
     (void)state;
-    hold(&kit);
-    kit.store->settings.memtable_bytes = 64 << 10;
-    kit.store->settings.memtable_keys = 10;
-    press(&kit);
-    assert_int_equal(store_refusal(kit.store), 0);
-    assert_true(tree_memory_complete(kit.tree)); // finds that it shall stop
-    tree_memory_eager(kit.tree, true);
-    ends(&kit, COMPACTION_FAILED, ERR_OVERLOADED);
-    assert_non_null(strstr((const char *)told(&kit).text.data, "load is lower"));
-    kit_turn(&kit);
-    assert_int_equal(kit.store->checkpoints, 2); // begun at once
+    begin(&kit);
+    put_range(&kit, 0, 100);
     store_compact(kit.store);
-    ends(&kit, COMPACTION_DONE, 0);
+    for (int i = 0; i < 1000 && told(&kit).state == COMPACTION_RUNNING; i++) {
+        store_checkpoint(kit.store); // one is always due
+        put_range(&kit, i % 100, i % 100 + 1);
+    }
+    assert_int_equal(told(&kit).state, COMPACTION_DONE);
+    assert_true(kit.store->checkpoints > 10);
     kit_done(&kit);
 }
 
-// A copy that does not stop in time must not take all memory.
+static void delete_range(struct kit *kit, int from, int to)
+{
+    for (int i = from; i < to; i++) {
+        char name[16];
+
+        snprintf(name, sizeof name, "k%d", i);
+        assert_int_equal(kit_delete(kit, name), 0);
+        kit_turn(kit);
+    }
+}
+
+// Whether a compaction starts within so many seconds.
+static bool starts_within(struct kit *kit, int seconds)
+{
+    for (int i = 0; i < seconds && told(kit).state != COMPACTION_RUNNING; i++) {
+        kit->now_ms += 1000;
+        kit_turn(kit);
+    }
+    return told(kit).state == COMPACTION_RUNNING;
+}
+
+static void test_it_starts_when_half_is_deleted(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    begin(&kit);
+    kit.store->settings.reclaim_bytes = 64 << 10;
+    for (int round = 0; round < 3; round++) { // overwrites leave half of the file free
+        put_range(&kit, 0, 300);
+        assert_int_equal(kit_checkpoint(&kit), 0);
+        assert_false(starts_within(&kit, 3));
+    }
+    delete_range(&kit, 200, 300);
+    assert_false(starts_within(&kit, 9));
+    delete_range(&kit, KEYS, 200);
+    assert_true(starts_within(&kit, 9));
+    tree_memory_fail(kit.tree, 1, ERR_DISK_FULL, false);
+    ends(&kit, COMPACTION_FAILED, ERR_DISK_FULL);
+    assert_false(starts_within(&kit, 50));
+    assert_true(starts_within(&kit, 20));
+    store_compact(kit.store); // an operator's request restarts it
+    assert_int_equal(kit.store->checkpointer->compact.phase, COMPACT_WANTED);
+    ends(&kit, COMPACTION_DONE, 0);
+    assert_false(starts_within(&kit, 200));
+    kit_done(&kit);
+}
+
+// A step that hangs must not take all memory.
 static void test_puts_are_bounded_meanwhile(void **state)
 {
     struct kit kit;
@@ -169,25 +212,8 @@ static void test_puts_are_bounded_meanwhile(void **state)
     assert_int_equal(err, ERR_OVERLOADED);
     assert_true(memtable_bytes(kit.store->active) < 64 << 11);
     tree_memory_eager(kit.tree, true);
-    ends(&kit, COMPACTION_FAILED, ERR_OVERLOADED);
-    assert_int_equal(store_refusal(kit.store), 0);
-    kit_done(&kit);
-}
-
-// They would call for a checkpoint, but the memtable has room for them.
-static void test_large_values_do_not_end_it(void **state)
-{
-    struct kit kit;
-
-    (void)state;
-    hold(&kit);
-    kit.store->settings.memtable_bytes = 64 << 20;
-    for (int i = 0; memtable_large_bytes(kit.store->active) < 33 << 20; i++) {
-        assert_int_equal(put_number(&kit, KEYS + i, 8000), 0);
-        kit_turn(&kit);
-    }
-    tree_memory_eager(kit.tree, true);
     ends(&kit, COMPACTION_DONE, 0);
+    assert_int_equal(store_refusal(kit.store), 0);
     kit_done(&kit);
 }
 
@@ -272,9 +298,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_checkpoint_comes_first),
         cmocka_unit_test(test_no_checkpoint_runs_beside_it),
-        cmocka_unit_test(test_it_gives_way),
+        cmocka_unit_test(test_it_takes_turns_with_checkpoints),
         cmocka_unit_test(test_puts_are_bounded_meanwhile),
-        cmocka_unit_test(test_large_values_do_not_end_it),
+        cmocka_unit_test(test_it_starts_when_half_is_deleted),
         cmocka_unit_test(test_failures_change_nothing),
         cmocka_unit_test(test_a_full_disk_ends_the_wait),
         cmocka_unit_test(test_the_store_is_closed_meanwhile),

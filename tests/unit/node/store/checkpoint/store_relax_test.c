@@ -131,7 +131,7 @@ static void test_spare_segments_go_when_nobody_writes(void **state)
     store_turn_end(site.store, relax_due(site.store));
     while (disk->calls->wait(disk))
         assert_int_equal(store_poll(site.store), 0);
-    assert_in_range(disk->calls->used(disk), SEGMENT, (1 + LOG_SPARES + 4) * SEGMENT);
+    assert_in_range(disk->calls->used(disk), SEGMENT, (1 + LOG_SPARES) * SEGMENT);
     assert_int_equal(store_close(site.store), 0);
     site_done(&site);
     free(value);

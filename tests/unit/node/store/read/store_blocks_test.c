@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checkpoints keep the blocks of checksums small, because each new key costs a walk over its block.
+// Checkpoints keep the blocks of checksums small, and a block is read only when a proof needs it.
 #include "base/err.h"
 #include "node/store/read/absence.h"
 #include "tests/lib/store_kit.h"
@@ -93,11 +93,148 @@ static void a_block_that_hides_a_key_is_not_cut(void **state)
     kit_done(&kit);
 }
 
+// ---------------------------------------------------------------- how many blocks are read
+
+static const struct tree_calls *plain;
+static uint32_t walks;
+
+static int sum_counted(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+                       struct tree_sum *out)
+{
+    walks += 1;
+    return plain->sum(tree, range, keys_max, out);
+}
+
+static int sum_next_counted(struct tree *tree, const struct key_range *range, uint32_t keys_max,
+                            struct tree_sum *out)
+{
+    walks += 1;
+    return plain->sum_next(tree, range, keys_max, out);
+}
+
+static void kit_begin_counted(struct kit *kit)
+{
+    static struct tree_calls counted;
+
+    kit_begin(kit, 0);
+    write_and_checkpoint(kit, 0, KEYS);
+    plain = kit->tree->calls;
+    counted = *plain;
+    counted.sum = sum_counted;
+    counted.sum_next = sum_next_counted;
+    kit->tree->calls = &counted;
+}
+
+static uint32_t walks_of_writes(struct kit *kit, int from, int to)
+{
+    walks = 0;
+    write_and_checkpoint(kit, from, to);
+    return walks;
+}
+
+static uint32_t walks_of_scans(struct kit *kit)
+{
+    walks = 0;
+    for (uint32_t shard = 0; shard < KIT_SHARDS; shard++) {
+        struct store_scan scan = {shard, NULL, 2 * KEYS, SIZE_MAX};
+        struct store_page page;
+
+        assert_int_equal(store_scan(kit->store, &scan, &kit->arena, &page), 0);
+        assert_int_equal(page.broken, 0);
+        kit_turn(kit);
+    }
+    return walks;
+}
+
+static void restart(struct kit *kit)
+{
+    kit_crash(kit, DISK_CRASH_KEEP);
+    assert_int_equal(kit_open(kit), 0);
+}
+
+static void writes_rarely_read_a_block(void **state)
+{
+    uint64_t position;
+    struct kit kit;
+
+    (void)state;
+    kit_begin_counted(&kit);
+    assert_int_equal(walks_of_writes(&kit, 0, 200), 0);
+    assert_in_range(walks_of_writes(&kit, KEYS, KEYS + 200), 0, 20);
+    restart(&kit);
+    assert_int_equal(walks_of_writes(&kit, 0, 200), 0);
+    assert_int_equal(store_erase(kit.store, kit_key("key0").shard ^ 1, &position), 0);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    assert_int_equal(walks_of_writes(&kit, 0, 1), 0);
+    kit_done(&kit);
+}
+
+// As after release 0.3 has written to the file.
+static void overwrites_are_verified_until_all_keys_are_counted(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_begin_counted(&kit);
+    assert_true(tree_memory_flip(kit.tree, TREE_META, slice_of_text("sums-exact"), 12));
+    restart(&kit);
+    assert_true(walks_of_writes(&kit, 0, 1) > 0);
+    assert_true(walks_of_scans(&kit) > 0);
+    assert_int_equal(walks_of_writes(&kit, 0, 200), 0);
+    kit_done(&kit);
+}
+
+static void overwrites_are_verified_while_a_stray_is_hidden(void **state)
+{
+    struct key stray = kit_key("key0");
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct slice at = slice_of(tree_key, TREE_KEY_SIZE);
+    struct kit kit;
+
+    (void)state;
+    kit_begin_counted(&kit);
+    assert_int_equal(kit_delete(&kit, "key0"), 0);
+    key_tree(&stray, tree_key);
+    assert_int_equal(tree_memory_hide(kit.tree, at, at), 1);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    restart(&kit);
+    assert_true(walks_of_scans(&kit) > 0);
+    assert_int_equal(walks_of_writes(&kit, 1, 2), 1);
+    kit_done(&kit);
+}
+
+static void scans_get_rid_of_deleted_records(void **state)
+{
+    struct kit kit;
+    char name[16];
+
+    (void)state;
+    kit_begin_counted(&kit);
+    for (int i = 3; i < KEYS; i++) {
+        kit_key_number(i, name);
+        assert_int_equal(kit_delete(&kit, name), 0);
+        kit_turn(&kit);
+    }
+    assert_true(walks_of_scans(&kit) > KEYS / SUMS_BLOCK_MAX);
+    for (int i = 0; i < 20; i++)
+        (void)walks_of_scans(&kit);
+    assert_int_equal(memtable_keys(kit.store->active), 0);
+    assert_int_equal(walks_of_scans(&kit), KIT_SHARDS);
+    restart(&kit);
+    assert_in_range(walks_of_scans(&kit), KIT_SHARDS, KIT_SHARDS + 2);
+    assert_string_equal(kit_get(&kit, "key2"), "key2");
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_checkpoint_cuts_the_blocks_that_it_fills),
         cmocka_unit_test(a_block_that_hides_a_key_is_not_cut),
+        cmocka_unit_test(writes_rarely_read_a_block),
+        cmocka_unit_test(overwrites_are_verified_until_all_keys_are_counted),
+        cmocka_unit_test(overwrites_are_verified_while_a_stray_is_hidden),
+        cmocka_unit_test(scans_get_rid_of_deleted_records),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

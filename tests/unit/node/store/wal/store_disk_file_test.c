@@ -59,13 +59,11 @@ static void test_dropped_segments_stay_as_spares(void **state)
     assert_int_equal(disk->calls->used(disk), KEPT * SEGMENT);
     job_await(disk, DISK_PREPARE, MADE + 1);
     assert_int_equal(disk->calls->used(disk), KEPT * SEGMENT);
-    job_await(disk, DISK_TRIM, 0);
-    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
-    job_await(disk, DISK_DROP, MADE + 1);
-    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
     disk->calls->close(disk);
     assert_int_equal(disk_file_open(site.root, &place, &settings, &disk), 0);
-    assert_int_equal(disk->calls->used(disk), 4 * SEGMENT);
+    assert_int_equal(disk->calls->used(disk), (1 + 4) * SEGMENT);
+    job_await(disk, DISK_TRIM, 0);
+    assert_int_equal(disk->calls->used(disk), SEGMENT);
     disk->calls->close(disk);
     site_done(&site);
 }
