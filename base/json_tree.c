@@ -426,21 +426,44 @@ struct slice json_member_text(const struct json *object, const char *name)
     return member && member->type == JSON_STRING ? member->text : (struct slice){0};
 }
 
+// Removes the exponent from the text of a number and returns it. A huge one saturates.
+static int64_t exponent_cut(struct slice *text)
+{
+    size_t size = text->size, at = 0;
+    int64_t exponent = 0;
+
+    while (at < size && (text->data[at] | 0x20) != 'e')
+        at++;
+    text->size = at;
+    for (size_t i = at + 1; i < size && exponent < INT32_MAX; i++) {
+        if (text->data[i] >= '0')
+            exponent = exponent * 10 + (text->data[i] - '0');
+    }
+    return at + 1 < size && text->data[at + 1] == '-' ? -exponent : exponent;
+}
+
 bool json_to_integer(const struct json *number, int64_t *out)
 {
-    bool negative = number->text.size && number->text.data[0] == '-';
-    int64_t value = 0;
+    struct slice text;
+    int64_t value = 0, digits; // before the decimal point, once the exponent has moved it
+    bool negative;
 
-    if (number->type != JSON_NUMBER)
+    if (!json_is(number, JSON_NUMBER))
         return false;
-    for (size_t i = negative; i < number->text.size; i++) {
-        uint8_t c = number->text.data[i];
+    text = number->text;
+    negative = text.data[0] == '-';
+    digits = exponent_cut(&text);
+    for (size_t i = negative; i < text.size && text.data[i] != '.'; i++)
+        digits += 1;
+    for (size_t i = negative; digits > 0 && (i < text.size || value); i++) {
+        int digit = i < text.size ? text.data[i] - '0' : 0;
 
-        if (c == '.')
-            break;
-        if (c < '0' || c > '9' || value > (INT64_MAX - 9) / 10)
+        if (digit < 0) // the decimal point
+            continue;
+        if (value > (INT64_MAX - digit) / 10)
             return false;
-        value = value * 10 + (c - '0');
+        value = value * 10 + digit;
+        digits -= 1;
     }
     *out = negative ? -value : value;
     return true;

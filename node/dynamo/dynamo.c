@@ -107,8 +107,13 @@ static void target_refuse(struct operation *op, struct slice target)
                                   "item operations";
     static const char backups[] = "the backup, export and import APIs are not available; use "
                                   "quorate dump and quorate load";
+    static const char recovery[] =
+        "point-in-time recovery is not available; use quorate backup. If Terraform has just "
+        "created the table, its next apply destroys the table unless you run terraform untaint; "
+        "also remove point_in_time_recovery";
     static const char *const features[][2] = {{"Stream", "streams are not available"},
                                               {"Execute", partiql},
+                                              {"UpdateContinuousBackups", recovery},
                                               {"Backup", backups},
                                               {"Restore", backups},
                                               {"Export", backups},

@@ -253,6 +253,8 @@ static int update_read(struct scope *scope, const struct json *update, struct ch
         out->kind = CHANGE_ADD;
     if (out->kind == CHANGE_REMOVE)
         return 0;
+    if (!update->name.size)
+        return scope_invalid(scope, INVALID_VALUES "Empty attribute name");
     if (!given)
         return scope_invalid(scope, INVALID_VALUES "Only DELETE action is allowed when no "
                                                    "attribute value is specified");

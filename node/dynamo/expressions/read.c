@@ -253,7 +253,7 @@ static int sum_read(struct syntax *syntax, struct expression **out)
 
     if (addend_read(syntax, out))
         return ERR_INVALID;
-    while (lexer_sees(&syntax->lexer, "+") || lexer_sees(&syntax->lexer, "-")) {
+    if (lexer_sees(&syntax->lexer, "+") || lexer_sees(&syntax->lexer, "-")) {
         enum expression_kind kind = lexer_sees(&syntax->lexer, "+") ? OPERAND_PLUS : OPERAND_MINUS;
 
         lexer_next(&syntax->lexer);

@@ -351,8 +351,7 @@ static int change_read(struct operation *op, struct part *part, struct batch_cha
         return scope_invalid(&op->scope, "Item size has exceeded the maximum allowed size");
     if (!table_has_keys(&part->table->keys, &write->given))
         return scope_invalid(&op->scope, "The provided key element does not match the schema");
-    return put ? table_check_item(&op->scope, part->table, &write->given)
-               : table_check_key(&op->scope, &part->table->keys, &write->given);
+    return write_check(&op->scope, write);
 }
 
 static int changes_read(struct operation *op, struct batch *batch, struct batch_change *changes)

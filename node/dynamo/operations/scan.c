@@ -201,7 +201,8 @@ static int segments_check(struct operation *op, struct scan *scan)
     if (!segment)
         return scope_invalid(&op->scope, "The Segment parameter is required but was not present in "
                                          "the request when parameter TotalSegments is present");
-    json_to_integer(segment, &scan->segment);
+    if (!json_to_integer(segment, &scan->segment))
+        scan->segment = segment->text.data[0] == '-' ? INT64_MIN : INT64_MAX;
     json_to_integer(segments, &scan->segments);
     if (scan->segment >= 0 && scan->segment < scan->segments)
         return 0;

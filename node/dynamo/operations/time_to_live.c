@@ -18,6 +18,7 @@ static int time_to_live_edit(struct operation *op, struct alteration *alteration
                              const struct table *old, struct buffer *out)
 {
     bool enabled = params_flag(specification(op), "Enabled");
+    struct slice attribute = json_member_text(specification(op), "AttributeName");
     struct json_change change = {.name = "TimeToLive"};
     struct buffer name = {0};
 
@@ -25,8 +26,13 @@ static int time_to_live_edit(struct operation *op, struct alteration *alteration
     if (enabled == (old->time_to_live.size > 0))
         return scope_invalid(&op->scope, "TimeToLive is already %s",
                              enabled ? "enabled" : "disabled");
+    if (!enabled && !slice_equal(attribute, old->time_to_live))
+        return scope_invalid(
+            &op->scope,
+            "TimeToLive is active on a different AttributeName: current AttributeName is %s",
+            scope_shown(&op->scope, old->time_to_live));
     if (enabled)
-        text_add_json(&name, json_member_text(specification(op), "AttributeName"));
+        text_add_json(&name, attribute);
     change.value = buffer_slice(&name);
     json_write_changed(old->record, &change, 1, out);
     buffer_done(&name);

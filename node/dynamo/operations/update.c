@@ -282,6 +282,26 @@ static void billing_patch(const struct json *request, const struct table *old, s
                           "{\"BillingMode\":\"PAY_PER_REQUEST\"}");
 }
 
+// How many members of the request ask for a change.
+static uint32_t changes_count(const struct json *request)
+{
+    uint32_t count = 0;
+
+    for (const struct json *one = request->first; one; one = one->next)
+        count += !slice_is(one->name, "TableName") &&
+                 !slice_is(one->name, "AttributeDefinitions") && one->type != JSON_NULL &&
+                 (one->type != JSON_ARRAY || one->count);
+    return count;
+}
+
+static bool has_same_units(const struct json *request, const struct json *before, const char *name)
+{
+    const struct json *new = json_member(json_member(request, "ProvisionedThroughput"), name);
+    const struct json *old = json_member(json_member(before, "ProvisionedThroughput"), name);
+
+    return new &&old &&slice_equal(new->text, old->text);
+}
+
 static int table_edit(struct operation *op, struct alteration *alteration, const struct table *old,
                       struct buffer *out)
 {
@@ -296,6 +316,10 @@ static int table_edit(struct operation *op, struct alteration *alteration, const
     if (create_check_settings(&op->scope, request, before) ||
         types_check(&op->scope, request, old) || updates_check(op, old, &created))
         return ERR_INVALID;
+    if (changes_count(request) == 1 && has_same_units(request, before, "ReadCapacityUnits") &&
+        has_same_units(request, before, "WriteCapacityUnits"))
+        return scope_invalid(&op->scope, "The provisioned throughput for the table will not "
+                                         "change. The requested value equals the current value.");
     if (created && (definitions_merge(op, old, created, &definitions) ||
                     create_check_index(&op->scope, created, definitions)))
         return ERR_INVALID;
@@ -326,8 +350,7 @@ void update_table(struct operation *op)
 {
     struct alteration *alteration = alteration_new(op, json_member_text(op->request, "TableName"));
 
-    // The name and the definitions alone ask for no change.
-    if (op->request->count == 1u + (json_member(op->request, "AttributeDefinitions") != NULL)) {
+    if (changes_count(op->request) == 0) {
         scope_invalid(&op->scope, "At least one of ProvisionedThroughput, BillingMode, "
                                   "UpdateStreamEnabled, GlobalSecondaryIndexUpdates or "
                                   "SSESpecification or ReplicaUpdates is required");

@@ -519,6 +519,9 @@ int write_check(struct scope *scope, const struct write *write)
     int err = write->kind == WRITE_PUT ? table_check_item(scope, table, &write->given)
                                        : table_check_key(scope, &table->keys, &write->given);
 
+    if (!err && attribute_member(&write->given, slice_of_text("")))
+        return scope_invalid(scope,
+                             "One or more parameter values were invalid: Empty attribute name");
     return err ? err : keys_check(scope, table, write->changes);
 }
 

@@ -138,7 +138,13 @@ static bool is_named_before(const struct json *list, const struct json *index)
 int create_check_index(struct scope *scope, const struct json *index,
                        const struct json *definitions)
 {
-    if (schema_check(scope, json_member(index, "KeySchema"), definitions))
+    const struct json *schema = json_member(index, "KeySchema");
+
+    if (schema->count > 2 || (slice_is(json_member_text(schema->first, "KeyType"), "HASH") &&
+                              slice_is(json_member_text(schema->first->next, "KeyType"), "HASH")))
+        return scope_invalid(scope, "quorate does not support index keys of several attributes: "
+                                    "use one HASH attribute and at most one RANGE attribute");
+    if (schema_check(scope, schema, definitions))
         return ERR_INVALID;
     return projection_check(scope, json_member(index, "Projection"));
 }

@@ -229,7 +229,7 @@ static const struct shape projection[] = {
     END,
 };
 
-#define KEY_SCHEMA LIST("KeySchema", true, 1, 2, &key_element)
+#define KEY_SCHEMA(most) LIST("KeySchema", true, 1, most, &key_element)
 
 static const struct shape on_demand[] = {
     LONG("MaxReadRequestUnits"),
@@ -267,11 +267,12 @@ static const struct shape encryption[] = {
                      "all tables are stored alike"),                                               \
         BOOLEAN("DeletionProtectionEnabled"), ANY("GlobalTableSettingsReplicationMode", false)
 
-#define INDEX NAME("IndexName", true), KEY_SCHEMA, STRUCT("Projection", true, projection)
+#define INDEX(keys)                                                                                \
+    NAME("IndexName", true), KEY_SCHEMA(keys), STRUCT("Projection", true, projection)
 
-static const struct shape local_members[] = {INDEX, END};
+static const struct shape local_members[] = {INDEX(2), END};
 static const struct shape local_index = STRUCT(NULL, false, local_members);
-static const struct shape index_members[] = {INDEX, THROUGHPUT, END};
+static const struct shape index_members[] = {INDEX(8), THROUGHPUT, END};
 static const struct shape global_index = STRUCT(NULL, false, index_members);
 
 static const struct shape tag_members[] = {
@@ -284,7 +285,7 @@ static const struct shape tag = STRUCT(NULL, false, tag_members);
 const struct shape shapes_create_table[] = {
     LIST("AttributeDefinitions", true, 0, DEFINITIONS_MAX, &definition),
     TABLE,
-    KEY_SCHEMA,
+    KEY_SCHEMA(2),
     SETTINGS,
     LIST("LocalSecondaryIndexes", false, 0, 0, &local_index),
     LIST("GlobalSecondaryIndexes", false, 0, 0, &global_index),

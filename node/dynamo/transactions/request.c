@@ -73,13 +73,33 @@ static int sizes_check(struct scope *scope, const struct transact *transact)
 
 // ---- tables -------------------------------------------------------------------------------------
 
+static bool has_wrong_type(const struct table_key *key, const struct attribute *given)
+{
+    const struct attribute *value = attribute_member(given, key->name);
+
+    return value && value->type != key->type;
+}
+
+// A key of the wrong type cancels the transaction. Other faults make the whole request invalid.
+static int action_refuse(struct scope *scope, struct transact_action *action)
+{
+    const struct write *write = &action->write;
+
+    if (!has_wrong_type(&write->table->keys.hash, &write->given) &&
+        !has_wrong_type(&write->table->keys.range, &write->given))
+        return ERR_INVALID;
+    transact_cancel(action, scope->fault, scope->message);
+    scope_forgive(scope);
+    return 0;
+}
+
 static int action_locate(struct operation *op, struct transact_action *action)
 {
     struct write *write = &action->write;
 
     write->table = action->table->table;
     if (write_check(&op->scope, write))
-        return ERR_INVALID;
+        return action_refuse(&op->scope, action);
     write->place = place_of_item(&op->arena, write->table, &write->given);
     for (const struct transact_action *one = action->transact->actions; one < action; one++) {
         if (place_equal(&one->write.place, &write->place))
@@ -112,6 +132,7 @@ static void table_found(struct operation *op, void *what, const struct table *ta
 
     if (!table) {
         params_no_table(op);
+        transact_done(transact);
         return;
     }
     action->table = &transact->tables[transact->table_count++];
@@ -130,10 +151,13 @@ static void actions_locate(struct operation *op, struct transact_action *from)
             operation_table(op, table_name_of(one), table_found, one);
             return;
         }
-        if (action_locate(op, one)) {
-            operation_reject(op, &op->scope);
-            return;
-        }
+        if (action_locate(op, one))
+            break;
+    }
+    if (transact_has_failed(op, transact)) {
+        transact_reject(op, transact);
+        transact_done(transact);
+        return;
     }
     if (dynamo_runs_0_3(op->store)) {
         transact->then(op, transact);
