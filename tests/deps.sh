@@ -26,7 +26,7 @@ extra='clang clang-format clang-tidy shellcheck
 libclang-rt-dev curl openssl valgrind iproute2 libfaketime nodejs npm serf golang
 golang-github-hashicorp-memberlist-dev chromium debhelper lintian debootstrap prometheus redis-server
 eslint node-typescript flake8 mypy git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel
-python3-redis python3-django-redis python3-flask-limiter
+python3-redis python3-django-redis python3-flask-limiter php-cli php-redis
 python3-build libinih-dev uthash-dev' # the last two: release 0.1 is built with them
 
 # command:package

@@ -137,6 +137,11 @@ int typed_add(struct version *versions, uint32_t *count, const struct typed_adde
     uint32_t kept = 0;
 
     typed_view(versions, *count, &view);
+    if (adder->base && dot_compare(*adder->base, base) != 0) {
+        addition.sum.text = base = *adder->base;
+        view = (struct typed_view){0};
+        text = NULL;
+    }
     if (text && !typed_integer(slice_of(text->value.data + 1, text->value.size - 1), &sum.amount))
         return ERR_INVALID;
     if (__builtin_add_overflow(view.number, amount, &addition.total))

@@ -42,6 +42,9 @@ struct typed_view {
 };
 void typed_view(const struct version *versions, uint32_t count, struct typed_view *out);
 
+// The dot of the text to which increments are added; zero if there is none.
+struct dot typed_base(const struct version *versions, uint32_t count);
+
 // Who adds, and which sums are its own to fold into the next one. Two nodes that folded one sum
 // would count it twice; so would one that folded what it may get back from elsewhere.
 struct typed_adder {
@@ -49,6 +52,7 @@ struct typed_adder {
     uint64_t actor; // its present life, whose dots from `from` on are its own, in any era
     uint64_t from;
     bool settled; // so are all of its earlier lives: whatever they wrote is known to all owners
+    const struct dot *base; // adds to this text, even if the versions lack it; NULL: to the newest
 };
 
 // What an addition makes of a key.

@@ -240,6 +240,14 @@ void metrics_write_redis(uint32_t clients, uint64_t commands, struct buffer *out
     buffer_add_format(out, "quorate_redis_clients %" PRIu32 "\n", clients);
     add_head(out, "quorate_redis_commands_total", "counter", "Redis commands received");
     buffer_add_format(out, "quorate_redis_commands_total %" PRIu64 "\n", commands);
+    add_head(out, "quorate_redis_refused_total", "counter",
+             "Redis commands refused as unsupported or disabled");
+}
+
+void metrics_write_refused(const char *command, uint64_t count, struct buffer *out)
+{
+    buffer_add_format(out, "quorate_redis_refused_total{command=\"%s\"} %" PRIu64 "\n", command,
+                      count);
 }
 
 void metrics_write_connections(uint32_t native, uint32_t http, uint32_t redis, struct buffer *out)

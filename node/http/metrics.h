@@ -19,6 +19,9 @@ void metrics_write(const struct status *status, const struct latencies *latencie
 // Appends how many Redis clients are connected, and how many commands have come from them.
 void metrics_write_redis(uint32_t clients, uint64_t commands, struct buffer *out);
 
+// Directly follows metrics_write_redis, once for each refused command. The name is not escaped.
+void metrics_write_refused(const char *command, uint64_t count, struct buffer *out);
+
 void metrics_write_figures(const struct figures *figures, struct buffer *out);
 
 // Appends the open client connections of each port.

@@ -536,6 +536,27 @@ async function showTables() {
     list($('tables').lastElementChild, more ? [...lines, '…'] : lines);
 }
 
+// ---- refused Redis commands ---------------------------------------------------------------------
+
+const REFUSED_MS = 10000;
+const REFUSED_SAMPLE = /^quorate_redis_refused_total\{.*command="(.*)"\} (\d+)$/gm;
+let refusedAt = 0;
+
+// The metrics cover all processes of the node.
+async function showRefused() {
+    if (Date.now() < refusedAt + REFUSED_MS)
+        return;
+    refusedAt = Date.now();
+    const answer = await fetch('metrics', {signal: AbortSignal.timeout(PATIENCE_MS)});
+    const counts = new Map();
+
+    for (const [, name, count] of (await answer.text()).matchAll(REFUSED_SAMPLE))
+        counts.set(name, (counts.get(name) || 0) + Number(count));
+    $('refused').hidden = !counts.size;
+    list($('refused').lastElementChild,
+        [...counts].map(([name, count]) => `${name}: ${plural(count, 'time')}`));
+}
+
 // ---- all of it, each second ---------------------------------------------------------------------
 
 function moveText({kind, from, to, copies, waits_for: away}) {
@@ -597,6 +618,7 @@ async function turn() {
     if (lostAt || !cluster.epoch)
         return;
     showLoad().catch(() => {});
+    showRefused().catch(() => {});
     if (answeredAt - historyAt > 2 * GAP_MS)
         askHistory().catch(() => { historyAt = 0; });
     historyAt = answeredAt;

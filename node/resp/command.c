@@ -127,7 +127,9 @@ const struct command commands[] = {
     {"ttl", 2, 1, 1, 1, KEEPS, expiry_ttl},
     {"type", 2, 1, 1, 1, KEEPS, key_type},
     {"unlink", -2, 1, -1, 1, CHANGES, key_del},
+    {"unwatch", 1, 0, 0, 0, 0, watched_unwatch},
     {"wait", 3, 0, 0, 0, ALL, info_wait},
+    {"watch", -2, 1, -1, 1, NOW | COMMAND_ALONE, watched_watch},
     {0},
 };
 
@@ -141,6 +143,7 @@ static void start_unknown(struct task *task)
     struct buffer text = {0};
     size_t begin;
 
+    refusals_add(task->session, name, "it is not supported");
     buffer_add_format(&text, "ERR unknown command '%.*s', with args beginning with: ",
                       name.size < 128 ? (int)name.size : 128, (const char *)name.data);
     begin = text.size;

@@ -346,6 +346,7 @@ static void config_get(struct task *task)
 
 static void config_set(struct task *task)
 {
+    refusals_add(task->session, slice_of_text("config|set"), "it is not supported");
     say_error(task, "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'",
               (int)(task->args[2].size < 128 ? task->args[2].size : 128),
               (const char *)task->args[2].data);
@@ -445,7 +446,7 @@ void connection_exec(struct task *task)
 
     if (session->multi == MULTI_QUEUES) {
         session->multi = MULTI_RUNS;
-        session->is_block_due = block_is_atomic(session);
+        session->is_block_due = session->watch || block_is_atomic(session);
         if (!session->is_block_due)
             resp_array(task_out(task), session->queued_count);
         task_done(task);

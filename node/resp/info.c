@@ -7,7 +7,17 @@
 
 #include <inttypes.h>
 
-enum section { SERVER, CLIENTS, MEMORY, PERSISTENCE, STATS, REPLICATION, CLUSTER, KEYSPACE };
+enum section {
+    SERVER,
+    CLIENTS,
+    MEMORY,
+    PERSISTENCE,
+    STATS,
+    REPLICATION,
+    REFUSED,
+    CLUSTER,
+    KEYSPACE
+};
 
 enum { SIZES_TIMEOUT_MS = 250 };
 
@@ -72,6 +82,15 @@ static void add_replication(const struct task *task, struct buffer *text)
     buffer_add_format(text, "role:master\r\nconnected_slaves:0\r\n");
 }
 
+static void add_refused(const struct task *task, struct buffer *text)
+{
+    const struct refusals *table = &task->session->all->refusals;
+
+    for (uint32_t i = 0; i < table->count; i++)
+        buffer_add_format(text, "refused_%s:%" PRIu64 "\r\n", table->rows[i].name,
+                          table->rows[i].count);
+}
+
 static void add_cluster(const struct task *task, struct buffer *text)
 {
     buffer_add_format(text, "cluster_enabled:%d\r\n", task->session->all->is_cluster);
@@ -96,10 +115,11 @@ static const struct {
     const char *name;
     void (*add)(const struct task *task, struct buffer *text);
 } sections[] = {
-    [SERVER] = {"Server", add_server},    [CLIENTS] = {"Clients", add_clients},
-    [MEMORY] = {"Memory", add_memory},    [PERSISTENCE] = {"Persistence", add_persistence},
-    [STATS] = {"Stats", add_stats},       [REPLICATION] = {"Replication", add_replication},
-    [CLUSTER] = {"Cluster", add_cluster}, [KEYSPACE] = {"Keyspace", add_keyspace}};
+    [SERVER] = {"Server", add_server},      [CLIENTS] = {"Clients", add_clients},
+    [MEMORY] = {"Memory", add_memory},      [PERSISTENCE] = {"Persistence", add_persistence},
+    [STATS] = {"Stats", add_stats},         [REPLICATION] = {"Replication", add_replication},
+    [REFUSED] = {"Refused", add_refused},   [CLUSTER] = {"Cluster", add_cluster},
+    [KEYSPACE] = {"Keyspace", add_keyspace}};
 
 enum { SECTIONS = sizeof sections / sizeof sections[0] };
 

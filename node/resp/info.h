@@ -5,7 +5,8 @@
 
 #include "node/resp/task.h"
 
-#define REDIS_VERSION "7.0.15" // whose documentation the commands follow
+#define REDIS_VERSION        "7.0.15" // whose documentation the commands follow
+#define REDIS_VERSION_NUMBER 0x07000f
 
 void info_info(struct task *task);
 void info_slowlog(struct task *task);

@@ -409,8 +409,8 @@ static bool may_flush(struct task *task)
     if (task->count > 2 || !is_known)
         say_syntax(task);
     else if (!task->session->all->may_flush)
-        say_error(task, "ERR %s is disabled on this node: start it with --redis-flush yes",
-                  task->command->name);
+        say_refused(task, "NOPERM",
+                    "flushing is disabled unless the node runs with --redis-flush yes");
     else
         return true;
     return false;

@@ -166,7 +166,8 @@ static void run(struct session *session, const struct command *command, const st
     note_filter(session, command, filter);
     session->all->commands++;
     session->is_walking = true; // a reply to another command may come from within
-    command->start(task);
+    if (!session->watch || !watched_read_start(task))
+        command->start(task);
     task_make(task);
     if (!task->is_done && (command->flags & COMMAND_KEEPS || task->made < task->parts))
         task_keep_args(task);
@@ -193,6 +194,10 @@ static const struct command *instead(struct session *session, const struct comma
     if (!command->name) { // unknown, or with a wrong number of arguments
         session->multi = MULTI_REFUSES;
         return command;
+    }
+    if (session->watch && !watched_block_accepts(session, command, &session->all->args)) {
+        session->multi = MULTI_REFUSES;
+        return &command_unwatchable;
     }
     if (session->all->held + bytes.size > session->all->held_max) {
         session->multi = MULTI_REFUSES;
@@ -309,6 +314,7 @@ void session_end_multi(struct session *session)
     session->queued_count = 0;
     session->queued_at = 0;
     session->multi = MULTI_NONE;
+    watched_key_forget(session);
 }
 
 bool session_may_take(const struct session *session)
@@ -420,6 +426,7 @@ void sessions_done(struct sessions *all)
 {
     tasks_done(all);
     scripts_done(all);
+    free(all->refusals.rows);
     resp_args_done(&all->args);
     buffer_done(&all->key);
     buffer_done(&all->value);

@@ -14,6 +14,7 @@
 
 #include "node/data/key.h"
 #include "node/data/message.h"
+#include "node/resp/refusals.h"
 #include "node/resp/resp.h"
 
 enum {
@@ -51,6 +52,8 @@ struct session_calls {
     struct slice (*user)(void *client);
     // Whether every member runs release 0.3 or later, and therefore has key locks.
     bool (*is_upgraded)(void *client);
+    // A command of this name has been refused for the first time. May be NULL.
+    void (*log_refusal)(void *client, const char *name, const char *why);
     // The processor time that this thread has used. May be NULL: scripts then count only steps.
     uint64_t (*cpu_us)(void);
 };
@@ -86,6 +89,7 @@ struct sessions {
     uint64_t locks;        // ever taken
     uint64_t commands;     // ever begun
     uint64_t hits, misses; // of the keys of GET and MGET
+    struct refusals refusals;
 };
 void sessions_done(struct sessions *all);
 
@@ -120,6 +124,7 @@ struct session {
     uint32_t acks_min;   // the fewest replicas that have acknowledged a write; 0: there was none
     struct filter reads; // of all under way, and perhaps of earlier ones
     struct filter writes;
+    struct watched_key *watch; // NULL: no WATCH is in force
     enum session_multi multi;
     struct buffer queued; // commands behind MULTI, as they came
     uint32_t queued_count;
@@ -157,7 +162,7 @@ bool session_may_take(const struct session *session);
 // A reply to what was asked under this id; asks nothing itself, but may set is_due.
 void session_reply(struct session *session, uint32_t id, const struct reply *reply);
 
-// For EXEC and DISCARD: nothing is queued any more.
+// For EXEC and DISCARD: nothing is queued or watched any more.
 void session_end_multi(struct session *session);
 
 // Makes the requests that are due. Not from within `ask`.

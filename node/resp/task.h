@@ -164,6 +164,9 @@ void task_fail(struct task *task, int err, struct slice why);
 // has or may have taken effect, the error always reports an unknown outcome.
 void say_failure(struct task *task, int err, struct slice why);
 
+// Refuses and counts a command that Redis would run. phpredis hides errors whose code is ERR.
+void say_refused(struct task *task, const char *code, const char *why);
+
 // To nobody, where only users are served.
 void say_log_in(struct task *task);
 

@@ -74,6 +74,12 @@ void say_error(struct task *task, const char *format, ...)
     task_done(task);
 }
 
+void say_refused(struct task *task, const char *code, const char *why)
+{
+    refusals_add(task->session, slice_of_text(task->command->name), why);
+    say_error(task, "%s %s: nothing was written", code, why);
+}
+
 void say_log_in(struct task *task)
 {
     say_error(task, "NOAUTH Authentication required.");
@@ -228,12 +234,14 @@ static void say_unknown_subcommand(struct task *task)
 {
     char name[16];
     size_t size = strlen(task->command->name);
+    int shown = task->args[1].size < 128 ? (int)task->args[1].size : 128;
+    const char *both = arena_text(&task->arena, "%s|%.*s", task->command->name, shown,
+                                  (const char *)task->args[1].data);
 
+    refusals_add(task->session, slice_of_text(both), "it is not supported");
     for (size_t i = 0; i <= size; i++)
         name[i] = (char)toupper(task->command->name[i]);
-    say_error(task, "ERR unknown subcommand '%.*s'. Try %s HELP.",
-              task->args[1].size < 128 ? (int)task->args[1].size : 128,
-              (const char *)task->args[1].data, name);
+    say_error(task, "ERR unknown subcommand '%s'. Try %s HELP.", both + size + 1, name);
 }
 
 static void say_subcommands(struct task *task, const struct subcommand *list)

@@ -52,6 +52,7 @@ static const struct {
     [KNOB_NATIVE] = {4, {0, 1, 1, 1}},
     [KNOB_REDIS] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
+    [KNOB_REDIS_WATCH] = {2, {0, 1}},
     [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
     [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},
     [KNOB_ROLLING] = {4, {0, 0, 1, 2}},
@@ -404,9 +405,10 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     static const enum knob mixed[] = {
-        KNOB_NATIVE,        KNOB_REDIS,      KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
-        KNOB_OLD_0_3,       KNOB_EVERYWHERE, KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
-        KNOB_FAULT_CUT_OFF, KNOB_LARGE,      KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE};
+        KNOB_NATIVE,   KNOB_REDIS,         KNOB_DYNAMO,        KNOB_PROCESSES,
+        KNOB_OLD_0_2,  KNOB_OLD_0_3,       KNOB_EVERYWHERE,    KNOB_SPEED_UP,
+        KNOB_ROLLING,  KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_LARGE,
+        KNOB_LINK_KIB, KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -58,8 +58,6 @@
       "a time to live is wrong after it was set or read while a clock was years off")              \
     X(REDIS_UNFINALIZED, "redis-unfinalized", DESIGN,                                              \
       "a change of expiry that began before `cluster finalize` undoes a concurrent write")         \
-    X(REDIS_SCRIPT_FIELD, "redis-script-field", BUG,                                               \
-      "a script's HINCRBY is lost because a replica lacked the value that the script had read")    \
     X(DYNAMO_EVENTUAL_READ, "dynamo-eventual-read", LEVEL,                                         \
       "a read without ConsistentRead is stale at `local` or after DeleteTable")                    \
     X(DYNAMO_INDEX_DROPPED, "dynamo-index-dropped", DESIGN,                                        \

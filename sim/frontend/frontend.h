@@ -49,6 +49,7 @@ struct frontend_setup {
     bool is_remote;        // the clients use `local` in a region other than home
     bool is_local;         // the default levels are `local`
     bool is_everywhere;    // Redis clients use `local` in several regions
+    bool has_watch;        // further Redis clients use WATCH
     bool is_shared;        // native clients use the cluster too
 };
 

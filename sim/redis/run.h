@@ -31,6 +31,7 @@ struct redis_run {
     // The clients.
     struct redis_player *players;
     struct redis_renames *renames;
+    struct redis_optimists *optimists;
     uint64_t beat;
     uint32_t turns;       // taken in that beat
     uint32_t busy;        // clients that have not finished the phase

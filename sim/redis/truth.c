@@ -302,17 +302,6 @@ static bool may_be_unordered(const struct sight *sight, const struct redis_op *i
            key_had(sight, INCIDENT_FALLBACK | INCIDENT_DECLARED_DEAD, 0, increment->ended);
 }
 
-// A script replies with the field that it read from a majority, but adds to what one replica has.
-static bool may_hide_its_base(const struct sight *sight, const struct redis_op *increment,
-                              const struct redis_op *op)
-{
-    return allows(sight, EXEMPT_REDIS_SCRIPT_FIELD) &&
-           (increment->is_script || increment->is_queued) && increment->action.kind == REDIS_HASH &&
-           !is_increment(op) && op->began <= increment->ended &&
-           (op->action.verb == VERB_REMOVE ? may_miss(sight, increment, op)
-                                           : was_undelivered(sight, op, increment));
-}
-
 // An increment is added to the value that its coordinator has. Under faults that value may already
 // have been replaced, deleted or given a new expiry, and then the increment is lost with it. The
 // increment's reply reveals the first two cases.
@@ -326,8 +315,6 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
         return false;
     if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
         return copies_value(sight, op) && may_be_unordered(sight, increment, op);
-    if (may_hide_its_base(sight, increment, op))
-        return true;
     if (is_increment(op) || !allows(sight, EXEMPT_STALE_INCREMENT))
         return false;
     if (op->action.verb == VERB_REMOVE)

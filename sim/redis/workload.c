@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "sim/redis/keys.h"
+#include "sim/redis/optimists.h"
 #include "sim/redis/players.h"
 #include "sim/redis/renames.h"
 #include "sim/world/host.h"
@@ -64,6 +65,7 @@ static void start_clients(void *data, uint64_t has_waited)
         return; // nothing can be read
     redis_players_start(run);
     redis_renames_start(run->renames);
+    redis_optimists_start(run->optimists);
 }
 
 static void setup_answer(void *data, uint64_t node, const struct reply *reply)
@@ -194,6 +196,7 @@ static void *create(struct frontend *frontend)
     run->bulks = rng_below(rng, 4) ? 0 : 2;
     run->players = redis_players_new(run);
     run->renames = redis_renames_new(run);
+    run->optimists = redis_optimists_new(run);
     return run;
 }
 
@@ -203,6 +206,7 @@ static void destroy(void *data)
 
     redis_players_free(run->players);
     redis_renames_free(run->renames);
+    redis_optimists_free(run->optimists);
     redis_ports_done(&run->ports);
     for (uint32_t i = 0; i < REDIS_KEYS_MAX; i++)
         buffer_done(&run->targets[i].key.ops);

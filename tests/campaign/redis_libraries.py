@@ -37,6 +37,21 @@ def redis_py_lock():
     assert not redis.Redis.from_url(URLS[0]).exists("lock"), "the lock was not released"
 
 
+def redis_py_transaction() -> None:
+    def increment(pipe: redis.client.Pipeline) -> None:
+        number = int(pipe.get("watched") or 0)
+        pipe.multi()
+        pipe.set("watched", number + 1)
+
+    def client(url: str) -> None:
+        connection = redis.Redis.from_url(url)
+        for _ in range(25):
+            connection.transaction(increment, "watched")
+
+    at_all_nodes(client)
+    assert int(redis.Redis.from_url(URLS[0]).get("watched")) == CLIENTS * 25
+
+
 def flask_limiter(strategy):
     def application(url):
         app = Flask(__name__)
@@ -72,6 +87,7 @@ def script_at_another_node():
 
 
 redis_py_lock()
+redis_py_transaction()
 flask_limiter("fixed-window")
 flask_limiter("fixed-window-elastic-expiry")
 django_incr()

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The lock of redis-py, Flask-Limiter and the incr of django-redis, from Debian's packages.
+# Locks and transactions of redis-py, Flask-Limiter and the incr of django-redis, from Debian.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh

@@ -418,6 +418,7 @@ void typed_store_init(struct typed_store *store)
                                    .shards = SHARDS,
                                    .seed = SEED,
                                    .now_ms = 1800000000000,
+                                   .expiry_ms = 1800000000000,
                                    .started_ms = 1799999900000};
     session_init(&store->session, &store->all, store);
 }

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli/transfer/redis_survey.h"
+#include "client/cli/transfer/redis_usage.h"
 #include "node/data/hash.h"
 
 #include <inttypes.h>
@@ -369,6 +370,10 @@ static void server_end(struct source *source)
                            after.field_expiries);
     if (redis->master->slots && !has_same_slots(redis))
         source_report_loss(source, "slots were moving during the copy, so keys can be missing");
+    if (load_options.dry_run) {
+        redis_link_add(&redis->link, (struct slice){0}, "INFO commandstats");
+        redis_usage_report(source->input.name, redis_link_reply(&redis->link).text);
+    }
     redis->master = NULL;
 }
 

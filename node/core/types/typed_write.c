@@ -12,6 +12,17 @@
 #include "node/core/types/kind.h"
 #include "node/core/types/settled.h"
 
+// A script's increment of a field names the text that it has read. Release 0.3 names none.
+static const struct dot *base_named(struct node *node, const struct request *request)
+{
+    struct typed_sum *sum;
+
+    if (!request->write.follows_read)
+        return NULL;
+    sum = arena_alloc(&node->arena, sizeof *sum);
+    return typed_read_sum(request->write.value, sum) ? NULL : &sum->text;
+}
+
 static bool states_expiry(const struct request *request)
 {
     return request->write.ttl_ms || request->set & PUT_SET_EXPIRES;
@@ -37,6 +48,7 @@ static int add_look(struct node *node, const struct request *request, const stru
     struct typed_adder adder = {.node = node->settings.self.id,
                                 .actor = store_life(node->store),
                                 .from = store_minted_from(node->store, key->shard),
+                                .base = base_named(node, request),
                                 .settled = lives_settled(node, key->shard)};
     bool is_text = group_kind_of(key->key) == GROUP_TEXT;
     struct typed_addition addition;

@@ -2,6 +2,7 @@
 #include "node/io/frontend/redis.h"
 
 #include "base/err.h"
+#include "node/io/config/log_text.h"
 #include "node/io/config/settings.h"
 #include "node/io/peer/links.h"
 #include "node/resp/ahead.h"
@@ -185,6 +186,14 @@ static bool is_upgraded(void *client)
     return node_has_key_locks(((struct port_conn *)client)->port->loop->turn.node);
 }
 
+static void log_refusal(void *client, const char *name, const char *why)
+{
+    char text[ADDRESS_TEXT];
+
+    log_warning("refused the Redis command '%s' from %s: %s. INFO refused counts further refusals",
+                name, peer_text(&((struct port_conn *)client)->stream, text), why);
+}
+
 static uint64_t cpu_us(void)
 {
     struct timespec time = {0};
@@ -204,6 +213,7 @@ static const struct session_calls session_calls = {.ask = ask,
                                                    .log_out = log_out,
                                                    .user = user_name,
                                                    .is_upgraded = is_upgraded,
+                                                   .log_refusal = log_refusal,
                                                    .cpu_us = cpu_us};
 
 // ---- going on -----------------------------------------------------------------------------------

@@ -240,6 +240,7 @@ static void metrics_own(const struct web *web, const struct status *status, bool
 {
     const struct loop *loop = web->port.loop;
     struct process_use use = process_use(loop);
+    const struct refusals *refusals = &web->redis->refusals;
     struct figures figures;
 
     node_figures(loop->turn.node, &figures);
@@ -250,6 +251,8 @@ static void metrics_own(const struct web *web, const struct status *status, bool
     metrics_write_connections(web->native->connections, web->port.connections, web->redis->clients,
                               out);
     metrics_write_redis(web->redis->clients, web->redis->commands, out);
+    for (uint32_t i = 0; i < refusals->count; i++)
+        metrics_write_refused(refusals->rows[i].name, refusals->rows[i].count, out);
     metrics_write_process(&use, out);
 }
 

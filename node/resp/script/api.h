@@ -15,8 +15,22 @@ void scripts_done(struct sessions *all);
 // Whether the commands that are queued after MULTI all name the same key and can run atomically.
 bool block_is_atomic(struct session *session);
 
-// Runs those commands and answers for EXEC. If the block exceeds a limit, it only begins the
-// answer, and the session runs the commands one by one.
+// Runs those commands and answers for EXEC. If a block without WATCH exceeds a limit, it only
+// begins the answer, and the session runs the commands one by one.
 extern const struct command command_block;
+
+// ---- WATCH --------------------------------------------------------------------------------------
+
+void watched_watch(struct task *task);
+void watched_unwatch(struct task *task);
+void watched_key_forget(struct session *session);
+
+// Starts the task and returns true if it only reads the watched key.
+bool watched_read_start(struct task *task);
+
+// Whether a session that watches a key may queue the command. If not, command_unwatchable runs.
+bool watched_block_accepts(const struct session *session, const struct command *command,
+                           const struct resp_args *args);
+extern const struct command command_unwatchable;
 
 #endif

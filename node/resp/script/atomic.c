@@ -105,7 +105,7 @@ static void page_end(struct task *task)
     struct atomic *atomic = task->state;
 
     if (atomic->records > RECORDS_MAX || (atomic->records > 1 && atomic->bytes > BYTES_MAX))
-        atomic->job.give_up(task, "a script can read at most 16384 fields or members and 32 MiB");
+        atomic->job.give_up(task, "a script or WATCH can read at most 16384 entries and 32 MiB");
     else if (atomic->wants_whole && !atomic->draft.is_whole)
         task_ask(task, &page_round, 1);
     else
@@ -144,6 +144,33 @@ static void missed_read(struct task *task)
     }
     task_ask(task, &round, count);
 }
+
+static void count_make(struct task *task, uint32_t part, struct request *out)
+{
+    const struct draft *draft = &((struct atomic *)task->state)->draft;
+
+    (void)part;
+    task_record(task, METHOD_GROUP, draft->key, slice_of(&draft->wants_count, 1), out);
+    read_levels(out);
+    out->list.counts = true;
+}
+
+// The next run asks again if the owners disagree or are still counting.
+static void count_take(struct task *task, uint32_t part, const struct reply *reply)
+{
+    struct atomic *atomic = task->state;
+
+    (void)part;
+    if (reply->err && reply->err != ERR_KIND)
+        task_fail(task, reply->err, reply->text);
+    else if (!reply->err && reply->scan.has_count)
+        atomic->draft.stored_count = reply->scan.count;
+    else if (!reply->err && reply->more && !reply->after.size)
+        atomic->miss_rounds -= 1; // they have made progress
+}
+
+static const struct round count_round = {
+    .make = count_make, .take = count_take, .end = page_end, .wants_errors = true};
 
 static void forget(struct atomic *atomic)
 {
@@ -215,7 +242,11 @@ static void latest_end(struct task *task)
 
 static void answer(struct task *task)
 {
-    buffer_add_slice(task_out(task).to, ((struct atomic *)task->state)->answer);
+    const struct atomic *atomic = task->state;
+
+    if (atomic->draft.refused.size)
+        refusals_add(task->session, atomic->draft.refused, "scripts cannot call it");
+    buffer_add_slice(task_out(task).to, atomic->answer);
     task_done(task);
 }
 
@@ -338,6 +369,8 @@ static void read_more(struct task *task)
                atomic->draft.misses > RECORDS_MAX) {
         atomic->wants_whole = true;
         task_ask(task, &page_round, 1);
+    } else if (atomic->draft.wants_count) {
+        task_ask(task, &count_round, 1);
     } else {
         missed_read(task);
     }
@@ -378,10 +411,22 @@ static void run(struct task *task)
     } else if (atomic->job.then) {
         atomic->job.then(task);
     } else {
-        atomic->commit = (struct commit){
-            .draft = &atomic->draft, .is_retry = atomic->conflicts, .then = committed};
+        atomic->commit = (struct commit){.draft = &atomic->draft,
+                                         .is_retry = atomic->conflicts,
+                                         .is_watched = atomic->job.is_watched,
+                                         .then = committed};
         commit_start(task);
     }
+}
+
+bool atomic_is_enabled(struct task *task)
+{
+    const struct session *session = task->session;
+
+    if (!session->all->calls->is_upgraded(session->client))
+        say_failure(task, ERR_NOT_SERVING,
+                    slice_of_text("scripts and WATCH need release 0.3 or later on all members"));
+    return !task->is_done;
 }
 
 void atomic_start(struct task *task, const struct atomic_job *job)
@@ -390,6 +435,7 @@ void atomic_start(struct task *task, const struct atomic_job *job)
     struct atomic *atomic = arena_new(&task->arena, sizeof *atomic);
 
     atomic->job = *job;
+    atomic->wants_whole = job->is_watched;
     atomic->draft = (struct draft){.task = task, .key = job->key};
     atomic->draft.seed = rng_mix(all->self ^ all->now_ms) + all->commands;
     task->state = atomic;

@@ -3,7 +3,7 @@
 #include "node/resp/script/api.h"
 
 #include "base/check.h"
-#include "node/resp/script/atomic.h"
+#include "node/resp/script/watched.h"
 
 // Reads the queued command at `*at` and moves past it. False: there are no more.
 static bool next_command(const struct session *session, size_t *at, struct resp_args *out)
@@ -80,7 +80,10 @@ static void start(struct task *task)
     const struct atomic_job job = {.run = run, .give_up = run_one_by_one, .is_3 = session->is_3};
 
     session->queued_at = session->queued.size;
-    atomic_start(task, &job);
+    if (session->watch)
+        watched_block_start(task, run);
+    else
+        atomic_start(task, &job);
 }
 
 const struct command command_block = {.name = "exec", .flags = COMMAND_WRITES, .start = start};

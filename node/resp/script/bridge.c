@@ -3,12 +3,13 @@
 
 #include "base/check.h"
 #include "node/data/resp_reader.h"
+#include "node/resp/info.h"
 #include "node/resp/script/cache.h"
 #include "node/resp/script/library.h"
 
 #include <stdio.h>
 
-enum { RESULT_DEPTH_MAX = 100 };
+enum { RESULT_DEPTH_MAX = 100, REFUSAL_STEPS = 200, REPL_ALL = 3 };
 
 struct bridge {
     struct sandbox sandbox; // first: sandbox_of finds the bridge
@@ -103,12 +104,33 @@ static void write_array(lua_State *lua, struct resp_out out, int depth)
     }
 }
 
+static void refuse_resp3(lua_State *lua)
+{
+    static const struct {
+        const char *name;
+        int type;
+    } forms[] = {{"double", LUA_TNUMBER},
+                 {"big_number", LUA_TSTRING},
+                 {"map", LUA_TTABLE},
+                 {"set", LUA_TTABLE},
+                 {"verbatim_string", LUA_TTABLE}};
+
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        lua_pushstring(lua, forms[i].name);
+        lua_rawget(lua, -2);
+        if (lua_type(lua, -1) == forms[i].type)
+            (void)luaL_error(lua, "scripts cannot return the RESP3 type '%s'", forms[i].name);
+        lua_pop(lua, 1);
+    }
+}
+
 static void write_table(lua_State *lua, struct resp_out out, int depth)
 {
     bool is_error = unwrap(lua, "err");
     size_t begin = out.to->size;
 
     if (!is_error && !unwrap(lua, "ok")) {
+        refuse_resp3(lua);
         write_array(lua, out, depth);
         return;
     }
@@ -164,18 +186,32 @@ static const char *args_read(lua_State *lua, struct bridge *bridge)
     return NULL;
 }
 
+static const char *call_unsupported(struct draft *draft, struct slice name, const char *why)
+{
+    struct arena *arena = &draft->task->pages;
+
+    name.size = name.size < REFUSAL_NAME_SIZE ? name.size : REFUSAL_NAME_SIZE;
+    draft->refused = arena_copy(arena, name);
+    draft->budget->steps += REFUSAL_STEPS;
+    return arena_text(arena, "%s: '%.*s'", why, (int)name.size, (const char *)name.data);
+}
+
 static const char *call_refusal(const struct bridge *bridge, const struct resp_args *args)
 {
     const struct command *command = command_for(args);
 
     if (!command_find(args->items[0]))
-        return "ERR Unknown Redis command called from script";
+        return call_unsupported(bridge->draft, args->items[0],
+                                "ERR Unknown Redis command called from script");
     if (!command->name)
         return "ERR Wrong number of args calling Redis command from script";
     if (command->flags & COMMAND_ALL)
-        return "ERR This Redis command is not allowed from script: a script can use only one key";
+        return call_unsupported(
+            bridge->draft, args->items[0],
+            "ERR This Redis command is not allowed from script, which can use only one key");
     if (!draft_accepts(command))
-        return "ERR This Redis command is not allowed from script";
+        return call_unsupported(bridge->draft, args->items[0],
+                                "ERR This Redis command is not allowed from script");
     if (command->flags & COMMAND_WRITES && bridge->script->is_read_only)
         return "ERR Write commands are not allowed from read-only scripts.";
     return NULL;
@@ -254,6 +290,13 @@ static int redis_replicate_commands(lua_State *lua)
     return 1;
 }
 
+static int redis_set_repl(lua_State *lua)
+{
+    luaL_argcheck(lua, luaL_checknumber(lua, 1) == REPL_ALL, 1,
+                  "all writes are replicated, so only redis.REPL_ALL is supported");
+    return 0;
+}
+
 static int redis_setresp(lua_State *lua)
 {
     luaL_argcheck(lua, luaL_checknumber(lua, 1) == 2, 1, "scripts support only RESP2");
@@ -269,15 +312,25 @@ static void open_redis(lua_State *lua)
                                     {"sha1hex", redis_sha1hex},
                                     {"log", redis_log},
                                     {"replicate_commands", redis_replicate_commands},
+                                    {"set_repl", redis_set_repl},
                                     {"setresp", redis_setresp},
                                     {0}};
-    static const char *const levels[] = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
+    static const struct {
+        const char *name;
+        int value;
+    } numbers[] = {{"LOG_DEBUG", 0},       {"LOG_VERBOSE", 1},
+                   {"LOG_NOTICE", 2},      {"LOG_WARNING", 3},
+                   {"REPL_NONE", 0},       {"REPL_AOF", 1},
+                   {"REPL_SLAVE", 2},      {"REPL_REPLICA", 2},
+                   {"REPL_ALL", REPL_ALL}, {"REDIS_VERSION_NUM", REDIS_VERSION_NUMBER}};
 
     luaL_register(lua, "redis", rows);
-    for (int i = 0; i < 4; i++) {
-        lua_pushinteger(lua, i);
-        lua_setfield(lua, -2, levels[i]);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        lua_pushinteger(lua, numbers[i].value);
+        lua_setfield(lua, -2, numbers[i].name);
     }
+    lua_pushliteral(lua, REDIS_VERSION);
+    lua_setfield(lua, -2, "REDIS_VERSION");
     lua_pop(lua, 1);
 }
 

@@ -109,6 +109,17 @@ static void expiry_make(const struct commit *commit, const struct draft_record *
     }
 }
 
+// The increment of a field names the value that the run has read, which the coordinator may lack.
+// It cannot if PHASE_EXPIRY has replaced that value by a copy.
+static struct slice base_encode(struct task *task, const struct draft_record *record)
+{
+    struct buffer *value = &task->session->all->value;
+
+    value->size = 0;
+    typed_write_sum(&(struct typed_sum){.text = record->base}, value);
+    return buffer_slice(value);
+}
+
 static void add_make(const struct commit *commit, const struct draft_record *record,
                      struct request *out)
 {
@@ -119,6 +130,8 @@ static void add_make(const struct commit *commit, const struct draft_record *rec
         expiry_make(commit, record, out);
     if (record->kind == GROUP_TEXT && was.size)
         out->write.value = slice_of(was.data + 1, was.size - 1);
+    if (record->kind != GROUP_TEXT && (has_renewals(commit) || !changes_expiry(record)))
+        out->write.value = base_encode(commit->draft->task, record);
 }
 
 static void write_make(struct task *task, uint32_t part, struct request *out)
@@ -214,7 +227,9 @@ void commit_start(struct task *task)
     struct commit *commit = task->state;
     const struct draft_record *old = NULL;
 
-    for (const struct draft_record *record = commit->draft->first; record; record = record->next) {
+    for (struct draft_record *record = commit->draft->first; record; record = record->next) {
+        record->is_replaced |=
+            commit->is_watched && record->kind == GROUP_TEXT && text_phase(record) == PHASE_WRITE;
         commit->had_expiry |= record->was.expiry.at_ms != 0;
         old = record->was.bytes.size ? record : old;
     }

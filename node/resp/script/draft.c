@@ -2,6 +2,7 @@
 #include "node/resp/script/draft.h"
 
 #include "base/check.h"
+#include "base/rng.h"
 #include "node/data/hash.h"
 
 enum { SLOTS_MIN = 16, COMMAND_STEPS = 50, REQUEST_STEPS = 20, ITEM_STEPS = 10 };
@@ -64,6 +65,16 @@ static struct slice bytes_of(struct draft *draft, struct arena *arena,
     return arena_copy(arena, request.write.value);
 }
 
+// Every write has a new dot, even if it stores the same value again.
+static uint64_t fingerprint_of(const struct scan_item *item, const struct typed_view *view)
+{
+    uint64_t sum = rng_mix(rng_mix(hash_64(item->key) ^ view->stamp) ^ view->expires_ms);
+
+    for (uint32_t i = 0; i < item->version_count; i++)
+        sum += rng_mix(rng_mix(item->versions[i].dot.actor) ^ item->versions[i].dot.counter);
+    return sum;
+}
+
 void draft_learn(struct draft *draft, const struct scan_item *item)
 {
     struct draft_record *record = record_of(draft, item->key);
@@ -75,8 +86,10 @@ void draft_learn(struct draft *draft, const struct scan_item *item)
     record->was = (struct draft_value){0};
     record->token = arena_copy(arena, item->token);
     record->is_gone = view.kind == TYPED_NOTHING && item->token.size;
+    record->base = typed_base(item->versions, item->version_count);
     if (view.kind == TYPED_NOTHING)
         return;
+    draft->fingerprint += fingerprint_of(item, &view);
     record->was = (struct draft_value){.bytes = bytes_of(draft, arena, &view),
                                        .expiry.at_ms = view.expires_ms,
                                        .stamp = view.stamp};
@@ -125,6 +138,20 @@ static void record_write(struct draft *draft, struct draft_record *record, struc
     record->is.stamp = ++draft->stamp;
 }
 
+static void record_remove(struct draft *draft, struct draft_record *record)
+{
+    record->is = (struct draft_value){0};
+    record->is_replaced = true;
+    *present_of(draft, record->kind) -= 1;
+}
+
+// The expiry that was read does not pass during a run, but one that the run has set may be over.
+static bool has_lapsed(const struct draft *draft, const struct draft_expiry *expiry)
+{
+    return expiry->is_set && expiry->at_ms && !expiry->ttl_ms &&
+           expiry->at_ms <= draft->all.expiry_ms;
+}
+
 static void record_put(struct draft *draft, struct draft_record *record,
                        const struct request *request)
 {
@@ -132,6 +159,8 @@ static void record_put(struct draft *draft, struct draft_record *record,
     if (record->kind == GROUP_TEXT)
         expiry_take(draft, request, &record->is.expiry);
     record->is_replaced = true;
+    if (has_lapsed(draft, &record->is.expiry))
+        record_remove(draft, record);
 }
 
 static void record_add(struct draft *draft, struct draft_record *record, int64_t amount,
@@ -196,9 +225,7 @@ static void record_serve(struct draft *draft, const struct request *request, str
         expiry_take(draft, request, &record->is.expiry);
         draft->expiry = record->is.expiry;
     } else if (request->method == METHOD_DELETE) {
-        record->is = (struct draft_value){0};
-        record->is_replaced = true;
-        *present_of(draft, record->kind) -= 1;
+        record_remove(draft, record);
     }
 }
 
@@ -208,10 +235,18 @@ static void group_count(struct draft *draft, const struct request *request, stru
 {
     enum group_kind kind = group_kind_of(request->key);
 
-    draft->wants_whole |= !draft->is_whole;
     reply->scan.has_count = true;
     reply->scan.count = *present_of(draft, kind);
     reply->err = is_other_kind(draft, kind) ? ERR_KIND : 0;
+    if (draft->is_whole)
+        return;
+    // The owners' count is of no use if the key has two types or has expired since it was read.
+    if (reply->scan.count != present_all(draft))
+        draft->wants_whole = true;
+    else if (draft->stored_count < draft->present_before)
+        draft->wants_count = (uint8_t)kind;
+    else
+        reply->scan.count += draft->stored_count - draft->present_before;
 }
 
 static bool is_after(const struct draft *draft, const struct draft_record *record,
@@ -350,7 +385,8 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     memset(draft->present, 0, sizeof draft->present);
     draft->budget = budget;
     draft->stamp = STAMP_FIRST;
-    draft->misses = 0;
+    draft->misses = draft->wants_count = 0;
+    draft->refused = (struct slice){0};
     draft->wants_whole = draft->has_other_key = false;
     for (struct draft_record *record = draft->first; record; record = record->next) {
         record->is = record->was;
@@ -361,6 +397,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
         draft->expiry = record->is.expiry;
         *present_of(draft, record->kind) += 1;
     }
+    draft->present_before = present_all(draft);
     draft->all = (struct sessions){.calls = &calls,
                                    .value_max = outer->value_max,
                                    .commands_max = 1,
@@ -391,7 +428,8 @@ bool draft_accepts(const struct command *command)
         if (strcmp(command->name, keyless[i]) == 0)
             return true;
     }
-    return command->first && strcmp(command->name, "quorate") != 0;
+    return command->first && !(command->flags & COMMAND_AT_ONCE) &&
+           strcmp(command->name, "quorate") != 0;
 }
 
 struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t count)

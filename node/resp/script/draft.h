@@ -31,6 +31,7 @@ struct draft_record {
     bool is_gone;    // it is deleted or expired, but still on some replica
     bool is_one_sum; // it was a counter to which one node has added
     struct slice token;
+    struct dot base; // see typed_base
     struct draft_value was;
     // The present run.
     struct draft_value is;
@@ -48,9 +49,11 @@ enum { DRAFT_KINDS = 3 };
 // Its records are in the task's arena, and the values of the present run in the task's pages.
 struct draft {
     struct task *task;
-    struct slice key; // without data: no command has named one yet
-    uint64_t seed;    // the same for every run, so that each reads the same records
-    bool is_whole;    // all records of the key have been read
+    struct slice key;     // without data: no command has named one yet
+    uint64_t seed;        // the same for every run, so that each reads the same records
+    bool is_whole;        // all records of the key have been read
+    uint64_t fingerprint; // of the versions that have been read
+    int64_t stored_count; // fields or members, as the owners have counted them; 0: unknown
     struct draft_record *first, *last;
     struct draft_record **slots; // a hash table
     uint32_t slot_count;
@@ -58,11 +61,14 @@ struct draft {
     // The present run.
     struct budget *budget;
     uint32_t present[DRAFT_KINDS];
+    uint32_t present_before;    // of all kinds, when the run began
     struct draft_expiry expiry; // that a new field or member inherits
     uint64_t stamp;
-    uint32_t misses;    // records that were not known
-    bool wants_whole;   // a command needed all records
-    bool has_other_key; // a command named a second key
+    uint32_t misses;      // records that were not known
+    bool wants_whole;     // a command needed all records
+    bool has_other_key;   // a command named a second key
+    uint8_t wants_count;  // a command needed the number of records of this group_kind; 0: none did
+    struct slice refused; // the last unsupported command that a script has called
     struct sessions all;
     struct session session;
     struct buffer output, items;
@@ -85,7 +91,7 @@ struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t c
 // Whether the run has used anything that has not been read.
 static inline bool draft_has_missed(const struct draft *draft)
 {
-    return draft->misses || draft->wants_whole;
+    return draft->misses || draft->wants_whole || draft->wants_count;
 }
 
 #endif

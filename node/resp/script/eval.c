@@ -10,19 +10,7 @@ enum { FIRST_KEY = 3 };
 
 static void give_up(struct task *task, const char *why)
 {
-    say_error(task, "ERR %s: nothing was written", why);
-}
-
-// A first owner of an earlier release has no locks. Returns false if it has answered.
-static bool is_enabled(struct task *task)
-{
-    const struct session *session = task->session;
-
-    if (!session->all->calls->is_upgraded(session->client))
-        say_failure(
-            task, ERR_NOT_SERVING,
-            slice_of_text("scripts need a cluster whose members all run release 0.3 or later"));
-    return !task->is_done;
+    say_refused(task, "ERR", why);
 }
 
 static bool text_fits(struct task *task, struct slice text)
@@ -37,7 +25,7 @@ static bool text_fits(struct task *task, struct slice text)
 // Stores the number of keys in task->number. Returns false if it has answered.
 static bool keys_read(struct task *task)
 {
-    if (!is_enabled(task) || !task_integer(task, 2, &task->number))
+    if (!atomic_is_enabled(task) || !task_integer(task, 2, &task->number))
         return false;
     if (task->number < 0)
         say_error(task, "ERR Number of keys can't be negative");
@@ -182,6 +170,6 @@ void script_command(struct task *task)
                                              {NULL, 0, 0, NULL}};
 
     task_keep_args(task);
-    if (is_enabled(task))
+    if (atomic_is_enabled(task))
         task_subcommand(task, list);
 }

@@ -21,12 +21,21 @@ static int call_original(lua_State *lua)
 }
 
 // Lua truncates a number that does not fit, so a check would see another value than the original.
-static int64_t check_int(lua_State *lua, int at, int64_t otherwise)
+static int64_t check_int32(lua_State *lua, int at, int64_t otherwise)
 {
     lua_Number number = luaL_optnumber(lua, at, (lua_Number)otherwise);
 
-    luaL_argcheck(lua, number > INT32_MIN && number < INT32_MAX, at, "number out of range");
+    luaL_argcheck(lua, number >= INT32_MIN && number <= INT32_MAX, at, "number out of range");
     return (int64_t)number;
+}
+
+// For Lua's own functions, whose arithmetic on indexes overflows at the bounds.
+static int64_t check_int(lua_State *lua, int at, int64_t otherwise)
+{
+    int64_t number = check_int32(lua, at, otherwise);
+
+    luaL_argcheck(lua, number > INT32_MIN && number < INT32_MAX, at, "number out of range");
+    return number;
 }
 
 // ---- base ---------------------------------------------------------------------------------------
@@ -143,8 +152,8 @@ static int math_random(lua_State *lua)
         lua_pushnumber(lua, (lua_Number)(rng_u64(rng) >> 11) * 0x1p-53);
         return 1;
     }
-    least = count > 1 ? check_int(lua, 1, 1) : 1;
-    most = check_int(lua, count > 1 ? 2 : 1, 0);
+    least = count > 1 ? check_int32(lua, 1, 1) : 1;
+    most = check_int32(lua, count > 1 ? 2 : 1, 0);
     luaL_argcheck(lua, least <= most, count, "interval is empty");
     lua_pushnumber(lua,
                    (lua_Number)(least + (int64_t)rng_below(rng, (uint64_t)(most - least + 1))));

@@ -32,6 +32,17 @@ SOON_HAS='0 written' soon 0 "${from[@]}"
 
 says 0 "${from[@]}" --dry-run --prefix oth
 has "create	\$redis.3	other"
+lacking=$(grep 'quorate lacks' <<<"$out" | grep -o '[^ ]* ([0-9]*)' | sort | xargs)
+[ "$lacking" = 'rpush (1) zadd (1)' ] || fail "the dry run lists as lacking: $lacking"
+served() {
+    at "$ours" --no-raw COMMAND | sed -n 's/^ *[0-9]*)  1) "\(.*\)"/\1/p'
+    for name in client cluster command config script; do
+        at "$ours" $name HELP | sed "1d; s/^/$name|/"
+    done
+    printf 'slowlog|%s\n' get len reset
+}
+diff <(served | sort) <(sed -n '/ served\[\]/,/;/p' client/cli/transfer/redis_usage.c | cut -s -d'"' -f2 |
+    xargs printf '%s\n' | sort) || fail 'redis_usage.c does not list the commands that a node serves'
 says 2 "${from[@]}"
 has 'were not copied: 1 of type list, 1 of type zset'
 has '2005 written, 0 failed'

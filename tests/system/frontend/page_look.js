@@ -96,7 +96,7 @@ async function checkFigures(browser, url) {
     await answers(browser, 2);
     const before = await browser.evaluate(total);
 
-    await browser.evaluate('tablesAt = 0; showTables()');
+    await browser.evaluate('tablesAt = refusedAt = 0; showTables(); showRefused()');
     await write(url, 40);
     await until(browser, 'the load', '$("busiest-clients").innerText.includes("http")');
     await until(browser, 'the latency', '$("put").textContent.endsWith("s")');
@@ -162,6 +162,7 @@ async function main() {
     if (!await browser.evaluate('$("tables").innerText.replace(/[\u2068\u2069]/g, "")' +
         '.includes("links (code), indexes: byOwner (owner)")'))
         faults.push('the keys of a table are not shown');
+    await until(browser, 'refusals', '$("refused").innerText.includes("lpush: 1 time")');
     await checkFigures(browser, url);
     await lookAt(browser, 'all is well');
     await checkSteady(browser);

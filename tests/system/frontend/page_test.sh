@@ -20,7 +20,7 @@ fetch() {
     exec 9>&-
 }
 
-node_start 1 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --zone '<b>z</b>'
+node_start 1 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --redis 127.0.0.1:0 --zone '<b>z</b>'
 node_start 2 "$QUORATE_BIN/quorate-node" --name '<img src=x>'
 node_start 3 "$QUORATE_BIN/quorate-node"
 nodes_found 16
@@ -66,6 +66,11 @@ kill -CONT "${node_pids[3]}"
 
 dynamo_connect "${http#*:}"
 dynamo_ask CreateTable "$dynamo_links" 200 '"TableName":"links"'
+# shellcheck source=tests/lib/redis.sh
+. tests/lib/redis.sh
+redis_says "$(sed -n 's/^redis=.*://p' "$TMPDIR/ports1")" LPUSH \
+    "ERR unknown command 'LPUSH', with args beginning with: "
+
 [ "$failures" = 0 ] && need chromium node
 timeout 200 node tests/system/frontend/page_look.js chromium "$TMPDIR/page.png" "http://$http/" \
     "${node_pids[3]}" "${node_pids[2]}" "${node_pids[1]}" || fail "the browser found faults ($?)"

@@ -85,49 +85,6 @@ static void test_refusals(void **state)
         {"ExecuteTransaction", "{}", "UnknownOperationException"},
         {"ExecuteStatement", "{}", "ExecuteStatement': PartiQL is not available"},
         {"DescribeContinuousBackups", "{}", "use quorate dump and quorate load"},
-        {"UpdateContinuousBackups", "{}", "terraform untaint"},
-        {"ListTables", "{'Limit':1.5e2}", "less than or equal to 100"},
-        {"ListTables", "{'Limit':1E+99999999999999999999}", "less than or equal to 100"},
-        {"ListTables", "{'Limit':0e99999999999999999999}", "greater than or equal to 1"},
-        {"ListTables", "{'Limit':190e-2}", "'LastEvaluatedTableName':'plain'"},
-        {"ListTables", "{'Limit':0.02e2}", "['plain','ranged']"},
-        {"PutItem", "{'TableName':'plain','Item':{'pk':{'S':'a'},'':{'N':'1'}}}",
-         "Empty attribute name"},
-        {"BatchWriteItem",
-         "{'RequestItems':{'plain':[{'PutRequest':{'Item':{'pk':{'S':'a'},'':{'N':'1'}}}}]}}",
-         "Empty attribute name"},
-        {"UpdateItem",
-         "{'TableName':'plain','Key':{'pk':{'S':'a'}},'AttributeUpdates':{'':{'Value':{'N':'1'}}}}",
-         "Empty attribute name"},
-        {"UpdateItem",
-         "{'TableName':'plain','Key':{'pk':{'S':'a'}},'UpdateExpression':'SET n = :a + :a + :a',"
-         "'ExpressionAttributeValues':{':a':{'N':'1'}}}",
-         "Syntax error"},
-        {"TransactWriteItems",
-         "{'TransactItems':[{'Delete':{'TableName':'plain','Key':{'pk':{'N':'1'}}}},"
-         "{'Put':{'TableName':'plain','Item':{'pk':{'S':'a'}}}}]}",
-         "[ValidationError, None]"},
-        {"UpdateTable", "{'TableName':'plain','GlobalSecondaryIndexUpdates':[]}",
-         "At least one of"},
-        {"UpdateTable",
-         "{'TableName':'ranged','GlobalSecondaryIndexUpdates':[{'Create':{'IndexName':'two',"
-         "'Projection':{'ProjectionType':'ALL'},'KeySchema':[{'AttributeName':'pk',"
-         "'KeyType':'HASH'},{'AttributeName':'o','KeyType':'HASH'}]}}]}",
-         "index keys of several attributes"},
-        {"UpdateTable",
-         "{'TableName':'plain','BillingMode':'PROVISIONED',"
-         "'ProvisionedThroughput':{'ReadCapacityUnits':7,'WriteCapacityUnits':7}}",
-         "UPDATING"},
-        {"UpdateTable",
-         "{'TableName':'plain',"
-         "'ProvisionedThroughput':{'ReadCapacityUnits':7,'WriteCapacityUnits':7}}",
-         "will not change"},
-        {"UpdateTimeToLive",
-         "{'TableName':'plain','TimeToLiveSpecification':{'Enabled':true,'AttributeName':'t'}}",
-         "'Enabled':true"},
-        {"UpdateTimeToLive",
-         "{'TableName':'plain','TimeToLiveSpecification':{'Enabled':false,'AttributeName':'u'}}",
-         "current AttributeName is t"},
         {"EnableKinesisStreamingDestination", "{}", "streams are not available"},
         {"GetItem", "{", "SerializationException"},
         {"GetItem", "{'TableName':1}", "NUMBER_VALUE cannot be converted to String"},
@@ -175,6 +132,58 @@ static void test_refusals(void **state)
         dynamo_client_assert(c, rows[i][0], rows[i][1], rows[i][2]);
         assert_int_equal(c->status, 400);
     }
+}
+
+static void test_validation(void **state)
+{
+    static const char *const rows[][3] = {
+        {"UpdateContinuousBackups", "{}", "terraform untaint"},
+        {"ListTables", "{'Limit':1.5e2}", "less than or equal to 100"},
+        {"ListTables", "{'Limit':1E+99999999999999999999}", "less than or equal to 100"},
+        {"ListTables", "{'Limit':0e99999999999999999999}", "greater than or equal to 1"},
+        {"ListTables", "{'Limit':190e-2}", "'LastEvaluatedTableName':'plain'"},
+        {"ListTables", "{'Limit':0.02e2}", "['plain','ranged']"},
+        {"PutItem", "{'TableName':'plain','Item':{'pk':{'S':'a'},'':{'N':'1'}}}",
+         "Empty attribute name"},
+        {"BatchWriteItem",
+         "{'RequestItems':{'plain':[{'PutRequest':{'Item':{'pk':{'S':'a'},'':{'N':'1'}}}}]}}",
+         "Empty attribute name"},
+        {"UpdateItem",
+         "{'TableName':'plain','Key':{'pk':{'S':'a'}},'AttributeUpdates':{'':{'Value':{'N':'1'}}}}",
+         "Empty attribute name"},
+        {"UpdateItem",
+         "{'TableName':'plain','Key':{'pk':{'S':'a'}},'UpdateExpression':'SET n = :a + :a + :a',"
+         "'ExpressionAttributeValues':{':a':{'N':'1'}}}",
+         "Syntax error"},
+        {"TransactWriteItems",
+         "{'TransactItems':[{'Delete':{'TableName':'plain','Key':{'pk':{'N':'1'}}}},"
+         "{'Put':{'TableName':'plain','Item':{'pk':{'S':'a'}}}}]}",
+         "[ValidationError, None]"},
+        {"UpdateTable", "{'TableName':'plain','GlobalSecondaryIndexUpdates':[]}",
+         "At least one of"},
+        {"UpdateTable",
+         "{'TableName':'ranged','GlobalSecondaryIndexUpdates':[{'Create':{'IndexName':'two',"
+         "'Projection':{'ProjectionType':'ALL'},'KeySchema':[{'AttributeName':'pk',"
+         "'KeyType':'HASH'},{'AttributeName':'o','KeyType':'HASH'}]}}]}",
+         "index keys of several attributes"},
+        {"UpdateTable",
+         "{'TableName':'plain','BillingMode':'PROVISIONED',"
+         "'ProvisionedThroughput':{'ReadCapacityUnits':7,'WriteCapacityUnits':7}}",
+         "UPDATING"},
+        {"UpdateTable",
+         "{'TableName':'plain',"
+         "'ProvisionedThroughput':{'ReadCapacityUnits':7,'WriteCapacityUnits':7}}",
+         "will not change"},
+        {"UpdateTimeToLive",
+         "{'TableName':'plain','TimeToLiveSpecification':{'Enabled':true,'AttributeName':'t'}}",
+         "'Enabled':true"},
+        {"UpdateTimeToLive",
+         "{'TableName':'plain','TimeToLiveSpecification':{'Enabled':false,'AttributeName':'u'}}",
+         "current AttributeName is t"},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        dynamo_client_assert(*state, rows[i][0], rows[i][1], rows[i][2]);
 }
 
 // Items of 400 KB are taken, one byte more is not; nor are keys beyond their limits.
@@ -499,11 +508,11 @@ static void test_rights(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_items),        TEST(test_names),         TEST(test_refusals),
-        TEST(test_sizes),        TEST(test_many),          TEST(test_races),
-        TEST(test_time_to_live), TEST(test_deleted_table), TEST(test_new_index),
-        TEST(test_batches),      TEST(test_tables_away),   TEST(test_rights),
-        TEST(test_item_counts)};
+        TEST(test_items),      TEST(test_names),        TEST(test_refusals),
+        TEST(test_validation), TEST(test_sizes),        TEST(test_many),
+        TEST(test_races),      TEST(test_time_to_live), TEST(test_deleted_table),
+        TEST(test_new_index),  TEST(test_batches),      TEST(test_tables_away),
+        TEST(test_rights),     TEST(test_item_counts)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,6 +92,12 @@ static void a_script_that_fails_has_no_effect(void **state)
         {"redis.call('copy', KEYS[1], 'other')", ONE_KEY},
         {"redis.call('keys', '*')", "only one key"},
         {"redis.call('select', 1)", "not allowed from script"},
+        {"redis.call('watch', KEYS[1])", "not allowed from script: 'watch'"},
+        {"redis.call('lpush', KEYS[1], 1)", "Unknown Redis command called from script: 'lpush'"},
+        {"return {double = 1.5}", "RESP3 type 'double'"},
+        {"return {1, {map = {}}}", "RESP3 type 'map'"},
+        {"redis.set_repl(redis.REPL_NONE)", "only redis.REPL_ALL"},
+        {"error(redis.REDIS_VERSION:sub(1, 2) .. redis.REDIS_VERSION_NUM / 65536)", ": 7.7"},
         {"redis.call('eval', 'return 1', 0)", "not allowed from script"},
         {"redis.call('append', KEYS[1], ('x'):rep(2^20))", "TOO_LARGE"},
         {"redis.call('del', KEYS[1]) redis.call('sadd', KEYS[1], ('x'):rep(2040))", "TOO_LARGE"},
@@ -317,6 +323,77 @@ static void a_record_that_was_found_absent_is_deleted_everywhere(void **state)
     assert_string_equal(say("%s", ""), ":0\r\n");
 }
 
+// ---- WATCH --------------------------------------------------------------------------------------
+
+static void a_watched_counter_commits_by_compare_and_set(void **state)
+{
+    (void)state;
+    say("SET k 1\r\nWATCH k\r\n");
+    assert_int_equal(commit_of("MULTI\r\nINCR k\r\nEXEC\r\n")->write.condition,
+                     CONDITION_UNCHANGED);
+    store.records[0].generation = ++store.generation; // a write that has bypassed the lock
+    release_all();
+    assert_string_equal(say("GET k\r\n"), "*-1\r\n$1\r\n1\r\n");
+}
+
+static void a_stale_read_fails_the_watch(void **state)
+{
+    (void)state;
+    say("SET k 1\r\nWATCH k\r\n");
+    store.records[0].generation -= 1;
+    say("GET k\r\n");
+    store.records[0].generation += 1;
+    assert_has(say("MULTI\r\nSET k 2\r\nEXEC\r\n"), "*-1\r\n");
+}
+
+static void nothing_commits_after_a_failed_watch(void **state)
+{
+    (void)state;
+    store.fails = ERR_UNAVAILABLE;
+    assert_has(say("WATCH k\r\n"), "-CLUSTERDOWN");
+    store.fails = 0;
+    assert_has(say("MULTI\r\nSET k 2\r\nEXEC\r\n"), "*-1\r\n");
+    assert_has(say("WATCH %03000d\r\n", 0), "TOO_LARGE");
+    assert_has(say("WATCH k\r\nMULTI\r\nSET k 2\r\nEXEC\r\n"), "*-1\r\n");
+    assert_int_equal(store.count, 0);
+}
+
+static void a_watched_block_with_a_second_key_writes_nothing(void **state)
+{
+    static const char *const rows[][2] = {
+        {"WATCH k", "SET other 1"},         {"WATCH k other", "PING"},
+        {"WATCH k\r\nWATCH other", "PING"}, {"WATCH other", "PING"},
+        {"WATCH k", "EVAL return 0"},       {"WATCH k\r\nSELECT 1", "PING"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_has(say("%s\r\nMULTI\r\nSET k 1\r\n%s\r\n", rows[i][0], rows[i][1]),
+                   "-NOTSUPPORTED");
+        assert_has(say("EXEC\r\n"), "-EXECABORT");
+        assert_int_equal(store.count, 0);
+    }
+}
+
+// ---- refusals -----------------------------------------------------------------------------------
+
+static void refusals_are_counted_in_a_bounded_table(void **state)
+{
+    (void)state;
+    store.all.may_flush = false;
+    say("LPUSH k 1\r\nCLIENT TRACKING on\r\nFLUSHDB\r\n\"a\\nb\"\r\nGET\r\n");
+    eval("redis.pcall('lpush', KEYS[1], 1)");
+    eval("redis.call('get', 'second')");
+    assert_has(say("INFO refused\r\n"),
+               "refused_lpush:2\r\nrefused_client|tracking:1\r\n"
+               "refused_flushdb:1\r\nrefused_other:1\r\nrefused_eval:1\r\n\r\n");
+    for (int i = 0; i < 100; i++)
+        say("x%c%c\r\n", 'a' + i / 10, 'a' + i % 10);
+    assert_int_equal(store.all.refusals.count, REFUSALS_MAX);
+    store.asks_who = true;
+    say("ZADD k 1 a\r\nAUTH ada secret\r\n");
+    assert_has(say("INFO refused\r\n"), "refused_other:42\r\n");
+}
+
 // ---- large keys ---------------------------------------------------------------------------------
 
 static void only_the_fields_that_a_script_uses_are_read(void **state)
@@ -330,6 +407,13 @@ static void only_the_fields_that_a_script_uses_are_read(void **state)
                              "return redis.call('hincrby', KEYS[1], next, 1)"),
                         ":10\r\n");
     assert_in_range(store.asked - asked, 2, 6);
+    store.counts_on = 10;
+    for (int i = 0; i < 2; i++) {
+        store.disagrees = i;
+        assert_has(say("MULTI\r\nHSET k new 1 1 2\r\nHLEN k\r\nHDEL k new\r\nHLEN k\r\nEXEC\r\n"),
+                   ":1\r\n:501\r\n:1\r\n:500\r\n");
+    }
+    assert_int_equal(store.counts_on, 0);
     assert_string_equal(eval("local at, count = 9, 0 while at do count = count + 1 "
                              "at = redis.call('hget', KEYS[1], at) end return count"),
                         ":493\r\n");
@@ -441,6 +525,11 @@ int main(void)
         TEST(a_failed_commit_reports_its_outcome),
         TEST(a_reader_deletes_nothing),
         TEST(a_record_that_was_found_absent_is_deleted_everywhere),
+        TEST(a_watched_counter_commits_by_compare_and_set),
+        TEST(a_stale_read_fails_the_watch),
+        TEST(nothing_commits_after_a_failed_watch),
+        TEST(a_watched_block_with_a_second_key_writes_nothing),
+        TEST(refusals_are_counted_in_a_bounded_table),
         TEST(only_the_fields_that_a_script_uses_are_read),
         TEST(a_block_beyond_the_limits_runs_command_by_command),
         TEST(long_scripts_take_turns_with_other_work),
