@@ -150,8 +150,9 @@ bench-tls: deps ## benchmark the cost of TLS and of many concurrent handshakes
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/shake_main
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/tls.sh
 
-bench-uncached: deps ## benchmark data of four times the nodes' memory; needs fio
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/cache_limit.so
+bench-uncached: deps ## benchmark more data than memory, beside Kvrocks if it is on the PATH; needs fio
+	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/cache_limit.so \
+	    build/release/tests/system/free_port_main
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/uncached.sh
 
 bench-processes: deps ## benchmark a node with several processes against a node with one

@@ -3,6 +3,7 @@
 #include "client/bench/options.h"
 
 #include "base/check.h"
+#include "base/text_file.h"
 #include "client/bench/report.h"
 #include "client/bench/slots.h"
 #include "client/cli/cli_password.h"
@@ -37,6 +38,7 @@ struct bench {
     struct floor *floor;
     struct workload *workload;
     struct values values;
+    struct buffer lines; // the text of --values-from
     struct ledger *ledger;
     struct phrases phrases;
     struct job job;
@@ -307,7 +309,8 @@ static void job_make(struct bench *bench)
     uint32_t run;
 
     check(getrandom(&run, sizeof run, 0) == sizeof run);
-    values_init(&bench->values, options->size_min, options->size_max, run);
+    if (!options->lines)
+        values_init(&bench->values, options->size_min, options->size_max, run);
     if (options->check)
         bench->ledger = ledger_new(options->keys);
     phrases_make(bench);
@@ -527,10 +530,30 @@ static int verdict(struct bench *bench)
     return 0;
 }
 
+static int value_lines_read(struct bench *bench)
+{
+    enum { FILE_BYTES_MAX = 1 << 30 };
+    const char *path = bench->options->lines;
+
+    if (text_file_read(path, FILE_BYTES_MAX, &bench->lines, &bench->why)) {
+        complain("bench: %s: %.*s", path, (int)bench->why.size, (const char *)bench->why.data);
+        return err_exit(ERR_INVALID);
+    }
+    if (!values_init_lines(&bench->values, buffer_slice(&bench->lines))) {
+        complain("bench: %s is empty, or has a line of more than %d bytes", path, VALUE_SIZE_MAX);
+        return err_exit(ERR_INVALID);
+    }
+    bench_options.size_min = bench->values.size_min;
+    bench_options.size_max = bench->values.size_max;
+    return 0;
+}
+
 static int bench_run(struct bench *bench)
 {
-    int code = 0;
+    int code = bench->options->lines ? value_lines_read(bench) : 0;
 
+    if (code)
+        return code;
     for (uint32_t i = 0; i < bench->options->watch_count; i++)
         watch_add(bench, bench->options->watch[i]);
     job_make(bench);
@@ -555,6 +578,7 @@ static void bench_done(struct bench *bench)
     free(bench->tls);
     workload_free(bench->workload);
     values_done(&bench->values);
+    buffer_done(&bench->lines);
     ledger_free(bench->ledger);
     secret_forget(&bench->password);
     buffer_done(&bench->why);

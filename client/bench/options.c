@@ -81,6 +81,8 @@ static const struct option_row rows[] = {
      "0.1", 0, 1},
     {"value-size", "BYTES", "Value size: N, or MIN-MAX for a uniformly chosen size per key",
      read_size, .fallback = "100"},
+    {"values-from", "FILE", "Use the lines of a text file as values, instead of random bytes",
+     option_text, AT(lines), .later = true},
     {"seed", "NUMBER", "Random seed; the same seed gives the same operations", option_number,
      AT(seed), "0", 0, 0x1p64},
     {"load", NULL, "Write every key before the run", option_on, AT(load)},
@@ -153,6 +155,8 @@ static int finish_keys(struct bench_options *options)
 
 static int finish_check(struct bench_options *options)
 {
+    if (options->lines && (options->check || options->given & GIVEN_FLOOR))
+        return refuse("--values-from cannot be combined with --check or --floor");
     if (!options->check)
         return 0;
     if (options->size_min < VALUE_HEADER)

@@ -32,6 +32,7 @@ struct bench_options {
     double theta;
     double hot_operations, hot_keys;
     uint32_t size_min, size_max; // of values
+    const char *lines;           // a file of values, or NULL
     uint64_t seed;
     bool load, load_only;
     bool conditional;

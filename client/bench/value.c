@@ -27,27 +27,54 @@ void key_name(uint64_t key, uint8_t out[KEY_NAME_SIZE])
 
 void values_init(struct values *values, uint32_t size_min, uint32_t size_max, uint32_t run)
 {
-    size_t size = (size_t)size_max + VALUES_EXTRA;
-    struct rng rng;
-
     check(size_min <= size_max && size_max <= VALUE_SIZE_MAX);
     *values = (struct values){.size_min = size_min, .size_max = size_max, .run = run};
-    values->filler = memory_new(size);
-    rng_init(&rng, run);
-    for (size_t i = 0; i + 8 <= size; i += 8)
-        bytes_put_u64(values->filler + i, rng_u64(&rng));
+    values->filler = memory_new((size_t)size_max + VALUES_EXTRA);
+}
+
+bool values_init_lines(struct values *values, struct slice text)
+{
+    struct buffer lines = {0};
+
+    *values = (struct values){.size_min = VALUE_SIZE_MAX};
+    for (size_t at = 0; at < text.size;) {
+        const uint8_t *end = memchr(text.data + at, '\n', text.size - at);
+        struct slice line =
+            slice_of(text.data + at, (end ? (size_t)(end - text.data) : text.size) - at);
+        uint32_t size = line.size > VALUE_SIZE_MAX ? UINT32_MAX : (uint32_t)line.size;
+
+        at += line.size + 1;
+        if (!size)
+            continue;
+        buffer_add(&lines, &line, sizeof line);
+        values->size_min = size < values->size_min ? size : values->size_min;
+        values->size_max = size > values->size_max ? size : values->size_max;
+    }
+    values->lines = (struct slice *)lines.data;
+    values->line_count = lines.size / sizeof *values->lines;
+    return values->line_count && values->size_max <= VALUE_SIZE_MAX;
+}
+
+// Neighbouring lines tend to be alike, which would flatter a store that compresses neighbouring
+// keys together. A large prime scatters the lines, and still uses each equally often.
+static struct slice values_line(const struct values *values, uint64_t key)
+{
+    return values->lines[key % values->line_count * 2654435761U % values->line_count];
 }
 
 void values_done(struct values *values)
 {
     free(values->filler);
-    values->filler = NULL;
+    free(values->lines);
+    *values = (struct values){0};
 }
 
 uint32_t values_size(const struct values *values, uint64_t key)
 {
     uint64_t choices = (uint64_t)values->size_max - values->size_min + 1;
 
+    if (values->line_count)
+        return (uint32_t)values_line(values, key).size;
     if (choices == 1)
         return values->size_min;
     return values->size_min + (uint32_t)((rng_mix(key) >> 32) * choices >> 32);
@@ -63,9 +90,17 @@ static uint64_t value_sum(const uint8_t *value, size_t size)
 void values_write(const struct values *values, uint64_t key, uint64_t number, uint8_t *out)
 {
     uint32_t size = values_size(values, key);
-    size_t from = (size_t)(rng_mix(key + number) % (VALUES_EXTRA - 8));
+    uint64_t seed = rng_mix(rng_mix(rng_mix(key) + number) + values->run);
+    uint32_t at = 0;
 
-    (void)memcpy(out, values->filler + from, size);
+    if (values->line_count) {
+        (void)memcpy(out, values_line(values, key).data, size);
+        return;
+    }
+    for (; at + 8 <= size; at += 8)
+        bytes_put_u64(out + at, rng_mix(seed + at));
+    for (; at < size; at++)
+        out[at] = (uint8_t)rng_mix(seed + at);
     if (size < VALUE_HEADER)
         return;
     bytes_put_u32(out, MARK);

@@ -21,17 +21,23 @@ void key_name(uint64_t key, uint8_t out[KEY_NAME_SIZE]);
 struct values {
     uint32_t size_min, size_max; // bytes
     uint32_t run;                // told apart from other runs by this number
-    uint8_t *filler;             // bytes that do not compress: size_max + VALUES_EXTRA of them
+    uint8_t *filler;             // padding for baseline servers: size_max + VALUES_EXTRA bytes
+    struct slice *lines;         // if there are any, each key has one of these as its value
+    size_t line_count;
 };
 
 void values_init(struct values *values, uint32_t size_min, uint32_t size_max, uint32_t run);
 void values_done(struct values *values);
 
+// Takes the values from the non-empty lines of `text`, which must outlive them. False if there are
+// no such lines, or one is too long.
+bool values_init_lines(struct values *values, struct slice text);
+
 // Bytes of the value of a key: uniform between the two, fixed by the key's number.
 uint32_t values_size(const struct values *values, uint64_t key);
 
 // Writes the value of a key: values_size bytes at `out`. One that is shorter than VALUE_HEADER is
-// filler only.
+// only random bytes. Generated values share no bytes, so no dictionary compresses them.
 void values_write(const struct values *values, uint64_t key, uint64_t number, uint8_t *out);
 
 enum value_fault {

@@ -8,7 +8,7 @@ _quorate() {
     local read='--r --pr -c --strict --bucket --explain'
     local write='--w --pw -c --strict --bucket --context --blind --explain'
     local bench='a b c d f read write mixed= --workload --keys --distribution --theta --hot-operations
-        --hot-keys --value-size --seed --load --load-only --conditional
+        --hot-keys --value-size --values-from --seed --load --load-only --conditional
         --connections --depth --threads --spread
         --rate --arrivals --warm-up --duration --operations --protocol --wait --fsync --floor --check --watch
         --histogram --r --w --pr --pw -c --strict --bucket --blind'
@@ -64,7 +64,7 @@ _quorate() {
     --from)
         words='now snapshot'
         ;;
-    --cursor | --key-file | --metrics-file | --cluster-key | --histogram | --password-file | --tls-ca | --tls-cert | --tls-key)
+    --cursor | --key-file | --metrics-file | --cluster-key | --histogram | --values-from | --password-file | --tls-ca | --tls-cert | --tls-key)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;

@@ -600,6 +600,10 @@ scans and is not supported.
 
 *--keys*=COUNT, *--value-size*=BYTES|MIN-MAX
 	The default is 100000 keys with values of 100 bytes. With a range, each key has a fixed size within it.
+	The bytes are random, and do not compress.
+
+*--values-from*=FILE
+	Give each key one line of a text file as its value, for example a JSON document. This overrides *--value-size*.
 
 *--distribution*=NAME, *--theta*=NUMBER, *--hot-operations*=SHARE, *--hot-keys*=SHARE, *--seed*=NUMBER
 	The key distribution: _uniform_, _zipf_, _zipf-scrambled_, _latest_ or _hotspot_. The default is

@@ -1,95 +1,168 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Data larger than memory. Each node gets a quarter of its data file's size: --memory 64M, and the rest
-# as page cache, which cache_limit.c enforces by eviction. fio measures the disk for comparison.
-#   make bench-uncached         NODES=3, KEYS=300000, SIZE=1000, DURATION=5 seconds for each workload
-#   BASE=DIR                    first measures the older quorate-node in DIR, on the same data
+# Reads, writes and disk space with more data than memory, beside fio, and beside Kvrocks if that is on the PATH.
+#   make bench-uncached   NODES=1, LIMIT=192 MiB for each, DURATION=5 seconds for each of WORKS='read hot b a write'
+#   SETS='KEYS:BYTES ...' random values of that size; KEYS:json takes apt's package index as JSON documents
+#   BASE=DIR              also measures the older quorate-node in DIR
+#
+# Each server runs in a new memory cgroup inside this script's own. Where that is not permitted,
+# cache_limit.c evicts the nodes' pages instead, and Kvrocks is left out. Both stores sync their log.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
-nodes=${NODES:-3} keys=${KEYS:-300000} duration=${DURATION:-5} memory_mib=64
-own_bin=$bench_bin device=/sys/dev/block/$(stat -c %Hd:%Ld "$bench_dir")/stat
+nodes=${NODES:-1} limit=${LIMIT:-192} duration=${DURATION:-5} own_bin=$bench_bin fio_rate=''
+memory=$((limit / 3)) # for a server's own buffers; the rest is page cache
+group=/sys/fs/cgroup/memory$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup) knob=memory.limit_in_bytes
+[ -d "$group" ] || group=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup) knob=memory.max
+group+=/quorate-uncached.$$
+trap 'bench_end; rmdir "$group".* 2>/dev/null' EXIT
 command -v fio >/dev/null || bench_fail 'fio is missing: install the package fio'
-[ -r "$device" ] || bench_fail "$bench_dir is not on a block device: set BENCH_DIR"
+
+# confine NUMBER: limits the memory of the next server, and fails if it is not by a cgroup.
+confine() {
+    cluster_wrap=(env "LD_PRELOAD=$bench_programs/cache_limit.so" "CACHE_LIMIT_MIB=$((limit - memory))")
+    { mkdir -p "$group.$1" && [ -e "$group.$1/$knob" ] && echo "${limit}M" >"$group.$1/$knob"; } 2>/dev/null || return
+    # shellcheck disable=SC2016
+    cluster_wrap=(sh -c 'echo $$ >"$0" && exec "$@"' "$group.$1/cgroup.procs")
+}
 
 client() {
-    "$own_bin/quorate" bench --format json --endpoint "$cluster_endpoints" --timeout 20s \
-        --value-size "${SIZE:-1000}" "$@"
+    "$own_bin/quorate" bench --format json --endpoint "$cluster_endpoints" --protocol "$protocol" \
+        --timeout 1m --warm-up 0 "$@"
 }
 
-# restart BIN: the same nodes with less memory.
-restart() {
-    local i
+# Sets `values`, the options of a client, and `data_bytes`, the size of all keys and values.
+values_choose() {
+    if [ "$kind" != json ]; then
+        values=(--value-size "$kind") data_bytes=$((keys * (16 + kind)))
+        return
+    fi
+    apt-cache dumpavail | python3 -c '
+import json, sys
+for package in sys.stdin.read().replace("\n ", " ").strip().split("\n\n"):
+    print(json.dumps(dict(line.split(": ", 1) for line in package.split("\n")), separators=(",", ":")))
+' >"$bench_dir/documents" || bench_fail 'there is no package index: run apt-get update'
+    values=(--values-from "$bench_dir/documents")
+    data_bytes=$(wc -lc <"$bench_dir/documents" | awk -v n="$keys" '{ printf "%.0f", n * (16 + $2 / $1 - 1) }')
+}
+
+# Writes all keys without a memory limit, stops the servers and evicts their files.
+load() {
+    progress 'loading'
+    client --keys "$keys" "${values[@]}" --depth 16 --load-only write "$@" >"$bench_dir/load.out" 2>&1 ||
+        bench_fail 'loading failed' "$bench_dir/load.out"
     bench_stop "${cluster_pids[@]}"
-    rm "$cluster_dir"/*.ports
-    bench_bin=$1 cluster_pids=() cluster_endpoints=''
-    cluster_wrap=(env "LD_PRELOAD=$bench_programs/cache_limit.so" "CACHE_LIMIT_MIB=$cache_mib")
-    for i in $(seq "$nodes"); do
-        cluster_add --memory "${memory_mib}M"
+    find "$cluster_dir" -type f -exec dd if={} iflag=nocache count=0 status=none \;
+}
+
+# The bytes that the servers have read from the disk, and that everybody has written to it.
+disk_counts() {
+    local pid
+    for pid in "${cluster_pids[@]}"; do
+        cat "/proc/$pid/io"
+    done | awk -v written="$(bench_written)" '/^read_bytes/ { n += $2 } END { printf "%.0f %.0f\n", n, written }'
+}
+
+# One connection reads 10 keys while 64 others read all.
+hot_reads() {
+    client --keys "$keys" --duration "$duration" read >/dev/null &
+    client --keys 10 --duration "$duration" --connections 1 read && wait $!
+}
+
+# measure STORE PATTERN: a row for each workload. PATTERN matches the data files of the first server.
+measure() {
+    local work before cells stored seed=0
+    for work in ${WORKS:-read hot b a write}; do
+        progress "$1: $work"
+        before=$(disk_counts)
+        if [ "$work" = hot ]; then
+            bench_take uncached hot 1 hot_reads
+        else
+            bench_take uncached "$work" 1 client --keys "$keys" "${values[@]}" --duration "$duration" \
+                --seed $((++seed)) "$work"
+        fi
+        stored=$(find "$cluster_dir/n1" -name "$2" -printf '+%s')
+        read -r -a cells < <(echo "$before $(disk_counts) $(cut -f 4-6 "$bench_dir/run.row")" |
+            awk -v s="$duration" -v fio="$fio_rate" '{ printf "%.0f %.0f %.0f %.2f %.2f %.1f\n",
+                $5, $6, $7, $5 / fio, ($3 - $1) / 4096 / s / $5, ($4 - $2) / 1024 / s / $5 }')
+        [ "$work" != hot ] || cells=("${cells[@]:0:3}" '' '' '')
+        row "$1" "$work" "${cells[@]}" $((stored >> 20)) "$(calc "$((stored)) / $data_bytes")"
     done
-    bench_await client --keys 100 --r all --warm-up 0 --operations 100 read ||
+    cluster_stop
+}
+
+# quorate_run TITLE BIN
+quorate_run() {
+    local i
+    bench_bin=$2 protocol=quorate cluster_wrap=()
+    cluster_start uncached "$nodes" --memory 1G
+    load --w all
+    [ -n "$fio_rate" ] ||
+        fio_rate=$(fio --name=reads --filename="$cluster_dir/n1/tree/data.mdb" --readonly --rw=randread --bs=4k \
+            --direct=1 --ioengine=libaio --iodepth=32 --runtime=3 --time_based --output-format=terse | cut -d ';' -f 8)
+    [ "${fio_rate:-0}" -gt 0 ] || bench_fail 'fio failed'
+    rm "$cluster_dir"/*.ports
+    cluster_pids=() cluster_endpoints=''
+    for i in $(seq "$nodes"); do
+        confine "$i"
+        cluster_add --memory "${memory}M"
+    done
+    bench_await client --keys 100 --r all --operations 100 read ||
         bench_fail 'the cluster does not return' "$cluster_dir/n1.log"
     sleep 2 # for two seconds after a member appears, a write reads its key first
+    measure "$1" data.mdb
 }
 
-# The time, the completed reads of the device, and the milliseconds that they took together.
-disk_counts() {
-    echo "$EPOCHREALTIME $(awk '{ print $1, $4 }' "$device")"
+# kvrocks_start MIB SYNC
+kvrocks_start() {
+    local port compression=no
+    [ "$kind" != json ] || compression=zstd
+    port=$("$own_bin/../tests/system/free_port_main") || bench_fail 'there is no free port'
+    bench_spawn "$cluster_dir/n1.log" "${cluster_wrap[@]}" kvrocks --dir "$cluster_dir/n1" --bind 127.0.0.1 \
+        --port "$port" --workers "${WORKERS:-32}" --rocksdb.write_options.sync "$2" \
+        --rocksdb.compression "$compression" --rocksdb.compression_start_level 0 --rocksdb.block_size 4096 \
+        --rocksdb.block_cache_size $(($1 / 2)) --rocksdb.write_buffer_size $(($1 / 8)) \
+        --rocksdb.wal_ttl_seconds 0 --rocksdb.wal_size_limit_mb 0
+    cluster_pids=("$bench_pid") cluster_endpoints=127.0.0.1:$port
+    bench_await client --keys 100 --operations 100 read || bench_fail 'Kvrocks does not start' "$cluster_dir/n1.log"
 }
 
-# measure TITLE COMMAND...: a row of the table.
-measure() {
-    local title=$1 before disk p50 p99
-    shift
-    progress "$title"
-    before=$(disk_counts)
-    bench_take uncached "$title" 1 "$@"
-    read -r -a disk < <(echo "$before $(disk_counts)" | awk -v fio="$fio_rate" '{ s = $4 - $1
-        printf "%.0f %.2f %.1f\n", ($5 - $2) / s, ($5 - $2) / s / fio, ($6 - $3) / s / 1000 }')
-    read -r p50 p99 < <(cut -f 5,6 "$bench_dir/run.row")
-    row "$title" "$(calc "$bench_rate" %.0f)" "$(calc "$p50" %.0f)" "$(calc "$p99" %.0f)" "${disk[@]}"
+# shellcheck disable=SC2317 # bench_await calls it
+kvrocks_is_calm() {
+    ! find "$cluster_dir" -name '*.sst' -newermt '-2 seconds' | grep -q .
 }
 
-# hot_beside KEYS: one connection reads 10 keys while 64 others read this many.
-hot_beside() {
-    client --keys "$1" --r 1 --warm-up 0 --duration "$(calc "$duration + 1")" read >/dev/null &
-    client --keys 10 --r 1 --warm-up 0.5 --duration "$duration" --connections 1 read && wait $!
+# The middle start replays the log of the load, which would not fit into the memory limit.
+kvrocks_run() {
+    protocol=redis cluster_wrap=()
+    mkdir "$cluster_dir"
+    kvrocks_start 512 no
+    load
+    kvrocks_start 512 no
+    bench_await kvrocks_is_calm
+    keys=1 load
+    confine 1
+    kvrocks_start "$memory" yes
+    measure Kvrocks '*.sst'
 }
 
-# table TITLE BIN
-table() {
-    local work all=(--keys "$keys" --warm-up 0.5 --duration "$duration")
-    restart "$2"
-    say
-    head_row "$1" rate/s 'p50 us' 'p99 us' 'disk reads/s' 'to fio' 'reads in flight'
-    measure 'Uniform reads, R=1' client "${all[@]}" --r 1 read
-    measure '10 hot keys beside those' hot_beside "$keys"
-    measure '10 hot keys beside cached reads' hot_beside 100
-    measure 'Uniform reads, R=1, 64x4' client "${all[@]}" --r 1 --depth 4 read
-    for work in c b a; do
-        measure "YCSB ${work^^}" client "${all[@]}" "$work"
-    done
-}
-
-progress 'loading'
 [ "$nodes" -ge 3 ] || cluster_init=(--replicas "$nodes")
-bench_bin=${BASE:-$own_bin}
-cluster_start uncached "$nodes" --memory 1G
-client --keys "$keys" --depth 4 --w all --load-only write >"$bench_dir/load.out" 2>&1 ||
-    bench_fail 'loading failed' "$bench_dir/load.out"
-bench_stop "${cluster_pids[@]}"
-
-file=$cluster_dir/n1/tree/data.mdb
-file_mib=$(($(stat -c %s "$file") >> 20))
-cache_mib=$((file_mib / 4 - memory_mib))
-[ "$cache_mib" -ge 8 ] || bench_fail "a data file of $file_mib MiB is too small: raise KEYS"
-fio_rate=$(fio --name=reads --filename="$file" --readonly --rw=randread --bs=4k --direct=1 \
-    --ioengine=libaio --iodepth=32 --runtime=3 --time_based --output-format=terse | cut -d ';' -f 8)
-[ "${fio_rate:-0}" -gt 0 ] || bench_fail 'fio failed'
-say "$nodes nodes, each with a data file of $file_mib MiB, --memory ${memory_mib}M and $cache_mib MiB of page cache."
-say "fio reads $fio_rate random blocks of 4 KiB per second at queue depth 32."
-[ -z "${BASE:-}" ] || table 'Older version' "$BASE"
-table 'Workload' "$own_bin"
+say "$(bench_machine)"
+confine 1 || say 'No memory cgroup can be created: pages are evicted instead, and Kvrocks is left out.'
+for set in ${SETS:-650000:1000 5000000:100 318000:json}; do
+    [[ $set =~ ^([1-9][0-9]*):([1-9][0-9]*|json)$ ]] || bench_fail "SETS: $set is not KEYS:BYTES or KEYS:json"
+    keys=${BASH_REMATCH[1]} kind=${BASH_REMATCH[2]}
+    values_choose
+    say $'\n'"$set: $((data_bytes >> 20)) MiB of keys and values; each server has $limit MiB."$'\n'
+    head_row store workload rate/s 'p50 us' 'p99 us' 'to fio' 'pages read each' 'KiB written each' \
+        'data files MiB' 'to the data'
+    quorate_run quorate "$own_bin"
+    [ -z "${BASE:-}" ] || quorate_run 'older quorate' "$BASE"
+    if [ "$nodes" = 1 ] && command -v kvrocks >/dev/null && confine 1; then
+        kvrocks_run
+    fi
+done
+say $'\n'"fio reads $fio_rate random blocks of 4 KiB per second at queue depth 32."

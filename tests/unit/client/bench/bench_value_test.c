@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include <zstd.h>
+
 enum { RUN = 77 };
 
 static void names(void **state)
@@ -49,6 +51,36 @@ static void sizes(void **state)
     values_init(&values, 0, 0, RUN);
     assert_int_equal(values_size(&values, 5), 0);
     values_write(&values, 5, 1, nothing);
+    values_done(&values);
+}
+
+static void values_do_not_compress_together(void **state)
+{
+    enum { COUNT = 100, SIZE = 1001 };
+    static uint8_t all[COUNT][SIZE], packed[2 * sizeof all];
+    struct values values;
+
+    (void)state;
+    values_init(&values, SIZE, SIZE, RUN);
+    for (uint64_t i = 0; i < COUNT; i++)
+        values_write(&values, i / 10, i % 10, all[i]);
+    assert_in_range(ZSTD_compress(packed, sizeof packed, all, sizeof all, 3),
+                    COUNT * (SIZE - VALUE_HEADER), sizeof packed);
+    values_done(&values);
+}
+
+static void values_from_lines(void **state)
+{
+    struct values values;
+    uint8_t value[5];
+
+    (void)state;
+    assert_false(values_init_lines(&values, slice_of_text("\n\n")));
+    assert_true(values_init_lines(&values, slice_of_text("one\n\nthree")));
+    assert_int_equal(values_size(&values, 2), 3);
+    assert_int_equal(values.size_max, 5);
+    values_write(&values, 3, 9, value);
+    assert_memory_equal(value, "three", 5);
     values_done(&values);
 }
 
@@ -303,10 +335,16 @@ static void siblings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names),           cmocka_unit_test(sizes),
-        cmocka_unit_test(right_and_wrong), cmocka_unit_test(torn),
-        cmocka_unit_test(batches),         cmocka_unit_test(right_register),
-        cmocka_unit_test(wrong_register),  cmocka_unit_test(siblings),
+        cmocka_unit_test(names),
+        cmocka_unit_test(sizes),
+        cmocka_unit_test(values_do_not_compress_together),
+        cmocka_unit_test(values_from_lines),
+        cmocka_unit_test(right_and_wrong),
+        cmocka_unit_test(torn),
+        cmocka_unit_test(batches),
+        cmocka_unit_test(right_register),
+        cmocka_unit_test(wrong_register),
+        cmocka_unit_test(siblings),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
