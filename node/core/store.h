@@ -8,7 +8,7 @@
 // newest position that the answer depends on is durable (store_durable).
 //
 // Slices in results are valid until the end of the turn of the loop (engine.h), at least until the
-// machine's step returns.
+// machine's step returns. Decompressed values are in the caller's arena, and end with that.
 #ifndef NODE_CORE_STORE_H
 #define NODE_CORE_STORE_H
 
@@ -502,6 +502,9 @@ void store_acceptor_settle(struct store *store, uint32_t shard, uint64_t settled
 int store_meta_put(struct store *store, const char *name, struct slice value,
                    uint64_t *out_position);
 int store_meta_get(const struct store *store, const char *name, struct buffer *out);
+
+// Allows format 4, which release 0.3 cannot read. Call it regularly, because a full disk delays it.
+void store_finalize(struct store *store);
 
 // Everything at or below this position is on stable storage (mode `interval`: is accepted as such).
 uint64_t store_durable(const struct store *store);

@@ -292,6 +292,11 @@ Limits, and what happens when they are reached:
 *reclaim-min* _SIZE_ (8M)
 	The node compacts its data file when that frees half of it and at least this much. 0: never.
 
+*compression* yes|no (yes), *dictionary-age* _TIME_ (30d)
+	Compress values in the data file, once the cluster is finalized. Dictionaries
+	contain parts of values, even deleted ones, and are replaced at this age,
+	which rewrites their records. With 0, no dictionaries are used.
+
 *log-segment* _SIZE_ (16M), *memtable* _SIZE_ (about an eighth of *memory*), *map-initial* _SIZE_ (1G)
 	The size of a write-ahead log segment (at least twice the largest value), the
 	memtable size that triggers a checkpoint, and the initial LMDB map size.

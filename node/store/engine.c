@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compact.h"
+#include "node/store/checkpoint/compression.h"
 #include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
@@ -43,6 +44,7 @@ struct store_settings store_settings_default(void)
         .recount_ms = 3600000,
         .sum_pieces = SUMS_PIECES_MAX,
         .index_folder = -1,
+        .dictionary_bytes = 32000,
     };
 }
 
@@ -149,6 +151,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
         borders_cut(store, 1); // its pages may have to be read, and a request needs several turns
     recount_turn(store);
     count_turn(store);
+    compression_turn(store);
     index_turn(store);
     index_check_turn(store);
     fetch_turn_end(store);
@@ -184,6 +187,8 @@ uint64_t store_deadline(const struct store *store)
         deadline = reclaim_due(store);
     if (relax_due(store) < deadline)
         deadline = relax_due(store);
+    if (compression_due(store) < deadline)
+        deadline = compression_due(store);
     if (count_due(store) < deadline)
         deadline = count_due(store);
     if (index_due(store) < deadline)

@@ -7,7 +7,7 @@
 //
 //      0  u64  XXH3-64 of bytes 8..31
 //      8  u32  0x4e444951 ("QIDN")
-//     12  u32  format, 1
+//     12  u32  format: 1, or 4 once the cluster is finalized, which older releases refuse
 //     16  u64  node id
 //     24  u64  0
 #include "base/check.h"
@@ -31,6 +31,7 @@
 #include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { IDENTITY_SIZE = 32, IDENTITY_MAGIC = 0x4e444951, PATH_SIZE_MAX = 4096 };
@@ -43,13 +44,15 @@ struct place {
     struct feed_files *feed;
     struct disk *disk;
     struct tree *tree;
+    uint64_t node;
+    uint32_t format; // of the identity file
+    bool no_sync;
 };
 
 struct opening {
     const struct engine_place *at;
     struct store_found *found;
     struct place *place;
-    uint64_t node;
     struct aside aside;
 };
 
@@ -209,9 +212,31 @@ static int folder_sync(struct opening *opening, const char *name)
     return err;
 }
 
-static int identity_make(struct opening *opening)
+static int identity_write(struct place *place, uint32_t format)
 {
     uint8_t bytes[IDENTITY_SIZE] = {0};
+    int err;
+
+    bytes_put_u32(bytes + 8, IDENTITY_MAGIC);
+    bytes_put_u32(bytes + 12, format);
+    bytes_put_u64(bytes + 16, place->node);
+    bytes_put_u64(bytes, hash_64(slice_of(bytes + 8, IDENTITY_SIZE - 8)));
+    err = os_replace_file(place->directory, "identity", slice_of(bytes, sizeof bytes),
+                          place->no_sync);
+    if (!err)
+        place->format = format;
+    return err;
+}
+
+static int identity_finalize(void *owner)
+{
+    struct place *place = owner;
+
+    return place->format == FINALIZED_FORMAT ? 0 : identity_write(place, FINALIZED_FORMAT);
+}
+
+static int identity_make(struct opening *opening)
+{
     int err;
 
     if (directory_has(opening, "log") || directory_has(opening, "tree"))
@@ -221,13 +246,8 @@ static int identity_make(struct opening *opening)
     err = folder_sync(opening, ".."); // we may have just been made
     if (err)
         return err;
-    opening->node = opening->at->node ? opening->at->node : random_id();
-    bytes_put_u32(bytes + 8, IDENTITY_MAGIC);
-    bytes_put_u32(bytes + 12, STORE_FORMAT);
-    bytes_put_u64(bytes + 16, opening->node);
-    bytes_put_u64(bytes, hash_64(slice_of(bytes + 8, IDENTITY_SIZE - 8)));
-    err = os_replace_file(opening->place->directory, "identity", slice_of(bytes, sizeof bytes),
-                          opening->at->no_sync);
+    opening->place->node = opening->at->node ? opening->at->node : random_id();
+    err = identity_write(opening->place, STORE_FORMAT);
     return err ? fail_plain(opening, err, "the identity file cannot be written") : 0;
 }
 
@@ -237,11 +257,12 @@ static int identity_read(struct opening *opening)
     int err = os_read_file(opening->place->directory, "identity", &bytes);
     bool whole = !err && bytes.size == IDENTITY_SIZE && bytes_u32(bytes.data + 8) == IDENTITY_MAGIC;
 
+    opening->place->format = whole ? bytes_u32(bytes.data + 12) : 0;
     if (err && err != ERR_NOT_FOUND)
         err = fail_plain(opening, err, "the identity file cannot be read");
     else if (err)
         err = identity_make(opening);
-    else if (whole && bytes_u32(bytes.data + 12) > STORE_FORMAT)
+    else if (opening->place->format > FINALIZED_FORMAT)
         err = fail(opening, ERR_INVALID,
                    "was created by a newer version, and this version cannot read it: start the "
                    "newer version");
@@ -250,7 +271,7 @@ static int identity_read(struct opening *opening)
                    "the identity file is corrupt: restore it from a backup, or move the whole "
                    "directory away and replace this member");
     else
-        opening->node = bytes_u64(bytes.data + 16);
+        opening->place->node = bytes_u64(bytes.data + 16);
     buffer_done(&bytes);
     return err;
 }
@@ -259,7 +280,7 @@ static int identity_read(struct opening *opening)
 static int data_set_aside(struct opening *opening)
 {
     int directory = opening->place->directory;
-    bool changes_id = opening->at->node && opening->at->node != opening->node;
+    bool changes_id = opening->at->node && opening->at->node != opening->place->node;
     int err = opening->at->rebuild || changes_id ? aside_want(directory, opening->at->no_sync) : 0;
 
     if (!err)
@@ -350,7 +371,9 @@ int engine_open_directory(const struct engine_place *place, const struct store_s
 
     own.actor = era_life(random_id());
     own.salt = (uint32_t)random_id();
+    own.wall_ms = (uint64_t)time(NULL) * 1000;
     opening.place = memory_new(sizeof *opening.place);
+    opening.place->no_sync = place->no_sync;
     opening.place->directory = opening.place->lock = opening.place->index = -1;
     err = place_open(&opening, &own);
     if (!err)
@@ -370,8 +393,9 @@ int engine_open_directory(const struct engine_place *place, const struct store_s
     }
     malloc_trim(0); // whole segments were read
     (*out)->release = place_release;
+    (*out)->mark_finalized = identity_finalize;
     (*out)->owner = opening.place;
-    report.node = opening.node;
+    report.node = opening.place->node;
     report.aside = opening.aside;
     report.ms = (os_clock_us() - started_us) / 1000;
     // The log's files are replaced as it goes on, the tree's by a compaction.

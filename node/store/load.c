@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/rng.h"
 #include "node/store/checkpoint/checkpoint.h"
+#include "node/store/checkpoint/compression.h"
 #include "node/store/checkpoint/spool.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
@@ -266,6 +267,8 @@ static int tree_load(struct store *store, struct store_found *found)
         err = dots_load(store, found);
     if (!err)
         err = sums_load(store);
+    if (!err)
+        err = compression_load(store);
     if (!err)
         index_open(store);
     if (!err)

@@ -105,6 +105,7 @@ static const struct {
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
     [KNOB_UNCACHED] = {8, {0, 0, 0, 0, 0, 0, 5, 50}},
     [KNOB_BALANCE] = {4, {0, 1, 1, 2}},
+    [KNOB_COMPRESS_MS] = {4, {0, 1000, 4000, 3600000}},
     [KNOB_BURY] = {3, {0, 0, 1}},
     [KNOB_FOLD_MS] = {6, {0, 0, 0, 500, 2000, 10000}},
     [KNOB_FOLD_RUNS] = {4, {0, 1, 2, 6}},
@@ -223,6 +224,8 @@ static void releases_reconcile(uint64_t *at)
         at[KNOB_ROLLING] = 0;
     if (at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || !at[KNOB_MOVES_MS])
         at[KNOB_BALANCE] = 0;
+    if (!at[KNOB_BALANCE])
+        at[KNOB_COMPRESS_MS] = 0;
     if (at[KNOB_OLD])
         at[KNOB_FOLD_MS] = 0;
     if (at[KNOB_OLD] || at[KNOB_OLD_0_2])
@@ -405,10 +408,10 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     static const enum knob mixed[] = {
-        KNOB_NATIVE,   KNOB_REDIS,         KNOB_DYNAMO,        KNOB_PROCESSES,
-        KNOB_OLD_0_2,  KNOB_OLD_0_3,       KNOB_EVERYWHERE,    KNOB_SPEED_UP,
-        KNOB_ROLLING,  KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_LARGE,
-        KNOB_LINK_KIB, KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH};
+        KNOB_NATIVE,        KNOB_REDIS,      KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
+        KNOB_OLD_0_3,       KNOB_EVERYWHERE, KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
+        KNOB_FAULT_CUT_OFF, KNOB_LARGE,      KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE,
+        KNOB_REDIS_WATCH,   KNOB_COMPRESS_MS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

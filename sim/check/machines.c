@@ -21,6 +21,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->previous_nodes = at[KNOB_OLD_0_2];
     out->nodes_0_3 = at[KNOB_OLD_0_3];
     out->finalizes = at[KNOB_BALANCE] == 1 || at[KNOB_QUOTAS];
+    out->compress_ms = at[KNOB_COMPRESS_MS];
     out->segment_bytes = at[KNOB_SEGMENT_KIB] << 10;
     out->memtable_bytes = at[KNOB_MEMTABLE_KIB] << 10;
     out->memtable_keys = (uint32_t)at[KNOB_MEMTABLE_KEYS];

@@ -285,6 +285,10 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->indexed = settings->indexed && rng_below(&host->process_rng, 4) > 0;
     out->feed_bytes = settings->feed_bytes;
     out->feed_files = host->feed;
+    out->compresses = out->compresses_all = settings->compress_ms > 0;
+    out->dictionary_bytes = 320;
+    out->dictionary_age_ms = settings->compress_ms;
+    out->wall_ms = host_wall_ms(sim, host->index);
     out->retry_ms = 200;
     out->recount_ms = 10000;
     out->sum_pieces = 1; // few keys: they share blocks

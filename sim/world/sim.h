@@ -97,6 +97,7 @@ struct sim_settings {
     bool finalizes;   // node_settings.finalizes
     uint64_t calm_us; // node_settings.repair_cool_down_us
     uint32_t fold_lives;
+    uint64_t compress_ms; // lifetime of a dictionary; 0: stores do not compress
     // disks
     uint32_t disk_us;   // a job takes this to twice this; 0 in a scripted cluster: no time at all
     uint32_t tree_us;   // a checkpoint

@@ -68,7 +68,7 @@ SOON_HAS='too old for this cluster' soon 2 cluster plan join n4
 node_stop 3 4
 node_start 3 "$old/quorate-node"
 wait "${node_pids[3]}" && fail 'release 0.3 accepted a finalized data directory'
-grep -q 'cannot start' "$TMPDIR/n3.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n3.log")"
+grep -q 'created by a newer version' "$TMPDIR/n3.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n3.log")"
 node_start 3 "$new/quorate-node"
 soon 0 verify
 

@@ -45,6 +45,7 @@ void load_judge(struct load *load, struct verdict *verdict)
 // ---- values -------------------------------------------------------------------------------------
 
 // A value is "era 0 key 17 value 4711 size 93 " and that many bytes that follow from the number.
+// Those of even numbers compress well.
 static void value_make(const struct load *load, uint32_t key, uint64_t number, struct buffer *out)
 {
     uint64_t mixed = rng_mix(number);
@@ -53,7 +54,7 @@ static void value_make(const struct load *load, uint32_t key, uint64_t number, s
     buffer_add_format(out, "era %" PRIu32 " key %" PRIu32 " value %" PRIu64 " size %" PRIu32 " ",
                       load->era, key, number, size);
     for (uint32_t i = 0; i < size; i++)
-        buffer_add_u8(out, (uint8_t)(mixed >> (i % 8 * 8)) ^ (uint8_t)i);
+        buffer_add_u8(out, (uint8_t)(mixed >> (i % 8 * 8)) ^ (uint8_t)(number % 2 ? i : i / 512));
 }
 
 // The number of a value, VALUE_GARBAGE when the bytes are none that was made for the key.

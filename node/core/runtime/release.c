@@ -34,6 +34,8 @@ void release_store(struct node *node)
     uint8_t byte = (uint8_t)node->release;
     uint64_t position;
 
+    if (cluster_runs(node, RELEASE_0_4))
+        store_finalize(node->store);
     if (node->release != node->release_stored &&
         store_meta_put(node->store, release_meta, slice_of(&byte, 1), &position) == 0)
         node->release_stored = node->release;

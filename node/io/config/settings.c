@@ -411,6 +411,12 @@ const struct option_row settings_table[] = {
      "Compact the data file automatically if that frees at least half of it and this much; 0: "
      "never",
      option_size, AT(store.reclaim_bytes), "8M", 0, 1024 * GIB, .rare = true, .later = true},
+    {"compression", "yes|no", "Compress values in the data file with zstd where that saves space",
+     option_word, AT(store.compresses), "yes", .words = switch_words, .rare = true, .later = true},
+    {"dictionary-age", "TIME",
+     "Replace compression dictionaries, which contain parts of values, at this age; 0: use none",
+     option_ms, AT(store.dictionary_age_ms), "30d", 0, 3650.0 * 86400 * SECOND, .rare = true,
+     .later = true},
     {"map-initial", "SIZE", "Initial LMDB map size; it grows automatically", option_size,
      AT(store.map_bytes), "1G", 64 * KIB, 1024 * GIB, .rare = true},
     {0},

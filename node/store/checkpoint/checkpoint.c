@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint_job.h"
+#include "node/store/checkpoint/compression.h"
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/memory/state.h"
@@ -82,6 +83,24 @@ static void acceptors_gather(struct store *store, struct checkpoint_load *load)
         meta_gather(load, name, buffer_slice(&body));
     }
     buffer_done(&body);
+}
+
+static void dictionaries_gather(struct store *store, struct checkpoint_load *load)
+{
+    struct buffer body = {0};
+    uint32_t removed = compression_gather(store, &body);
+    char name[DICTIONARY_NAME_SIZE];
+
+    if (body.size)
+        meta_gather(load, COMPRESSION_NAME, buffer_slice(&body));
+    buffer_done(&body);
+    for (int slot = 0; slot < DICTIONARY_SLOTS; slot++) {
+        for (int copy = 0; copy < DICTIONARY_COPIES && removed >> slot & 1; copy++) {
+            load_begin(load, TREE_META, dictionary_name(slot, copy, name));
+            load->records.size = load->record_at;
+            load_end(load);
+        }
+    }
 }
 
 // The position comes last, see pages_free.
@@ -183,7 +202,8 @@ static bool is_for_steps(const struct store *store)
     uint64_t copied = room_copied(store, store->frozen);
 
     return store->checkpointer->checkpoint.load.object_count > 0 &&
-           copied > 2 * store->settings.step_bytes && copied > memtable_record_bytes(store->frozen);
+           copied > 2 * store->settings.step_bytes &&
+           copied > compression_estimate(store, memtable_record_bytes(store->frozen));
 }
 
 void checkpoint_freeze(struct store *store)
@@ -203,6 +223,7 @@ void checkpoint_freeze(struct store *store)
     replicas_gather(store, load);
     index_gather(store, &load->index);
     load->feed = feed_log_gather(store);
+    dictionaries_gather(store, load);
     metas_gather(store, load);
     sums_gather(store, load->position, &load->sums);
     checkpoint->sums = store->sums;
@@ -232,6 +253,7 @@ static void checkpoint_done(struct checkpoint *checkpoint)
     buffer_done(&checkpoint->load.sums.head);
     buffer_done(&checkpoint->load.sums.broken);
     buffer_done(&checkpoint->load.sums.cuts);
+    compressor_done(&checkpoint->load.compressor);
     index_load_done(&checkpoint->load.index);
     checkpoint->load = (struct checkpoint_load){0};
 }
@@ -253,7 +275,7 @@ void checkpoint_state_done(struct store *store)
 bool checkpoint_is_behind(const struct store *store)
 {
     return log_end(&store->log) > store->covered || memtable_keys(store->active) > 0 ||
-           sums_behind(store) || index_is_behind(store);
+           sums_behind(store) || index_is_behind(store) || compression_is_behind(store);
 }
 
 bool checkpoint_due(const struct store *store)
@@ -339,6 +361,7 @@ static void finish(struct store *store)
     store->checkpoints += 1;
     strip_again(store);
     store->tree_bytes = store->tree->calls->used(store->tree);
+    compression_written(store);
     memtable_free(store->frozen);
     store->frozen = NULL;
     store->checkpoint.spread = NULL;

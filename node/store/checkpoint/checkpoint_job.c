@@ -51,6 +51,7 @@ static int objects_write(struct tree *tree, struct checkpoint_load *load, uint64
         if (load->prefetches)
             objects_prefetch(tree, load);
         memtable_expect_next(&load->objects[load->to], load->object_count - load->to);
+        compressor_apply(&load->compressor, &load->objects[load->to]);
         err = object_write(tree, load->objects[load->to++].entry);
     }
     return err;
@@ -234,9 +235,11 @@ static int first_step(struct checkpoint *checkpoint)
     if (err)
         return err;
     memtable_sort(load->objects, load->object_count);
+    err = compressor_prepare(&load->compressor, tree, load->objects, load->object_count);
+    if (err)
+        return err;
     if (checkpoint->step == STEP_HEAD) {
-        err =
-            spool_write(tree, load->objects, load->object_count, &checkpoint->spread, &load->spool);
+        err = spool_write(tree, load, &checkpoint->spread);
         return err ? err : position_move(checkpoint, &load->spool);
     }
     err = position_move(checkpoint, NULL);

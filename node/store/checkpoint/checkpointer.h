@@ -4,6 +4,7 @@
 #define NODE_STORE_CHECKPOINT_CHECKPOINTER_H
 
 #include "node/data/compaction.h"
+#include "node/store/checkpoint/compressor.h"
 #include "node/store/index/index.h"
 #include "node/store/memory/state.h"
 #include "node/store/read/sums.h"
@@ -33,6 +34,7 @@ struct checkpoint_load {
     struct checkpoint_void *voids; // shards to be purged first
     size_t void_count;
     struct buffer records; // of clocks and meta, and the tail of the dot log: see load_begin
+    struct compressor compressor;
     struct sums_load sums;
     struct index_load index;
     struct feed_log *feed;
@@ -103,7 +105,31 @@ struct relax {
     uint64_t position; // of the log then
 };
 
+// See compression.h. Sets of dictionary slots are bit masks.
+struct compression {
+    bool is_finalized; // the data directory is marked as format 4
+    bool is_enabled;   // the data file may have compressed records
+    bool is_behind;
+    uint64_t opened_ms;   // store->now_ms at settings.wall_ms
+    uint64_t finalize_ms; // when to retry the marking
+    uint64_t verify_ms;   // when to check the dictionaries next
+    uint32_t corrupt;     // dictionaries with a corrupt copy
+    uint32_t retired;     // dictionaries that compress no further records
+    uint64_t train_after_bytes;
+    uint64_t recent_in, recent_out; // decaying sums of record sizes, before and after compression
+
+    // The pass.
+    bool is_rewriting;
+    bool is_concluding; // it had ended when the present checkpoint was frozen
+    bool wants_compaction;
+    struct key_range left;
+    uint64_t step_ms;
+    uint64_t batch_bytes;     // copied to the active memtable
+    uint64_t converted_bytes; // of all copied records that were not compressed
+};
+
 struct checkpointer {
+    struct compression compression;
     struct checkpoint checkpoint;
     struct compact compact;
     struct reclaim reclaim;

@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/checkpointer.h"
+#include "node/store/checkpoint/compression.h"
 
 // After a failure, automatic compaction waits for a minute and a multiple of the time that was
 // lost.
@@ -139,6 +140,7 @@ static int step_ended(struct store *store)
     }
     if (err == ERR_AGAIN || compact->phase == COMPACT_WANTED) // it goes on, or was restarted
         return 0;
+    compression_compacted(store);
     compact->reported.bytes_after = err ? 0 : store->tree_bytes;
     end(store, err);
     return 0;

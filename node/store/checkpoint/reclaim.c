@@ -29,12 +29,14 @@ static void deletes_look(struct store *store, struct reclaim *reclaim)
 static void file_look(struct store *store, struct reclaim *reclaim)
 {
     uint64_t live = store->room.live;
+    bool pays;
 
     if (!reclaim->peak)
         reclaim->peak = store->room.file;
     if (live > reclaim->peak)
         reclaim->peak = live;
-    if (live <= reclaim->peak / 2 && reclaim->peak - live >= store->settings.reclaim_bytes &&
+    pays = live <= reclaim->peak / 2 && reclaim->peak - live >= store->settings.reclaim_bytes;
+    if ((pays || store->checkpointer->compression.wants_compaction) &&
         store->now_ms >= reclaim->retry_at_ms && store->checkpointer->compact.phase == COMPACT_NONE)
         compact_start_automatic(store);
 }

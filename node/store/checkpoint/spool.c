@@ -4,6 +4,7 @@
 #include "node/store/checkpoint/spool.h"
 
 #include "base/err.h"
+#include "node/store/checkpoint/checkpointer.h"
 #include "node/store/index/index.h"
 #include "node/store/read/lookup.h"
 
@@ -28,7 +29,8 @@ bool spool_has_name(struct slice name)
 // ---------------------------------------------------------------- writing
 
 struct writing {
-    const struct memtable_order *objects; // that are left
+    struct compressor *compressor;
+    struct memtable_order *objects; // that are left
     size_t count;
     struct buffer bytes; // of those before, as far as no piece has them
     struct spool *spool;
@@ -83,6 +85,7 @@ static int step_write(struct tree *tree, struct writing *writing, uint64_t step_
         return err;
     while (!err && writing->count && writing->spool->bytes < until) {
         memtable_expect_next(writing->objects, writing->count);
+        compressor_apply(writing->compressor, writing->objects);
         object_add(writing->objects->entry, &writing->bytes);
         writing->objects += 1;
         writing->count -= 1;
@@ -92,13 +95,16 @@ static int step_write(struct tree *tree, struct writing *writing, uint64_t step_
     return tree_end(tree, err);
 }
 
-int spool_write(struct tree *tree, const struct memtable_order *objects, size_t count,
-                struct spread *spread, struct spool *spool)
+int spool_write(struct tree *tree, struct checkpoint_load *load, struct spread *spread)
 {
-    struct writing writing = {.objects = objects, .count = count, .spool = spool};
+    size_t count = load->object_count;
+    struct writing writing = {.compressor = &load->compressor,
+                              .objects = load->objects,
+                              .count = count,
+                              .spool = &load->spool};
     int err = 0;
 
-    spool->bytes = 0;
+    load->spool.bytes = 0;
     while (!err && writing.count) {
         uint32_t done = spread_spooled(count - writing.count, count);
 
@@ -136,8 +142,12 @@ static int object_load(struct store *store, const uint8_t *tree_key, struct slic
 
     arena_reset(&store->arena);
     store->scratch.size = 0;
-    if (body.size && object_record_read(body, &store->arena, &key, &object))
+    if (object_record_is_compressed(body)) {
+        if (dictionaries_decode(store->dictionaries, body, &store->arena, &key, &object))
+            damage_note(store, tree_key); // its dictionary is lost
+    } else if (body.size && object_record_read(body, &store->arena, &key, &object)) {
         return ERR_DAMAGED;
+    }
     if (body.size) {
         record_begin(&store->scratch);
         buffer_add_slice(&store->scratch, body);

@@ -13,12 +13,13 @@
 #include "node/store/memory/spread.h"
 #include "node/store/memory/state.h"
 
+struct checkpoint_load;
+
 // ---- in a job, without a transaction
 
 // Writes it on its side, in steps, and sets its bytes. Errors of a
 // commit; until a position names the spool nothing has changed.
-int spool_write(struct tree *tree, const struct memtable_order *objects, size_t count,
-                struct spread *spread, struct spool *spool);
+int spool_write(struct tree *tree, struct checkpoint_load *load, struct spread *spread);
 
 // Removes what there is of spools, when the position names none.
 int spools_remove(struct tree *tree);

@@ -25,6 +25,13 @@ struct store_settings {
     uint32_t sum_pieces;     // in which sums.h keeps its blocks, a power of two up to 256
     uint64_t feed_bytes;     // bound of the change log; 0: there is none
     struct feed_files *feed_files; // its files, which outlive the store; NULL only without one
+
+    bool compresses;     // after store_finalize
+    bool compresses_all; // simulations only: even where it does not pay, because values are small
+    uint32_t dictionary_bytes;
+    uint64_t dictionary_age_ms; // at which dictionaries are replaced; 0: none are built
+    uint64_t wall_ms;           // at startup (engine_open_directory sets it)
+
     // For simulations: is told of each delta that was appended to the log. NULL: nobody is.
     void (*watch)(void *data, const struct key *key, const struct delta *delta);
     void *watch_data;

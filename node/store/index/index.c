@@ -157,18 +157,13 @@ void index_note(struct store *store, const struct key *key, struct memtable_entr
 void index_note_range(struct store *store, const struct key_range *range)
 {
     struct key_range left = *range;
-    struct arena arena = {0};
     struct walk_item walk;
-    struct object object;
     struct key key;
 
     while (store->index->state != INDEX_OFF && walk_next(store, &left, &walk) == 0) {
-        arena_reset(&arena);
-        if (!walk.damaged && object_record_read(walk.found.body, &arena, &key, &object) == 0 &&
-            key_is_named(&key))
+        if (!walk.damaged && object_record_names(walk.found.body, &key).size && key_is_named(&key))
             index_notes_add(&store->index->active, &key, walk.tree_key, &there);
     }
-    arena_done(&arena);
 }
 
 void index_stale(struct store *store, struct slice name)
@@ -296,7 +291,6 @@ static int object_gather(struct store *store)
     uint8_t before[TREE_KEY_SIZE];
     struct slice after = {0};
     struct slice record[2];
-    struct object object;
     struct slice body;
     struct lookup found;
     struct key key;
@@ -311,9 +305,8 @@ static int object_gather(struct store *store)
         return err;
     if (!err) {
         memcpy(passed.last, record[0].data, TREE_KEY_SIZE);
-        arena_reset(&store->arena);
         if (record_open(TREE_OBJECTS, record[0], record[1], &body) ||
-            object_record_read(body, &store->arena, &key, &object))
+            !object_record_names(body, &key).size)
             (void)object_find(store, passed.last, &found);
         else if (key_is_named(&key))
             index_notes_add(&index->part, &key, passed.last, &there);

@@ -74,6 +74,7 @@ int store_list(struct store *store, const struct store_list *ask, struct arena *
     uint8_t *place = memset(arena_alloc(arena, STORE_PLACE_MAX), 0, TREE_KEY_SIZE);
     struct index_span span = list_span(ask, arena);
     struct index_merge merge;
+    size_t arena_max = arena->total + PAGE_MEMORY_MAX;
     uint32_t looks = 0;
     int err = index_merge_begin(&merge, store, &span, arena);
 
@@ -81,7 +82,8 @@ int store_list(struct store *store, const struct store_list *ask, struct arena *
     for (; !err && merge.name.size; err = index_merge_next(&merge)) {
         struct store_item *item = &page.items[page.count];
 
-        page.more = page.count == ask->items_max || looks == LOOKS_MAX;
+        page.more = page.count == ask->items_max || looks == LOOKS_MAX ||
+                    (looks && arena->total > arena_max);
         if (page.more)
             break;
         looks += 1;

@@ -57,6 +57,7 @@ struct store {
     struct tree *tree;
     void (*release)(
         void *owner); // of disk, tree and lock, when they are the store's (engine_file.c)
+    int (*mark_finalized)(void *owner); // makes older releases refuse the directory; may be NULL
     void *owner;
 
     struct log log;
@@ -87,6 +88,7 @@ struct store {
     struct room room;
 
     struct read_state *reads;
+    struct dictionaries *dictionaries;
     struct index *index;
     struct feed_log *feed;
     struct write_state *writes;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/read/absence.h"
+#include "node/store/read/dictionaries.h"
 #include "node/store/read/read_state.h"
 
 #include <stdlib.h>
@@ -15,11 +16,13 @@
 void read_state_init(struct store *store)
 {
     store->reads = memory_new(sizeof *store->reads);
+    store->dictionaries = memory_new(sizeof *store->dictionaries);
     store->reads->recount.round = shard_range(0, 1);
 }
 
 void read_state_done(struct store *store)
 {
+    dictionaries_free(store->dictionaries);
     sums_free(store->sums);
     buffer_done(&store->reads->recount.blocks);
     key_set_done(&store->reads->removed);
@@ -88,6 +91,16 @@ static int object_search(struct store *store, const uint8_t *tree_key, struct lo
     return tree_find(store, tree_key, out);
 }
 
+static int dictionary_check(struct store *store, const uint8_t *tree_key, struct slice body)
+{
+    uint32_t id = dictionary_needed(body);
+
+    if (!id || dictionaries_find(store->dictionaries, id) >= 0)
+        return 0;
+    damage_note(store, tree_key);
+    return ERR_DAMAGED;
+}
+
 int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *out)
 {
     int err;
@@ -99,6 +112,8 @@ int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
         return 0;
     }
     err = object_search(store, tree_key, out);
+    if (!err && object_record_is_compressed(out->body))
+        err = dictionary_check(store, tree_key, out->body);
     store->reads->last_valid = !err;
     if (!err) {
         store->reads->last = *out;
@@ -139,8 +154,12 @@ int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
                 struct arena *arena, struct store_item *out)
 {
     struct key name;
+    int err =
+        object_record_is_compressed(found->body)
+            ? dictionaries_decode(store->dictionaries, found->body, arena, &name, &out->object)
+            : object_record_read(found->body, arena, &name, &out->object);
 
-    if (object_record_read(found->body, arena, &name, &out->object)) {
+    if (err) {
         damage_note(store, tree_key);
         return ERR_DAMAGED;
     }

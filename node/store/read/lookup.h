@@ -5,6 +5,9 @@
 
 #include "node/store/memory/state.h"
 
+// A page of results without a limit in bytes ends after it has decompressed this much.
+enum { PAGE_MEMORY_MAX = 8 << 20 };
+
 struct lookup {
     struct slice body; // of the object record; empty: there is none
     uint64_t position;

@@ -196,6 +196,7 @@ int store_rests(struct store *store, const struct store_scan *scan, struct arena
 {
     struct store_page page = {.items = arena_alloc(arena, scan->items_max * sizeof *page.items)};
     struct key_range left = shard_range(scan->shard, store->shards);
+    size_t arena_max = arena->total + PAGE_MEMORY_MAX;
     int err = 0;
 
     check(scan->shard < store->shards && scan->items_max > 0);
@@ -207,6 +208,8 @@ int store_rests(struct store *store, const struct store_scan *scan, struct arena
             break;
         range_pass(&left, page.reached);
         page.count += rest_read(store, page.reached, arena, &page.items[page.count]);
+        if (arena->total > arena_max)
+            break;
     }
     if (err && err != ERR_NOT_FOUND)
         return err;

@@ -315,6 +315,29 @@ int object_record_read(struct slice body, struct arena *arena, struct key *key, 
     return sound && (key_is_named(key) || out->count == 0) ? 0 : ERR_DAMAGED;
 }
 
+struct slice object_record_names(struct slice body, struct key *key)
+{
+    struct reader reader = reader_of(body);
+
+    if (object_record_is_compressed(body))
+        (void)reader_slice(&reader, COMPRESSED_MARK_SIZE);
+    key->bucket = reader_slice(&reader, reader_u8(&reader));
+    key->key = reader_slice(&reader, reader_u16(&reader));
+    if (!reader.failed)
+        return reader_slice(&reader, reader_left(&reader));
+    key->bucket = key->key = (struct slice){0};
+    return (struct slice){0};
+}
+
+void object_record_put_compressed(struct slice head, struct slice frame, uint8_t *out)
+{
+    out = mempcpy(out, head.data, TREE_RECORD_HEADER_SIZE);
+    *out++ = 0;
+    *out++ = FINALIZED_FORMAT;
+    out = mempcpy(out, head.data + TREE_RECORD_HEADER_SIZE, head.size - TREE_RECORD_HEADER_SIZE);
+    memcpy(out, frame.data, frame.size);
+}
+
 int record_get(struct tree *tree, enum tree_table table, struct slice key, struct slice *out)
 {
     struct slice record;

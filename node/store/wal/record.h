@@ -59,6 +59,7 @@
 //
 //     TREE_OBJECTS  u8 bucket size, bucket, u16 key size, key, object (object_encode)
 //                   (both sizes 0: the name is not known; then there are no versions)
+//                   or, compressed: u8 0, u8 4, the names as above, the object as a zstd frame
 //     TREE_RESTS    no record: the value is empty
 //     TREE_DOTS     16 bytes tree key; the tail: for each dot of it 20 bytes dot key, 16 tree key
 //     TREE_CLOCKS   u8 flags, varint keys, varint bytes, varint expiring, u64 digest, clock;
@@ -79,6 +80,9 @@
 //                   at its end, u32 sum. (Programs without sums pass these names by.)
 //                   "terms:" + eight hex digits of a shard: acceptor (data/term.h)
 //                   "index": u64 position, u64 id of the index that belongs to it, u64 its last run
+//                   "dictionary:" + a or b + a hex digit: u64 wall_ms when built, zstd dictionary
+//                   "compression": u8 1 during a pass (compression.h), 16 bytes next tree
+//                   key, u32 mask of retired dictionaries, u64 bytes converted
 #ifndef NODE_STORE_WAL_RECORD_H
 #define NODE_STORE_WAL_RECORD_H
 
@@ -94,7 +98,10 @@ enum {
     GROUP_ALIGN = 8,
     TREE_RECORD_HEADER_SIZE = 9,
     STORE_FORMAT = 1,
-    SPOOLED_FORMAT = 2, // of the position alone
+    SPOOLED_FORMAT = 2,   // of the position alone
+    FINALIZED_FORMAT = 4, // of the identity file, and in the mark of a compressed object
+    COMPRESSED_MARK_SIZE = 2,
+    COMPRESSED_OBJECT_MAX = 128 << 10, // bounds the time and memory of a read on the event loop
 };
 
 struct segment_header {
@@ -190,6 +197,21 @@ void object_record_put(const struct key *key, const struct object *object, struc
 // Reads its body: the names into `key`, both empty when they are not known. ERR_DAMAGED when
 // malformed.
 int object_record_read(struct slice body, struct arena *arena, struct key *key, struct object *out);
+
+// An uncompressed body cannot begin like this, because it would have a key and no bucket.
+static inline bool object_record_is_compressed(struct slice body)
+{
+    return body.size > COMPRESSED_MARK_SIZE && body.data[0] == 0 &&
+           body.data[1] == FINALIZED_FORMAT;
+}
+
+// Reads the names of either kind of body, and returns the encoded object or its frame. All are
+// empty if the names are cut short.
+struct slice object_record_names(struct slice body, struct key *key);
+
+// Writes a compressed record: `head` is the uncompressed one without its object. `out` has room for
+// both slices and the mark.
+void object_record_put_compressed(struct slice head, struct slice frame, uint8_t *out);
 
 // Reads one record of the tree, and gives its body until the turn ends. Errors of the tree's `get`
 // and of record_open.

@@ -30,6 +30,7 @@
 
 enum {
     KEYS = 2000,
+    VALUE_SIZE = 400,
     STATUS_MS = 5000,
     READS_MS = 30000,
     PLACES = 16,
@@ -71,16 +72,18 @@ static bool is_deleted(uint32_t key)
     return key % DELETED == 0;
 }
 
-static void value_of(uint32_t key, char out[128])
+// The values of odd keys are long enough to be compressed.
+static void value_of(uint32_t key, char out[VALUE_SIZE])
 {
-    snprintf(out, 128, "the value of key number %u, which was acknowledged by all three nodes",
-             key);
+    snprintf(out, VALUE_SIZE,
+             "the value of key number %*u, which was acknowledged by all three nodes",
+             key % 2 ? 300 : 0, key);
 }
 
 static void key_read(struct worker *worker, uint32_t key, struct quorate_result *result)
 {
     struct quorate_bytes value;
-    char wanted[128];
+    char wanted[VALUE_SIZE];
     int err = quorate_result_value(result, &value);
     bool right;
 
@@ -103,7 +106,7 @@ static void key_write(struct worker *worker, uint32_t key, const struct quorate_
                       const struct quorate_result *read)
 {
     struct quorate_put_options options = {.w = worker->work == WORK_REPLACE ? 2 : 3};
-    char value[128];
+    char value[VALUE_SIZE];
     int err;
 
     value_of(key, value);
