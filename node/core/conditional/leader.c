@@ -16,6 +16,7 @@
 #include "node/core/conditional/leader.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/conditional/recall.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
 #include "node/core/conditional/task.h"
@@ -256,6 +257,7 @@ static void task_decide(struct node *node, struct task *task, const struct objec
     size_t size = put_renews(&request) ? versions_size(merged->versions, merged->count)
                                        : request.write.value.size;
 
+    recall_begin(node, task);
     if (is_over(node, task)) {
         task_fail(node, task, ERR_UNAVAILABLE,
                   "timed out before the condition was evaluated: nothing was done");
@@ -301,6 +303,7 @@ static void task_applied(struct node *node, struct task *task)
 
     if (task_is_of(task, leading))
         term_applied(node, leading, task->number, task->write.size);
+    recall_end(node, task, &(struct version){.dot = task->dot}, task->poll.op.method == METHOD_PUT);
     task_hand_on(node, task);
     if (!task->found)
         task_reply_written(node, task);
@@ -332,6 +335,8 @@ static void task_judge(struct node *node, struct task *task)
 
         clocks_park(node, &poll->op.origin, &request);
     } else if (poll->op.method == METHOD_GET) {
+        if (unanimous)
+            recall_end(node, task, merged.versions, merged.count);
         task_reply_read(node, task, &merged, unanimous);
     } else if ((why = task_refusal(node, task, &merged))) {
         task_reply_refused(node, task, &merged, unanimous, why);
@@ -358,6 +363,22 @@ static bool task_goes_on(struct node *node, struct task *task)
 
 // ---- what happens to a task ---------------------------------------------------------------------
 
+// False if the write needs a read round. A stopping leader has probably been replaced.
+static bool task_decide_at_once(struct node *node, struct task *task)
+{
+    struct object own;
+
+    if (task->dot.counter || node->draining || !recall_find(node, task, &own) ||
+        task_refusal(node, task, &own) || !is_wanted_still(node, task))
+        return false;
+    task->handed = false;
+    if (task_suits(node, task, &own))
+        task_decide(node, task, &own);
+    else
+        task_end(node, task);
+    return true;
+}
+
 // It is the first of its key, and nothing of it is under way.
 static void task_start(struct node *node, struct task *task)
 {
@@ -379,6 +400,11 @@ static void task_start(struct node *node, struct task *task)
     leading->used_us = node->now_us;
     leading->wanted = true;
     if (leading->phase != TERM_LEADS)
+        return;
+    task->term = leading->term;
+    if (task->poll.op.method == METHOD_GET && task_wish(task).lock.id)
+        recall_begin(node, task);
+    else if (task->poll.op.method != METHOD_GET && task_decide_at_once(node, task))
         return;
     read_begin(node, task, leading);
     // Nobody waits for a read: what comes next happens after it, or beside it.

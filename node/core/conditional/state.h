@@ -5,6 +5,17 @@
 
 #include "node/core/runtime/machine.h"
 
+enum { RECALLS = 1024 };
+
+// See recall.h.
+struct recall {
+    uint64_t low, high; // of the key
+    struct term term;
+    uint64_t task;
+    uint64_t lock;  // of that task, once it has ended; 0: nothing is remembered
+    struct dot dot; // counter 0: the key has no version
+};
+
 struct conditional_state {
     struct table terms;        // shard -> struct leading: those that this node leads (term.c)
     struct table lines;        // key -> struct wait_queue of tasks; never empty
@@ -13,6 +24,8 @@ struct conditional_state {
     bool terms_changed;        // in this step: tasks may go on, or begin anew
     struct buffer turns;       // ids of those whose turn has come in this step
     struct buffer provisional; // for node_take_provisional
+    // By the key's line. A collision costs a read round.
+    struct recall recalls[RECALLS];
 };
 
 #endif

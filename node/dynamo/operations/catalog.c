@@ -183,6 +183,17 @@ void operation_table(struct operation *op, struct slice name, operation_with_tab
         catalog_read(op, name, searched, search);
 }
 
+const struct table *catalog_guess(struct operation *op, struct slice name)
+{
+    struct known *known = known_list_find(&op->dynamo->known, name, op->now_ms, UINT64_MAX);
+
+    if (!known)
+        return NULL;
+    check(op->table_count == 0);
+    op->tables[op->table_count++] = known;
+    return &known->table;
+}
+
 static void searched_briefly(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     if (answer->err)

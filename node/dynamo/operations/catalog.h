@@ -5,7 +5,8 @@
 //                     with regions, it is read at the level of the descriptions' bucket
 //   consistent read   a cached one; the current one is read before the response, and the operation
 //                     starts again if the table has been replaced
-//   anything else     the current one; a write reads it again afterwards (write.h)
+//   anything else     the current one; a write reads it again afterwards (write.h), and may read
+//                     its item meanwhile with a cached one
 //
 // A node has one read of each description in flight, and all who arrive meanwhile share the next.
 #ifndef NODE_DYNAMO_OPERATIONS_CATALOG_H
@@ -19,6 +20,9 @@ typedef void catalog_then(struct operation *op, void *what, struct known *known,
 
 // Reads a description that reflects every change acknowledged before this call.
 void catalog_read(struct operation *op, struct slice name, catalog_then *then, void *what);
+
+// The cached description of any age, or NULL. It is valid until the operation ends.
+const struct table *catalog_guess(struct operation *op, struct slice name);
 
 // operation_table for DescribeTable. If descriptions are read at `local` and no quorum answers
 // within a second, the region's own replicas do.

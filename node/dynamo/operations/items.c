@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "node/dynamo/expressions/legacy.h"
+#include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/marks.h"
 #include "node/dynamo/operations/operations.h"
@@ -147,21 +148,33 @@ static void changed(struct operation *op, struct write *write)
 
 static void change_in(struct operation *op, void *what, const struct table *table)
 {
-    struct change_item *change = what;
-    struct write *write = &change->write;
+    struct write *write = what;
 
     if (!table) {
         params_no_table(op);
         return;
     }
     write->table = table;
-    write->condition = change->condition;
-    write->changes = change->changes;
-    write->then = changed;
     if (write_check(&op->scope, write))
         operation_reject(op, &op->scope);
     else
         write_begin(op, write);
+}
+
+static void change_restart(struct operation *op, struct write *write)
+{
+    operation_table(op, json_member_text(op->request, "TableName"), change_in, write);
+}
+
+static void change_start(struct operation *op, struct change_item *change)
+{
+    struct write *write = &change->write;
+
+    write->table = catalog_guess(op, json_member_text(op->request, "TableName"));
+    write->condition = change->condition;
+    write->changes = change->changes;
+    write->then = changed;
+    write_begin_early(op, write, change_restart);
 }
 
 static int returns_check(struct operation *op, enum write_kind kind)
@@ -188,7 +201,7 @@ static void change_begin(struct operation *op, enum write_kind kind, struct chan
         params_attributes(&op->scope, op->request, member, &change->write.given))
         operation_reject(op, &op->scope);
     else
-        operation_table(op, json_member_text(op->request, "TableName"), change_in, change);
+        change_start(op, change);
 }
 
 static const struct params_style writing = {

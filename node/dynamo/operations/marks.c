@@ -36,6 +36,8 @@ void marks_record_put(struct operation *op, const struct marks_record_write *wri
     question.value = buffer_slice(&value);
     question.condition = write->token.size ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
     question.token = write->token;
+    // A write acquires no lock, but the leader recognizes a sequence of writes by this ID.
+    question.lock = (struct dynamo_lock){.id = write->record.attempt, .mode = DYNAMO_EXCLUSIVE};
     question.ttl_ms = write->ttl_ms;
     question.priority = write->priority;
     operation_ask(op, &question, then, what);

@@ -6,6 +6,7 @@
 #include "node/dynamo/operations/alter.h"
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/deadline.h"
+#include "node/dynamo/operations/engine.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/marks.h"
 
@@ -468,7 +469,7 @@ static void judge(struct operation *op, void *what, const struct dynamo_answer *
     }
 }
 
-static void attempt(struct operation *op, struct write *write)
+static void item_fetch(struct operation *op, struct write *write, operation_then *then, void *what)
 {
     struct marks_reader reader = {.place = write->place,
                                   .policy = must_repair(write) ? MARKS_PERSIST : MARKS_WRITE,
@@ -479,7 +480,12 @@ static void attempt(struct operation *op, struct write *write)
     arena_reset(&write->arena);
     write->stale = write->fresh = NULL;
     write->reads = true;
-    marks_get(op, &reader, judge, write);
+    marks_get(op, &reader, then, what);
+}
+
+static void attempt(struct operation *op, struct write *write)
+{
+    item_fetch(op, write, judge, write);
 }
 
 static bool is_name(const struct path *path, const struct table_key *key)
@@ -525,7 +531,8 @@ int write_check(struct scope *scope, const struct write *write)
     return err ? err : keys_check(scope, table, write->changes);
 }
 
-void write_begin(struct operation *op, struct write *write)
+// Returns whether the write must read the item first.
+static bool prepare(struct operation *op, struct write *write)
 {
     write->scope.arena = &write->arena;
     write->old = (struct attribute){.type = ATTRIBUTE_M};
@@ -533,11 +540,80 @@ void write_begin(struct operation *op, struct write *write)
     if (write->place.bucket.size == 0)
         write->place = place_of_item(&op->arena, write->table, &write->given);
     write->first = wants_none(write);
-    if ((write->condition && !write->first) || write->wants_old || write->kind == WRITE_UPDATE ||
-        write->kind == WRITE_RENEW || table_has_entries(write->table))
+    return (write->condition && !write->first) || write->wants_old || write->kind == WRITE_UPDATE ||
+           write->kind == WRITE_RENEW || table_has_entries(write->table);
+}
+
+void write_begin(struct operation *op, struct write *write)
+{
+    if (prepare(op, write))
         attempt(op, write);
     else if (size_check(write))
         finish(op, write);
     else
         item_write(op, write);
+}
+
+// ---- reading the item beside the description ----------------------------------------------------
+
+struct early {
+    struct write *write;
+    void (*restart)(struct operation *op, struct write *write);
+    struct dynamo_answer item;
+    uint32_t open;
+    int err; // of the description
+    bool is_current;
+};
+
+static void early_step(struct operation *op, struct early *early)
+{
+    struct write *write = early->write;
+
+    if (--early->open)
+        return;
+    if (early->err)
+        early->item = (struct dynamo_answer){.err = early->err};
+    if (early->err || early->is_current || op->dynamo->is_ending) {
+        judge(op, write, &early->item);
+        return;
+    }
+    operation_unlock(op, &write->place, &write->lock);
+    write->place = (struct place){0};
+    write->reads = false;
+    early->restart(op, write);
+}
+
+static void early_fetched(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    struct early *early = what;
+
+    early->item = (struct dynamo_answer){.err = answer->err,
+                                         .found = answer->found,
+                                         .value = arena_copy(&op->arena, answer->value),
+                                         .token = arena_copy(&op->arena, answer->token)};
+    early_step(op, early);
+}
+
+static void early_described(struct operation *op, void *what, struct known *known, int err)
+{
+    struct early *early = what;
+
+    early->err = err;
+    early->is_current = known && &known->table == early->write->table;
+    early_step(op, early);
+}
+
+void write_begin_early(struct operation *op, struct write *write,
+                       void (*restart)(struct operation *op, struct write *write))
+{
+    struct early *early = arena_alloc(&op->arena, sizeof *early);
+    struct scope trial = {.arena = &op->arena};
+
+    *early = (struct early){.write = write, .restart = restart, .open = 1};
+    if (write->table && write_check(&trial, write) == 0 && prepare(op, write)) {
+        early->open += 2;
+        catalog_read(op, write->table->name, early_described, early);
+        item_fetch(op, write, early_fetched, early);
+    }
+    early_step(op, early);
 }

@@ -87,6 +87,11 @@ bool write_table_is_gone(struct arena *arena, const struct table *table,
 // answer: it lies in the operation's arena.
 void write_begin(struct operation *op, struct write *write);
 
+// write_begin if `table` may be outdated or NULL: reads the item and the current description at the
+// same time. Calls `restart` instead of `then` if the table differs, or if no read is needed.
+void write_begin_early(struct operation *op, struct write *write,
+                       void (*restart)(struct operation *op, struct write *write));
+
 // What an index has of an item, appended: the keys of index and table.
 void write_entry(struct arena *arena, const struct table *table, const struct table_index *index,
                  const struct attribute *item, struct buffer *out);
