@@ -128,14 +128,21 @@ size_t versions_size(const struct version *versions, uint32_t count)
 
 uint32_t object_expire(struct object *object, uint64_t wall_ms)
 {
-    uint32_t dropped;
+    uint32_t kept = 0;
+    uint32_t count = object->count;
 
-    if (object->count == 1 && !object->versions[0].expires_ms)
-        return 0;
-    dropped = object_drop_expired(object, wall_ms);
-    if (object->count > 1)
-        renewals_resolve(object);
-    return dropped;
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (version_is_renewal(&object->versions[i]))
+            renewals_resolve(object, wall_ms);
+    }
+    for (uint32_t i = 0; i < object->count; i++) {
+        uint64_t expires_ms = object->versions[i].expires_ms;
+
+        if (expires_ms == 0 || expires_ms > wall_ms)
+            object->versions[kept++] = object->versions[i];
+    }
+    object->count = kept;
+    return count - kept;
 }
 
 void object_copy(struct arena *arena, const struct object *from, struct object *out)

@@ -135,6 +135,17 @@ uint32_t topology_region_groups(const struct topology *topology, uint32_t shard,
     return count;
 }
 
+bool ranks_have_region_majority(const struct topology *topology, uint32_t shard, uint32_t ranks)
+{
+    uint8_t groups[REGIONS_MAX];
+
+    for (uint32_t i = topology_region_groups(topology, shard, groups); i-- > 0;) {
+        if (2 * __builtin_popcount(groups[i] & ranks) > __builtin_popcount(groups[i]))
+            return true;
+    }
+    return false;
+}
+
 struct regions regions_now(const struct topology *topology)
 {
     uint8_t groups[REGIONS_MAX];

@@ -35,4 +35,7 @@ struct regions regions_now(const struct topology *topology);
 uint32_t topology_region_groups(const struct topology *topology, uint32_t shard,
                                 uint8_t out[REGIONS_MAX]);
 
+// Whether these ranks can acknowledge a write at `local`. Every global majority can.
+bool ranks_have_region_majority(const struct topology *topology, uint32_t shard, uint32_t ranks);
+
 #endif

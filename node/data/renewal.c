@@ -3,6 +3,8 @@
 
 #include "node/data/typed.h"
 
+#define DROPPED UINT64_MAX
+
 struct renewal {
     struct dot text;
     uint64_t since_ms;
@@ -55,20 +57,49 @@ static bool belongs_to_text(const struct version *version, struct dot text)
     return dot_compare(sum.text, text) == 0;
 }
 
-// Only its timestamp shows whether a sum without a text was created after the deadline.
-static bool renewal_applies(const struct version *version, const struct version *value)
+static bool is_newer(const struct version *a, const struct version *b)
 {
-    struct renewal renewal = renewal_decode(version);
+    return a->stamp != b->stamp ? a->stamp > b->stamp : dot_compare(a->dot, b->dot) > 0;
+}
 
-    return belongs_to_text(value, renewal.text) && outlasts(value->expires_ms, renewal.since_ms) &&
-           (renewal.text.counter || value->stamp <= version->stamp ||
-            outlasts(renewal.deadline_ms, value->stamp >> STAMP_LOGICAL_BITS));
+// The oldest renewal that is newer than `after`, which may be NULL.
+static const struct version *renewal_after(const struct object *object, const struct version *after)
+{
+    const struct version *next = NULL;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *version = &object->versions[i];
+
+        if (version_is_renewal(version) && (!after || is_newer(version, after)) &&
+            (!next || is_newer(next, version)))
+            next = version;
+    }
+    return next;
+}
+
+static uint64_t later_deadline(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms && outlasts(b_ms, a_ms) ? b_ms : a_ms;
+}
+
+// A renewal is needed for as long as it links values to newer renewals.
+static uint64_t chain_deadline(const struct object *object, const struct version *first)
+{
+    struct renewal chain = renewal_decode(first);
+
+    for (const struct version *at = first; (at = renewal_after(object, at));) {
+        struct renewal next = renewal_decode(at);
+
+        if (dot_compare(next.text, chain.text) == 0 && outlasts(chain.deadline_ms, next.since_ms))
+            chain.deadline_ms = later_deadline(chain.deadline_ms, next.deadline_ms);
+    }
+    return chain.deadline_ms;
 }
 
 // A PERSIST whose value was deleted concurrently must not stay for ever.
 static uint64_t own_deadline(const struct object *object, const struct version *renewal)
 {
-    uint64_t deadline_ms = renewal_decode(renewal).deadline_ms;
+    uint64_t deadline_ms = chain_deadline(object, renewal);
 
     for (uint32_t i = 0; i < object->count; i++) {
         if (deadline_ms || !version_is_renewal(&object->versions[i]))
@@ -79,55 +110,78 @@ static uint64_t own_deadline(const struct object *object, const struct version *
 
 uint64_t renewed_deadline(const struct object *object, const struct version *version)
 {
-    const struct version *newest = NULL;
+    uint64_t deadline_ms = version->expires_ms, reach_ms = deadline_ms;
+    bool is_renewed = false;
 
     if (version_is_renewal(version))
         return own_deadline(object, version);
-    for (uint32_t i = 0; i < object->count; i++) {
-        const struct version *other = &object->versions[i];
+    for (const struct version *at = NULL; (at = renewal_after(object, at));) {
+        struct renewal renewal = renewal_decode(at);
 
-        if (version_is_renewal(other) && (!newest || other->stamp >= newest->stamp) &&
-            renewal_applies(other, version))
-            newest = other;
+        if (!belongs_to_text(version, renewal.text) || !outlasts(reach_ms, renewal.since_ms))
+            continue;
+        // Only its timestamp shows that a sum without a text was created after the deadline.
+        if (!renewal.text.counter && is_newer(version, at) &&
+            !outlasts(renewal.deadline_ms, version->stamp >> STAMP_LOGICAL_BITS))
+            continue;
+        deadline_ms = renewal.deadline_ms;
+        reach_ms = is_renewed ? later_deadline(reach_ms, deadline_ms) : deadline_ms;
+        is_renewed = true;
     }
-    return newest ? renewal_decode(newest).deadline_ms : version->expires_ms;
+    return deadline_ms;
+}
+
+// Gives the expired renewals, or values, the expiry DROPPED. Returns whether any of them remains.
+static bool expired_mark(struct object *object, bool renewals, uint64_t wall_ms)
+{
+    bool any_remains = false;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        struct version *version = &object->versions[i];
+
+        if (version_is_renewal(version) != renewals)
+            continue;
+        if (outlasts(version_deadline(object, version), wall_ms))
+            any_remains = true;
+        else
+            version->expires_ms = DROPPED;
+    }
+    return any_remains;
 }
 
 // The values are judged first, because their deadlines depend on the renewals.
 uint32_t object_drop_expired(struct object *object, uint64_t wall_ms)
 {
     uint32_t count = object->count;
-    bool has_value = false;
+    bool has_value;
 
-    for (uint32_t i = 0; i < count; i++) {
-        struct version *version = &object->versions[i];
-
-        if (version_is_renewal(version))
-            continue;
-        if (outlasts(version_deadline(object, version), wall_ms))
-            has_value = true;
-        else
-            version->expires_ms = UINT64_MAX; // marks it for the second pass
+    if (count == 1 && !version_is_renewal(object->versions)) {
+        object->count = outlasts(object->versions->expires_ms, wall_ms);
+        return !object->count;
     }
+    has_value = expired_mark(object, false, wall_ms);
+    expired_mark(object, true, wall_ms);
     object->count = 0;
     for (uint32_t i = 0; has_value && i < count; i++) {
-        const struct version *version = &object->versions[i];
-
-        if (version_is_renewal(version) ? outlasts(renewal_decode(version).deadline_ms, wall_ms)
-                                        : version->expires_ms != UINT64_MAX)
-            object->versions[object->count++] = *version;
+        if (object->versions[i].expires_ms != DROPPED)
+            object->versions[object->count++] = object->versions[i];
     }
     return count - object->count;
 }
 
-void renewals_resolve(struct object *object)
+void renewals_resolve(struct object *object, uint64_t wall_ms)
 {
     struct version *versions = object->versions;
+    bool has_value = false;
 
     for (uint32_t i = 0; i < object->count; i++) {
-        if (!version_is_renewal(&versions[i]))
-            versions[i].expires_ms = renewed_deadline(object, &versions[i]);
+        if (version_is_renewal(&versions[i]))
+            continue;
+        versions[i].expires_ms = renewed_deadline(object, &versions[i]);
+        has_value |= outlasts(versions[i].expires_ms, wall_ms);
     }
+    if (!has_value)
+        object->count = 0;
     for (uint32_t i = 0; i < object->count; i++) {
         if (version_is_renewal(&versions[i]))
             versions[i].expires_ms = renewal_decode(&versions[i]).deadline_ms;

@@ -7,7 +7,8 @@
 //
 // A renewal states that the record lives from `since` until its deadline. It applies to one text
 // and the sums on it, except for those whose own lifetime lies outside that interval: they belong
-// to an earlier or a later key of the same name. If several renewals apply, the newest one wins.
+// to an earlier or a later key of the same name. Renewals whose intervals overlap form a chain,
+// in which the newest one decides.
 //
 //     u8 2, u64 actor and varint counter of the text (0, 0: none), varint since, varint deadline
 #ifndef NODE_DATA_RENEWAL_H
@@ -41,8 +42,9 @@ static inline uint64_t version_deadline(const struct object *object, const struc
 // Unlike object_expire, it changes no version, so the result may be stored.
 uint32_t object_drop_expired(struct object *object, uint64_t wall_ms);
 
-// Sets `expires_ms` of each version to its deadline. The result is only for readers.
-void renewals_resolve(struct object *object);
+// Sets `expires_ms` of each version to its deadline. If no value lasts beyond wall_ms, it removes
+// all versions. The result is only for readers.
+void renewals_resolve(struct object *object, uint64_t wall_ms);
 
 // The earliest `since` among the renewals that last beyond wall_ms; UINT64_MAX if there is none.
 uint64_t renewed_since(const struct object *object, uint64_t wall_ms);

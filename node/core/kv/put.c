@@ -200,7 +200,7 @@ static const char *siblings_refusal(struct node *node, const struct write *write
     return NULL;
 }
 
-static void delta_make(struct node *node, struct write *write)
+static void delta_make(struct node *node, struct write *write, const struct object *stored)
 {
     struct dot dot = store_mint(node->store, write->key->shard);
     uint64_t ttl_ms = write->params->ttl_ms;
@@ -242,6 +242,8 @@ static void delta_make(struct node *node, struct write *write)
         renewal.dot.counter += write->found.renews; // the sum has the first dot
         delta_renew(&node->arena, &write->delta, renewal, node->expiry_ms);
     }
+    if (write->renewed || write->found.has_expired)
+        lapsed_keep(node, write->key, stored, &write->delta);
 }
 
 // We are no owner: we stand in for one of those that are away.
@@ -344,12 +346,13 @@ static bool refused_elsewhere(struct node *node, struct put *put, const struct w
 }
 
 // Applies here and sends; the dot counts as issued only if the store takes it.
-static void write_dispatch(struct node *node, struct put *put, struct write *write)
+static void write_dispatch(struct node *node, struct put *put, struct write *write,
+                           const struct object *stored)
 {
     uint64_t position;
     int err = ERR_OVERLOADED;
 
-    delta_make(node, write);
+    delta_make(node, write, stored);
     put->expires_ms = write->version.expires_ms;
     delta_encode_once(node, put, &write->delta);
     if (!room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket))
@@ -443,7 +446,7 @@ static void write_start(struct node *node, const struct origin *origin, struct w
         poll_end(node, &put->poll);
     } else {
         dot_skip(node, write, &stored.object);
-        write_dispatch(node, put, write);
+        write_dispatch(node, put, write, &stored.object);
     }
 }
 

@@ -37,7 +37,6 @@ static void peer_advance(struct node *node, const struct own_copy *own, struct p
 static bool unheard_have_quorum(const struct node *node, const struct own_copy *own)
 {
     uint64_t owners[REPLICAS_MAX];
-    uint8_t regions[REGIONS_MAX];
     uint32_t unheard = 0;
 
     for (uint32_t rank = owners_list(node, own->shard, owners); rank-- > 0;) {
@@ -47,11 +46,7 @@ static bool unheard_have_quorum(const struct node *node, const struct own_copy *
                       (other->offer.flags & (OFFER_SERVES | OFFER_WAITS)) != OFFER_SERVES))
             unheard |= 1U << rank;
     }
-    for (uint32_t i = topology_region_groups(node->topology, own->shard, regions); i-- > 0;) {
-        if (2 * __builtin_popcount(regions[i] & unheard) > __builtin_popcount(regions[i]))
-            return true;
-    }
-    return false;
+    return ranks_have_region_majority(node->topology, own->shard, unheard);
 }
 
 static void horizon_begin(const struct node *node, struct own_copy *own)

@@ -15,6 +15,12 @@ struct own_copy;
 void kind_tell(struct node *node, const struct key *key, const struct object *merged,
                struct reply *reply);
 
+// ---- lapsed.c -----------------------------------------------------------------------------------
+
+// Adds to an increment or a renewal the expired sums that another replica may have renewed.
+void lapsed_keep(struct node *node, const struct key *key, const struct object *stored,
+                 struct delta *delta);
+
 // ---- ordered.c, ordered_replica.c ---------------------------------------------------------------
 
 // As range_locate, for an ordered request.
@@ -115,6 +121,7 @@ struct found {
     bool replaced;       // there was a value
     uint64_t expires_ms; // of the new version, unless the request says when
     bool keeps_expiry;   // even if the request says when: a script adds to a field that exists
+    bool has_expired;    // add: some of the stored versions have
     bool renews;         // add: a script also changes the expiry of the counter
     int64_t total;       // add: what the key then holds
     struct slice value;  // add: the new version's

@@ -56,6 +56,7 @@ static int add_look(struct node *node, const struct request *request, const stru
     int err;
 
     found->left = object_surviving(node, stored, node->expiry_ms);
+    found->has_expired = found->left.count < stored->count;
     err = typed_add(found->left.versions, &found->left.count, &adder, request->write.amount,
                     &addition);
     found->renews = request->write.follows_read && is_text && found->replaced &&
