@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/cli/cli_options.h"
 
+#include "base/err.h"
 #include "base/text.h"
 #include "client/cli/cli_password.h"
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
+#include "client/quorate_changes.h"
 #include "client/quorate_location.h"
 #include "client/quorate_tls.h"
 #include "net/secret.h"
@@ -382,6 +384,19 @@ void cli_read(struct cli *cli, const struct command *command, int argc, char **a
     }
     check_conditions(cli, command);
     finish(cli);
+}
+
+bool cli_feed_timeout(const struct cli *cli, const struct quorate_result *result,
+                      uint32_t *timeout_ms)
+{
+    enum { EXTENDED_MS = 20000 };
+    bool grows = result->err == ERR_TIMEOUT && !cli->timeout_ms && !*timeout_ms;
+
+    if (grows)
+        *timeout_ms = EXTENDED_MS;
+    else if (!result->err && !result->changes->more)
+        *timeout_ms = 0;
+    return grows;
 }
 
 void cli_pause(uint32_t ms)

@@ -97,6 +97,11 @@ struct command {
 // Reads all options of a command. Ends the program for --help, and with 2 for what is wrong.
 void cli_read(struct cli *cli, const struct command *command, int argc, char **argv);
 
+// A large key may need longer than the default timeout. Unless --timeout is given, this extends the
+// timeout of a feed that has timed out, until it has caught up. Returns whether it has just grown.
+bool cli_feed_timeout(const struct cli *cli, const struct quorate_result *result,
+                      uint32_t *timeout_ms);
+
 void cli_pause(uint32_t ms);
 uint64_t cli_wall_ms(void); // since 1970
 

@@ -70,6 +70,7 @@ struct backup {
     uint64_t progress_ms;
     uint64_t check_ms; // when the files are to be checked again
     uint64_t stop_ms;
+    uint32_t timeout_ms; // see cli_feed_timeout
     bool is_failing;
     bool is_resyncing;
     // of the current round
@@ -225,12 +226,14 @@ static int page_read(struct backup *backup)
                                              .snapshot = true,
                                              .resync = true,
                                              .wait_ms = WAIT_MS,
+                                             .timeout_ms = backup->timeout_ms,
                                              .mark_ms = 1};
     uint64_t asked_ms = now_ms();
     struct quorate_result *result;
     int err = quorate_changes(backup->client, &wanted, &result);
     int code = 0;
 
+    (void)cli_feed_timeout(backup->cli, result, &backup->timeout_ms);
     if (!err)
         backup->clock_ms = result->changes->time_ms + 2 - asked_ms; // both clocks round down
     if (err == ERR_INVALID && cursor->size)

@@ -218,14 +218,17 @@ int command_watch(struct cli *cli)
     feed.mark_ms = options.once ? 1 : feed.mark_ms;
     while (!code && !watch.is_over && output_good(&cli->output)) {
         struct quorate_result *result;
+        bool has_more_time;
         int err;
 
         feed.cursor = quorate_bytes(watch.cursor.data, watch.cursor.size);
         feed.wait_ms = watch.began_ms ? WAIT_MS : 0;
         err = quorate_changes(client, &feed, &result);
+        has_more_time = cli_feed_timeout(cli, result, &feed.timeout_ms);
         if (!err) {
             code = page_take(&watch, result->changes);
-        } else if (!watch.began_ms || options.once || !feed_error_is_transient(err)) {
+        } else if (!has_more_time &&
+                   (!watch.began_ms || options.once || !feed_error_is_transient(err))) {
             code = failure_report(result);
         } else {
             if (!is_failing)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Each node alone accepts as many siblings as one key may have. The merged key is larger than a WAL
+# Each node alone accepts as many siblings as one key may have. The merged key is larger than half a WAL
 # segment. It must replicate, survive a kill, be backed up, restored and resolved.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/nodes.sh
 
 quorate=${QUORATE_BIN:?}/quorate
-size=${QUORATE_VALUE_BYTES:-500000}
+size=${QUORATE_VALUE_BYTES:-1200000}
 
 start() {
     local n
@@ -48,7 +48,8 @@ nodes_end
 start 1 2 3
 has_all_siblings 'after a kill'
 says 0 backup "$TMPDIR/backup"
-says 0 del big
+says 0 watch --from snapshot --once
+says 0 del big --timeout 20s
 says 1 get big
 says 0 restore "$TMPDIR/backup" --overwrite
 has_all_siblings 'after a restore'
