@@ -172,6 +172,9 @@ export interface Properties extends Record<'r' | 'w' | 'pr' | 'pw', Level | 'def
     conflict: 'siblings' | 'lww';
     strict: boolean;
     ttl_ms: number;
+    /** Quotas in requests a second and in bytes; absent if not set. Setting 0 removes one. */
+    max_rate?: number;
+    max_bytes?: number;
     source?: 'bucket' | 'cluster' | 'unknown';
 }
 

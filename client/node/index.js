@@ -35,7 +35,8 @@ const OPTIONS = {
     group: ['r', 'pr', 'strict', 'timeout'],
     range: ['from', 'to', 'reverse', 'limit', 'r', 'timeout'],
     properties: ['timeout'],
-    setProperties: ['conflict', 'r', 'pr', 'w', 'pw', 'strict', 'ttl', 'reset', 'timeout'],
+    setProperties: ['conflict', 'r', 'pr', 'w', 'pw', 'strict', 'ttl', 'max_rate', 'max_bytes',
+        'reset', 'timeout'],
     status: ['timeout'],
     bucket: ['merge', 'r', 'pr', 'w', 'pw', 'strict', 'ttl', 'blind', 'timeout'],
 };

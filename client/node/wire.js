@@ -121,6 +121,8 @@ const WIRE = {
     explain: 'explain',
     conflict: 'conflict',
     reset: 'reset',
+    max_rate: 'max_rate',
+    max_bytes: 'max_bytes',
     ttl: 'ttl_ms',
     expires: 'expires_ms',
     node: 'node',

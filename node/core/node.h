@@ -99,6 +99,9 @@ uint64_t node_region_lag(struct node *node);
 // How many requests are in flight (for draining at the end).
 uint32_t node_in_flight(const struct node *node);
 
+// Whether the node is busy and also serves a light client, so that heavy clients should yield.
+bool node_is_contended(const struct node *node);
+
 // Of the requests that this node has coordinated, and of the failures that it has told its clients.
 // Valid as long as the node.
 const struct latencies *node_latencies(const struct node *node);

@@ -10,7 +10,7 @@ export QUORATE_BIN=${QUORATE_BIN:-$PWD/build/release/bin}
 binary=${1:-$QUORATE_BIN/quorate-node} duration=${DURATION:-10}
 read -ra heavy <<<"${HEAVY:-write --value-size 4000}"
 heavy+=(-b heavy --connections 48 --depth 128)
-light=(a -b light --keys 1000 --connections 3 --rate 200 --duration "$duration")
+light=(a -b light --keys 1000 --connections 3 --depth 16 --rate 100 --duration "$duration")
 TMPDIR=$(mktemp -d)
 
 fail() {
@@ -35,6 +35,6 @@ for n in 1 2 3; do node_start "$n" "$binary"; done
 nodes_found 64
 measure 'light, alone' "${light[@]}"
 measure 'heavy, alone' "${heavy[@]}" --duration "$duration"
-measure 'heavy, beside light' "${heavy[@]}" --warm-up 2 --duration "$duration" &
-measure 'light, beside heavy' "${light[@]}" --warm-up 2
+measure 'heavy, beside light' "${heavy[@]}" --warm-up "$duration" --duration "$duration" &
+measure 'light, beside heavy' "${light[@]}" --warm-up "$duration"
 wait $!

@@ -308,12 +308,14 @@ class Client:
     def set_properties(self, *, conflict: str | None = None, r: Level | None = None,
                        w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
                        strict: bool | None = None, ttl: Duration | None = None, reset: bool = False,
+                       max_rate: int | None = None, max_bytes: int | None = None,
                        timeout: Duration | None = None) -> dict[str, Any]:
         """Changes the given properties for all clients, and returns all properties. `conflict` is
         "siblings" or "lww", and a level can be "default". `reset`, used alone, returns the bucket
-        to the cluster's defaults."""
+        to the cluster's defaults. `max_rate` and `max_bytes` are quotas; 0 removes one."""
         return self._wait(self._calls.set_properties(conflict=conflict, r=r, w=w, pr=pr, pw=pw,
                                                      strict=strict, ttl=ttl, reset=reset,
+                                                     max_rate=max_rate, max_bytes=max_bytes,
                                                      timeout=timeout))
 
     def status(self, address: str | None = None, *, timeout: Duration | None = None) -> dict[str,

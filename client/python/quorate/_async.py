@@ -321,11 +321,14 @@ class AsyncClient:
                              w: Level | None = None, pr: Level | None = None,
                              pw: Level | None = None, strict: bool | None = None,
                              ttl: Duration | None = None, reset: bool = False,
+                             max_rate: int | None = None, max_bytes: int | None = None,
                              timeout: Duration | None = None) -> dict[str, Any]:
         if conflict not in (None, "siblings", "lww"):
             raise Error("INVALID", f"conflict is {conflict!r}: expected 'siblings' or 'lww'")
         options = options_of(strict=strict, ttl=ttl, reset=reset or None)
         options |= {"conflict": conflict} if conflict else {}
+        for name, limit in ("max_rate", max_rate), ("max_bytes", max_bytes):
+            options |= {} if limit is None else {name: limit}
         for name, level in ("r", r), ("w", w), ("pr", pr), ("pw", pw):
             options |= {name: level} if level == "default" else options_of(**{name: level})
         return dict(await self._cluster.request("bucket_set", [self._bucket, options], timeout))

@@ -25,10 +25,11 @@ enum {
     COST_BYTES = 2048,
     COST_MAX = 255,
     WINDOW_MIN = 16,
-    LIGHT_RATIO = 4,     // the heaviest flow asks this many times more than a light one
-    LIGHT_REQUESTS = 16, // a flow with fewer in flight is always light
-    HEAVY_DEMAND = 256,  // without a flow that asks for so much, no request is delayed
-    QUEUE_US = 500,      // of delay that is never a standing queue
+    LIGHT_RATIO = 4,      // the heaviest flow asks this many times more than a light one
+    LIGHT_REQUESTS = 16,  // a flow with fewer in flight is always light
+    HEAVY_DEMAND = 256,   // without a flow that asks for so much, no request is delayed
+    BUSY_REQUESTS = 4096, // between upkeeps; they need no memory if they are answered at once
+    QUEUE_US = 500,       // of delay that is never a standing queue
     DRAIN_MS = 2048,
     REMEMBER_US = 5000000 // how long the node counts as busy, or as serving a light flow
 };
@@ -59,6 +60,7 @@ struct shares {
     struct flow flows[FLOWS];
     const struct flow *heaviest; // by demand
     uint64_t busy_until_us, contended_until_us;
+    uint64_t requests; // that the node had counted at the last upkeep
 };
 
 static struct flow *flow_of(const struct node *node, const struct origin *origin)
@@ -66,7 +68,7 @@ static struct flow *flow_of(const struct node *node, const struct origin *origin
     return &node->shares->flows[origin->flow];
 }
 
-static bool is_contended(const struct node *node)
+bool node_is_contended(const struct node *node)
 {
     return node->now_us < node->shares->contended_until_us && !node->draining;
 }
@@ -109,6 +111,12 @@ static uint8_t cost_of(const struct request *request)
     return cost < COST_MAX ? (uint8_t)cost : COST_MAX;
 }
 
+static void busy_note(struct node *node)
+{
+    node->tracks_flows = true;
+    node->shares->busy_until_us = node->now_us + REMEMBER_US;
+}
+
 static void contention_note(struct node *node)
 {
     if (node->shares->heaviest->demand >= HEAVY_DEMAND)
@@ -124,10 +132,8 @@ void share_assign(struct node *node, const struct event *event, const struct req
                       (event->who.user.size ? 3 * hash_64(event->who.user) : 0);
     struct flow *flow = flow_take(shares, bucket + client, bucket);
 
-    if (node->memory >= SHARE_BUSY_BYTES) {
-        node->tracks_flows = true;
-        shares->busy_until_us = node->now_us + REMEMBER_US;
-    }
+    if (node->memory >= SHARE_BUSY_BYTES)
+        busy_note(node);
     origin->flow = (uint8_t)(flow - shares->flows);
     origin->cost = cost_of(request);
     flow->bucket = bucket;
@@ -222,7 +228,7 @@ void share_measure(struct node *node, const struct origin *origin, enum method m
     uint64_t began_us = origin->since_us + origin->delayed_us, took_us = node->now_us - began_us;
     struct minimum *minimum;
 
-    if (!is_contended(node) || !took_us)
+    if (!node_is_contended(node) || !took_us)
         return;
     if (flow->period != node->wall_ms / DRAIN_MS)
         round_begin(node, flow, true);
@@ -275,7 +281,7 @@ static bool has_lock_id(const struct op *op, uint64_t id)
 
 static bool window_is_full(const struct node *node, const struct flow *flow)
 {
-    return is_contended(node) && flow->running >= window_of(flow);
+    return node_is_contended(node) && flow->running >= window_of(flow);
 }
 
 // A command that may hold a lock never waits. Its first requests wait and start together, because
@@ -350,6 +356,9 @@ void shares_upkeep(struct node *node)
 {
     struct shares *shares = node->shares;
 
+    if (node->counts.requests - shares->requests >= BUSY_REQUESTS)
+        busy_note(node);
+    shares->requests = node->counts.requests;
     if (!node->tracks_flows)
         return;
     node->tracks_flows = always_tracks(node) || node->now_us < shares->busy_until_us;

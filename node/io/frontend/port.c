@@ -10,6 +10,10 @@
 
 enum {
     UNREAD_MAX = 64 << 10, // bytes that a client may leave unread indefinitely
+    // A connection is heavy if it has sent HEAVY_BYTES in large pieces. The sum halves each period.
+    PERIOD_MS = 128,
+    HEAVY_BYTES = 16 << 10,
+    PIECE_BYTES = 512,
     COOL_MS = 50
 };
 
@@ -152,6 +156,51 @@ void port_conn_overloaded(struct port_conn *conn)
         stream_pause(&conn->stream);
 }
 
+// ---- taking turns -------------------------------------------------------------------------------
+
+static void on_turn(struct loop_due *due)
+{
+    struct port_conn *conn = (void *)((char *)due - offsetof(struct port_conn, turn));
+
+    conn->has_turn = true;
+    if (!conn->port->protocol->may_read(conn)) // the protocol resumes it later
+        return;
+    stream_resume(&conn->stream);
+    hub_resume(conn->stream.hub);
+}
+
+// Otherwise each hop of a light client's request would wait until the pipelines of all other
+// connections have been read.
+static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
+{
+    struct loop *loop = conn->port->loop;
+    uint64_t periods = loop->hub.now_ms / PERIOD_MS - conn->period;
+    bool is_last = conn->stream.tls && conn->stream.tls->is_over; // it is not offered again
+    size_t taken;
+
+    conn->period_bytes = periods < 32 ? conn->period_bytes >> periods : 0;
+    conn->period += periods;
+    if (!conn->has_turn && !is_last && conn->period_bytes + bytes.size > HEAVY_BYTES) {
+        stream_pause(&conn->stream);
+        loop_yield(loop, &conn->turn);
+        return 0;
+    }
+    conn->has_turn = false;
+    taken = conn->port->protocol->take(&conn->stream, bytes);
+    conn->period_bytes += taken;
+    return taken;
+}
+
+static size_t on_input(struct stream *stream, struct slice bytes)
+{
+    struct port_conn *conn = (struct port_conn *)stream;
+    const struct node *node = conn->port->loop->turn.node;
+
+    if (bytes.size > PIECE_BYTES && node && node_is_contended(node))
+        return take_in_turn(conn, bytes);
+    return conn->port->protocol->take(stream, bytes);
+}
+
 // ---- the life of a connection -------------------------------------------------------------------
 
 static void on_sent(struct stream *stream)
@@ -212,6 +261,7 @@ static void on_accept(struct listener *listener)
 
     conn->port = port;
     conn->tickets.answer = on_answer;
+    conn->turn.run = on_turn;
     conn->stream.budget = port->budget;
     conn->stream.keep = protocol->keep;
     conn->stream.unread_max = UNREAD_MAX;
@@ -239,6 +289,7 @@ void port_conn_free(struct port_conn *conn)
     }
     port->protocol->done(conn);
     login_forget(conn->login);
+    loop_forget(port->loop, &conn->turn);
     cooling_end(conn);
     if (conn->is_refused)
         port->refused--;
@@ -259,7 +310,7 @@ int port_open(struct port *port, const struct protocol *protocol, const struct s
               struct buffer *why)
 {
     port->protocol = protocol;
-    port->calls = (struct stream_calls){.take = protocol->take,
+    port->calls = (struct stream_calls){.take = on_input,
                                         .sent = on_sent,
                                         .ended = on_ended,
                                         .closed = protocol->closed ? protocol->closed : on_closed};

@@ -16,12 +16,15 @@ struct port_conn {
     struct port *port;
     struct ticket_list tickets; // one for each request in flight
     struct login_user user;
-    struct requester requester; // its address, for quorate top and quorate slow
-    struct login *login;        // the password check that the connection waits for; NULL: none
-    uint64_t cool_until_ms;     // see port_conn_cool; 0: not cooling down
-    bool is_taking;             // the protocol's `take` is running
-    bool is_admitted;           // see port_conn_admit
-    bool is_refused;            // accepted beyond connections_max
+    struct requester requester;    // its address, for quorate top and quorate slow
+    struct login *login;           // the password check that the connection waits for; NULL: none
+    uint64_t cool_until_ms;        // see port_conn_cool; 0: not cooling down
+    struct loop_due turn;          // a heavy connection waits for it before its input is taken
+    uint64_t period, period_bytes; // of input that was taken while the node was contended
+    bool has_turn;
+    bool is_taking;   // the protocol's `take` is running
+    bool is_admitted; // see port_conn_admit
+    bool is_refused;  // accepted beyond connections_max
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
 };

@@ -11,6 +11,7 @@
 
 enum { SWEEP_MS_MAX = 250, HANDSHAKES_MAX = 1 }; // steps of them in a turn
 enum { SLICE_US = 10000 }; // that deferred work may take before sockets and timers are served
+enum { YIELDED_SLICE_US = 250 };
 
 // --- Steps ---------------------------------------------------------------------------------------
 
@@ -105,11 +106,22 @@ void loop_soon(struct loop *loop, struct loop_due *due)
     TAILQ_INSERT_TAIL(&loop->dues, due, entry);
 }
 
-void loop_forget(struct loop *loop, struct loop_due *due)
+void loop_yield(struct loop *loop, struct loop_due *due)
 {
     if (due->is_waiting)
-        TAILQ_REMOVE(&loop->dues, due, entry);
-    due->is_waiting = false;
+        return;
+    due->is_waiting = due->has_yielded = true;
+    loop->hub.dirty = true;
+    TAILQ_INSERT_TAIL(&loop->yielded, due, entry);
+}
+
+void loop_forget(struct loop *loop, struct loop_due *due)
+{
+    struct loop_dues *list = due->has_yielded ? &loop->yielded : &loop->dues;
+
+    if (due->is_waiting)
+        TAILQ_REMOVE(list, due, entry);
+    due->is_waiting = due->has_yielded = false;
 }
 
 static bool run_dues(struct loop *loop)
@@ -215,7 +227,7 @@ static void end_turn(struct loop *loop)
                   "then restart the node");
         _exit(err_exit(ERR_IO));
     }
-    loop->hub.dirty = err == ERR_AGAIN || !TAILQ_EMPTY(&loop->dues);
+    loop->hub.dirty = err == ERR_AGAIN || !TAILQ_EMPTY(&loop->dues) || !TAILQ_EMPTY(&loop->yielded);
     hub_flush(&loop->hub);
     arm_timer(loop);
     loop->hub.is_late = true; // it may wait now
@@ -223,8 +235,23 @@ static void end_turn(struct loop *loop)
         uv_async_send(&loop->wake);
 }
 
+static void run_yielded(struct loop *loop)
+{
+    struct loop_due *due = TAILQ_FIRST(&loop->yielded);
+    uint64_t end_us = due ? loop_now_us() + YIELDED_SLICE_US : 0;
+
+    while (due && loop->turn.node) {
+        loop->hub.is_late = true;
+        loop_forget(loop, due);
+        due->run(due);
+        due = loop_now_us() < end_us ? TAILQ_FIRST(&loop->yielded) : NULL;
+    }
+}
+
+// The replies to light clients have left in on_check.
 static void on_prepare(uv_prepare_t *handle)
 {
+    run_yielded(handle->data);
     end_turn(handle->data);
 }
 
@@ -281,6 +308,7 @@ void loop_init(struct loop *loop, const struct settings *settings)
     loop->started_ms = loop_wall_ms();
     loop->timer_due_us = UINT64_MAX;
     TAILQ_INIT(&loop->dues);
+    TAILQ_INIT(&loop->yielded);
     err = uv_loop_init(&loop->uv);
     check(err == 0);
     hub_init(&loop->hub, &loop->uv, STREAM_READ_SIZE);

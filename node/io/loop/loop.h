@@ -29,6 +29,7 @@ struct settings;
 struct loop_due {
     void (*run)(struct loop_due *due);
     bool is_waiting;
+    bool has_yielded;
     TAILQ_ENTRY(loop_due) entry;
 };
 TAILQ_HEAD(loop_dues, loop_due);
@@ -52,7 +53,8 @@ struct loop {
     uint64_t started_ms; // by the wall clock
     bool disk_full;      // as told
     struct loop_dues dues;
-    uint64_t slice_end_us; // of the time for dues in this turn; 0: none has run yet
+    uint64_t slice_end_us;    // of the time for dues in this turn; 0: none has run yet
+    struct loop_dues yielded; // see loop_yield
     uv_timer_t timer;
     uv_timer_t sweep;
     uv_async_t wake;
@@ -88,6 +90,10 @@ void loop_expect(const struct loop *loop, const struct key *named, size_t count)
 // Runs it between steps, once, however often it is asked for. That is in this turn, unless dues
 // have used up their time slice: long work yields to other clients.
 void loop_soon(struct loop *loop, struct loop_due *due);
+
+// The same for the work of heavy clients, of which only a little runs between two polls.
+void loop_yield(struct loop *loop, struct loop_due *due);
+
 void loop_forget(struct loop *loop, struct loop_due *due);
 
 // The time of day, in milliseconds since 1970.

@@ -225,6 +225,51 @@ static void test_full_memtables_refuse_until_the_checkpoint_ends(void **state)
     kit_done(&kit);
 }
 
+static int put_light(struct kit *kit, uint32_t number)
+{
+    static const uint8_t value[1000];
+    struct version version = {.value = slice_of(value, sizeof value)};
+    struct delta delta = {.versions = &version, .count = 1, .dots = clock_in(&kit->arena)};
+    struct key key;
+    uint64_t position;
+
+    assert_int_equal(
+        key_make(7, KIT_SHARDS, slice_of_text("light"), slice_of(&number, sizeof number), &key), 0);
+    version.dot = store_mint(kit->store, key.shard);
+    clock_add(&delta.dots, version.dot);
+    delta.context = delta.dots;
+    return store_apply(kit->store, &key, &delta, &kit->arena, &position);
+}
+
+static void test_a_light_bucket_writes_a_little_while_memtables_are_full(void **state)
+{
+    static const uint8_t value[1000];
+    struct kit kit;
+    char name[16];
+    uint32_t puts = 0;
+    int err = 0;
+
+    (void)state;
+    kit_init(&kit, 1 << 20);
+    assert_int_equal(store_close(kit.store), 0);
+    kit.settings.memtable_bytes = 2 << 20;
+    assert_int_equal(kit_open(&kit), 0);
+    tree_memory_eager(kit.tree, false);
+    for (int i = 0; i < 10000 && !err; i++) {
+        kit_key_number(i, name);
+        err = kit_put(&kit, name, slice_of(value, sizeof value));
+        kit_turn(&kit);
+    }
+    assert_int_equal(err, ERR_OVERLOADED);
+    for (; puts < 1000 && put_light(&kit, puts) == 0; puts++)
+        kit_turn(&kit);
+    assert_in_range(puts, 50, 300);
+    assert_int_equal(kit_put(&kit, "k", slice_of_text("heavy")), ERR_OVERLOADED);
+    tree_memory_eager(kit.tree, true);
+    (void)tree_memory_complete(kit.tree);
+    kit_done(&kit);
+}
+
 static void test_full_map_grows(void **state)
 {
     struct kit kit;
@@ -285,6 +330,7 @@ int main(void)
         cmocka_unit_test(test_failed_commit_is_fatal),
         cmocka_unit_test(test_log_without_room_goes_on),
         cmocka_unit_test(test_full_memtables_refuse_until_the_checkpoint_ends),
+        cmocka_unit_test(test_a_light_bucket_writes_a_little_while_memtables_are_full),
         cmocka_unit_test(test_full_map_grows),
         cmocka_unit_test(test_oversized_record_and_contradictory_settings),
     };
