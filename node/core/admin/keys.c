@@ -11,6 +11,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
+#include "node/core/time/api.h"
 
 // Objects looked at in one request.
 enum { LOOKS_MAX = SCAN_ITEMS_MAX };
@@ -23,6 +24,7 @@ struct search {
     uint32_t items_max;
     uint32_t looks;
     uint32_t shard;
+    bool is_in_doubt;          // see clocks_doubt
     bool begun;                // there is an `at`
     uint8_t at[TREE_KEY_SIZE]; // all up to here was looked at
 };
@@ -35,14 +37,17 @@ static bool is_wanted(const struct request *request, const struct store_item *it
            key_is_listed(item->key, request->list.prefix, request->list.behind);
 }
 
-static void key_add(struct node *node, const struct store_item *item, struct reply *reply)
+static void key_add(struct search *search, const struct store_item *item)
 {
+    struct node *node = search->node;
+    struct reply *reply = search->reply;
     struct held_key *held = &reply->keys.items[reply->keys.count];
     struct object object = item->object;
 
     object_expire(&object, node->expiry_ms);
     if (object.count == 0)
         return;
+    search->is_in_doubt |= clocks_doubt(node, object.versions, object.count);
     reply->keys.count += 1;
     *held = (struct held_key){.key = item->key};
     if (item->position > store_durable(node->store))
@@ -72,7 +77,7 @@ static int search_ordered(struct search *search)
     if (err)
         return err;
     for (uint32_t i = 0; i < page.count; i++)
-        key_add(node, &page.items[i], search->reply);
+        key_add(search, &page.items[i]);
     search->reply->keys.ordered = true;
     search->reply->more = page.more;
     search->reply->after = page.after;
@@ -101,7 +106,7 @@ static int stretch_look(struct search *search, bool *out_more)
             return 0;
         }
         if (is_wanted(search->request, &page.items[i]))
-            key_add(node, &page.items[i], search->reply);
+            key_add(search, &page.items[i]);
         memcpy(search->at, page.items[i].tree_key, TREE_KEY_SIZE);
         search->begun = true;
         search->looks += 1;
@@ -221,6 +226,8 @@ void keys_request(struct node *node, const struct origin *origin, const struct r
         reply_error(node, origin, METHOD_KEYS, err, err_text(err));
         return;
     }
+    if (search.is_in_doubt && clocks_defer(node, origin, request))
+        return;
     search.reply->keys.epoch = node->topology->epoch;
     lacking_list(node, search.reply);
     reply_send(node, origin, search.reply);

@@ -363,6 +363,13 @@ static void scan_local(struct node *node, const struct origin *origin,
         return;
     }
     reply->scan.items = items_make(node, shard, request->bucket, &page, &reply->scan.item_count);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        const struct scan_item *item = &reply->scan.items[i];
+
+        if (clocks_doubt(node, item->versions, item->version_count) &&
+            clocks_defer(node, origin, request))
+            return;
+    }
     reply->more = page.more || shard_goes_on(node, shard);
     if (!page.more && reply->more) {
         key_shard_last(shard, node->topology->shards, last);

@@ -101,6 +101,22 @@ static void gap_announce(struct node *node, struct own_copy *own)
 
 // ---- when a block is whole ----------------------------------------------------------------------
 
+// A whole block no longer shows that it has lost a write, and owes_gap does not survive a restart.
+// So a dot without a name is logged in the same step, before a checkpoint can store its sum.
+static int block_make_whole(struct node *node, const struct store_broken *block)
+{
+    struct own_copy *own = own_copy_find(node, block->shard);
+    struct key key = key_locate_tree(node, block->last);
+    int err = store_broken_whole(node->store, block);
+
+    if (err || !own->owes_gap)
+        return err;
+    gap_announce(node, own);
+    if (own->owes_gap) // other blocks of the shard are still broken
+        (void)minted_state(node, &key);
+    return 0;
+}
+
 // Other shards need not wait for one that cannot be helped yet.
 static void blocks_over(struct node *node, bool some_whole)
 {
@@ -137,7 +153,7 @@ static void blocks_settle(struct node *node)
     settle_longer(node);
 
     for (uint32_t i = 0; i < blocks->count; i++) {
-        int err = store_broken_whole(node->store, &blocks->items[i]);
+        int err = block_make_whole(node, &blocks->items[i]);
 
         if (err && err != ERR_STALE)
             blocks->items[left++] = blocks->items[i];
@@ -485,7 +501,7 @@ static void block_alone(struct node *node, const struct store_broken *block)
         if (rebuild_mend(node, &key, &nothing))
             return;
     }
-    (void)store_broken_whole(node->store, block);
+    (void)block_make_whole(node, block);
 }
 
 static void blocks_alone(struct node *node)
@@ -496,9 +512,9 @@ static void blocks_alone(struct node *node)
              "shard %" PRIu32 ": data loss: records are unreadable in the corrupt data file and "
              "the shard has no other replica",
              blocks->shard);
+    own_copy_find(node, blocks->shard)->owes_gap = true;
     for (uint32_t i = 0; i < blocks->count; i++)
         block_alone(node, &blocks->items[i]);
-    own_copy_find(node, blocks->shard)->owes_gap = true;
     blocks_over(node, false);
 }
 

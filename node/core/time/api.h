@@ -19,6 +19,10 @@ void clocks_hurry(struct node *node);
 
 void clocks_park(struct node *node, const struct origin *origin, const struct request *request);
 
+// For a listing that clocks_doubt: restarts it in a moment. Returns false, and does not, once half
+// of its time has passed.
+bool clocks_defer(struct node *node, const struct origin *origin, const struct request *request);
+
 void clocks_joined(struct node *node); // the topology is another one
 
 // What a node answers comes behind all that it said before. Whether it has answered a question of

@@ -178,6 +178,17 @@ void clocks_park(struct node *node, const struct origin *origin, const struct re
     park_in(node, origin, request, &node->time->writes);
 }
 
+bool clocks_defer(struct node *node, const struct origin *origin, const struct request *request)
+{
+    enum { PAUSE_US = 5000 };
+
+    if (node->now_us - origin->since_us + PAUSE_US >= (uint64_t)request->timeout_ms * 1000)
+        return false;
+    clocks_hurry(node);
+    park_for(node, origin, request, PAUSE_US);
+    return true;
+}
+
 static void wake(struct node *node)
 {
     if (!node->time->clocks_parked || clocks_wait(node))

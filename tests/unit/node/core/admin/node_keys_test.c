@@ -151,12 +151,37 @@ static void nonsense_is_refused(void **state)
     world_free(world);
 }
 
+static void a_node_that_has_just_started_lists_no_expired_key(void **state)
+{
+    struct world *world = world_of(47, 1, false);
+    struct request put = query_put("brief", "value"), keys = keys_of("", ""), scan;
+    uint64_t listing, scanning;
+
+    (void)state;
+    request_init(&scan, METHOD_SCAN);
+    put.w = LEVEL_ALL;
+    put.write.ttl_ms = 10000;
+    assert_int_equal(query(world, 0, &put).err, 0);
+    world_crash(world, 1);
+    world_run(world, 20000000);
+    world_set_mute(world, MESSAGE_CLOCK, true);
+    world_restart(world, 1);
+    world_run(world, 100000);
+    listing = world_request(world, 1, &keys);
+    scanning = world_request(world, 1, &scan);
+    world_set_mute(world, MESSAGE_CLOCK, false);
+    assert_int_equal(world_wait(world, listing).reply->keys.count, 200);
+    assert_int_equal(world_wait(world, scanning).reply->scan.item_count, 200);
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pages_have_all_of_a_bucket),
         cmocka_unit_test(deleted_keys_are_not_told),
         cmocka_unit_test(a_copy_that_is_not_complete_is_named),
+        cmocka_unit_test(a_node_that_has_just_started_lists_no_expired_key),
         cmocka_unit_test(nonsense_is_refused),
     };
 

@@ -206,6 +206,23 @@ static void an_idle_feed_sends_little_and_wakes_for_its_keys(void **state)
     consumer_free(consumer);
 }
 
+static void a_new_disk_is_noticed_although_its_node_is_down(void **state)
+{
+    const struct world_settings settings = {
+        .nodes = 3, .seed = 1, .delay_us_max = 500, .feed_bytes = LOG_BYTES, .finalizes = true};
+    struct consumer *consumer = consumer_new_in(&settings, 3);
+
+    (void)state;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    world_crash(consumer->world, 0);
+    world_empty_disk(consumer->world, 0);
+    world_restart(consumer->world, 0);
+    world_run(consumer->world, 30 * SECOND_US);
+    world_crash(consumer->world, 0);
+    consumer_expect_error(consumer, 1, ERR_GAP, "lost: ");
+    consumer_free(consumer);
+}
+
 // Both cursors make the coordinator prefer the other owners, which cannot know of the new disk.
 static void a_new_disk_is_noticed_although_its_owner_is_passed_over(void **state)
 {
@@ -439,13 +456,12 @@ static void a_hidden_record_is_neither_deleted_nor_swept(void **state)
 }
 
 // The dot log no longer has the write, so its key is unknown.
-static void a_hidden_record_that_is_lost_is_a_gap(void **state)
+static void hidden_record_lose(bool restarts)
 {
     static const uint8_t first[TREE_KEY_SIZE];
     struct consumer *consumer = consumer_new(1, 1, LOG_BYTES);
     uint8_t last[TREE_KEY_SIZE];
 
-    (void)state;
     memset(last, 0xff, sizeof last);
     assert_int_equal(consumer_take(consumer, 0), 0);
     consumer_write(consumer, 0, 7, 8, "v");
@@ -458,12 +474,30 @@ static void a_hidden_record_that_is_lost_is_a_gap(void **state)
     for (uint32_t shard = 0;
          shard < node_topology(world_node(consumer->world, 0)->turn.node)->shards; shard++)
         store_recount(world_node(consumer->world, 0)->turn.store, shard);
+    if (restarts) {
+        struct store *store = world_node(consumer->world, 0)->turn.store;
+        struct request ping = {.method = METHOD_PING};
+
+        for (int ms = 0; ms < 30000 && !world_alarms(consumer->world); ms++)
+            world_run(consumer->world, 1000);
+        store_checkpoint(store);
+        assert_int_equal(query(consumer->world, 0, &ping).err, 0);
+        world_run(consumer->world, 1000);
+        restart(consumer, 0);
+    }
     world_run(consumer->world, 30 * SECOND_US);
     consumer_expect_error(consumer, 0, ERR_GAP, "trimmed: ");
     consumer->request.feed.resync = true;
     consumer->truth[7][0] = 0;
     consumer_expect_mirror(consumer, 0);
     consumer_free(consumer);
+}
+
+static void a_hidden_record_that_is_lost_is_a_gap(void **state)
+{
+    (void)state;
+    hidden_record_lose(false);
+    hidden_record_lose(true);
 }
 
 // The checkpoint cannot remove the hidden record, so the next write of the key finds it again.
@@ -625,6 +659,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_record_is_not_a_trimmed_log),
         cmocka_unit_test(a_read_error_is_not_a_trimmed_log),
         cmocka_unit_test(a_cursor_asks_again_for_a_record_that_was_corrupt),
+        cmocka_unit_test(a_new_disk_is_noticed_although_its_node_is_down),
         cmocka_unit_test(a_new_disk_is_noticed_although_its_owner_is_passed_over),
         cmocka_unit_test(replaced_disks_serve_feeds),
         cmocka_unit_test(a_hidden_record_is_neither_deleted_nor_swept),
