@@ -44,8 +44,8 @@ static uint32_t busy_count(const struct node *node)
 }
 
 // Light flows may exceed the node's limits a little, so that a heavy one cannot lock them out.
-static bool reserve_admits(const struct node *node, const struct origin *origin,
-                           const struct request *request)
+__attribute__((noinline)) static bool
+reserve_admits(const struct node *node, const struct origin *origin, const struct request *request)
 {
     size_t operations_max = (size_t)node->settings.operations_max + SHARE_RESERVE;
     size_t memory_max = node->settings.memory_max;

@@ -183,7 +183,10 @@ struct write_params {
     // token, stamp and expiry that were read, and the node does not read again. An add brings the
     // digits that were read, fails if they have changed, and may set an expiry as a put does.
     bool follows_read;
-    uint64_t stamp;           // 0: the current time
+    uint64_t stamp; // 0: the current time
+    // A put that prepares one in this bucket is refused if that one would exceed a quota. It is
+    // valid only while the request is admitted, and may be NULL.
+    const struct slice *prepares;
     uint64_t read_expires_ms; // 0: none
 };
 

@@ -27,6 +27,7 @@ struct record_question {
     enum dynamo_priority priority;
     uint64_t refused_tick; // when it was first deferred; 0: never
     struct request request;
+    struct slice prepares;
     struct buffer bytes; // what the request points to
     uint64_t expires_ms, ttl_ms;
     void (*then)(void *who, const struct dynamo_answer *answer);
@@ -135,7 +136,8 @@ static void request_make(struct record_question *question, const struct dynamo_q
     size_t at;
 
     buffer_reserve(bytes, from->bucket.size + from->group.size + from->rest.size +
-                              from->value.size + from->token.size + 16); // nothing moves
+                              from->value.size + from->token.size + from->prepares.size +
+                              16); // nothing moves
     request_init(request, methods[from->verb]);
     request->timeout_ms = from->timeout_ms ? from->timeout_ms : TIMEOUT_MS;
     request->lock = (struct lock_use){from->lock.id, lock_modes[from->lock.mode],
@@ -162,6 +164,10 @@ static void request_make(struct record_question *question, const struct dynamo_q
         at = bytes->size;
         typed_write_text(from->value, bytes);
         request->write.value = written(bytes, at);
+    }
+    if (from->prepares.size) {
+        question->prepares = copied(bytes, from->prepares);
+        request->write.prepares = &question->prepares;
     }
     if (from->verb == DYNAMO_PUT || from->verb == DYNAMO_DELETE) {
         request->write.condition = conditions[from->condition];

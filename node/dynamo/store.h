@@ -83,6 +83,7 @@ struct dynamo_question {
     enum dynamo_level level; // of reads
     enum dynamo_priority priority;
     bool is_follow_up, may_overfill; // exemptions from quotas, as in struct request
+    struct slice prepares;           // of an index entry that precedes its item: the table's bucket
     struct slice bucket;
     struct slice group; // may be empty in DYNAMO_WALK only
     struct slice rest;  // may be empty

@@ -97,11 +97,13 @@ void frontend_after(struct frontend *frontend, uint32_t node, uint64_t us,
 uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                       const struct frontend_question *question)
 {
+    static const struct requester client = {.api = "simulated"}; // quotas apply only to clients
     struct pending pending = {.call = {.data = question->data, .number = question->number},
                               .answer = question->answer};
     struct event event = {.kind = EVENT_REQUEST,
                           .ticket = SIM_TICKET_LOCAL | pending_add(frontend, node, pending),
                           .request = question->request,
+                          .requester = &client,
                           .who = question->who};
 
     host_step(frontend->setup.sim, node, &event);

@@ -97,13 +97,6 @@ static struct meter *meter_take(struct node *node, struct slice name, bool has_r
     return meter;
 }
 
-// The last known quota stays in force while the properties are read again.
-static struct quota quota_of(struct node *node, struct slice bucket)
-{
-    bucket_remember(node, bucket);
-    return bucket_last_known(node, bucket)->quota;
-}
-
 // ---- requests -----------------------------------------------------------------------------------
 
 static bool is_full(struct node *node, const struct meter *meter, uint64_t max_bytes)
@@ -115,12 +108,9 @@ static bool is_full(struct node *node, const struct meter *meter, uint64_t max_b
 }
 
 // The token bucket holds this node's part of one second, and may go into debt by one request.
-static bool token_take(struct meter *meter, uint64_t max_rate)
+static bool has_token(const struct meter *meter, uint64_t max_rate)
 {
-    if (meter->spent > 0 && meter->spent + meter->ceded_per_s >= (double)max_rate)
-        return false;
-    meter->spent += 1;
-    return true;
+    return meter->spent <= 0 || meter->spent + meter->ceded_per_s < (double)max_rate;
 }
 
 static void refuse(struct node *node, const struct origin *origin, enum method method, int err,
@@ -139,26 +129,29 @@ static void refuse(struct node *node, const struct origin *origin, enum method m
 
 bool quota_refuses(struct node *node, const struct origin *origin, const struct request *request)
 {
+    const struct slice *prepares = request_write(request)->prepares;
+    struct slice bucket = prepares ? *prepares : request->bucket;
+    const struct quota *quota = bucket_quota(node, bucket);
     bool stores = request->method == METHOD_PUT || request->method == METHOD_ADD;
-    struct quota quota;
+    bool counts = !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
     struct meter *meter;
 
-    if (bucket_is_internal(request->bucket))
+    if (!quota || bucket_is_internal(bucket))
         return false;
-    quota = quota_of(node, request->bucket);
-    if (!quota_is_set(&quota))
-        return false;
-    meter = meter_take(node, request->bucket, true);
+    meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
-    meter->own.requests += !request->is_follow_up;
-    if (quota.max_bytes && stores && !request->may_overfill &&
-        is_full(node, meter, quota.max_bytes))
-        refuse(node, origin, request->method, ERR_DISK_FULL, quota.max_bytes);
-    else if (quota.max_rate && !request->is_follow_up && !token_take(meter, quota.max_rate))
-        refuse(node, origin, request->method, ERR_OVERLOADED, quota.max_rate);
-    else
-        return false;
-    return true;
+    if (quota->max_bytes && stores && !request->may_overfill &&
+        is_full(node, meter, quota->max_bytes)) {
+        refuse(node, origin, request->method, ERR_DISK_FULL, quota->max_bytes);
+        return true;
+    }
+    meter->own.requests += counts;
+    if (quota->max_rate && counts && !has_token(meter, quota->max_rate)) {
+        refuse(node, origin, request->method, ERR_OVERLOADED, quota->max_rate);
+        return true;
+    }
+    meter->spent += counts && quota->max_rate;
+    return false;
 }
 
 // ---- reports ------------------------------------------------------------------------------------
@@ -251,7 +244,8 @@ static void peers_sum(struct node *node, struct meter *meter)
 static void meter_upkeep(struct node *node, struct meter *meter, double seconds,
                          struct buffer *report)
 {
-    struct quota quota = quota_of(node, meter_name(meter));
+    const struct quota *known = bucket_quota(node, meter_name(meter));
+    struct quota quota = known ? *known : (struct quota){0};
     uint64_t bytes = quota.max_bytes ? census_stored(node, meter_name(meter)) : 0;
 
     if (meter->own.requests > 0 || bytes != meter->reported_bytes ||

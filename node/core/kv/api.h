@@ -22,11 +22,8 @@ int bucket_lookup_since(struct node *node, struct slice name, uint64_t since_us,
 int bucket_lookup_unset(struct node *node, struct slice name, struct bucket_properties *out,
                         uint64_t *out_waits_for);
 
-// Reads the properties in the background, unless they are fresh.
-void bucket_remember(struct node *node, struct slice name);
-
-// The properties that the last lookup gave, however old they are. It starts no read.
-const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
+// The bucket's last known quota, or NULL. Properties that have one are read again when old.
+const struct quota *bucket_quota(struct node *node, struct slice name);
 
 // Whose properties a lookup of this key has just given.
 enum properties_source bucket_source(const struct node *node, const struct key *key);

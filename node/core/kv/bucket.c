@@ -322,6 +322,21 @@ const struct bucket_properties *bucket_last_known(const struct node *node, struc
     return bucket && bucket->known ? &bucket->properties : &bucket_properties_default;
 }
 
+const struct quota *bucket_quota(struct node *node, struct slice name)
+{
+    const struct bucket *bucket = bucket_at_hand(node, name);
+    const struct bucket *source = bucket && !bucket->set ? node->kv->defaults : bucket;
+
+    if (source && bucket->known && !quota_is_set(&source->properties.quota))
+        return NULL;
+    bucket_remember(node, name);
+    bucket = bucket_at_hand(node, name);
+    source = bucket && !bucket->set ? node->kv->defaults : bucket;
+    return source && bucket->known && quota_is_set(&source->properties.quota)
+               ? &source->properties.quota
+               : NULL;
+}
+
 enum properties_source bucket_source(const struct node *node, const struct key *key)
 {
     const struct bucket *bucket = bucket_find(node, key);

@@ -15,4 +15,10 @@ void bucket_forget(struct node *node, struct slice name);
 void bucket_changed(struct node *node, const struct poll *poll, bool is_set, struct reply *reply);
 void buckets_done(struct node *node);
 
+// Reads the properties in the background, unless they are fresh.
+void bucket_remember(struct node *node, struct slice name);
+
+// The properties that the last lookup gave, however old they are. It starts no read.
+const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
+
 #endif

@@ -11,7 +11,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/reply.h"
-#include "node/data/hash.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -59,6 +58,7 @@ struct flow {
 struct shares {
     struct flow flows[FLOWS];
     const struct flow *heaviest; // by demand
+    struct flow *recent;
     uint64_t busy_until_us, contended_until_us;
     uint64_t requests; // that the node had counted at the last upkeep
 };
@@ -85,6 +85,20 @@ static void flow_notify(struct node *node, const struct flow *flow)
 }
 
 // ---- flows --------------------------------------------------------------------------------------
+
+// Every request of a busy node needs this, and hash_64 costs twice as much for a short name.
+static inline uint64_t name_hash(struct slice name)
+{
+    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t hash = name.size * odd;
+    size_t at = 0;
+
+    for (; at + sizeof(uint32_t) <= name.size; at += sizeof(uint32_t))
+        hash = (hash ^ bytes_u32(name.data + at)) * odd;
+    for (; at < name.size; at++)
+        hash = (hash ^ name.data[at]) * odd;
+    return hash;
+}
 
 static struct flow *flow_take(struct shares *shares, uint64_t id, uint64_t bucket)
 {
@@ -117,38 +131,48 @@ static void busy_note(struct node *node)
     node->shares->busy_until_us = node->now_us + REMEMBER_US;
 }
 
-static void contention_note(struct node *node)
+static void contention_note(struct node *node, struct slice bucket)
 {
-    if (node->shares->heaviest->demand >= HEAVY_DEMAND)
+    if (node->shares->heaviest->demand >= HEAVY_DEMAND && !bucket_is_internal(bucket))
         node->shares->contended_until_us = node->now_us + REMEMBER_US;
+}
+
+// A node with small limits can be overloaded before it counts as busy.
+static bool always_tracks(const struct node *node)
+{
+    return node->settings.operations_max <= SHARE_RESERVE;
 }
 
 void share_assign(struct node *node, const struct event *event, const struct request *request,
                   struct origin *origin)
 {
     struct shares *shares = node->shares;
-    uint64_t bucket = hash_64(request->bucket);
-    uint64_t client = (event->requester ? event->requester->id : 0) +
-                      (event->who.user.size ? 3 * hash_64(event->who.user) : 0);
-    struct flow *flow = flow_take(shares, bucket + client, bucket);
+    uint64_t bucket = name_hash(request->bucket);
+    uint64_t id = bucket + (event->requester ? event->requester->id : 0) +
+                  (event->who.user.size ? 3 * name_hash(event->who.user) : 0);
+    struct flow *flow = shares->recent->id == id ? shares->recent : flow_take(shares, id, bucket);
+    uint8_t cost = cost_of(request);
 
     if (node->memory >= SHARE_BUSY_BYTES)
         busy_note(node);
-    origin->flow = (uint8_t)(flow - shares->flows);
-    origin->cost = cost_of(request);
+    shares->recent = flow;
     flow->bucket = bucket;
-    flow->demand += origin->cost;
+    flow->demand += cost;
     if (flow->demand > shares->heaviest->demand)
         shares->heaviest = flow;
-    else if (flow->demand * LIGHT_RATIO < shares->heaviest->demand &&
-             !bucket_is_internal(request->bucket))
-        contention_note(node);
+    if (flow->demand * LIGHT_RATIO < shares->heaviest->demand)
+        contention_note(node, request->bucket);
+    else if (node->now_us >= shares->contended_until_us && flow->demand >= HEAVY_DEMAND &&
+             !flow->waiting.first && !always_tracks(node))
+        return; // a heavy flow that disturbs no other need not be counted
+    origin->flow = (uint8_t)(flow - shares->flows);
+    origin->cost = cost;
 }
 
 void share_note_remote(struct node *node, struct slice bucket)
 {
-    if (hash_64(bucket) != node->shares->heaviest->bucket && !bucket_is_internal(bucket))
-        contention_note(node);
+    if (name_hash(bucket) != node->shares->heaviest->bucket)
+        contention_note(node, bucket);
 }
 
 void share_count(struct node *node, const struct origin *origin, int change)
@@ -167,8 +191,9 @@ void share_count(struct node *node, const struct origin *origin, int change)
 bool share_is_light(const struct node *node, const struct origin *origin,
                     const struct request *request)
 {
-    uint32_t count = flow_of(node, origin)->count, most = 0;
-    uint64_t bucket = origin->flow ? 0 : hash_64(request->bucket);
+    const struct flow *heaviest = node->shares->heaviest; // is taken to have the uncounted requests
+    uint32_t count = flow_of(node, origin)->count, most = 0, uncounted = node->client_ops;
+    uint64_t bucket = origin->flow ? 0 : name_hash(request->bucket);
 
     if (!origin->flow && (origin->kind != ORIGIN_PEER || !method_has_key(request->method)))
         return false;
@@ -177,9 +202,13 @@ bool share_is_light(const struct node *node, const struct origin *origin,
         if (!origin->flow && flow->bucket == bucket)
             count += flow->count;
         most = flow->count > most ? flow->count : most;
+        uncounted -= flow->count;
     }
+    if (!always_tracks(node) &&
+        (origin->flow ? flow_of(node, origin) == heaviest : bucket == heaviest->bucket))
+        count += uncounted;
     return count < node->client_ops && count < node->settings.operations_max &&
-           (count < LIGHT_REQUESTS || count * LIGHT_RATIO < most);
+           (count < LIGHT_REQUESTS || count * LIGHT_RATIO < most + uncounted);
 }
 
 // ---- windows ------------------------------------------------------------------------------------
@@ -346,12 +375,6 @@ bool shares_wake(struct node *node)
 
 // ---- state --------------------------------------------------------------------------------------
 
-// A node with small limits can be overloaded before it counts as busy.
-static bool always_tracks(const struct node *node)
-{
-    return node->settings.operations_max <= SHARE_RESERVE;
-}
-
 void shares_upkeep(struct node *node)
 {
     struct shares *shares = node->shares;
@@ -378,7 +401,7 @@ void shares_upkeep(struct node *node)
 void shares_new(struct node *node)
 {
     node->shares = memory_new(sizeof *node->shares);
-    node->shares->heaviest = node->shares->flows;
+    node->shares->heaviest = node->shares->recent = node->shares->flows;
     node->tracks_flows = always_tracks(node);
     for (size_t i = 0; i < FLOWS; i++)
         node->shares->flows[i].window = WINDOW_MIN;

@@ -206,6 +206,9 @@ static void entry_write(struct operation *op, struct entry *entry, operation_the
     question.expires_ms = table_expires_ms(write->table, &write->new, operation_time_ms(op));
     question.condition = entry->token.size ? DYNAMO_UNCHANGED : DYNAMO_ALWAYS;
     question.token = entry->token;
+    question.is_follow_up = true;
+    if (!write->is_stored && !write->attempts && write->kind != WRITE_RENEW)
+        question.prepares = write->place.bucket; // or refused items would leave their entries
     write->entries++;
     ask(op, write, &question, then, entry);
     buffer_done(&text);
@@ -288,7 +291,7 @@ static void item_write(struct operation *op, struct write *write)
         question.condition = DYNAMO_ABSENT;
     question.token = write->token;
     question.is_follow_up = write->reads || write->parent;
-    question.may_overfill = write->parent != NULL;
+    question.may_overfill = write->kind == WRITE_RENEW || (write->fresh && !write->attempts);
     question.lock = write->lock;
     question.lock.releases = write->reads;
     ask(op, write, &question, item_written, write);

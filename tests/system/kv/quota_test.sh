@@ -84,6 +84,8 @@ for code in a b c; do gives ' 200 ' dynamo PutItem "$(item $code)"; done
 says 0 bucket set '$table.links' --max-bytes 1
 eventually LimitExceededException dynamo PutItem "$(item a)"
 gives 'quota' dynamo TransactWriteItems '{"TransactItems":[{"Delete":'"$(key a)"'},{"Put":'"$(item x)"'}]}'
+gives LimitExceededException dynamo PutItem "$(item y)"
+SOON_HAS='byOwner","keys":3,' soon 0 bucket list --format json # no entry for a refused item
 gives ada dynamo GetItem "$(key a)"
 gives ' 200 ' dynamo TransactWriteItems '{"TransactItems":[{"Delete":'"$(key b)"'}]}'
 gives ' 200 ' dynamo DeleteItem "$(key c)"
