@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { SEGMENT_SLACK = 1 << 20 };
+enum { SEGMENT_MIN = 4 << 20 };
 
 static int refuse(struct buffer *why)
 {
@@ -61,9 +61,8 @@ int directory_open(const struct directory *directory, struct store **out_store,
     struct store_settings wanted = settings->store;
     struct engine_place place = {
         .path = settings->data, .wake = loop_wake, .wake_data = directory->loop};
-    // The siblings of a key are one record: two values by the limit of puts, more when several
-    // coordinators took them at once.
-    uint64_t least = 4 * (settings->value_max + SEGMENT_SLACK);
+    // A record of more than half a segment extends one, which is slow and should be rare.
+    uint64_t least = 2 * settings->value_max > SEGMENT_MIN ? 2 * settings->value_max : SEGMENT_MIN;
     int err;
 
     if (settings->rebuild && !may_rebuild(directory))

@@ -161,6 +161,8 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     checkpoint_spread(store);
     if (!store->fatal)
         store->fatal = relax_turn(store);
+    if (store->log.settings.reserve_limit && !room_reserve_limit(store))
+        log_reserve_grow(&store->log);
     log_submit(&store->log, now_ms);
     if (store->settings.interval_ms) // a write without a sync may have ended already
         (void)store_poll(store);

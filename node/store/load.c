@@ -420,6 +420,7 @@ static int log_start(struct store *store, struct store_found *found,
     if (!store->id)
         store->id = recovered->store ? recovered->store : store->settings.actor;
     settings.store = store->id;
+    settings.reserve_limit = room_reserve_limit(store);
     settings.yields = store->checkpoint.state == CHECKPOINT_WAITING;
     err = log_open(&store->log, store->disk, &settings, recovered, store->covered);
     if (settings.yields)

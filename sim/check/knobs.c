@@ -150,6 +150,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return rng_below(&rng, 3) ? 0 : 1 + rng_below(&rng, 4);
     case KNOB_PROCESSES: // an eighth of the runs
         return rng_below(&rng, 8) ? 0 : 2 + (rng_below(&rng, 4) == 0);
+    case KNOB_RECLAIM:
     case KNOB_TENANTS:
     case KNOB_QUOTAS:
     case KNOB_BOOTSTRAP: // only on request

@@ -64,6 +64,7 @@
     X(SEGMENT_KIB, "segment-kib", 16, 16384, "size of a WAL segment")                              \
     X(MEMTABLE_KIB, "memtable-kib", 4, 32768, "memtable size that starts a checkpoint")            \
     X(MEMTABLE_KEYS, "memtable-keys", 2, 100000, "memtable keys that start a checkpoint")          \
+    X(RECLAIM, "reclaim", 0, 1, "data files are compacted automatically; only on request")         \
     X(STEP_BYTES, "step-bytes", 0, 1048576, "size of a checkpoint transaction; 0: the default")    \
     X(DOT_LOG_KIB, "dot-log-kib", 1, 16384, "budget of the dot log")                               \
     X(SIBLINGS, "siblings", 2, 1000, "siblings above which writes are refused")                    \

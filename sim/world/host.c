@@ -289,6 +289,7 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->dictionary_bytes = 320;
     out->dictionary_age_ms = settings->compress_ms;
     out->wall_ms = host_wall_ms(sim, host->index);
+    out->reclaim_bytes = settings->reclaims;
     out->retry_ms = 200;
     out->recount_ms = 10000;
     out->sum_pieces = 1; // few keys: they share blocks

@@ -80,6 +80,7 @@ struct sim_settings {
     uint64_t memtable_bytes;
     uint32_t memtable_keys;
     uint64_t feed_bytes; // of each change log; 0: none, and repairs have no dots
+    bool reclaims;       // any gain is worth an automatic compaction
     bool indexed; // most processes have a key index, and the others read groups in small parts
     uint64_t step_bytes; // 0: as a node has it
     uint64_t dot_log_bytes;

@@ -29,6 +29,21 @@ void room_look(struct store *store)
     room->look_ms = store->now_ms + store->settings.retry_ms;
 }
 
+// The reserve starts to grow at an eighth of its small size, and puts wait for that at half of it.
+enum { RESERVE_SMALL = 32 << 20 };
+
+static uint64_t memtables_bytes(const struct store *store)
+{
+    return memtable_bytes(store->active) + (store->frozen ? memtable_bytes(store->frozen) : 0);
+}
+
+uint64_t room_reserve_limit(const struct store *store)
+{
+    bool is_small = store->tree_bytes + memtables_bytes(store) < RESERVE_SMALL / 8;
+
+    return is_small && 2 * store->settings.memtable_bytes > RESERVE_SMALL ? RESERVE_SMALL : 0;
+}
+
 bool room_is_short(const struct store *store)
 {
     return store->log.full || store->log.reserve_short;
@@ -60,7 +75,9 @@ int room_refusal(const struct store *store)
     if (store->checkpoint.state == CHECKPOINT_WAITING)
         return ERR_DISK_FULL;
     if (!room_is_short(store))
-        return 0;
+        return store->log.reserve_small && memtables_bytes(store) > RESERVE_SMALL / 2
+                   ? ERR_OVERLOADED
+                   : 0;
     if (store->room.few) // it may have deletes, and leave more
         return under_way ? ERR_OVERLOADED : ERR_DISK_FULL;
     return need(store, store->active) + need(store, store->frozen) > store->room.tree / USE_SHARE

@@ -34,6 +34,9 @@ struct store;
 // The tree has changed: looks how much room it has now.
 void room_look(struct store *store);
 
+// The size of the reserve that is enough for a nearly empty store; 0: it needs the whole reserve.
+uint64_t room_reserve_limit(const struct store *store);
+
 // True while the log lacks a segment or the reserve for want of room.
 bool room_is_short(const struct store *store);
 

@@ -26,7 +26,7 @@ enum disk_op {
 struct disk_job {
     enum disk_op op;
     uint64_t segment;
-    uint64_t offset;
+    uint64_t offset;    // of a write; of a reserve: its largest size, or 0 for no limit
     struct slice bytes; // of a write; the caller keeps them until the job is done
     bool sync;          // of a write: the whole segment is on stable storage afterwards
     uint64_t tag;       // handed back

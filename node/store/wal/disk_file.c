@@ -359,10 +359,10 @@ static int drop_do(struct disk_file *file, uint64_t id)
 }
 
 // One of another size, of an earlier life, is as good as none, but goes only for a better one.
-static int ballast_do(struct disk_file *file)
+static int ballast_do(struct disk_file *file, uint64_t limit)
 {
     struct stat status = {0};
-    uint64_t size = file->ballast_bytes;
+    uint64_t size = limit && limit < file->ballast_bytes ? limit : file->ballast_bytes;
     uint64_t old;
     uint64_t more;
 
@@ -424,7 +424,7 @@ static int job_do(struct disk_file *file, const struct disk_job *job)
         spares_remove(file, 0);
         return 0;
     case DISK_BALLAST:
-        return ballast_do(file);
+        return ballast_do(file, job->offset);
     }
     return ERR_INTERNAL;
 }

@@ -312,6 +312,8 @@ static void op_submit(struct log *log, enum disk_op op, uint64_t segment)
 {
     struct disk_job job = {.op = op, .segment = segment};
 
+    if (op == DISK_BALLAST)
+        job.offset = log->settings.reserve_limit;
     log->preparing |= op == DISK_PREPARE;
     log->reserve_job |= op == DISK_BALLAST;
     log->disk->calls->submit(log->disk, &job);
@@ -353,6 +355,14 @@ static void room_keep(struct log *log, uint64_t now_ms)
 void log_trim(struct log *log)
 {
     op_submit(log, DISK_TRIM, 0);
+}
+
+void log_reserve_grow(struct log *log)
+{
+    if (log->reserve_job)
+        return;
+    log->settings.reserve_limit = 0;
+    log->reserve_there = false;
 }
 
 bool log_release_reserve(struct log *log)
@@ -420,6 +430,7 @@ static void prepare_done(struct log *log, const struct disk_done *done)
 static void reserve_done(struct log *log, const struct disk_done *done)
 {
     log->reserve_job = false;
+    log->reserve_small = log->settings.reserve_limit > 0;
     log->reserve_there = !done->err;
     log->reserve_short = done->err != 0;
 }

@@ -22,9 +22,10 @@ struct log_segment {
 struct log_settings {
     uint32_t interval_ms;
     uint32_t retry_ms;
-    uint64_t store; // id for new segments
-    uint32_t salt;  // for their groups
-    bool yields;    // a checkpoint waits for room
+    uint64_t store;         // id for new segments
+    uint32_t salt;          // for their groups
+    bool yields;            // a checkpoint waits for room
+    uint64_t reserve_limit; // bytes, until log_reserve_grow; 0: none
 };
 
 struct log {
@@ -66,6 +67,7 @@ struct log {
     bool full;          // no room for another segment
     bool reserve_short; // .. or for the reserve: it was released, or could not be made
     bool reserve_there; // as far as we know
+    bool reserve_small; // the last one was made under a limit
     bool reserve_job;   // it is being made
     bool yields;        // a checkpoint needs the room more: the log takes what it cannot do without
     uint64_t segment_ms; // when to try again for a segment; 0: at once
@@ -142,6 +144,9 @@ void log_drop(struct log *log, uint64_t position);
 
 // Removes the dropped segments that were kept for reuse.
 void log_trim(struct log *log);
+
+// Lifts the limit on the reserve. Does nothing while the reserve is being made.
+void log_reserve_grow(struct log *log);
 
 // Gives the reserve and spare segments up, for the tree; false when there were none. The reserve is
 // made again when there is room, unless the log still yields.

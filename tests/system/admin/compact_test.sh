@@ -107,8 +107,8 @@ saturate() {
 
 size_of() { stat -c %s "$1/data.mdb" 2>/dev/null || echo 0; }
 
-ballast ballast 3000
-for mib in 0 3 6; do
+ballast ballast 2000
+for mib in 0 4; do
     saturate
     "$quorate" compact >/dev/null 2>&1 &
     compacting=$!

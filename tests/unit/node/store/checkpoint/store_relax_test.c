@@ -8,6 +8,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -137,6 +138,34 @@ static void test_spare_segments_go_when_nobody_writes(void **state)
     free(value);
 }
 
+static void test_the_reserve_grows_with_the_data(void **state)
+{
+    enum { SIZE = 200 << 10 };
+    char *value = calloc(1, SIZE + 1);
+    char path[FILES_PATH_SIZE + 32];
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    snprintf(path, sizeof path, "%s/log/ballast", site.path);
+    memset(value, 'v', SIZE);
+    site.settings.segment_bytes = 4 << 20;
+    site.settings.memtable_bytes = 32 << 20;
+    site.settings.ballast_bytes = 64 << 20;
+    assert_int_equal(site_open(&site), 0);
+    site_declare(&site);
+    site_fill(&site, 5, value);
+    assert_int_equal(files_size(path), 32 << 20);
+    site_fill(&site, 90, value); // more than the small reserve admits
+    assert_int_equal(files_size(path), 64 << 20);
+    store_abandon(site.store);
+    assert_int_equal(site_open(&site), 0);
+    assert_int_equal(files_size(path), 64 << 20);
+    store_abandon(site.store);
+    site_done(&site);
+    free(value);
+}
+
 // It goes on in the file that is open.
 static void test_tree_that_was_moved_is_kept_open(void **state)
 {
@@ -190,6 +219,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_memory_is_given_back_when_nobody_writes),
         cmocka_unit_test(test_spare_segments_go_when_nobody_writes),
+        cmocka_unit_test(test_the_reserve_grows_with_the_data),
         cmocka_unit_test(test_tree_that_was_moved_is_kept_open),
         cmocka_unit_test(test_tree_that_cannot_be_opened_anew_ends_all),
         cmocka_unit_test(test_memory_of_memtables_goes_back_piece_by_piece),
