@@ -61,6 +61,7 @@ fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
         echo dynamo=4,moves-ms=0,fold-ms=0,old=0,fault-ms=3600000,loss=0,delay-us=200,disk-us=1000,\
 seconds=60,nodes=3
         ;;
+    dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,old=0,fault-ms=3600000,loss=0,nodes=3 ;;
     dynamo-*) echo dynamo=4,moves-ms=0,fold-ms=0,old=0 ;;
     redis-script-overwrites) # fallback nodes acknowledge increments on the minority side
         echo redis=4,nodes=5,replicas=3,moves-ms=0,old=0,fault-ms=1500,fault-length-ms=3000,\

@@ -212,7 +212,6 @@ static void fetch(struct resolver *resolver, const struct place *place, operatio
     question.level = DYNAMO_LATEST;
     question.priority = resolver->reader.priority;
     question.lock = resolver->reader.lock;
-    resolver->reader.lock = (struct dynamo_lock){0};
     operation_ask(resolver->op, &question, then, resolver);
 }
 
@@ -256,13 +255,19 @@ static struct resolver *resolver_new(struct operation *op, const struct marks_re
     return resolver;
 }
 
+// A write joins the queue again while it has time, so that it outlasts an abandoned lock.
 static void item_locked(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct resolver *resolver = what;
+    bool is_blocked_write = answer->err == ERR_CONFLICT && resolver->reader.policy == MARKS_WRITE;
 
+    if (!is_blocked_write)
+        resolver->reader.lock = (struct dynamo_lock){0};
     if (answer->err == ERR_CONFLICT && resolver->reader.policy == MARKS_PERSIST)
         item_fetch(resolver);
-    else if (answer->err == ERR_CONFLICT && resolver->reader.policy == MARKS_WRITE)
+    else if (is_blocked_write && !deadline_is_near(op))
+        fetch(resolver, &resolver->reader.place, item_locked);
+    else if (is_blocked_write)
         give_up(resolver, ERR_OVERLOADED,
                 "too many requests are writing the item: nothing was written");
     else

@@ -280,6 +280,10 @@ static void item_write(struct operation *op, struct write *write)
         operation_question(write->kind == WRITE_DELETE ? DYNAMO_DELETE : DYNAMO_PUT, &write->place);
     struct buffer text = {0};
 
+    if (op->age_ms >= DEADLINE_MS && !must_repair(write)) { // it could undo its client's next write
+        item_written(op, write, &(struct dynamo_answer){.err = ERR_UNAVAILABLE});
+        return;
+    }
     if (write->kind != WRITE_DELETE) {
         attribute_write_members(&write->new, &text);
         question.value = buffer_slice(&text);

@@ -145,6 +145,13 @@ static void additions_at_once(void **state)
         struct http_answer answer;
 
         http_read(lines[i % LINES], &rests[i % LINES], &answer);
+        // On a slow machine, the item's queue can take too long. SDKs retry that.
+        while (answer.status == 400 &&
+               memmem(answer.body.data, answer.body.size, "Throughput", 10)) {
+            http_answer_done(&answer);
+            assert_true(raw_send(lines[i % LINES], buffer_slice(&request), 1000));
+            http_read(lines[i % LINES], &rests[i % LINES], &answer);
+        }
         assert_int_equal(answer.status, 200);
         http_answer_done(&answer);
     }

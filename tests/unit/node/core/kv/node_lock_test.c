@@ -81,6 +81,41 @@ static void test_holder_keeps_others_out(void **state)
     assert_in_range(world_reply(world, read_ticket).reply->scan.item_count, 2, 3);
 }
 
+static struct request record_read(const char *rest, uint64_t id, enum lock_mode mode)
+{
+    struct request read = typed_request(METHOD_GET, "partition", rest);
+
+    read.bucket = slice_of_text("$table.t");
+    read.latest = true;
+    read.timeout_ms = 5000;
+    read.lock = (struct lock_use){.id = id, .mode = (uint8_t)mode};
+    return read;
+}
+
+static void test_readers_of_a_record_take_turns(void **state)
+{
+    struct world *world = *state;
+    uint32_t near = owner(world, 0), far = owner(world, 1);
+    struct request request;
+    uint64_t second, third;
+
+    ask_ok(world, far, record_read("a", 1, LOCK_TRY));
+    ask_ok(world, far, record_read("b", 2, LOCK_TRY));
+    request = record_read("a", 3, LOCK_TRY);
+    assert_int_equal(query(world, far, &request).err, ERR_CONFLICT);
+    request = record_read("a", 4, LOCK_EXCLUSIVE);
+    second = world_request(world, far, &request);
+    world_run(world, MOMENT_US);
+    third = world_request(world, near, &request);
+    assert_false(world_reply(world, second).came);
+    request = locked(typed_put("partition", "a", "1"), 1, true);
+    request.bucket = slice_of_text("$table.t");
+    request.write.condition = CONDITION_ABSENT;
+    ask_ok(world, far, request);
+    assert_int_equal(world_wait(world, second).reply->kv.version_count, 1);
+    assert_int_equal(world_wait(world, third).err, ERR_CONFLICT);
+}
+
 static void test_same_id_of_another_node_waits(void **state)
 {
     struct world *world = *state;
@@ -472,6 +507,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_holder_keeps_others_out, begin, end),
+        cmocka_unit_test_setup_teardown(test_readers_of_a_record_take_turns, begin, end),
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_waiters_do_not_keep_the_holder_out, begin, end),
         cmocka_unit_test_setup_teardown(test_crash_of_holder_releases, begin, end),

@@ -458,6 +458,7 @@ static void a_silent_store_cannot_delay_the_response(void **state)
     c->status = 0;
     dynamo_client_drain(c);
     assert_int_equal(c->status, 0);
+    assert_false(has_moved(c));
 }
 
 static void a_fast_clock_expires_no_item(void **state)
