@@ -91,7 +91,6 @@ static void configure_node(void *data, struct node_settings *node)
     node->seed = rng_u64(&((struct world *)data)->rng);
     node->finalizes = settings->finalizes;
     node->feeds = settings->feed_bytes > 0;
-    node->finalizes = settings->finalizes;
     node->fill_page_items_shared = settings->shared_items;
     if (settings->value_size_max)
         node->value_size_max = settings->value_size_max;
