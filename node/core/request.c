@@ -186,8 +186,14 @@ static void coordinate_when_cached(struct node *node, struct origin origin,
 static bool is_kept_out(struct node *node, const struct origin *origin,
                         const struct request *request)
 {
-    return (node->has_quotas && quota_refuses(node, origin, request)) ||
-           (origin->flow && share_delays(node, origin, request));
+    struct wait_queue *queue;
+
+    if (node->has_quotas && quota_refuses(node, origin, request))
+        return true;
+    queue = origin->flow ? share_queue(node, origin, request) : NULL;
+    if (queue)
+        park_for_share(node, origin, request, queue);
+    return queue != NULL;
 }
 
 static void data_request(struct node *node, const struct origin *origin,

@@ -96,8 +96,11 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     tenant->seen.full += reply->err == ERR_DISK_FULL;
     tenant->seen.failed += reply->err != 0;
     histogram_add(&tenant->seen.took_us, now_us - tenant->asked_us);
-    if (tenant->repeats) // a real node stops reading for a while after a refusal
-        sim_call(run->sim, now_us + (reply->err ? SECOND_US / 5 : 0), ask, run, who);
+    // A simulated refusal costs as much as any message, and the ports that pause such a client are
+    // not simulated. So the client backs off.
+    if (tenant->repeats)
+        sim_call(run->sim, now_us + (reply->err ? rng_below(&run->rng, 2 * SECOND_US) : 0), ask,
+                 run, who);
 }
 
 static void on_line(void *data, uint64_t now_us, int node, const char *text)

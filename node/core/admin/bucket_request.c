@@ -149,7 +149,7 @@ static const char *defaults_refusal(struct node *node)
 {
     const struct member *member = member_of_first_release(node, node->topology);
 
-    if (!member)
+    if (!member || cluster_runs(node, RELEASE_0_4))
         return NULL;
     if (!node_reachable(node, member->id))
         return arena_text(

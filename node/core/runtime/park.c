@@ -15,7 +15,7 @@ enum {
     ROOM_WAITS_SHARE = 4  // of all that may be in flight, and of their memory, so much may wait
 };
 
-static const struct op_form parked_form; // at the end of this file
+static const struct op_form parked_form; // below
 
 // The first one looks for room, the others for the end of their patience.
 static void room_look_later(struct node *node, struct op *op)
@@ -177,3 +177,38 @@ static const struct op_form parked_form = {
     .look = parked_look,
     .timed_out = waiting_timed_out,
 };
+
+// ---- fair shares --------------------------------------------------------------------------------
+
+static void delayed_refuse(struct node *node, struct op *op)
+{
+    reply_error(node, &op->origin, op->method, ERR_OVERLOADED,
+                arena_text(&node->arena,
+                           "%s: this client exceeds its share of %s (waited %" PRIu64
+                           " ms); nothing was done; retry with backoff",
+                           method_title(op->method), node->settings.self.name,
+                           op_age_us(node, op) / 1000));
+    op_end(node, op);
+}
+
+static const struct op_form delayed_form = {
+    .kind = OP_PARKED,
+    .size = sizeof(struct parked),
+    .ended = parked_ended,
+    .look = delayed_refuse,
+    .timed_out = delayed_refuse,
+};
+
+void park_for_share(struct node *node, const struct origin *origin, const struct request *request,
+                    struct wait_queue *queue)
+{
+    struct origin waiting = *origin;
+    struct parked *parked;
+
+    waiting.cost = 0; // it takes no room in its flow's window yet
+    parked = (struct parked *)op_new(node, &delayed_form, &waiting, request->method,
+                                     request->timeout_ms);
+    parked->request = op_copy_request(node, &parked->op, request);
+    queue_append(queue, &parked->turn, &parked->op);
+    op_look_at(node, &parked->op, node->now_us + op_time_us(&parked->op) / 2);
+}

@@ -32,6 +32,10 @@ void park_for(struct node *node, const struct origin *origin, const struct reque
 // wait already, so that reads go on: nothing was written.
 void park_for_room(struct node *node, const struct origin *origin, const struct request *request);
 
+// Parks the request in the result of share_queue. It gets OVERLOADED after half of its time.
+void park_for_share(struct node *node, const struct origin *origin, const struct request *request,
+                    struct wait_queue *queue);
+
 // Whether a write that came before this one waits for room.
 bool room_is_owed(const struct node *node, const struct op *op);
 

@@ -10,9 +10,7 @@
 
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
-#include "node/core/runtime/reply.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 enum {
@@ -278,31 +276,6 @@ void share_measure(struct node *node, const struct origin *origin, enum method m
 
 // ---- waiting ------------------------------------------------------------------------------------
 
-static void delayed_ended(struct node *node, struct op *op)
-{
-    (void)node;
-    queue_remove(&((struct parked *)op)->turn);
-}
-
-static void delayed_refuse(struct node *node, struct op *op)
-{
-    reply_error(node, &op->origin, op->method, ERR_OVERLOADED,
-                arena_text(&node->arena,
-                           "%s: this client exceeds its share of %s (waited %" PRIu64
-                           " ms); nothing was done; retry with backoff",
-                           method_title(op->method), node->settings.self.name,
-                           op_age_us(node, op) / 1000));
-    op_end(node, op);
-}
-
-static const struct op_form delayed_form = {
-    .kind = OP_PARKED,
-    .size = sizeof(struct parked),
-    .ended = delayed_ended,
-    .look = delayed_refuse,
-    .timed_out = delayed_refuse,
-};
-
 static bool has_lock_id(const struct op *op, uint64_t id)
 {
     return op && id && ((const struct parked *)op)->request.lock.id == id;
@@ -322,34 +295,26 @@ static bool must_wait(const struct flow *flow, const struct request *request)
     return !request->is_continued && !bucket_is_internal(request->bucket);
 }
 
-bool share_delays(struct node *node, const struct origin *origin, const struct request *request)
+struct wait_queue *share_queue(struct node *node, const struct origin *origin,
+                               const struct request *request)
 {
     struct flow *flow = flow_of(node, origin);
-    struct origin waiting;
-    struct parked *parked;
 
     if ((!flow->waiting.first && !window_is_full(node, flow)) || !must_wait(flow, request))
-        return false;
-    waiting = *origin;
-    waiting.cost = 0;
-    parked = (struct parked *)op_new(node, &delayed_form, &waiting, request->method,
-                                     request->timeout_ms);
-    parked->request = op_copy_request(node, &parked->op, request);
+        return NULL;
     flow->has_moved |= !flow->waiting.first;
-    queue_append(&flow->waiting, &parked->turn, &parked->op);
-    op_look_at(node, &parked->op, node->now_us + op_time_us(&parked->op) / 2);
-    return true;
+    return &flow->waiting;
 }
 
 static void first_start(struct node *node, struct flow *flow)
 {
     struct op *op = queue_first(&flow->waiting);
 
-    if (op->origin.kind == ORIGIN_NONE) { // its client has gone
-        op_end(node, op);
+    queue_remove(&((struct parked *)op)->turn);
+    if (op->origin.kind == ORIGIN_NONE) {
+        op_wake(node, op, ERR_CLOSED, "the client has gone");
         return;
     }
-    queue_remove(&((struct parked *)op)->turn);
     op->origin.delayed_us = (uint32_t)op_age_us(node, op);
     op->origin.cost = cost_of(&((struct parked *)op)->request);
     flow->running += op->origin.cost;

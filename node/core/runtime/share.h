@@ -33,8 +33,9 @@ void share_note_remote(struct node *node, struct slice bucket);
 bool share_is_light(const struct node *node, const struct origin *origin,
                     const struct request *request);
 
-// Returns true if the request of a flow has to wait. It is then parked, or has been refused.
-bool share_delays(struct node *node, const struct origin *origin, const struct request *request);
+// The queue in which the request of a flow has to wait, or NULL if it may start.
+struct wait_queue *share_queue(struct node *node, const struct origin *origin,
+                               const struct request *request);
 
 // Wakes the next waiting request that fits its flow's window. Returns false if there is none.
 bool shares_wake(struct node *node);
