@@ -214,6 +214,15 @@ static uint64_t since_needed(const struct version *version)
     return version->expires_ms ? version->expires_ms - 1 : UINT64_MAX;
 }
 
+// A script's increment can reach a replica before the text to which it adds.
+static bool awaits_text(const struct version *version, const struct clock *seen)
+{
+    struct typed_sum sum;
+
+    return typed_read_sum(version->value, &sum) == 0 && sum.text.counter &&
+           !clock_contains(seen, sum.text);
+}
+
 void delta_renew(struct arena *arena, struct delta *delta, struct version wanted, uint64_t wall_ms)
 {
     struct renewal renewal = {typed_base(delta->versions, delta->count), wall_ms,
@@ -224,7 +233,7 @@ void delta_renew(struct arena *arena, struct delta *delta, struct version wanted
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct version *version = &delta->versions[i];
 
-        if (!belongs_to_text(version, renewal.text))
+        if (!belongs_to_text(version, renewal.text) && !awaits_text(version, &delta->context))
             continue;
         if (since_needed(version) < renewal.since_ms)
             renewal.since_ms = since_needed(version);
