@@ -8,6 +8,7 @@ struct scanning {
     struct lmdb_scan *scan;
     struct lmdb_commit commit;
     struct lmdb_flaw flaw;
+    struct slice least; // lookups reach the current leaf only for keys from this one on
 };
 
 // The number of nodes at the front of a page whose keys have been visited.
@@ -52,7 +53,7 @@ static int record_visit(struct scanning *scanning, const struct lmdb_node *node)
 
     if (scan->budget <= 0)
         return ERR_AGAIN;
-    if (slice_compare(key, scan->after) <= 0 ||
+    if (slice_compare(key, scan->after) <= 0 || slice_compare(key, scanning->least) < 0 ||
         lmdb_node_value(&scanning->commit.view, node, &value, &scanning->flaw))
         return ERR_DAMAGED;
     scan->after = key;
@@ -60,7 +61,8 @@ static int record_visit(struct scanning *scanning, const struct lmdb_node *node)
     return scan->visit(scan->data, key, value);
 }
 
-// A leaf has the height 1.
+// A leaf has the height 1. A record on the wrong side of a branch key is hidden from lookups, so it
+// may have been deleted, and a copy would resurrect it.
 static int subtree_visit(struct scanning *scanning, uint64_t number, uint32_t height)
 {
     const struct lmdb_page *page = lmdb_page_open(
@@ -76,6 +78,11 @@ static int subtree_visit(struct scanning *scanning, uint64_t number, uint32_t he
     for (uint32_t at = first; at < lmdb_page_nodes(page) && !err; at++) {
         const struct lmdb_node *node = lmdb_page_node(page, at);
 
+        if (height > 1 && at > first) {
+            scanning->least = lmdb_node_key(node);
+            if (slice_compare(scanning->least, scanning->scan->after) <= 0)
+                return ERR_DAMAGED;
+        }
         err = height > 1 ? subtree_visit(scanning, lmdb_node_page(node), height - 1)
                          : record_visit(scanning, node);
     }

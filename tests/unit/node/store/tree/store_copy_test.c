@@ -227,12 +227,46 @@ static void a_corrupt_page_only_ends_the_copy(void **state)
     rig_end(&rig);
 }
 
+// A corrupt branch key hides a record from its removal. In the copy, lookups would find it again.
+static void a_hidden_record_is_not_resurrected(void **state)
+{
+    (void)state;
+    for (int shift = -1; shift <= 1; shift += 2) {
+        const struct lmdb_node *branch;
+        const struct lmdb_env *env;
+        uint8_t key[TREE_KEY_SIZE];
+        struct lmdb_guard guard;
+        uint64_t root;
+        uint32_t number;
+        struct rig rig;
+
+        rig_begin(&rig);
+        env = &lmdb_of(rig.tree)->env;
+        assert_int_equal(lmdb_guard_begin(&guard, env->seen, (uint64_t)lmdb_env_status(env).st_size,
+                                          lmdb_env_names),
+                         0);
+        root = guard.routes[TREE_OBJECTS].table.root * guard.commit.view.page_size;
+        branch = lmdb_page_node((const struct lmdb_page *)(env->seen + root), 1);
+        number = bytes_u32_big(branch->key) - 1;
+        key_of(number + (uint32_t)shift, key);
+        assert_int_equal(pwrite(lmdb_env_fd(env), key, sizeof key, branch->key - env->seen),
+                         sizeof key);
+        assert_int_equal(rig.tree->calls->begin(rig.tree), 0);
+        change(&rig, number - (shift < 0), true);
+        assert_int_equal(tree_end(rig.tree, 0), 0);
+        (void)rig.tree->calls->compact(rig.tree, true);
+        (void)copy_end(&rig);
+        rig_end(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_copy_follows_transactions),
         cmocka_unit_test(a_failed_copy_does_not_fail_transactions),
         cmocka_unit_test(a_corrupt_page_only_ends_the_copy),
+        cmocka_unit_test(a_hidden_record_is_not_resurrected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
