@@ -140,7 +140,8 @@ static int step_ended(struct store *store)
     }
     if (err == ERR_AGAIN || compact->phase == COMPACT_WANTED) // it goes on, or was restarted
         return 0;
-    compression_compacted(store);
+    if (!err)
+        compression_compacted(store);
     compact->reported.bytes_after = err ? 0 : store->tree_bytes;
     end(store, err);
     return 0;

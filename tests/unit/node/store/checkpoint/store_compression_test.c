@@ -175,6 +175,32 @@ static void test_crash_or_full_disk_at_every_commit(void **state)
     }
 }
 
+static void test_interrupted_compaction_of_a_conversion_is_repeated(void **state)
+{
+    struct compaction compaction;
+    struct kit kit;
+
+    (void)state;
+    start_filled(&kit, false);
+    kit.settings.reclaim_bytes = KEYS * VALUE_SIZE;
+    restart(&kit);
+    store_finalize(kit.store);
+    for (int i = 0; i < 400 && !compact_copying(kit.store); i++)
+        kit_turn(&kit);
+    assert_true(compact_copying(kit.store));
+    tree_memory_fail(kit.tree, 1, ERR_DISK_FULL, false);
+    settle(&kit);
+    store_compaction(kit.store, &compaction);
+    assert_int_equal(compaction.state, COMPACTION_FAILED);
+    restart(&kit);
+    assert_true(kit.store->checkpointer->compression.wants_compaction);
+    settle(&kit);
+    store_compaction(kit.store, &compaction);
+    assert_int_equal(compaction.state, COMPACTION_DONE);
+    assert_false(kit.store->checkpointer->compression.wants_compaction);
+    kit_done(&kit);
+}
+
 static void test_overwritten_values_leave_the_dictionary(void **state)
 {
     struct kit kit;
@@ -270,6 +296,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_small_and_random_values_stay_as_they_are),
         cmocka_unit_test(test_crash_or_full_disk_at_every_commit),
+        cmocka_unit_test(test_interrupted_compaction_of_a_conversion_is_repeated),
         cmocka_unit_test(test_overwritten_values_leave_the_dictionary),
         cmocka_unit_test(test_new_kind_of_values_gets_a_dictionary),
         cmocka_unit_test(test_rotation_waits_for_a_hidden_record),
