@@ -594,6 +594,7 @@ int sums_write(struct tree *tree, struct sums *sums, const struct sums_change *c
         if (piece->next)
             err = piece_write(tree, sums, i);
     }
+    atomic_store(&sums->finished, sums->serial + 1);
     return err ? err
                : record_put(tree, TREE_META, slice_of_text(SUMS_HEAD_NAME), head->data, head->size);
 }
@@ -610,14 +611,15 @@ static int record_load(struct store *store, const char *name, struct slice *out)
     return err == ERR_IO ? err : 0;
 }
 
+// The job may still be running, but it does not touch the sums after their commit.
 bool sums_catch_up(struct store *store)
 {
     struct slice head;
 
     if (!store->sums->ahead || record_load(store, SUMS_HEAD_NAME, &head) || head.size < HEAD_SIZE ||
-        bytes_u64(head.data) != store->sums->serial + 1)
+        bytes_u64(head.data) != store->sums->serial + 1 ||
+        atomic_load(&store->sums->finished) != store->sums->serial + 1)
         return false;
-    store->tree->calls->wait(store->tree); // it has committed, and ends in this moment
     sums_adopt(store->sums);
     return true;
 }

@@ -113,6 +113,37 @@ static void what_is_hidden_is_damaged(void **state)
     kit_done(&kit);
 }
 
+static void wait_forbidden(struct tree *tree)
+{
+    (void)tree;
+    fail();
+}
+
+// During a compaction, a checkpoint's job goes on copying long after its commit.
+static void a_read_does_not_wait_for_a_committed_job(void **state)
+{
+    const struct tree_calls *calls;
+    struct key key = kit_key("new");
+    struct tree_calls impatient;
+    struct kit kit;
+
+    (void)state;
+    kit_fill(&kit, KEYS);
+    assert_int_equal(kit_put(&kit, "new", slice_of_text("value")), 0);
+    store_checkpoint(kit.store);
+    for (int i = 0; i < 10 && kit.store->checkpoint.state != CHECKPOINT_RUNNING; i++)
+        kit_turn(&kit);
+    assert_true(kit.store->sums->ahead);
+    calls = kit.tree->calls;
+    impatient = *calls;
+    impatient.wait = wait_forbidden;
+    kit.tree->calls = &impatient;
+    assert_int_equal(store_verify(kit.store, &key), 0);
+    assert_false(kit.store->sums->ahead);
+    kit.tree->calls = calls;
+    kit_done(&kit);
+}
+
 // In the block of a hidden key nothing is believed until all has been asked for.
 static void a_block_is_whole_when_all_of_it_is(void **state)
 {
@@ -578,6 +609,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_hidden_is_damaged),
+        cmocka_unit_test(a_read_does_not_wait_for_a_committed_job),
         cmocka_unit_test(a_block_is_whole_when_all_of_it_is),
         cmocka_unit_test(a_page_behind_a_broken_block_lacks_nothing),
         cmocka_unit_test(sums_survive),
