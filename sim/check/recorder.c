@@ -14,6 +14,7 @@ struct record_writes {
 void recorder_done(struct recorder *recorder)
 {
     table_done(&recorder->records);
+    table_done(&recorder->coordinators);
     incidents_done(&recorder->incidents);
 }
 
@@ -82,6 +83,14 @@ static void page_note(struct recorder *recorder, uint32_t from, uint32_t to,
         note(recorder, INCIDENT_FILLED, slots);
 }
 
+static void fallback_read_note(struct recorder *recorder, const struct replica_params *read)
+{
+    struct key key;
+
+    if (key_make(recorder->incidents.hash_seed, 1, read->bucket, read->key, &key) == 0)
+        note_key(recorder, INCIDENT_DISTURBED, &key);
+}
+
 void recorder_message(struct recorder *recorder, uint32_t from, uint32_t to,
                       const struct message *message)
 {
@@ -94,12 +103,28 @@ void recorder_message(struct recorder *recorder, uint32_t from, uint32_t to,
              key_make(recorder->incidents.hash_seed, 1, message->replica.bucket,
                       message->replica.key, &key) == 0)
         note_key(recorder, INCIDENT_FALLBACK, &key);
+    else if ((message->kind == MESSAGE_READ || message->kind == MESSAGE_RANGE) &&
+             message->replica.guest)
+        fallback_read_note(recorder, &message->replica);
 }
 
 // EXPIRE writes a value again with the timestamp that it had.
 static bool is_renewal(const struct version *version, const struct version *of)
 {
     return version->stamp == of->stamp && slice_equal(version->value, of->value);
+}
+
+static void coordinator_note(struct recorder *recorder, const struct key *key, uint64_t actor)
+{
+    uint64_t *last = table_find(&recorder->coordinators, key->low);
+
+    if (!last) {
+        last = arena_alloc(&recorder->incidents.arena, sizeof *last);
+        table_set(&recorder->coordinators, key->low, last);
+    } else if (*last != actor) {
+        note_key(recorder, INCIDENT_DISTURBED, key);
+    }
+    *last = actor;
 }
 
 static void writes_note(struct recorder *recorder, const struct key *key, const struct delta *delta)
@@ -122,6 +147,7 @@ static void writes_note(struct recorder *recorder, const struct key *key, const 
         (void)clock_add(&writes->versions, version->dot);
         incidents_add_version(&recorder->incidents, key->low, version->dot,
                               sim_now_us(recorder->sim));
+        coordinator_note(recorder, key, version->dot.actor);
         if (writes->was_deleted)
             note_key(recorder, INCIDENT_RECREATED, key);
         if (version->stamp > writes->newest.stamp) {

@@ -15,6 +15,7 @@ struct recorder {
     uint64_t epoch;                     // of the newest topology
     uint64_t owned[INCIDENT_NODES_MAX]; // the slots of each node in that topology
     struct table records;               // by record of a Redis bucket: what has been written to it
+    struct table coordinators;          // by Redis key: the actor of its last new version
 };
 
 void recorder_done(struct recorder *recorder);

@@ -45,17 +45,17 @@
     X(FEED_GAP_NAMELESS, "feed-gap-nameless", BUG,                                                 \
       "no log was trimmed, but a delete has reached a replica without its key's name")             \
     X(REDIS_SLOPPY, "redis-sloppy", LEVEL,                                                         \
-      "a command at a sloppy quorum misses a write during faults")                                 \
+      "a command at a sloppy quorum misses a write after a fault has reached its key")             \
     X(REDIS_LOCAL, "redis-local", LEVEL,                                                           \
       "a `local` command misses a write to a key that several regions use")                        \
     X(REDIS_INTERLEAVED, "redis-interleaved", DESIGN,                                              \
-      "no sequential order is found for a key that was written during faults")                     \
+      "no sequential order is found for a key after a fault or a second region reached it")        \
     X(REDIS_REWRITE_RACE, "redis-rewrite-race", DESIGN,                                            \
-      "a command that derives a value undoes a concurrent write during faults")                    \
+      "a derived value undoes a concurrent write after a fault has reached its key")               \
     X(REDIS_TWO_TYPES, "redis-two-types", DESIGN,                                                  \
       "a read before convergence is stale, and the key was written as two types")                  \
     X(REDIS_TTL_CLOCK, "redis-ttl-clock", DESIGN,                                                  \
-      "a time to live is wrong after it was set or read while a clock was years off")              \
+      "a time to live is wrong after it was set or read by a clock that was years off")            \
     X(REDIS_UNFINALIZED, "redis-unfinalized", DESIGN,                                              \
       "a change of expiry that began before `cluster finalize` undoes a concurrent write")         \
     X(DYNAMO_EVENTUAL_READ, "dynamo-eventual-read", LEVEL,                                         \

@@ -33,12 +33,14 @@ struct redis_op {
     uint32_t region;     // the first node in the region of the node that was asked
     uint32_t ttl_ms;     // of a short time to live
     bool is_unfinalized; // a node was not finalized when it began
+    bool is_local;       // its level is `local`, and other clients use other regions
     bool is_conditional; // it rewrites the value by compare-and-set
     bool is_script;      // or a part of a block
     bool is_queued;      // by MULTI, so it may have run as a part of a block
     bool is_in_block;    // of a MULTI block on this key alone, which is atomic
     bool block_goes_on;  // order.c: another operation of the block follows
     bool is_of_lock;     // ROW_LOCK
+    bool is_listing;     // it walks the whole database
     bool is_snapshot;    // a read of the whole key at one moment
     bool is_uneven;      // the fields of the bulk element had different values
     bool is_partial;     // the reply showed a part of the bulk element
@@ -52,8 +54,9 @@ struct redis_key {
     enum redis_role role;
     uint64_t hash;                           // for incidents
     uint64_t element_hashes[REDIS_ELEMENTS]; // of the element's record if it has one, else `hash`
-    bool is_lock;      // it receives only ROW_LOCK commands, and neither disks nor clocks fail
-    struct buffer ops; // struct redis_op, in the order in which they ended
+    bool is_lock;           // it receives only ROW_LOCK commands, and neither disks nor clocks fail
+    bool has_remote_leader; // see redis_allow_remote_leader
+    struct buffer ops;      // struct redis_op, in the order in which they ended
 };
 
 static inline const struct redis_op *redis_ops(const struct redis_key *key, uint32_t *out_count)
@@ -70,7 +73,7 @@ static inline bool redis_op_writes(const struct redis_op *op)
 // ---- order.c: on a healthy cluster
 
 // The writes are linearizable, and each read sees a state that includes every write acknowledged
-// before it began. Keys that were written under faults are exempt, except for locks.
+// before it began. Keys that a fault has reached are exempt, except for locks.
 void redis_check_order(const struct redis_key *key, struct verdict *verdict);
 
 bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_op *op);
@@ -86,6 +89,11 @@ struct redis_rules {
     bool is_sloppy;     // fallback nodes count towards quorums
     bool spans_regions; // the clients use `local` in several regions
 };
+
+// Whether an event has been recorded by that time that lets the key's commands bypass its lock or
+// miss a write.
+bool redis_was_disturbed(const struct redis_key *key, const struct incidents *incidents,
+                         uint64_t time);
 
 // Every reply can be explained by the writes that were not refused.
 void redis_check_truth(const struct redis_key *key, const struct redis_rules *rules,

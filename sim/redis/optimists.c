@@ -46,7 +46,6 @@ struct redis_optimists {
     struct redis_run *run;
     struct optimist clients[CLIENTS];
     struct tally_key keys[KEYS];
-    uint64_t healthy_us; // when that phase began
 };
 
 static void attempt(void *data, uint64_t number);
@@ -63,17 +62,15 @@ static void complain_of_loss(const struct optimist *self, const char *why)
 {
     const struct redis_run *run = self->all->run;
     struct verdict *verdict = run->frontend->setup.verdict;
+    bool needs_lock = self->key >= FAULT_KEYS;
+    unsigned causes = needs_lock ? INCIDENT_DISTURBED : INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD;
     char name[16];
     uint64_t hash;
 
     snprintf(name, sizeof name, "w%" PRIu32, self->key);
     hash = incidents_key(verdict->incidents, "$redis.1", name, "").low;
-    if (self->key >= FAULT_KEYS
-            ? run->ports.overloaded_us < self->all->healthy_us ||
-                  !verdict_exempts(verdict, EXEMPT_REDIS_INTERLEAVED)
-            : !incidents_on_key(verdict->incidents, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD,
-                                hash, 0, UINT64_MAX) ||
-                  !verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK))
+    if (!incidents_on_key(verdict->incidents, causes, hash, 0, UINT64_MAX) ||
+        !verdict_exempts(verdict, needs_lock ? EXEMPT_REDIS_INTERLEAVED : EXEMPT_QUORUM_LOST_DISK))
         complain(self, why);
 }
 
@@ -277,8 +274,6 @@ void redis_optimists_start(struct redis_optimists *all)
 
     if (!setup->has_watch || setup->has_old_nodes || setup->has_0_2_nodes || run->flushes_all)
         return;
-    if (run->phase == FRONTEND_HEALTHY)
-        all->healthy_us = redis_now_us(run);
     for (uint32_t i = 0; i < CLIENTS; i++) {
         struct optimist *self = &all->clients[i];
 

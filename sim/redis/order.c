@@ -221,6 +221,7 @@ void redis_allow_remote_leader(struct redis_key *key)
 
     for (size_t i = 0; i < count; i++)
         uses_leader |= redis_may_compare_and_set(key, &ops[i]);
+    key->has_remote_leader = uses_leader;
     for (size_t i = 0; uses_leader && i < count; i++)
         ops[i].is_calm = false;
 }
@@ -228,7 +229,8 @@ void redis_allow_remote_leader(struct redis_key *key)
 void redis_check_order(const struct redis_key *key, struct verdict *verdict)
 {
     struct buffer ops = {0};
-    bool is_promised = collect(key, &ops);
+    bool is_promised =
+        collect(key, &ops) || !redis_was_disturbed(key, verdict->incidents, UINT64_MAX);
 
     if (ops.size)
         search(key, (void *)ops.data, (uint32_t)(ops.size / sizeof(struct redis_op)), is_promised,

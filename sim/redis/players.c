@@ -146,6 +146,8 @@ static enum redis_outcome conclude(struct redis_player *player, struct redis_com
         op->result.error = error;
         op->region = region_of(run->frontend->setup.sim, player->client.node);
         op->began = player->began;
+        op->is_local = run->frontend->setup.is_everywhere;
+        op->is_listing = player->mode == MODE_WHOLE;
         op->is_unfinalized = player->is_unfinalized;
         op->ended = outcome == OUTCOME_UNKNOWN ? UINT64_MAX : redis_now_us(run);
         op->is_final = run->phase == FRONTEND_FINAL;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "sim/redis/exposure.h"
 #include "sim/world/host.h"
 
 #include <stdlib.h>
@@ -18,10 +19,13 @@ static struct sim *sim_of(const struct redis_link *link)
 
 // ---- what sessions need -------------------------------------------------------------------------
 
+// The high half of `id` is the index in link->requests.
 static void answer(void *data, uint64_t id, const struct reply *reply)
 {
     struct redis_link *link = data;
+    const struct exposed_request *requests = (void *)link->requests.data;
 
+    redis_exposure_end(link->ports->frontend, &requests[id >> 32], reply->err);
     if (reply->err == ERR_OVERLOADED)
         link->ports->overloaded_us = sim_now_us(sim_of(link));
     if (link->state == LINK_OPEN)
@@ -32,10 +36,15 @@ static void answer(void *data, uint64_t id, const struct reply *reply)
 static void ask(void *client, uint32_t id, const struct request *request)
 {
     struct redis_link *link = client;
-    struct frontend_question question = {request, {.user = link->ports->user}, answer, link, id};
+    struct exposed_request exposed =
+        redis_exposure_begin(link->ports->frontend, link->node, request);
+    uint64_t number = (uint64_t)(link->requests.size / sizeof exposed) << 32 | id;
+    struct frontend_question question = {
+        request, {.user = link->ports->user}, answer, link, number};
 
+    buffer_add(&link->requests, &exposed, sizeof exposed);
     if (request->method == METHOD_LOGIN)
-        answer(link, id, &(struct reply){.method = METHOD_LOGIN});
+        answer(link, number, &(struct reply){.method = METHOD_LOGIN});
     else
         buffer_add_u64(&link->tickets, frontend_ask(link->ports->frontend, link->node, &question));
 }
@@ -304,6 +313,7 @@ void redis_ports_done(struct redis_ports *ports)
         buffer_done(&links[i]->input);
         buffer_done(&links[i]->output);
         buffer_done(&links[i]->tickets);
+        buffer_done(&links[i]->requests);
         free(links[i]);
     }
     buffer_done(&ports->links);

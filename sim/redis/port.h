@@ -34,7 +34,8 @@ struct redis_link {
     struct buffer input; // all that the client has written
     size_t arrived, taken, flushed;
     struct session session;
-    struct buffer tickets; // of requests that may be in flight
+    struct buffer tickets;  // of requests that may be in flight
+    struct buffer requests; // struct exposed_request, of all that it has made
     struct redis_link *next;
 };
 

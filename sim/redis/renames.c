@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "node/data/typed.h"
+#include "sim/world/host.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,8 +35,9 @@ struct round {
     uint64_t began;
     bool is_filled;
     bool is_calm;
-    bool adds;     // client 1 adds one more entry to source 0 during the RENAME
-    bool is_added; // and that was acknowledged
+    bool has_left_home; // a write was sent to another region than the first
+    bool adds;          // client 1 adds one more entry to source 0 during the RENAME
+    bool is_added;      // and that was acknowledged
     bool won[SOURCES];
     bool is_unknown[SOURCES]; // the outcome of some attempt
 };
@@ -102,8 +104,12 @@ static bool miss_is_exempt(const struct redis_renames *renames)
     struct verdict *verdict = renames->run->frontend->setup.verdict;
 
     return !renames->rounds[renames->at].is_calm &&
-           ((rules->spans_regions && verdict_exempts(verdict, EXEMPT_REDIS_LOCAL)) ||
-            (rules->is_sloppy && verdict_exempts(verdict, EXEMPT_REDIS_SLOPPY)) ||
+           ((rules->spans_regions &&
+             (renames->rounds[renames->at].has_left_home ||
+              round_had(renames, INCIDENT_DISTURBED)) &&
+             verdict_exempts(verdict, EXEMPT_REDIS_LOCAL)) ||
+            (rules->is_sloppy && round_had(renames, INCIDENT_DISTURBED | INCIDENT_FALLBACK) &&
+             verdict_exempts(verdict, EXEMPT_REDIS_SLOPPY)) ||
             (round_had(renames, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD) &&
              verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)));
 }
@@ -185,11 +191,15 @@ static void send_command(void *data, uint64_t number)
         [REDIS_STRING] = "get", [REDIS_HASH] = "hkeys", [REDIS_SET] = "smembers"};
     struct renamer *renamer = data;
     struct redis_renames *renames = renamer->renames;
-    const struct round *round = round_of(renamer);
+    const struct sim *sim = renames->run->frontend->setup.sim;
+    struct round *round = round_of(renamer);
     struct buffer words = {0};
 
     (void)number;
     redis_client_roam(&renamer->client);
+    round->has_left_home |=
+        renames->stage != STAGE_READ &&
+        strcmp(host_member(sim, renamer->client.node)->region, host_member(sim, 0)->region) != 0;
     if (renames->stage == STAGE_FILL)
         add_entries(renamer, renamer->key, 0, round->sizes[renamer->key], &words);
     else if (renames->stage == STAGE_READ)

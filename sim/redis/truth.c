@@ -24,6 +24,7 @@ struct sight {
     const struct incidents *incidents;
     uint64_t allowed; // the set of exemptions that apply
     bool has_two_types;
+    bool is_disturbed; // the key, by the end of the command
 };
 
 // ---- what a write does --------------------------------------------------------------------------
@@ -85,6 +86,13 @@ static bool resets_ttl(const struct redis_op *op)
 
 static bool allows(const struct sight *sight, enum exemption exemption)
 {
+    bool needs_disturbance = exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
+                             exemption == EXEMPT_REDIS_REWRITE_RACE ||
+                             exemption == EXEMPT_REDIS_UNFINALIZED ||
+                             exemption == EXEMPT_STALE_INCREMENT;
+
+    if (needs_disturbance && !sight->is_disturbed)
+        return false;
     return sight->allowed >> exemption & 1;
 }
 
@@ -105,6 +113,62 @@ static bool element_had(const struct sight *sight, unsigned incidents, uint64_t 
 {
     return incidents_on_key(sight->incidents, incidents, sight->key->element_hashes[sight->element],
                             from, to);
+}
+
+static bool listing_was_disturbed(const struct redis_key *key, const struct incidents *incidents,
+                                  const struct redis_op *op)
+{
+    return op->is_listing &&
+           incidents_on_key(incidents, INCIDENT_LISTING_DISTURBED, key->hash, op->began, op->ended);
+}
+
+// Whether the command ran at `local`, and another region had written the key by that time.
+static bool has_crossed_regions(const struct redis_key *key, const struct redis_op *op,
+                                uint64_t time)
+{
+    uint32_t count;
+    const struct redis_op *ops = redis_ops(key, &count);
+
+    for (uint32_t i = 0; op->is_local && i < count; i++) {
+        if (redis_op_writes(&ops[i]) && ops[i].began <= time && ops[i].region != op->region)
+            return true;
+    }
+    return false;
+}
+
+bool redis_was_disturbed(const struct redis_key *key, const struct incidents *incidents,
+                         uint64_t time)
+{
+    uint32_t count;
+    const struct redis_op *ops = redis_ops(key, &count);
+    uint64_t since = time;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct redis_op *op = &ops[i];
+
+        if (op->began > time || op->action.verb == VERB_READ)
+            continue;
+        since = op->began && op->began < since ? op->began : since;
+        if (op->outcome == OUTCOME_UNKNOWN || has_crossed_regions(key, op, time) ||
+            listing_was_disturbed(key, incidents, op) ||
+            (op->action.ttl &&
+             incidents_on_key(incidents, INCIDENT_CLOCK_USED | INCIDENT_CLOCK_TRUSTED, key->hash, 0,
+                              time)))
+            return true;
+    }
+    return key->has_remote_leader ||
+           incidents_on_key(incidents,
+                            INCIDENT_DISTURBED | INCIDENT_FALLBACK | INCIDENT_DECLARED_DEAD,
+                            key->hash, 0, time) ||
+           incidents_on_key(incidents, INCIDENT_DISK_LOST | INCIDENT_MOVED, key->hash, since, time);
+}
+
+static void sight_aim(struct sight *sight, const struct redis_op *by)
+{
+    sight->by = by;
+    sight->is_disturbed = redis_was_disturbed(sight->key, sight->incidents, by->ended) ||
+                          listing_was_disturbed(sight->key, sight->incidents, by) ||
+                          has_crossed_regions(sight->key, by, by->ended);
 }
 
 static bool stamps_may_be_inverted(const struct sight *sight)
@@ -506,6 +570,7 @@ static const char *check_ttl(const struct sight *sight)
 {
     int64_t units = sight->by->result.number;
     bool is_known = units <= 0 || (allows(sight, EXEMPT_REDIS_TTL_CLOCK) &&
+                                   key_had(sight, INCIDENT_CLOCK_USED, 0, sight->by->ended) &&
                                    key_had(sight, INCIDENT_CLOCK_FAR, 0, sight->by->ended));
 
     for (const struct redis_op *op = sight->ops; op < sight->end; op++)
@@ -578,7 +643,7 @@ static const char *check_alike(const struct sight *sight)
 
     for (const struct redis_op *op = sight->ops; by->is_final && op < by; op++) {
         if (op->action.ttl && allows(sight, EXEMPT_LATE_EXPIRY) &&
-            key_had(sight, INCIDENT_CLOCK_WRONG, 0, by->ended))
+            key_had(sight, INCIDENT_CLOCK_USED, 0, by->ended))
             return NULL; // it may run out at any time
         if (op->is_final && op->outcome == OUTCOME_ANSWERED && op->text == by->text &&
             !redis_results_agree(&by->action, &op->result, &by->result))
@@ -622,6 +687,7 @@ void redis_check_truth(const struct redis_key *key, const struct redis_rules *ru
 
         if (sight.by->outcome != OUTCOME_ANSWERED)
             continue;
+        sight_aim(&sight, sight.by);
         verdict->reads_judged += sight.by->action.shape != SHAPE_OK;
         verdict->writes_judged += may_apply(sight.by);
         if (!check_allowing(&sight, 0))
@@ -642,7 +708,7 @@ struct redis_bounds redis_key_bounds(const struct redis_key *key, const struct r
     struct sight sight = sight_of(key, rules, verdict);
     unsigned may, must;
 
-    sight.by = read;
+    sight_aim(&sight, read);
     bounds(&sight, &may, &must);
     return (struct redis_bounds){may, must};
 }

@@ -64,7 +64,7 @@ struct event_row {
     const char *reply;
 };
 
-enum cluster { HEALTHY, REMOTE, STRICT, SLOPPY };
+enum cluster { HEALTHY, REMOTE, STRICT, SLOPPY, SPARED }; // SPARED: faults reach only other keys
 enum { BLOCK = 50 };   // the commands that begin at this time are one MULTI block
 enum { HEALED = 100 }; // from this time on, the replicas have converged
 
@@ -118,6 +118,8 @@ static bool is_accepted(enum redis_role role, enum cluster cluster, const struct
 
     pair->key.is_lock = cluster == STRICT && strcmp(events->command, SCRIPT_TAKE) == 0;
     pair->is_volatile = strcmp(events->command, "set $k $v px $u") == 0;
+    if (cluster == STRICT)
+        incidents_add(&incidents, INCIDENT_DISTURBED, ALL_SLOTS, 0);
     if (cluster == SLOPPY)
         incidents_add(&incidents, INCIDENT_FALLBACK, ALL_SLOTS, events->ended);
     for (; events->command; events++)
@@ -156,6 +158,7 @@ static void one_of_two_deletions_wins(void **state)
     (void)state;
     assert_false(is_accepted(ROLE_TEXT, HEALTHY, events));
     assert_true(is_accepted(ROLE_TEXT, STRICT, events));
+    assert_false(is_accepted(ROLE_TEXT, SPARED, events));
     events[1].reply = ":0";
     assert_true(is_accepted(ROLE_TEXT, HEALTHY, events));
 }
