@@ -13,19 +13,19 @@ uint32_t ahead_look(const struct session *session, struct slice bytes)
     struct key keys[AHEAD_KEYS_MAX];
     struct resp_scan scan = {.bulk_max = BYTES_MAX, .size_max = BYTES_MAX};
     struct resp_args *args = &session->all->args;
+    struct slice bucket = database_bucket(session->scope.database);
     uint32_t looked = 0, count = 0;
     size_t at = 0, size;
 
     bytes.size = bytes.size < BYTES_MAX ? bytes.size : BYTES_MAX;
     for (; looked < AHEAD_KEYS_MAX && at < bytes.size; looked++, at += size) {
-        if (resp_scan_more(&scan, slice_of(bytes.data + at, bytes.size - at), &size) ||
-            resp_args_read(&scan, slice_of(bytes.data + at, size), args))
+        if (resp_command_read(&scan, slice_of(bytes.data + at, bytes.size - at), args, &size))
             break;
         if (args->count < 2 || args->items[1].size == 0 || args->items[1].size > SHORT_MAX)
             continue;
         names[count][0] = (uint8_t)args->items[1].size;
         memcpy(names[count] + 1, args->items[1].data, args->items[1].size);
-        keys[count].bucket = database_bucket(session->scope.database);
+        keys[count].bucket = bucket;
         keys[count].key = slice_of(names[count], 1 + args->items[1].size);
         count += 1;
     }

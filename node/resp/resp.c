@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A command is walked twice: once while it arrives, to find its end, and once to take it apart. So
+// A large command is walked twice: once while it arrives, to find its end, and once to take it apart. So
 // a connection that waits for the rest keeps two numbers and nothing else.
 #include "node/resp/resp.h"
 
@@ -261,6 +261,56 @@ int resp_args_read(struct resp_scan *scan, struct slice command, struct resp_arg
     else if (args_of_line(slice_of(command.data, command.size - 1), out))
         return refuse(scan, "unbalanced quotes in request");
     return 0;
+}
+
+// Reads a line such as "$12" of at most four digits, and moves past it. 0: it is anything else.
+static inline size_t short_size_read(const uint8_t **at, const uint8_t *end, uint8_t type)
+{
+    const uint8_t *line = *at;
+    size_t size = 0, i = 1;
+
+    if (end - line < (ptrdiff_t)strlen("$9999\r\n") || line[0] != type || line[1] == '0')
+        return 0;
+    for (; i <= 4 && (uint8_t)(line[i] - '0') <= 9; i++)
+        size = size * 10 + (size_t)(line[i] - '0');
+    *at = line + i + 2;
+    return line[i] == '\r' ? size : 0;
+}
+
+// Most commands are small and arrive whole, so one pass reads them. Returns 0 for any other.
+static size_t small_command_read(const struct resp_scan *scan, struct slice bytes,
+                                 struct resp_args *args)
+{
+    const uint8_t *at = bytes.data, *end = at + bytes.size;
+    size_t count = scan->at ? 0 : short_size_read(&at, end, '*');
+
+    if (count == 0 || count > RESP_SMALL_ARGS || count > args->capacity)
+        return 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t size = short_size_read(&at, end, '$');
+
+        if (size == 0 || size > scan->bulk_max || size + 2 > (size_t)(end - at))
+            return 0;
+        args->items[i] = slice_of(at, size);
+        at += size + 2;
+    }
+    args->count = (uint32_t)count;
+    return (size_t)(at - bytes.data);
+}
+
+int resp_command_read(struct resp_scan *scan, struct slice bytes, struct resp_args *args,
+                      size_t *out_size)
+{
+    size_t size = small_command_read(scan, bytes, args);
+    int err;
+
+    if (size && size <= scan->size_max) {
+        scan->is_large = false;
+        *out_size = size;
+        return 0;
+    }
+    err = resp_scan_more(scan, bytes, out_size);
+    return err ? err : resp_args_read(scan, slice_of(bytes.data, *out_size), args);
 }
 
 // ---- answers ------------------------------------------------------------------------------------

@@ -46,6 +46,10 @@ void resp_args_done(struct resp_args *args);
 // Takes a complete command apart. ERR_PROTOCOL: a line whose quotes are not closed.
 int resp_args_read(struct resp_scan *scan, struct slice command, struct resp_args *out);
 
+// resp_scan_more and, once the command is complete, resp_args_read.
+int resp_command_read(struct resp_scan *scan, struct slice bytes, struct resp_args *args,
+                      size_t *out_size);
+
 // ---- answers ------------------------------------------------------------------------------------
 
 // Where an answer goes, and what the client reads: RESP2, or RESP3 with types of its own.

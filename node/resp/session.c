@@ -17,6 +17,7 @@ enum {
     PLACES = 1 << (32 - TASK_PART_BITS), // one stays free for an error that ends the connection
     RING_MIN = 4,
     RING_KEEP = 32,
+    COMPARED_MAX = 64,       // commands in flight with which a new one is compared key by key
     COMMAND_EXTRA = 16 << 20 // bytes that a command may have beside its greatest argument
 };
 
@@ -32,11 +33,13 @@ static struct task *task_nth(const struct session *session, uint32_t at)
 
 // ---- which commands may meet --------------------------------------------------------------------
 
-static void filter_add(struct filter *filter, struct slice key)
+// Returns the hash of the key.
+static uint64_t filter_add(struct filter *filter, struct slice key)
 {
     uint64_t hash = hash_64(key);
 
     filter->words[hash >> 6 & (SESSION_FILTER_WORDS - 1)] |= (uint64_t)1 << (hash & 63);
+    return hash;
 }
 
 static struct filter filter_of(const struct command *command, const struct resp_args *args)
@@ -47,7 +50,9 @@ static struct filter filter_of(const struct command *command, const struct resp_
     if (command->flags & COMMAND_ALL)
         memset(&filter, 0xff, sizeof filter);
     for (uint32_t i = keys.first; i < keys.end; i += keys.step)
-        filter_add(&filter, args->items[i]);
+        filter.only = filter_add(&filter, args->items[i]);
+    if (keys.first + keys.step < keys.end)
+        filter.only = 0;
     return filter;
 }
 
@@ -79,10 +84,24 @@ static bool must_wait(const struct session *session, const struct command *comma
            (command->flags & COMMAND_WRITES && filters_meet(&session->reads, filter));
 }
 
-// What is answered by now is taken out only when it seems to be in the way.
+static bool conflicts(const struct task *task, const struct command *command,
+                      const struct filter *filter)
+{
+    if (!((task->command->flags | command->flags) & COMMAND_WRITES))
+        return false;
+    if (task->filter.only && filter->only && task->session->count <= COMPARED_MAX)
+        return task->filter.only == filter->only;
+    return filters_meet(&task->filter, filter);
+}
+
+// Two of 16 keys share a bit in over a third of all pipelines, and a needless wait costs a whole
+// round of replication. A match in the session's filters is therefore checked against each command
+// in flight, which also clears the bits of those that have ended.
 static bool fits(struct session *session, const struct command *command,
                  const struct filter *filter)
 {
+    bool has_conflict = false;
+
     if (!must_wait(session, command, filter))
         return true;
     memset(&session->reads, 0, sizeof session->reads);
@@ -90,10 +109,12 @@ static bool fits(struct session *session, const struct command *command,
     for (uint32_t i = 0; i < session->count; i++) {
         const struct task *task = task_nth(session, i);
 
-        if (!task->is_done)
-            note_filter(session, task->command, &task->filter);
+        if (task->is_done)
+            continue;
+        note_filter(session, task->command, &task->filter);
+        has_conflict |= conflicts(task, command, filter);
     }
-    return !must_wait(session, command, filter);
+    return !has_conflict;
 }
 
 // Who logs in is somebody else for what follows, and not for what went before.
@@ -219,15 +240,13 @@ static int wait_for_earlier(struct session *session)
     return ERR_AGAIN;
 }
 
-// ERR_AGAIN: it must wait for an earlier one.
+// The arguments of the command in `bytes` have been read. ERR_AGAIN: it must wait for an earlier one.
 static int begin(struct session *session, struct slice bytes)
 {
     struct resp_args *args = &session->all->args;
     const struct command *command;
     struct filter filter;
 
-    if (resp_args_read(&session->scan, bytes, args))
-        return ERR_PROTOCOL;
     if (args->count == 0)
         return 0;
     command = command_for(args);
@@ -271,7 +290,7 @@ static void run_queued(struct session *session)
             session_end_multi(session);
             return;
         }
-        check(resp_scan_more(&scan, rest, &size) == 0);
+        check(resp_command_read(&scan, rest, &session->all->args, &size) == 0);
         session->queued_at += size;
         check(begin(session, slice_of(rest.data, size)) == 0);
     }
@@ -335,7 +354,7 @@ static int refuse_large(struct session *session)
 static size_t take_one(struct session *session, struct slice bytes)
 {
     size_t size = 0;
-    int err = resp_scan_more(&session->scan, bytes, &size);
+    int err = resp_command_read(&session->scan, bytes, &session->all->args, &size);
 
     if (err != ERR_PROTOCOL && session->scan.is_large &&
         !session->all->calls->knows(session->client))

@@ -99,6 +99,7 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
 // Which groups commands may touch.
 struct filter {
     uint64_t words[SESSION_FILTER_WORDS];
+    uint64_t only; // the hash of a command's only key; 0: it has none or several
 };
 
 // Where a command reads and writes, and how.

@@ -23,6 +23,24 @@ static void scan(struct slice bytes)
     check((err == ERR_PROTOCOL) == (whole.why[0] != 0));
 }
 
+// The single pass over a small command must agree with the two general ones.
+static void parse(struct slice bytes)
+{
+    struct resp_scan general = {.bulk_max = 1000, .size_max = 4000}, single = general;
+    struct resp_args wanted = {0}, found = {0};
+    size_t wanted_size = 0, size = 0;
+    int err = resp_scan_more(&general, bytes, &wanted_size);
+
+    err = err ? err : resp_args_read(&general, slice_of(bytes.data, wanted_size), &wanted);
+    check(resp_args_read(&single, slice_of_text("allocate\n"), &found) == 0);
+    check(resp_command_read(&single, bytes, &found, &size) == err && size == wanted_size);
+    check(err || found.count == wanted.count);
+    for (uint32_t i = 0; !err && i < found.count; i++)
+        check(slice_equal(found.items[i], wanted.items[i]));
+    resp_args_done(&wanted);
+    resp_args_done(&found);
+}
+
 static void talk(struct slice bytes)
 {
     struct typed_store store;
@@ -45,6 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0)
         return 0;
     scan(slice_of(data, size));
+    parse(slice_of(data, size));
     talk(slice_of(data, size));
     return 0;
 }

@@ -13,7 +13,7 @@ static bool next_command(const struct session *session, size_t *at, struct resp_
 
     if (rest.size == 0)
         return false;
-    check(resp_scan_more(&scan, rest, &rest.size) == 0 && resp_args_read(&scan, rest, out) == 0);
+    check(resp_command_read(&scan, rest, out, &rest.size) == 0);
     *at += rest.size;
     return true;
 }

@@ -41,7 +41,9 @@ served() {
     done
     printf 'slowlog|%s\n' get len reset
 }
-diff <(served | sort) <(sed -n '/ served\[\]/,/;/p' client/cli/transfer/redis_usage.c | cut -s -d'"' -f2 |
+# CONFIG SET is listed, but always fails.
+diff <(served | grep -vx 'config|set' | sort) \
+    <(sed -n '/ served\[\]/,/;/p' client/cli/transfer/redis_usage.c | cut -s -d'"' -f2 |
     xargs printf '%s\n' | sort) || fail 'redis_usage.c does not list the commands that a node serves'
 says 2 "${from[@]}"
 has 'were not copied: 1 of type list, 1 of type zset'

@@ -118,6 +118,23 @@ static void test_keys_of_later_commands_are_expected(void **state)
     assert_string_equal(store->expected.data, "$redis.0/a $redis.0/b | ");
 }
 
+static void test_writes_of_different_keys_never_wait(void **state)
+{
+    struct typed_store *store = *state;
+
+    store->holds = true;
+    store->all.commands_max = 100;
+    for (int i = 0; i < 60; i++) {
+        char command[] = "SET k.. 1\r\n";
+
+        command[5] = (char)('0' + i / 10);
+        command[6] = (char)('0' + i % 10);
+        typed_store_say(store, command);
+    }
+    assert_int_equal(store->held_count, 60);
+    assert_int_equal(session_take(&store->session, slice_of_text("MGET k07 other\r\n")), 0);
+}
+
 static void test_bound_of_commands(void **state)
 {
     struct typed_store *store = *state;
@@ -541,6 +558,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_long_command_yields, begin, end),
         cmocka_unit_test_setup_teardown(test_reads_go_together, begin, end),
         cmocka_unit_test_setup_teardown(test_keys_of_later_commands_are_expected, begin, end),
+        cmocka_unit_test_setup_teardown(test_writes_of_different_keys_never_wait, begin, end),
         cmocka_unit_test_setup_teardown(test_bound_of_commands, begin, end),
         cmocka_unit_test_setup_teardown(test_one_after_another, begin, end),
         cmocka_unit_test_setup_teardown(test_pieces, begin, end),
