@@ -6,6 +6,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 
 enum {
     SLOW_US = 200000,    // two such requests can outlast an idle lock
@@ -49,7 +50,7 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
                           topology_rank(topology, shard,
                                         topology_member(topology, host_member(sim, i)->id)) < 0))
             continue;
-        if (!sees_owners(node, shard))
+        if (!sees_owners(node, shard) || net_has_reordered(sim, i, request->began_us))
             kinds |= INCIDENT_DISTURBED;
         if (is_off(sim, host_wall_ms(sim, i)))
             kinds |= INCIDENT_CLOCK_USED;
@@ -61,9 +62,10 @@ static void exposure_note(const struct frontend *frontend, const struct exposed_
                           unsigned kinds)
 {
     const struct sim *sim = frontend->setup.sim;
-    struct incidents *incidents = frontend->setup.verdict->incidents;
+    struct incidents *incidents =
+        frontend->setup.verdict ? frontend->setup.verdict->incidents : NULL;
 
-    if (request->is_ignored)
+    if (request->is_ignored || !incidents)
         return;
     kinds |= incidents_seen(sim, request);
     if (!request->slots)

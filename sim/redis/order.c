@@ -195,7 +195,7 @@ static void search(const struct redis_key *key, struct redis_op *ops, uint32_t c
                     " (%s) does not fit",
                     key->number,
                     key->is_lock  ? "as a lock"
-                    : is_promised ? "on a healthy cluster"
+                    : is_promised ? "although no fault reached it"
                                   : "under faults",
                     ops[stuck].command, ops[stuck].text);
 }

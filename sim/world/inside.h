@@ -76,6 +76,7 @@ struct wire {
     uint64_t sent_us;    // when the last byte of it leaves
     struct net_limit limit;
     struct happenings held;
+    uint64_t reordered_us; // when the last forwarded request that left the order arrives
 };
 
 // What a node was told of another by gossip.

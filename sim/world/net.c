@@ -300,6 +300,8 @@ static void launch(struct sim *sim, struct wire *wire, struct happening *happeni
     }
     if (chance(wire, sim->settings.reorder)) {
         at_us += rng_below(&wire->rng, 20 * (uint64_t)sim->settings.delay_us + 1);
+        if (happening->message == MESSAGE_FORWARD && at_us > wire->reordered_us)
+            wire->reordered_us = at_us;
     } else {
         at_us = at_us > wire->last_us ? at_us : wire->last_us;
         wire->last_us = at_us;
@@ -623,6 +625,15 @@ void net_heal(struct sim *sim)
         }
     }
     rumor_heal(sim);
+}
+
+bool net_has_reordered(const struct sim *sim, uint32_t to, uint64_t since_us)
+{
+    for (uint32_t from = 0; from < sim->settings.nodes; from++) {
+        if (sim->wires[from * sim->settings.nodes + to].reordered_us >= since_us)
+            return true;
+    }
+    return false;
 }
 
 uint64_t net_due_us(const struct sim *sim)
