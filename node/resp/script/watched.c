@@ -9,6 +9,7 @@
 #include "node/resp/script/watched.h"
 
 #include "base/check.h"
+#include "node/resp/lock.h"
 #include "node/resp/script/api.h"
 
 #include <stdlib.h>
@@ -78,11 +79,11 @@ void watched_key_forget(struct session *session)
     session->watch = NULL;
 }
 
-// The new key replaces one whose WATCH has failed, but the next EXEC still answers nil. A name
-// that is too long is cut to a length that is still refused.
+// The new key replaces one whose WATCH has failed, but the next EXEC still answers nil.
+// A name that is too long is not copied, because its WATCH is about to fail.
 static void key_remember(struct session *session, struct slice name)
 {
-    size_t size = name.size > GROUP_SIZE_MAX ? GROUP_SIZE_MAX + 1 : name.size;
+    size_t size = name.size > GROUP_SIZE_MAX ? 0 : name.size;
     struct watched_key *watch = memory_new(sizeof *watch + size);
 
     watch->has_changed = session->watch;
@@ -116,7 +117,7 @@ void watched_watch(struct task *task)
     session->watch->has_second_key |= keys_of_task(task) != NAMES_WATCHED;
     if (session->watch->is_read)
         say_ok(task);
-    else if (atomic_is_enabled(task))
+    else if (task_authorize(task, task->args[1], ACCESS_READ, 0) && atomic_is_enabled(task))
         job_start(task, run_watch);
 }
 
