@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A large command is walked twice: once while it arrives, to find its end, and once to take it apart. So
-// a connection that waits for the rest keeps two numbers and nothing else.
+// A large command is walked twice: while it arrives, to find its end, and again to take it apart.
+// A connection that waits for the rest therefore keeps only two numbers.
 #include "node/resp/resp.h"
 
 #include "base/check.h"

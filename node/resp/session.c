@@ -240,7 +240,7 @@ static int wait_for_earlier(struct session *session)
     return ERR_AGAIN;
 }
 
-// The arguments of the command in `bytes` have been read. ERR_AGAIN: it must wait for an earlier one.
+// The arguments in `bytes` have been read. ERR_AGAIN: it must wait for an earlier one.
 static int begin(struct session *session, struct slice bytes)
 {
     struct resp_args *args = &session->all->args;

@@ -28,8 +28,8 @@ enum incident {
     INCIDENT_STAMP_INVERTED = 1 << 13, // after a wrong clock, the key's timestamps went back
     INCIDENT_DELETE_MISSED = 1 << 14,  // a delete did not cover all versions of a record of the key
     INCIDENT_RECREATED = 1 << 15,      // a record of the key got a new version after a delete
-    // A Redis request for the key failed, was slow or reordered, or ran while an owner was unreachable; a fallback
-    // node was asked; or the key's writes changed their coordinator.
+    // A Redis request for the key failed, was slow or reordered, or ran while an owner was
+    // unreachable; a fallback node was asked; or the key's writes changed their coordinator.
     INCIDENT_DISTURBED = 1 << 16,
     INCIDENT_LISTING_DISTURBED = 1 << 17, // the same for a listing of the shard
     INCIDENT_CLOCK_USED = 1 << 18 // a Redis request for the key involved a node with a wrong clock

@@ -45,7 +45,7 @@ void net_announce(struct sim *sim, uint32_t who, uint32_t about);
 
 bool net_is_linked(const struct sim *sim); // every node has a link to every other
 
-// Whether a request that was forwarded to this node has been in flight out of order since that time.
+// Whether a request forwarded to this node has been in flight out of order since that time.
 bool net_has_reordered(const struct sim *sim, uint32_t to, uint64_t since_us);
 
 #endif
