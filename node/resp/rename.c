@@ -83,6 +83,7 @@ static void journal_request(struct task *task, enum method method, struct reques
     out->lock = (struct lock_use){0};
     out->r = out->w = LEVEL_QUORUM;
     out->strict = true;
+    out->is_follow_up = out->may_overfill = true; // the database's quotas have admitted the command
 }
 
 static void journal_get_make(struct task *task, uint32_t part, struct request *out)
@@ -221,8 +222,11 @@ static bool may_replace(struct task *task, const struct record *first)
 
 static void target_clear(struct task *task)
 {
-    static const struct rewrite wish = {
-        .arg = TARGET, .approve = may_replace, .spares = is_spared, .then = target_write};
+    static const struct rewrite wish = {.arg = TARGET,
+                                        .precedes_put = true,
+                                        .approve = may_replace,
+                                        .spares = is_spared,
+                                        .then = target_write};
 
     rewrite_start(task, &wish);
 }

@@ -14,6 +14,7 @@
 struct rewriting {
     struct rewrite wish;
     const struct record **records; // of this page
+    struct slice bucket;
     uint8_t after[TREE_KEY_SIZE];
     uint32_t live; // the first ones; the others are gone
     uint64_t old_deadline_ms, new_deadline_ms;
@@ -32,6 +33,8 @@ static void record_make(struct task *task, uint32_t part, struct request *out)
                 record->rest, out);
     out->write.has_token = true;
     out->write.token = record->token;
+    if (part == 0 && wish->precedes_put)
+        out->write.prepares = &task->rewriting->bucket;
     if (!wish->expires)
         return;
     if (!task->rewriting->continues)
@@ -127,6 +130,7 @@ void rewrite_start(struct task *task, const struct rewrite *wish)
 {
     task->rewriting = arena_new(&task->arena, sizeof *task->rewriting);
     task->rewriting->wish = *wish;
+    task->rewriting->bucket = database_bucket(task->scope.database);
     task->number = 0;
     page_read(task, (struct slice){0});
 }

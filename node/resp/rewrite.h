@@ -7,9 +7,10 @@
 #include "node/resp/gather.h"
 
 struct rewrite {
-    uint32_t arg; // the key
-    bool expires; // the records get the task's expiry; otherwise they are deleted
-    bool is_last; // the command makes no request afterwards
+    uint32_t arg;      // the key
+    bool expires;      // the records get the task's expiry; otherwise they are deleted
+    bool is_last;      // the command makes no request afterwards
+    bool precedes_put; // the size quota must refuse the command before it deletes anything
     // Sees the first record. Returns false if it has answered, and nothing is written. May be NULL.
     bool (*approve)(struct task *task, const struct record *first);
     // Whether a record stays as it is. May be NULL.

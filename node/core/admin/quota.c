@@ -19,6 +19,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
+#include "node/core/types/api.h"
 #include "node/data/hash.h"
 
 #include <inttypes.h>
@@ -132,7 +133,8 @@ bool quota_refuses(struct node *node, const struct origin *origin, const struct 
     const struct slice *prepares = request_write(request)->prepares;
     struct slice bucket = prepares ? *prepares : request->bucket;
     const struct quota *quota = bucket_quota(node, bucket);
-    bool stores = request->method == METHOD_PUT || request->method == METHOD_ADD;
+    bool stores = prepares || request->method == METHOD_ADD ||
+                  (request->method == METHOD_PUT && !put_renews(request));
     bool counts = !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
     struct meter *meter;
 

@@ -143,6 +143,8 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     task_database(task, method, out);
     out->key = record->key;
     out->pw = out->pw == LEVEL_ALL ? LEVEL_ALL : LEVEL_QUORUM;
+    if (part == 0 && commit->stores_in.size) // the size quota cannot refuse a later phase
+        out->write.prepares = &commit->stores_in;
     out->write.follows_read = method == METHOD_ADD || method == METHOD_EXPIRE;
     if (method == METHOD_ADD) {
         add_make(commit, record, out);
@@ -228,8 +230,12 @@ void commit_start(struct task *task)
     const struct draft_record *old = NULL;
 
     for (struct draft_record *record = commit->draft->first; record; record = record->next) {
-        record->is_replaced |=
-            commit->is_watched && record->kind == GROUP_TEXT && text_phase(record) == PHASE_WRITE;
+        // A renewal is a compare-and-set already.
+        record->is_replaced |= commit->is_watched && record->kind == GROUP_TEXT &&
+                               text_phase(record) == PHASE_WRITE &&
+                               (record->is_added || !has_renewals(commit));
+        if (record->is.bytes.size && (record->is_replaced || record->is_added))
+            commit->stores_in = database_bucket(task->scope.database);
         commit->had_expiry |= record->was.expiry.at_ms != 0;
         old = record->was.bytes.size ? record : old;
     }

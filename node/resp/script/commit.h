@@ -16,6 +16,7 @@ struct commit {
     int phase;
     int last_phase;
     struct draft_record **records; // of this phase
+    struct slice stores_in;        // the bucket, if any phase stores a value
     bool had_expiry;
     bool changes_kind;
     bool has_written;

@@ -24,6 +24,7 @@ start() {
 }
 
 redis() { out=$(redis-cli -h 127.0.0.1 -p "$redis_port" "$@" 2>&1); }
+session() { out=$(printf '%s\n' "$@" | redis-cli -h 127.0.0.1 -p "$redis_port" 2>&1); }
 http() { out=$(curl -si --noproxy '*' "${@:2}" "http://127.0.0.1:$http_port$1"); }
 dynamo() { http / -H "X-Amz-Target: DynamoDB_20120810.$1" -d "$2"; }
 
@@ -66,12 +67,18 @@ gives 2 redis HSET h f 1 g 2
 says 0 bucket set '$redis.0' --max-bytes 1
 eventually OOM redis SET a 1
 for command in 'MSET x 1 y 2' 'HSET x f 1 g 2' 'SADD x 1 2' 'INCR x' 'SETNX x 1' 'SET h 1' \
-    'RENAME a x' 'RENAME h x' 'SET x 1 EX 100'; do
+    'RENAME a x' 'RENAME h x' 'SET x 1 EX 100' 'COPY h c REPLACE'; do
     # shellcheck disable=SC2086
     gives OOM redis $command
 done
 gives OOM redis EVAL 'return redis.call("SET", KEYS[1], 1)' 1 x
-for pair in '0 EXISTS x y' '2 HLEN h' '1 EXPIRE a 1000' '1 HDEL h f' '2 GETDEL b' '2 DEL c h'; do
+gives OOM session MULTI 'HSET h new 1' 'EXPIRE h 1000' EXEC
+gives OOM session MULTI 'HDEL h f' 'HSET h new 1 newer 2' EXEC
+# The holder of a lock can still extend it.
+gives 4000000001 session "EVAL 'redis.call([[EXPIREAT]], KEYS[1], 4000000001)' 1 a" 'EXPIRETIME a'
+gives 4000000002 session 'WATCH a' MULTI 'EXPIREAT a 4000000002' EXEC 'EXPIRETIME a'
+for pair in '0 EXISTS x y' '2 HLEN h' '-1 TTL h' '1 EXPIRE a 1000' '1 HDEL h f' '2 GETDEL b' \
+    '2 DEL c h'; do
     # shellcheck disable=SC2086
     redis ${pair#* }
     [ "$out" = "${pair%% *}" ] || fail "$pair: $out"
@@ -100,6 +107,11 @@ eventually ProvisionedThroughputExceededException dynamo GetItem "$(key a)"
 eventually OK redis -n 1 MSET a 1 b 2 c 3 d 4
 says 0 bench read -b files --r 1 --connections 3 --operations 60 --warm-up 0 --format json
 has OVERLOADED
+
+# The journal of RENAME is in a bucket of its own, which can inherit a default quota.
+gives 2 redis -n 2 HSET h1 f 1 g 2
+says 0 bucket set '$redis.2.renames' --max-rate 1
+for n in 1 2 3; do gives OK redis -n 2 RENAME h$n h$((n + 1)); done
 
 # A backup is not limited, and a restore sets the quotas after it has written the keys.
 says 0 backup "$TMPDIR/backup"
