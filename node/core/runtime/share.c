@@ -21,7 +21,7 @@ enum {
     // A request costs one unit, and one more for each COST_BYTES of its value.
     COST_BYTES = 2048,
     COST_MAX = 255,
-    WINDOW_MIN = 8,
+    WINDOW_MIN = 10,
     LIGHT_RATIO = 4,      // the heaviest flow asks this many times more than a light one
     LIGHT_REQUESTS = 16,  // a flow with fewer in flight is always light
     HEAVY_DEMAND = 256,   // without a flow that asks for so much, no request is delayed
