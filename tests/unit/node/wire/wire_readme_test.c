@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The examples of docs/reference/protocol.md, which strangers write clients by, and of
-// docs/internals/peer-protocol.md against the code: what they say a client may send is understood,
-// and what they say a node answers is sent to the byte.
+// Checks the examples in vectors.txt and in the manual's two protocol pages against the code. Each
+// request must decode as described, and each response must be encoded to the byte.
 //
 // An example is a block that begins with ```hex NAME; behind a # stands what the bytes mean.
 #include "base/err.h"
@@ -28,6 +27,7 @@
 
 static const char clients_page[] = "docs/reference/protocol.md";
 static const char nodes_page[] = "docs/internals/peer-protocol.md";
+static const char vectors[] = "tests/unit/node/wire/vectors.txt";
 
 static struct wire_decoder decoder;
 
@@ -46,7 +46,9 @@ static struct buffer example(const char *name)
     if (bytes.size == 0)
         page_add_example(nodes_page, name, &bytes);
     if (bytes.size == 0)
-        fail_msg("the pages have no example \"%s\"", name);
+        page_add_example(vectors, name, &bytes);
+    if (bytes.size == 0)
+        fail_msg("there is no example \"%s\"", name);
     return bytes;
 }
 
