@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { BUFFER_MIN = 64 };
+enum { BUFFER_MIN = 64, DOUBLED_MAX = 1 << 20, SLACK = 4 << 10 };
 
 void buffer_done(struct buffer *buffer)
 {
@@ -21,6 +21,10 @@ void buffer_grow(struct buffer *buffer, size_t extra)
     size_t capacity = buffer->capacity ? buffer->capacity : BUFFER_MIN;
 
     check(need >= extra);
+    if (need > DOUBLED_MAX) { // memory limits count the capacity, so little of it may be unused
+        capacity += capacity / 4;
+        capacity = capacity < need + SLACK ? need + SLACK : capacity;
+    }
     while (capacity < need)
         capacity *= 2;
     buffer->data = memory_grow(buffer->data, capacity);

@@ -4,6 +4,7 @@
 #include "net/stream.h"
 
 #include "base/check.h"
+#include "net/pressure.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@ void hub_init(struct hub *hub, uv_loop_t *uv, size_t read_size)
     TAILQ_INIT(&hub->touched);
     TAILQ_INIT(&hub->again);
     TAILQ_INIT(&hub->shaking);
+    TAILQ_INIT(&hub->uploads);
 }
 
 void hub_set_tls(struct hub *hub, struct tls_context *context)
@@ -47,16 +49,20 @@ void hub_done(struct hub *hub)
     hub_set_tls(hub, NULL);
 }
 
-static void stream_account(struct stream *stream)
+void stream_account(struct stream *stream)
 {
     size_t now = stream->input.capacity + stream->output.capacity + stream->flying.capacity +
                  stream->late.capacity + (stream->tls ? stream->tls->sealed.capacity : 0);
 
-    if (!stream->budget)
-        return;
-    stream->budget->used += now;
-    stream->budget->used -= stream->accounted;
-    stream->accounted = now;
+    if (now != stream->accounted && stream->account)
+        account_update(stream->account, &stream->accounted, now);
+}
+
+void stream_set_account(struct stream *stream, struct account *account)
+{
+    account_update(stream->account, &stream->accounted, 0);
+    stream->account = account;
+    stream_account(stream);
 }
 
 static void stream_touch(struct stream *stream)
@@ -96,6 +102,8 @@ static void on_close(uv_handle_t *handle)
         TAILQ_REMOVE(&hub->touched, stream, touched);
     if (stream->is_again)
         TAILQ_REMOVE(&hub->again, stream, again);
+    if (stream->uploaded)
+        pressure_upload_end(stream);
     TAILQ_REMOVE(&hub->all, stream, entry);
     hub->count--;
     hub->dirty = true;
@@ -147,6 +155,9 @@ void stream_finish(struct stream *stream)
     }
     stream->finishing = true;
     stream->input_since_ms = 0;
+    stream->paused |= stream->is_starved;
+    if (stream->uploaded)
+        pressure_upload_end(stream);
     stream_resume(stream);
     stream_touch(stream);
 }
@@ -157,13 +168,16 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
     struct stream *stream = handle->data;
     struct hub *hub = stream->hub;
+    size_t size = hub->read_size;
 
     (void)suggested;
+    if (pressure_applies(stream) && ledger_is_exhausted(hub->ledger) && !stream->uploaded)
+        size = LEDGER_TINY;
     if (stream->input.size == 0 || stream->finishing || stream->tls) {
-        *out = uv_buf_init((char *)hub->memory, (unsigned)hub->read_size);
+        *out = uv_buf_init((char *)hub->memory, (unsigned)size);
         return;
     }
-    out->base = (char *)buffer_reserve(&stream->input, hub->read_size);
+    out->base = (char *)buffer_reserve(&stream->input, size);
     out->len = stream->input.capacity - stream->input.size;
 }
 
@@ -174,6 +188,48 @@ static void note_rest(struct stream *stream, bool progress)
         stream->input_since_ms = 0;
     else if (progress || stream->input_since_ms == 0)
         stream->input_since_ms = stream->hub->now_ms;
+}
+
+// A few bytes of the next frame must not keep the memory of a large one.
+static void input_shrink(struct buffer *input)
+{
+    if (!input->size || input->capacity <= 2 * (input->size + STREAM_READ_SIZE))
+        return;
+    input->capacity = input->size + STREAM_READ_SIZE;
+    input->data = memory_grow(input->data, input->capacity);
+}
+
+static void upload_review(struct stream *stream, bool has_taken)
+{
+    if (has_taken)
+        input_shrink(&stream->input);
+    if (has_taken && stream->uploaded)
+        pressure_upload_end(stream);
+    if (stream->input.size < LEDGER_SMALL || stream->paused)
+        return;
+    pressure_upload_note(stream);
+    if (stream->is_starved || pressure_upload_may_grow(stream))
+        return;
+    stream->is_starved = true;
+    stream->reading = false;
+    uv_read_stop((uv_stream_t *)&stream->handle);
+}
+
+// The time that an upload has waited does not count against the other side.
+static void uploads_continue(struct hub *hub)
+{
+    struct stream *stream;
+
+    TAILQ_FOREACH(stream, &hub->uploads, upload) {
+        if (!stream->is_starved)
+            continue;
+        if (!pressure_upload_may_grow(stream))
+            break;
+        stream->is_starved = stream->has_starved = false;
+        stream->upload_since_ms = hub->now_ms;
+        note_rest(stream, true);
+        stream_read_on(stream);
+    }
 }
 
 static void stream_offer(struct stream *stream, struct slice bytes)
@@ -191,6 +247,8 @@ static void stream_offer(struct stream *stream, struct slice bytes)
     if (stream->input.size == 0)
         buffer_reset(&stream->input, stream->keep);
     note_rest(stream, taken > 0);
+    if ((stream->input.size || stream->uploaded) && pressure_applies(stream))
+        upload_review(stream, taken > 0);
     stream_account(stream);
 }
 
@@ -204,6 +262,8 @@ static void stream_take_end(struct stream *stream, int err)
     stream->reading = false;
     uv_read_stop((uv_stream_t *)&stream->handle);
     buffer_reset(&stream->input, 0);
+    if (stream->uploaded)
+        pressure_upload_end(stream);
     stream->input_since_ms = 0;
     if (stream->finishing && stream->shut)
         stream_close(stream, 0);
@@ -383,7 +443,7 @@ static void stream_read_on(struct stream *stream)
     int err;
 
     if (stream->reading || stream->paused || stream->over || stream->closing ||
-        stream->connecting || stream->is_shaking)
+        stream->connecting || stream->is_shaking || stream->is_starved)
         return;
     stream->reading = true;
     err = uv_read_start((uv_stream_t *)&stream->handle, on_alloc, on_read);
@@ -569,8 +629,10 @@ static void stream_flush(struct stream *stream)
 {
     struct buffer *wire;
 
-    if (stream->closing || stream->connecting || stream->writing)
+    if (stream->closing || stream->connecting || stream->writing) {
+        stream_account(stream);
         return;
+    }
     wire = wire_of(stream);
     if (stream->closing || (wire->size && !stream->undecided && !write_now(stream, wire)))
         return;
@@ -598,6 +660,7 @@ void hub_flush(struct hub *hub)
         stream->is_touched = false;
         stream_flush(stream);
     }
+    uploads_continue(hub);
 }
 
 // --- Opening -------------------------------------------------------------------------------------
@@ -674,11 +737,6 @@ void stream_keep_alive(struct stream *stream, uint64_t timeout_ms)
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
 }
 
-bool stream_is_over_budget(const struct stream *stream)
-{
-    return stream->budget && stream->budget->used > stream->budget->max;
-}
-
 struct sockaddr_storage stream_peer(const struct stream *stream)
 {
     struct sockaddr_storage address = {0};
@@ -713,22 +771,45 @@ static bool has_stalled(struct stream *stream)
         return now - stream->output_since_ms > FINISH_MS;
     if (stream->stall_ms == 0)
         return false;
-    if (stream->input_since_ms &&
+    if (stream->input_since_ms && !stream->is_starved &&
         now - stream->input_since_ms > stream->stall_ms + stream->input.size / FRAME_RATE)
         return true;
     if (!stream->output_since_ms || now - stream->output_since_ms <= stream->stall_ms)
         return false;
     if (stream->connecting || stream->finishing || stream->paused)
         return true;
-    return stream_unsent(stream) > (stream_is_over_budget(stream) ? 0 : stream->unread_max);
+    return stream_unsent(stream) > stream->unread_max;
+}
+
+static void shortage_relieve(struct stream *stream)
+{
+    if (!stream->input.size || stream->finishing)
+        buffer_done(&stream->input);
+    if (!stream->output.size)
+        buffer_done(&stream->output);
+    stream_account(stream);
+    if (pressure_evicts(stream)) {
+        stream_close(stream, UV_ETIMEDOUT);
+    } else if (pressure_upload_gives_up(stream)) {
+        stream->has_starved = true;
+        stream_offer_later(stream);
+    }
 }
 
 void hub_sweep(struct hub *hub)
 {
     struct stream *stream;
+    bool is_short;
 
+    uploads_continue(hub);
+    is_short = hub->ledger &&
+               (hub->ledger->shortages != hub->shortages || hub->ledger->used > hub->ledger->max);
+    if (is_short)
+        hub->shortages = hub->ledger->shortages;
     TAILQ_FOREACH(stream, &hub->all, entry) {
         if (!stream->closing && has_stalled(stream))
             stream_close(stream, UV_ETIMEDOUT);
+        if (!stream->closing && is_short && pressure_applies(stream))
+            shortage_relieve(stream);
     }
 }

@@ -155,7 +155,8 @@ run_all() {
     trap "rm -f $results $results.failed" EXIT
     for program in "$@"; do
         case $program in
-        */overload_test.sh | */bound_test | */hostile_test | */bench_test.sh | */gossip_forty_*)
+        */overload_test.sh | */bound_test | */hostile_test | */bench_test.sh | */gossip_forty_* | \
+            */memory_test.sh)
             alone+=("$program")
             ;;
         */sim_report_*) waiting+=("$program") ;; # a browser

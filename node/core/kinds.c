@@ -7,6 +7,7 @@
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/offer.h"
 #include "node/core/runtime/action.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/send.h"
@@ -72,7 +73,8 @@ void op_tick(struct node *node)
 {
     struct heap_item *item;
 
-    while ((item = heap_first(&node->timers)) && item->key <= node->now_us) {
+    while ((item = heap_first(&node->timers)) && item->key <= node->now_us &&
+           !memory_step_is_full(node)) {
         struct timer *timer = timer_of_item(item);
         struct op *op = timer->op;
 

@@ -435,6 +435,16 @@ uint32_t node_in_flight(const struct node *node)
     return node->client_ops;
 }
 
+size_t node_memory(const struct node *node)
+{
+    return node->memory;
+}
+
+bool node_awaits(const struct node *node, const struct message *question)
+{
+    return op_asked(node, question->op);
+}
+
 const struct node_settings *node_settings_of(const struct node *node)
 {
     return &node->settings;

@@ -102,6 +102,12 @@ uint32_t node_in_flight(const struct node *node);
 // Whether the node is busy and also serves a light client, so that heavy clients should yield.
 bool node_is_contended(const struct node *node);
 
+// The bytes that count against memory_max.
+size_t node_memory(const struct node *node);
+
+// Whether an operation still wants the answer to a message that this node has sent.
+bool node_awaits(const struct node *node, const struct message *question);
+
 // Of the requests that this node has coordinated, and of the failures that it has told its clients.
 // Valid as long as the node.
 const struct latencies *node_latencies(const struct node *node);

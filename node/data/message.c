@@ -226,6 +226,12 @@ size_t reply_values_size(const struct reply *reply)
 {
     size_t size = versions_size(reply_kv(reply)->versions, reply_kv(reply)->version_count);
 
+    for (uint32_t i = 0; reply->method == METHOD_CHANGES && i < reply->feed.count; i++) {
+        const struct feed_event *event = &reply->feed.events[i];
+
+        size += event->key.size + versions_size(event->versions, event->version_count) +
+                versions_size(event->later, event->later_count);
+    }
     if (method_rows[reply->method].result != RESULT_SCAN)
         return size;
     for (uint32_t i = 0; i < reply->scan.item_count; i++)

@@ -108,12 +108,15 @@ struct dynamo_question {
     void *who;
 };
 
+struct account;
+
 struct dynamo_store {
     // Answers by question->then, exactly once and after this call has returned.
     void (*ask)(struct dynamo_store *store, const struct dynamo_question *question);
     bool (*runs_0_3)(struct dynamo_store *store);
     // Whether DYNAMO_DEFAULT reads of the bucket must not wait for other regions. NULL: never.
     bool (*is_local)(struct dynamo_store *store, struct slice bucket);
+    struct account *account; // is charged for the items that calls read; NULL: no limit
 };
 
 // Whether every member of the cluster runs release 0.3 or later.

@@ -336,6 +336,18 @@ void metrics_write_figures(const struct figures *figures, struct buffer *out)
 
 // ---- the process --------------------------------------------------------------------------------
 
+void metrics_write_memory(const struct memory_use *uses, uint64_t budget, uint64_t shortages,
+                          struct buffer *out)
+{
+    add_single(out, "quorate_memory_budget_bytes", "gauge", "the sum of all memory limits", budget);
+    add_head(out, "quorate_memory_used_bytes", "gauge", "bytes of that budget in use, by purpose");
+    for (; uses->purpose; uses++)
+        buffer_add_format(out, "quorate_memory_used_bytes{purpose=\"%s\"} %" PRIu64 "\n",
+                          uses->purpose, uses->bytes);
+    add_single(out, "quorate_memory_shortages_total", "counter",
+               "times that a client buffer could not grow", shortages);
+}
+
 void metrics_write_process(const struct process_use *use, struct buffer *out)
 {
     add_head(out, "process_start_time_seconds", "gauge", "process start, as Unix time");

@@ -27,6 +27,15 @@ void metrics_write_figures(const struct figures *figures, struct buffer *out);
 // Appends the open client connections of each port.
 void metrics_write_connections(uint32_t native, uint32_t http, uint32_t redis, struct buffer *out);
 
+struct memory_use {
+    const char *purpose; // NULL ends a list
+    uint64_t bytes;
+};
+
+// Appends the memory budget, its use by purpose, and how often client buffers were short.
+void metrics_write_memory(const struct memory_use *uses, uint64_t budget, uint64_t shortages,
+                          struct buffer *out);
+
 struct process_use {
     uint64_t started_ms; // since 1970; always the same
     uint64_t cpu_us;     // of all its threads, within the kernel too

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "node/data/region.h"
 #include "node/io/config/log_text.h"
+#include "node/io/config/memory_shares.h"
 #include "node/io/config/processes.h"
 
 #include <inttypes.h>
@@ -142,6 +143,7 @@ void greeting_say(const struct settings *settings, const struct node_meta *meta,
         log_warning("%s: the data file is copy-on-write, so a full disk may stop this node; run "
                     "quorate compact to create a file that is updated in place",
                     settings->data);
+    memory_shares_log(settings);
     say_places(settings, places, asks_who);
     say_cluster(settings, meta, places);
     if (!meta->cluster)

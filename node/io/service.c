@@ -51,7 +51,6 @@ struct service {
     struct tickets tickets;
     struct logins logins;
     struct admin admin;
-    struct stream_budget budget; // of all client connections
     struct clients clients;
     struct web web;
     struct redis redis;
@@ -373,7 +372,6 @@ static struct port port_for(struct service *service, uint32_t connections_max)
     return (struct port){.loop = &service->loop,
                          .tickets = &service->tickets,
                          .logins = &service->logins,
-                         .budget = &service->budget,
                          .connections_max = connections_max};
 }
 
@@ -426,7 +424,6 @@ static int open_ports(struct service *service, struct buffer *why)
     logins_init(&service->logins, &service->loop);
     service->logins.keys.tickets = &service->tickets;
     service->logins.keys.keyring = &service->admission.keys;
-    service->budget.max = settings->buffers_max;
     service->clients.port = port_for(service, shares.clients);
     service->inbound.connections_max = shares.peers;
     service->inbound.self = &service->hello;

@@ -234,15 +234,15 @@ Limits, and what happens when they are reached:
 *in-flight-max* _N_ (256)
 	The node stops reading from a connection that has this many requests in flight.
 
-*operations-max* _N_ (16384), *memory-max* _SIZE_ (*memory* if given, else 256M)
+*operations-max* _N_ (16384), *memory-max* _SIZE_ (*memory* if given, else 1/8 of RAM, at most 256M)
 	Requests in flight on all connections, and the memory that they hold. Further
 	requests get OVERLOADED.
 
-*buffers-max* _SIZE_ (256M), *output-max* _SIZE_ (32M)
+*buffers-max* _SIZE_ (1/4 of RAM, at most 256M), *output-max* _SIZE_ (32M)
 	The buffers of all client connections, and the unread responses of one
 	connection. Further requests get OVERLOADED.
 
-*link-queue-max* _SIZE_ (64M)
+*link-queue-max* _SIZE_ (1/16 of RAM, at most 64M)
 	Messages queued for one peer. Further messages are dropped.
 
 *sync-log-max* _SIZE_ (an eighth of *memory*)

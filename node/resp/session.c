@@ -166,6 +166,8 @@ static void settle(struct session *session)
         task_free(task);
         session->first = (session->first + 1) & (PLACES - 1);
         session->count--;
+        if (session->count && task_nth(session, 0)->awaited_bytes)
+            session->is_due = true;
     }
     if (session->count == 0 && session->capacity > RING_KEEP)
         ring_resize(session, 0);
@@ -220,7 +222,8 @@ static const struct command *instead(struct session *session, const struct comma
         session->multi = MULTI_REFUSES;
         return &command_unwatchable;
     }
-    if (session->all->held + bytes.size > session->all->held_max) {
+    if (session->all->held + bytes.size > session->all->held_max ||
+        !session->all->calls->has_room(session->client, session->queued.size + bytes.size)) {
         session->multi = MULTI_REFUSES;
         return &command_scarce;
     }
@@ -368,6 +371,13 @@ static size_t take_one(struct session *session, struct slice bytes)
     return size;
 }
 
+static bool output_is_full(const struct session *session)
+{
+    const struct sessions *all = session->all;
+
+    return all->output_pause && all->calls->output(session->client)->size > all->output_pause;
+}
+
 size_t session_take(struct session *session, struct slice bytes)
 {
     size_t taken = 0, size = 1;
@@ -375,6 +385,8 @@ size_t session_take(struct session *session, struct slice bytes)
     while (size && taken < bytes.size && session_may_take(session)) {
         size = take_one(session, slice_of(bytes.data + taken, bytes.size - taken));
         taken += size;
+        if (session->ahead <= 1 && taken < bytes.size && output_is_full(session))
+            size = 0;
         if (size && session->ahead <= 1)
             session->ahead = ahead_look(session, slice_of(bytes.data + taken, bytes.size - taken));
         else if (size)

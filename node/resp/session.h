@@ -64,6 +64,7 @@ struct sessions {
     size_t value_max;      // bytes of a value
     uint32_t commands_max; // of one session, under way
     size_t held_max;       // bytes that commands may hold beside requests
+    size_t output_pause;   // bytes of output above which commands wait; 0: none waits for memory
     bool may_flush;        // FLUSHDB and FLUSHALL
     bool is_cluster;       // SCAN, KEYS and DBSIZE speak of what this node is the master of
     uint64_t self;         // this node, as in a topology

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/ledger.h"
 #include "node/resp/lanes.h"
 #include "node/resp/lock.h"
 
@@ -11,6 +12,8 @@
 enum { SPARES_MAX = 256, ARENA_KEEP = 64 << 10, ANSWER_KEEP = 4 << 10 };
 
 enum { STALL_MS_MAX = 30000 }; // for which a half-done command retries on an overloaded node
+
+enum { MEMORY_WAIT_MS = 10000 }; // for which the next command to be answered waits for memory
 
 // A request for one record counts as 1, and one that may read a whole page as PAGE_WORK.
 enum { WORK_MAX = 1024, PAGE_WORK = 128 };
@@ -226,17 +229,28 @@ void task_fail(struct task *task, int err, struct slice why)
     task->retries.size = 0;
 }
 
+// Whether it is a read of one key that holds no lock and little memory.
+static bool may_wait(const struct task *task)
+{
+    return task->session->all->output_pause && !(task->command->flags & COMMAND_WRITES) &&
+           !task->lock.mode && !task->is_ready && task->parts == 1 && task->held <= ARENA_KEEP;
+}
+
 // Of a long answer, which will have what was collected and what has come now.
 static bool has_room(const struct task *task, const struct reply *reply)
 {
-    const struct session *session = task->session;
+    struct session *session = task->session;
     size_t size = task->held;
 
     for (uint32_t i = 0; i < reply_kv(reply)->version_count; i++)
         size += reply->kv.versions[i].value.size;
-    return size <= ARENA_KEEP || task->has_written || task->parent || session->is_abandoned ||
-           (session->all->held <= session->all->held_max &&
-            session->all->calls->has_room(session->client, size));
+    if (task->gather && may_wait(task))
+        size = task->held + reply_values_size(reply);
+    if (size <= LEDGER_TINY || task->has_written || task->parent || session->is_abandoned)
+        return true;
+    if (size > LEDGER_SMALL)
+        session->ahead = 0; // session_take looks at the output before the next command
+    return session->all->calls->has_room(session->client, size);
 }
 
 // A command that may have written something waits for an overloaded node and sends the request
@@ -263,23 +277,72 @@ static void again_make(struct task *task, uint32_t part, struct request *out)
     (void)part;
     task_database(task, METHOD_GET, out);
     out->key = task->asked_again;
-    out->lock.mode = LOCK_SHARED;
+    if (!task->awaited_bytes)
+        out->lock.mode = LOCK_SHARED;
+}
+
+static void get_repeat(struct task *task, struct slice key)
+{
+    struct round *round = arena_alloc(&task->arena, sizeof *round);
+
+    task->asked_again = arena_copy(&task->arena, key);
+    *round = *task->round;
+    round->make = again_make;
+    task_ask(task, round, 1);
 }
 
 // Whether a missing record means nil or WRONGTYPE depends on the other records. A replica that
 // lags cannot tell, so the read is repeated at the first owner.
 static bool is_asked_again(struct task *task, const struct reply *reply)
 {
-    struct round *round;
-
     if (reply->method != METHOD_GET || task->round->wants_errors || task->parts != 1 ||
-        task->lock.mode || task->asked_again.size)
+        task->lock.mode || (task->asked_again.size && !task->awaited_bytes))
         return false;
-    task->asked_again = arena_copy(&task->arena, reply->kv.doubted_key);
-    round = arena_alloc(&task->arena, sizeof *round);
-    *round = *task->round;
-    round->make = again_make;
-    task_ask(task, round, 1);
+    task->awaited_bytes = 0;
+    get_repeat(task, reply->kv.doubted_key);
+    return true;
+}
+
+static bool is_next_to_answer(const struct task *task)
+{
+    return task->place == task->session->first;
+}
+
+static bool is_out_of_patience(const struct task *task)
+{
+    return task->stalled_ms && task->session->all->now_ms > task->stalled_ms + MEMORY_WAIT_MS;
+}
+
+// Commands resume in order, because a later answer could not be sent and would only hold memory.
+static bool memory_is_ready(struct task *task)
+{
+    struct session *session = task->session;
+
+    if (!is_next_to_answer(task))
+        return false;
+    if (!task->stalled_ms)
+        task->stalled_ms = session->all->now_ms;
+    if (session->is_abandoned || is_out_of_patience(task) ||
+        session->all->calls->has_room(session->client, task->awaited_bytes))
+        task->is_ready = NULL;
+    else
+        session->is_paused = true;
+    return !task->is_ready;
+}
+
+// Drops the reply, and asks again when there is room. Returns false if the command must fail.
+static bool waits_for_memory(struct task *task, const struct reply *reply)
+{
+    if (!may_wait(task) || is_out_of_patience(task))
+        return false;
+    if (reply->method == METHOD_GROUP && task->gather)
+        task_ask(task, task->round, 1);
+    else if (reply->method == METHOD_GET && reply->kv.key.size && !task->command->flags)
+        get_repeat(task, reply->kv.key);
+    else
+        return false;
+    task->awaited_bytes = task->held + reply_values_size(reply);
+    task->is_ready = memory_is_ready;
     return true;
 }
 
@@ -308,7 +371,8 @@ static void acks_note(struct session *session, uint32_t acks)
 
 void task_take(struct task *task, uint32_t part, const struct reply *reply)
 {
-    static const char scarce[] = "no memory for the reply: read the pending replies, or try later";
+    static const char scarce[] =
+        "no memory for the reply (output-max, buffers-max): read the pending replies, or try later";
     bool writes = method_writes(reply->method);
 
     if (task->lanes) {
@@ -328,6 +392,8 @@ void task_take(struct task *task, uint32_t part, const struct reply *reply)
     } else if (reply->err) {
         take_error(task, part, reply);
     } else if (!writes && !has_room(task, reply)) {
+        if (waits_for_memory(task, reply))
+            return;
         task_fail(task, ERR_OVERLOADED, slice_of(scarce, sizeof scarce - 1));
     } else {
         command_of(task)->has_written |= writes;

@@ -74,6 +74,7 @@ struct task {
     struct buffer retries;    // parts that an overloaded node has refused, each a u32
     uint64_t stalled_ms;      // since when all its requests have been refused so; or 0
     struct slice asked_again; // the key of a read that is repeated at the first owner
+    size_t awaited_bytes;     // of a reply that is read again when there is memory for it
     int err;                  // the first of this round
     struct slice why;
     struct buffer answer;        // while an earlier command is not answered

@@ -7,6 +7,7 @@
 
 enum {
     ROUNDS_MAX = 64,       // of one turn; what is left waits for the next
+    TO_SELF_SHARE = 16,    // of memory_max
     TO_SELF_KEEP = 1 << 20 // bytes
 };
 
@@ -21,6 +22,7 @@ void turn_done(struct turn *turn)
 {
     wire_decoder_done(&turn->decoder);
     buffer_done(&turn->to_self);
+    buffer_done(&turn->deferred);
 }
 
 static void act(struct turn *turn, const struct action *action)
@@ -46,6 +48,44 @@ void turn_step(struct turn *turn, struct event *event)
     turn->stepping = false;
 }
 
+size_t turn_memory(const struct turn *turn)
+{
+    return node_memory(turn->node) + turn->to_self.size + turn->deferred.size;
+}
+
+// Returns the size of the message.
+static size_t message_at(struct turn *turn, const struct buffer *queue, size_t at,
+                         struct message *out)
+{
+    size_t size;
+
+    check(peer_message_size(slice_of(queue->data + at, queue->size - at), &size) == 0);
+    check(peer_message_decode(slice_of(queue->data + at, size), &turn->decoder, out) == 0);
+    return size;
+}
+
+// A read is small and its answer may be large, so reads wait while the queue is full.
+static bool to_self_is_full(const struct turn *turn)
+{
+    return turn->to_self.size > node_settings_of(turn->node)->memory_max / TO_SELF_SHARE;
+}
+
+static void step_deferred(struct turn *turn)
+{
+    struct message message;
+    struct event event = {.kind = EVENT_MESSAGE, .from = turn->self, .message = &message};
+    size_t at = 0;
+
+    do {
+        at += message_at(turn, &turn->deferred, at, &message);
+        if (node_awaits(turn->node, &message))
+            turn_step(turn, &event);
+    } while (at < turn->deferred.size && !to_self_is_full(turn));
+    buffer_drop(&turn->deferred, at);
+    if (!turn->deferred.size)
+        buffer_done(&turn->deferred);
+}
+
 // A message to ourselves comes back as an event, as from anybody else.
 static bool step_to_self(struct turn *turn)
 {
@@ -59,9 +99,11 @@ static bool step_to_self(struct turn *turn)
     turn->to_self = (struct buffer){0};
     event.message = &message;
     for (size_t at = 0; at < batch.size; at += size) {
-        check(peer_message_size(slice_of(batch.data + at, batch.size - at), &size) == 0);
-        check(peer_message_decode(slice_of(batch.data + at, size), &turn->decoder, &message) == 0);
-        turn_step(turn, &event);
+        size = message_at(turn, &batch, at, &message);
+        if ((message.kind == MESSAGE_READ || message.kind == MESSAGE_FEED) && to_self_is_full(turn))
+            buffer_add(&turn->deferred, batch.data + at, size);
+        else
+            turn_step(turn, &event);
     }
     if (turn->to_self.data || batch.capacity > TO_SELF_KEEP) {
         buffer_done(&batch);
@@ -123,6 +165,8 @@ int turn_end(struct turn *turn, uint64_t now_ms)
             return ERR_IO;
         more = turn->calls->resume && turn->calls->resume(turn->data);
         more |= step_fetched(turn);
+        if (turn->deferred.size && round == 0) // once, so that replies are sent in between
+            step_deferred(turn);
         more |= step_to_self(turn);
         more |= tell_topology(turn);
         more |= step_gathered(turn);
@@ -135,7 +179,7 @@ int turn_end(struct turn *turn, uint64_t now_ms)
 
 uint64_t turn_deadline(const struct turn *turn)
 {
-    uint64_t due_us = node_deadline(turn->node);
+    uint64_t due_us = turn->deferred.size ? 0 : node_deadline(turn->node);
     uint64_t store_ms = store_deadline(turn->store);
 
     return store_ms < UINT64_MAX / 1000 && store_ms * 1000 < due_us ? store_ms * 1000 : due_us;

@@ -34,9 +34,10 @@ struct turn {
     void *data;
     struct wire_decoder decoder; // for whatever is decoded right before a step
     // inside
-    struct buffer to_self; // encoded messages
-    uint64_t durable;      // the log position that the machine knows of
-    uint64_t fetched;      // the same for fetches of pages
+    struct buffer to_self;  // encoded messages
+    struct buffer deferred; // reads among them that wait until earlier answers have been taken
+    uint64_t durable;       // the log position that the machine knows of
+    uint64_t fetched;       // the same for fetches of pages
     bool topology_changed;
     bool stepping;
 };
@@ -54,6 +55,9 @@ void turn_step(struct turn *turn, struct event *event);
 // next turn. ERR_IO: writing the log or the tree failed, nobody knows what the disk holds, and
 // nothing more may leave this node.
 int turn_end(struct turn *turn, uint64_t now_ms);
+
+// The bytes that requests hold, including the node's messages to itself.
+size_t turn_memory(const struct turn *turn);
 
 // When the machine or the store wants a turn, in microseconds; UINT64_MAX: neither does.
 uint64_t turn_deadline(const struct turn *turn);

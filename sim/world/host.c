@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/core/memory_audit.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/index/index.h"
 #include "node/store/tree/tree_memory.h"
@@ -178,6 +179,8 @@ static bool has_instant_disks(const struct sim *sim)
     return sim->settings.is_scripted && !sim->settings.disk_us;
 }
 
+enum { AUDIT_TURNS = 32 }; // between two audits of an idle node, on average
+
 void host_turn_end(struct sim *sim, struct host *host)
 {
     do {
@@ -187,6 +190,9 @@ void host_turn_end(struct sim *sim, struct host *host)
         }
     } while (has_instant_disks(sim) && store_poll(host->turn.store) == 0 &&
              store_durable(host->turn.store) != host->turn.durable);
+    if (sim->settings.is_scripted ||
+        rng_mix(sim->now_us) % (AUDIT_TURNS + node_in_flight(host->turn.node)) == 0)
+        memory_audit(host->turn.node);
     if (!host->set_back && node_was_set_back(host->turn.node))
         note_set_back(sim, host);
     arm_disk(sim, host);

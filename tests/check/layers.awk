@@ -75,7 +75,8 @@ BEGIN {
     public("node/store/feed", "feed_files feed_log")
     public("node/store/write", "acceptors change fill rebuild registry split strip sweep")
     public("node/store/checkpoint", "checkpoint compact compression reclaim relax spool")
-    public("node/io/config", "address command_line dev known log_text places processes settings")
+    public("node/io/config", "address command_line dev known log_text memory_shares places " \
+           "processes settings")
     public("node/io/auth", "admin admission certificates exposures keys logins")
     public("node/io/peer", "inbound links")
     public("node/io/membership", "member ring")

@@ -25,6 +25,7 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -482,6 +483,9 @@ static void task_answered(struct node *node, struct op *op, uint64_t from,
             term_yield(node, leading, message->ballot);
         return;
     }
+    if (message->kind == MESSAGE_OBJECT && !message->err &&
+        !memory_admits_answer(node, op, message->payload.size))
+        return; // the owner is asked again
     if (message->kind == MESSAGE_OBJECT && !message->err &&
         task->poll.answers[rank].state != ANSWER_OK)
         answer_keep(node, &task->poll, (uint32_t)rank, message->payload);

@@ -88,6 +88,7 @@ struct task *task_new_found(struct node *node, const struct op_form *form,
     task->found = true;
     task->number = write->number;
     buffer_add_slice(&task->write, write->bytes);
+    op_account(node, op, task->write.size);
     task_written(node, task, &written);
     check(key_locate(node, written.bucket, written.key, &key) == 0);
     task->poll.key = op_copy_key(node, op, &key);

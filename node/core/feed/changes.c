@@ -21,6 +21,7 @@
 #include "node/core/feed/steer.h"
 #include "node/core/kv/api.h"
 #include "node/core/quorum/levels.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -698,7 +699,8 @@ static void changes_take(struct node *node, struct changes *changes, uint64_t fr
             (at->outcome <= FED_UNNAMED && at->place.state < CURSOR_NEW))
             return;
     }
-    if (answer->events.size && changes->events.bytes.size >= PAGE_BYTES_MAX) {
+    if ((answer->events.size && changes->events.bytes.size >= PAGE_BYTES_MAX) ||
+        !memory_admits_answer(node, &changes->op, answer->events.size)) {
         for (uint32_t i = 0; i < answer->count; i++)
             steer_postpone(&changes->steers[answer->list[i].shard]);
         return;

@@ -4,6 +4,7 @@
 
 #include "node/core/feed/follow.h"
 #include "node/core/feed/idle.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/send.h"
@@ -333,6 +334,7 @@ static int ask_refusal(const struct node *node, const struct feed_ask *ask)
         topology->epoch < ask->epoch || (ask->wants_clocks && topology->epoch != ask->epoch))
         return ERR_STALE;
     if (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max ||
+        memory_step_is_full(node) ||
         node->ops.count >= (size_t)node->settings.operations_max * OPS_PER_REQUEST)
         return ERR_OVERLOADED;
     return 0;

@@ -13,6 +13,7 @@
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -283,6 +284,14 @@ static void get_answered(struct node *node, struct op *op, uint64_t from,
     if (found < 0 || answer->state == ANSWER_OK || answer->state == ANSWER_UNASKED ||
         message->kind != answer_kind(poll))
         return;
+    if (!message->err && op->origin.kind != ORIGIN_NONE &&
+        !memory_admits_answer(node, op, message->payload.size)) {
+        reply_error(
+            node, &op->origin, op->method, ERR_OVERLOADED,
+            "no memory for the values now (memory-max): nothing was done; retry with backoff");
+        poll_end(node, poll);
+        return;
+    }
     if (message->err) {
         trace(poll, "%s: %s", node_name_of(node, from), err_code(message->err));
         if (answer->state == ANSWER_WAITING && answer_is_soon(node, from, message->err) &&

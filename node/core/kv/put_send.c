@@ -221,7 +221,7 @@ void put_send(struct node *node, struct put *put, const struct key *key, const s
             !(remote >> rank & 1))
             delta_send_to(node, put, rank, &message);
     }
-    op_account(node, &put->poll.op, put->delta.size);
+    op_account(node, &put->poll.op, put->delta.size + put->token.size);
     send_finish(node, put, &message);
     if (put->poll.sloppy)
         hedge_earn(&node->put_hedge);

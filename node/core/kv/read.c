@@ -11,9 +11,13 @@
 #include "node/core/kv/get.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/levels.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/types/api.h"
+
+enum { MEMORY_PAUSE_US = 2000 };
 
 // Resolves r and pr. Returns NULL, or what is wrong with them.
 static const char *read_levels(struct node *node, const struct request *request,
@@ -67,6 +71,10 @@ void read_start(struct node *node, const struct origin *origin, const struct req
 
     if (wrong) {
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
+        return;
+    }
+    if (memory_step_is_full(node) || memory_is_overdrawn(node)) { // many reads were woken at once
+        park_for(node, origin, request, MEMORY_PAUSE_US);
         return;
     }
     if (cluster_has_regions(node) && level_pick(request->r, properties->r, 0) == LEVEL_LOCAL)

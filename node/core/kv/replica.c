@@ -12,6 +12,7 @@
 #include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/action.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
@@ -122,7 +123,8 @@ static void group_read(struct node *node, uint64_t from, const struct message *m
     answer.err = key_accept(node, from, message, &key, &guest);
     if (!answer.err && !message->replica.guest)
         answer.err = takeover_refusal(node, key.shard);
-    if (!answer.err && (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max))
+    if (!answer.err && (node->wait_count >= WAITS_MAX ||
+                        node->memory >= node->settings.memory_max || memory_step_is_full(node)))
         answer.err = ERR_OVERLOADED;
     if (!answer.err)
         answer.err = counts ? tally_read(node, &key, &answer.payload, &position)
@@ -147,6 +149,8 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
         answer.err = acceptor_refusal(node, key.shard, message->replica.term);
         answer.ballot = answer.err ? acceptor_promised(node, key.shard) : 0;
     }
+    if (!answer.err && memory_step_is_full(node))
+        answer.err = ERR_OVERLOADED;
     if (!answer.err)
         answer.err = store_read(node->store, &key, &node->arena, &view);
     if (answer.err == ERR_DAMAGED)

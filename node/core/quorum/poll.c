@@ -28,8 +28,11 @@ static bool poll_valid(const struct poll *poll)
 void poll_set_owners(struct node *node, struct poll *poll)
 {
     uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, poll->key.shard, owners);
 
-    poll->answer_count = owners_list(node, poll->key.shard, owners);
+    while (poll->answer_count > count) // the pool would keep these buffers, however large
+        buffer_done(&poll->answers[--poll->answer_count].object);
+    poll->answer_count = count;
     poll->owner_count = poll->answer_count;
     poll->generation = owners_generation(node, poll->key.shard);
     for (uint32_t rank = 0; rank < poll->answer_count; rank++)

@@ -3,6 +3,7 @@
 // of failures: what failed: counts: what to do.
 #include "node/core/runtime/reply.h"
 
+#include "base/ledger.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/send.h"
@@ -32,9 +33,16 @@ struct reply *reply_relayed(struct node *node, enum method method, const struct 
     return reply;
 }
 
+// A front end that has no memory for the values needs the key to read them again.
+static bool has_large_values(const struct reply *reply)
+{
+    return reply->method == METHOD_GET && reply->kv.version_count &&
+           (reply->kv.version_count > 1 || reply->kv.versions[0].value.size > LEDGER_TINY / 2);
+}
+
 void reply_of_key(struct node *node, struct reply *reply, const struct key *key)
 {
-    if (!node->seals || !reply_kv(reply)->token.size)
+    if (!(node->seals || has_large_values(reply)) || !reply_kv(reply)->token.size)
         return;
     reply->kv.bucket =
         arena_copy(&node->arena, key->bucket); // the operation may end with this step

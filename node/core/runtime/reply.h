@@ -15,6 +15,7 @@ extern const char reply_no_cluster[]; // with ERR_NO_CLUSTER
 bool shard_refused(struct node *node, const struct origin *origin, const struct request *request);
 
 // Which key the token in a reply is of: whoever gives it to a client may have to seal it.
+// A reply with large values names its key too.
 void reply_of_key(struct node *node, struct reply *reply, const struct key *key);
 
 static inline bool origin_is_slow(const struct node *node, const struct origin *origin)

@@ -13,6 +13,7 @@
 enum { FETCH_CHAINS = 256 };
 
 struct dynamo {
+    const struct operation *favored; // the call that may exceed buffers-max; NULL: none
     struct dynamo_store *store;
     struct known_list known;
     struct ignored ignored;

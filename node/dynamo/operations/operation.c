@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/json.h"
+#include "base/ledger.h"
 #include "node/dynamo/operations/engine.h"
 #include "node/dynamo/schema/known.h"
 
@@ -42,6 +43,8 @@ void operation_leave(struct operation *op)
         return;
     check(op->responded);
     op->dynamo->operations--;
+    if (op->charged)
+        account_update(op->store->account, &op->charged, 0);
     for (uint32_t i = 0; i < op->table_count; i++)
         known_leave(op->tables[i]);
     buffer_done(&op->body);
@@ -70,11 +73,48 @@ void operation_note(struct operation *op, const struct dynamo_answer *answer)
                              (const char *)answer->why.data);
 }
 
+// Calls that grow side by side could all fail halfway, so one at a time may go up to the ceiling.
+static bool may_grow(struct operation *op, size_t size)
+{
+    const struct account *account = op->store->account;
+
+    if (size <= LEDGER_TINY || account_admits(account, op->charged, size))
+        return true;
+    if (!op->dynamo->favored)
+        op->dynamo->favored = op;
+    return op->dynamo->favored == op &&
+           account->ledger->used + size <= account->ledger->ceiling - account->ledger->max / 16;
+}
+
+// A call keeps the single items that it reads, but only the last page of a listing. Each byte is
+// charged twice, because the response may repeat it. Returns false if there is no memory.
+static bool answer_charge(struct operation *op, const struct dynamo_answer *answer)
+{
+    size_t size = op->read_bytes + answer->value.size;
+
+    for (uint32_t i = 0; i < answer->count; i++)
+        size += answer->records[i].value.size;
+    if (2 * size > op->charged) {
+        if (!may_grow(op, 2 * size - op->charged))
+            return false;
+        account_update(op->store->account, &op->charged, 2 * size);
+    }
+    op->read_bytes += answer->value.size;
+    return true;
+}
+
 static void answered(void *who, const struct dynamo_answer *answer)
 {
     struct pending *pending = who;
     struct operation *op = pending->op;
+    struct dynamo_answer refusal;
 
+    if (op->store->account && !op->responded && !answer_charge(op, answer)) {
+        refusal = (struct dynamo_answer){
+            .err = ERR_OVERLOADED,
+            .why = slice_of_text("no memory for the items now (buffers-max): retry with backoff")};
+        answer = &refusal;
+    }
     if (pending->then != operation_ignore)
         operation_note(op, answer);
     pending->then(op, pending->what, answer);
@@ -137,6 +177,8 @@ static void respond(struct operation *op, int status)
 
     check(!op->responded);
     op->responded = true;
+    if (op->dynamo->favored == op)
+        op->dynamo->favored = NULL;
     op->then(op->who, &response);
     buffer_done(&op->body);
 }

@@ -26,6 +26,8 @@ struct operation {
     uint64_t cache_ms; // how old a table description may be; 0: it is read afresh
     uint32_t open;     // questions without an answer, and callers that still use it
     bool responded;
+    size_t read_bytes;         // of the items that it has read and may still hold
+    size_t charged;            // to store->account
     struct known *tables[100]; // that it has looked at
     uint32_t table_count;
     void (*then)(void *who, const struct dynamo_response *response);

@@ -10,6 +10,7 @@
 #include "node/io/config/dev.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/machine_memory.h"
+#include "node/io/config/memory_shares.h"
 #include "node/io/config/processes.h"
 
 #include <ctype.h>

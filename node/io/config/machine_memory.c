@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -92,7 +93,13 @@ uint64_t machine_memory(void)
 {
     uint64_t bytes = lower(uv_get_total_memory(), uv_get_constrained_memory());
     char group[PATH_MAX];
+    struct rlimit data;
 
+    if (getrlimit(RLIMIT_DATA, &data) == 0 && data.rlim_cur != RLIM_INFINITY)
+        bytes = lower(bytes, data.rlim_cur);
+    if (line_read("/proc/self/cgroup", ":memory:", group))
+        bytes =
+            lower(bytes, group_limit("/sys/fs/cgroup/memory", group, "memory.limit_in_bytes", ""));
     if (line_read("/proc/self/cgroup", "0::", group))
         bytes = lower(bytes, group_memory("/sys/fs/cgroup", group));
     return bytes;

@@ -357,16 +357,18 @@ const struct option_row settings_table[] = {
      option_number, AT(operations_max), "16384", 1, 1 << 20, .rare = true},
     {"memory-max", "SIZE",
      "Maximum memory for requests in flight; more get OVERLOADED (default: memory if set, else "
-     "256M)",
+     "1/8 of RAM, at most 256M)",
      option_size, AT(memory_max), NULL, 64 * KIB, 1024 * GIB, .rare = true},
     {"buffers-max", "SIZE",
-     "Maximum memory for all client buffers; further requests get OVERLOADED", option_size,
-     AT(buffers_max), "256M", 64 * KIB, 1024 * GIB, .rare = true},
+     "Maximum memory for all client buffers; large requests wait or get OVERLOADED (default: 1/4 "
+     "of RAM, at most 256M)",
+     option_size, AT(buffers_max), NULL, 64 * KIB, 1024 * GIB, .rare = true},
     {"output-max", "SIZE",
      "Maximum unread responses per connection; further requests get OVERLOADED", option_size,
      AT(output_max), "32M", 4 * KIB, 1024 * GIB, .rare = true},
-    {"link-queue-max", "SIZE", "Maximum queued messages per peer; more are dropped", option_size,
-     AT(link_queue_max), "64M", 64 * KIB, 1024 * GIB, .rare = true},
+    {"link-queue-max", "SIZE",
+     "Maximum queued messages per peer; more are dropped (default: 1/16 of RAM, at most 64M)",
+     option_size, AT(link_queue_max), NULL, 64 * KIB, 1024 * GIB, .rare = true},
     {"sync-log-max", "SIZE",
      "Memory for the dot log; a replica that is further behind needs a full shard transfer "
      "(default: 1/8 of memory)",
@@ -520,38 +522,6 @@ struct swim_timing settings_timing(const struct settings *settings)
     return timing;
 }
 
-static uint64_t within(uint64_t value, uint64_t least, uint64_t most)
-{
-    return value < least ? least : value > most ? most : value;
-}
-
-// Two memtables and the pages of a checkpoint take six times a memtable's size at most, and the dot
-// log about once. The default ends at 1G: log, reserve and the time of a start grow with it.
-//
-// To the first release --memory was short for --memory-max: so that one follows as well.
-void settings_share_memory(struct settings *settings, uint64_t machine_bytes)
-{
-    enum { KEY_BYTES = 336 }; // of a memtable for a key, where values are small
-    struct store_settings *store = &settings->store;
-    uint64_t besides; // buffers, sums of blocks, the program
-
-    if (settings->processes.count > 1) {
-        settings->memory /= settings->processes.count;
-        machine_bytes /= settings->processes.count;
-    }
-    if (!settings->memory_max)
-        settings->memory_max = settings->memory ? settings->memory : 256 * MIB;
-    if (!settings->memory)
-        settings->memory = within(machine_bytes / 8, 64 * MIB, GIB);
-    besides = within(settings->memory / 2, 0, 32 * MIB);
-    if (!store->memtable_bytes)
-        store->memtable_bytes = within((settings->memory - besides) / 7, 64 * KIB, 2 * GIB);
-    if (!store->dot_log_bytes)
-        store->dot_log_bytes = within(settings->memory / 8, 64 * KIB, 64 * GIB);
-    if (store->memtable_keys < store->memtable_bytes / KEY_BYTES)
-        store->memtable_keys = (uint32_t)(store->memtable_bytes / KEY_BYTES);
-}
-
 int settings_verify(const struct settings *settings, struct buffer *why)
 {
     struct swim_timing timing = settings_timing(settings);
@@ -561,11 +531,11 @@ int settings_verify(const struct settings *settings, struct buffer *why)
                                "or use --dev for a temporary single node");
     else if (!settings->name[0])
         buffer_add_format(why, "name: must not be empty; omit it to use the host name");
-    else if (settings->buffers_max < settings->value_max)
+    else if (settings->buffers_max && settings->buffers_max < settings->value_max)
         buffer_add_format(why, "buffers-max: must not be less than value-max");
     else if (settings->memory_max && settings->memory_max < settings->value_max)
         buffer_add_format(why, "memory, memory-max: must not be less than value-max");
-    else if (settings->link_queue_max < settings->value_max)
+    else if (settings->link_queue_max && settings->link_queue_max < settings->value_max)
         buffer_add_format(why, "link-queue-max: must not be less than value-max");
     else if (settings->tls != TLS_OFF && !(settings->tls_ca && settings->tls_cert))
         buffer_add_format(why, "tls: requires tls-ca and tls-cert; create them with quorate cert");

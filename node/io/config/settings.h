@@ -153,14 +153,17 @@ struct settings {
     uint64_t repair_keys;    // a second
     uint64_t memory_max;     // held for requests in flight
     uint64_t connections_max;
-    uint64_t in_flight_max;  // requests of one connection
-    uint64_t buffers_max;    // what all client connections together may hold
-    uint64_t output_max;     // unread answers of one connection
-    uint64_t link_queue_max; // unsent messages to one peer
-    uint64_t stall_ms;       // an unfinished request or an unread answer is cut after this
-    uint64_t link_stall_ms;  // a peer that takes nothing for so long is cut off
-    uint64_t drain_ms;       // to finish requests before exit
-    uint64_t resolve_ms;     // to wait at startup for the node's own host names
+    uint64_t in_flight_max;   // requests of one connection
+    uint64_t buffers_max;     // what all client connections together may hold
+    uint64_t buffers_ceiling; // see struct ledger; this and the next two have no setting
+    uint64_t links_max;       // queued for all peers together
+    uint64_t machine_bytes;   // available to this process
+    uint64_t output_max;      // unread answers of one connection
+    uint64_t link_queue_max;  // unsent messages to one peer
+    uint64_t stall_ms;        // an unfinished request or an unread answer is cut after this
+    uint64_t link_stall_ms;   // a peer that takes nothing for so long is cut off
+    uint64_t drain_ms;        // to finish requests before exit
+    uint64_t resolve_ms;      // to wait at startup for the node's own host names
     uint64_t hedge_min_ms;
 
     uint64_t slow_ms;
@@ -183,10 +186,6 @@ const struct option_row *settings_find(const char *name);
 
 // The known name that differs least, NULL when none is close.
 const char *settings_nearest(const char *name);
-
-// Sets the sizes that were not given and follow `memory`; that one follows what the machine has.
-// Afterwards they are the sizes for one process.
-void settings_share_memory(struct settings *settings, uint64_t machine_bytes);
 
 // What no single value can tell. ERR_INVALID: `why` gets a sentence.
 int settings_verify(const struct settings *settings, struct buffer *why);

@@ -11,7 +11,6 @@
 
 enum {
     OUTPUT_SCARCE = 16 << 10, // unread bytes above which replies need room in the budget of all
-    REPLY_SCARCE = 64 << 10,  // bytes of values that a reply may then have
     KEEP = 8 << 10,           // bytes of an empty buffer that are kept
     REFUSING_MAX = 64 // newcomers that are being refused at a time; further ones are just closed
 };
@@ -59,16 +58,16 @@ static void refuse(struct conn *conn, uint32_t id, int err, const char *text)
 
 // True when there is no room for a reply with so many bytes of values: the client does not read
 // what it asked for.
-static bool has_no_room(const struct conn *conn, size_t size)
+static bool has_no_room(struct conn *conn, size_t size)
 {
     const struct port *port = conn->base.port;
     size_t unsent = stream_unsent(&conn->base.stream);
 
     if (unsent > port->loop->settings->output_max)
         return true;
-    if (size <= REPLY_SCARCE && unsent <= OUTPUT_SCARCE)
+    if (size <= LEDGER_TINY && unsent <= OUTPUT_SCARCE)
         return false;
-    return port->budget->used + size > port->budget->max;
+    return size && !port_conn_reserve(&conn->base, size);
 }
 
 static const char no_memory[] =
@@ -443,6 +442,7 @@ static void tell_full(struct port_conn *base)
 
 static void conn_init(struct port_conn *base)
 {
+    base->stream.account = &base->port->loop->memory.native;
     rpc_scan_init(&((struct conn *)base)->scan,
                   base->port->loop->settings->value_max + REQUEST_FRAME_EXTRA, REQUEST_VALUES_MAX);
 }

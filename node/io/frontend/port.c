@@ -97,6 +97,20 @@ struct audit_source port_conn_source(const struct port_conn *conn)
                                  login_identity(&conn->user).user};
 }
 
+// Small replies in a pipeline stay small for the ledger, unless the client leaves them unread.
+bool port_conn_reserve(struct port_conn *conn, size_t size)
+{
+    struct stream *stream = &conn->stream;
+    size_t unsent = stream_unsent(stream);
+    size_t held = unsent > 2 * PORT_UNSENT_MAX || unsent < LEDGER_TINY ? unsent : LEDGER_TINY;
+
+    if (!account_admits(stream->account, held, size))
+        return false;
+    buffer_reserve(stream_output(stream), size);
+    stream_account(stream);
+    return true;
+}
+
 // ---- cooling down -------------------------------------------------------------------------------
 
 static void cooling_end(struct port_conn *conn)
@@ -262,7 +276,6 @@ static void on_accept(struct listener *listener)
     conn->port = port;
     conn->tickets.answer = on_answer;
     conn->turn.run = on_turn;
-    conn->stream.budget = port->budget;
     conn->stream.keep = protocol->keep;
     conn->stream.unread_max = UNREAD_MAX;
     conn->stream.stall_ms = port->loop->settings->stall_ms;

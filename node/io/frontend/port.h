@@ -45,7 +45,7 @@ struct protocol {
     void (*closed)(struct stream *stream);
     // Receives the reply to port_conn_ask. The holder is the connection.
     ticket_answer *answer;
-    // Initializes the protocol's part of a new connection, which is zeroed.
+    // Initializes the protocol's part of a new connection, which is zeroed, and sets its account.
     void (*init)(struct port_conn *conn);
     // Releases that part. No request is in flight any more.
     void (*done)(struct port_conn *conn);
@@ -67,7 +67,6 @@ struct port {
     struct loop *loop;
     struct tickets *tickets;
     struct logins *logins;
-    struct stream_budget *budget; // shared by all ports
     uint32_t connections_max;
 
     const struct protocol *protocol; // NULL: the port was never opened
@@ -138,7 +137,12 @@ static inline bool port_conn_is_drained(const struct port_conn *conn)
 // Whether there is no memory to wait for the rest of a request of which `size` bytes have arrived.
 static inline bool port_conn_lacks_memory(const struct port_conn *conn, size_t size)
 {
-    return size >= STREAM_READ_SIZE && stream_is_over_budget(&conn->stream);
+    return size > LEDGER_TINY &&
+           (conn->stream.has_starved ||
+            (!conn->stream.uploaded && ledger_is_exhausted(conn->stream.account->ledger)));
 }
+
+// Allocates and charges the output buffer for a reply of about `size` bytes. False: no memory.
+bool port_conn_reserve(struct port_conn *conn, size_t size);
 
 #endif

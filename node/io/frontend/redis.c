@@ -151,13 +151,23 @@ static struct buffer *output(void *client)
     return stream_output(&((struct port_conn *)client)->stream);
 }
 
+static void commands_charge(struct redis *redis)
+{
+    if (redis->charged != redis->sessions.held)
+        account_update(&redis->port.loop->memory.redis, &redis->charged, redis->sessions.held);
+}
+
+// A large answer is usually a copy of what its command already holds.
 static bool has_room(void *client, size_t size)
 {
-    const struct redis_conn *conn = client;
-    const struct stream_budget *budget = conn->base.port->budget;
+    struct redis_conn *conn = client;
+    struct stream *stream = &conn->base.stream;
+    size_t held = conn->redis->sessions.held;
 
-    return budget->used + size <= budget->max &&
-           stream_unsent(&conn->base.stream) <= conn->base.port->loop->settings->output_max;
+    commands_charge(conn->redis);
+    stream_account(stream);
+    return stream_unsent(stream) <= conn->base.port->loop->settings->output_max &&
+           account_admits(stream->account, size < held ? size : held, size);
 }
 
 static const char *address(void *client, uint64_t member)
@@ -223,6 +233,9 @@ static void go_on(struct redis_conn *conn)
 {
     const struct session *session = &conn->session;
 
+    commands_charge(conn->redis);
+    if (conn->base.stream.output.size > LEDGER_SMALL)
+        stream_account(&conn->base.stream);
     if (session->is_paused)
         port_conn_cool(&conn->base);
     if (session->is_due || (conn->is_closed && session_is_idle(session)))
@@ -324,6 +337,7 @@ static void conn_done(struct port_conn *base)
 
     loop_forget(base->port->loop, &conn->due);
     session_done(&conn->session);
+    commands_charge(conn->redis);
 }
 
 // A client that goes away must not leave a command half done.
@@ -358,6 +372,7 @@ static void conn_init(struct port_conn *base)
 
     conn->redis = (struct redis *)base->port;
     conn->due.run = work;
+    base->stream.account = &base->port->loop->memory.redis;
     session_init(&conn->session, &conn->redis->sessions, conn);
 }
 
@@ -388,6 +403,7 @@ int redis_open(struct redis *redis, const struct sockaddr *address, struct buffe
                                         .value_max = settings->value_max,
                                         .commands_max = (uint32_t)settings->in_flight_max,
                                         .held_max = settings->buffers_max,
+                                        .output_pause = PORT_UNSENT_MAX,
                                         .may_flush = settings->redis_flush,
                                         .is_cluster = settings->redis_cluster,
                                         .started_ms = loop_wall_ms()};

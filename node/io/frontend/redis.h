@@ -17,6 +17,7 @@ struct redis {
     struct port port; // counts closed connections too, until their commands have ended
     const struct links *links;
     const char *address; // of this node's own, as others get it
+    size_t charged;      // for sessions.held
     struct sessions sessions;
 };
 

@@ -11,9 +11,8 @@
 #include <time.h>
 
 enum {
-    REPLY_SCARCE = 64 << 10, // bytes of a body that is sent although the budget of all is used up
-    KEEP = 4 << 10,          // bytes of an empty buffer that are kept
-    LOOKED_AT = 64           // connections, for one that may go
+    KEEP = 4 << 10, // bytes of an empty buffer that are kept
+    LOOKED_AT = 64  // connections, for one that may go
 };
 
 static bool is_busy(const struct port_conn *base)
@@ -23,7 +22,7 @@ static bool is_busy(const struct port_conn *base)
 
 static bool may_read(const struct port_conn *base)
 {
-    return !is_busy(base) && port_conn_is_drained(base);
+    return !is_busy(base) && !base->cool_until_ms && port_conn_is_drained(base);
 }
 
 static void set_busy(struct web_conn *conn, bool busy)
@@ -37,11 +36,6 @@ static void set_busy(struct web_conn *conn, bool busy)
 
 // ---- responses ----------------------------------------------------------------------------------
 
-static bool has_room(const struct web *web, size_t size)
-{
-    return size <= REPLY_SCARCE || web->port.budget->used + size <= web->port.budget->max;
-}
-
 void web_respond(struct web_conn *conn, struct http_response *response)
 {
     struct http_response scarce = {
@@ -53,7 +47,8 @@ void web_respond(struct web_conn *conn, struct http_response *response)
 
     check(conn->is_busy);
     check(gmtime_r(&now, &parts) && strftime(date, sizeof date, "%a, %d %b %Y %T GMT", &parts));
-    if (!has_room(conn->web, response->body.size))
+    if (response->body.size > LEDGER_TINY && !conn->is_prepaid &&
+        !port_conn_reserve(&conn->base, response->body.size))
         response = &scarce;
     response->date = date;
     response->head = conn->is_head;
@@ -206,7 +201,7 @@ static void begin(struct web_conn *conn, const struct http_request *request)
     set_busy(conn, true);
     conn->keep_alive = request->keep_alive && !why;
     conn->is_head = request->method == HTTP_HEAD;
-    conn->is_page = conn->may_be_large = false;
+    conn->is_page = conn->is_prepaid = conn->may_be_large = false;
     if (why)
         web_refuse(conn, HTTP_STATUS_FORBIDDEN, err_code(ERR_PRECONDITION), why);
     else if (web->is_local && !http_host_is_local(request->headers[HEADER_HOST]))
@@ -219,6 +214,7 @@ static void begin(struct web_conn *conn, const struct http_request *request)
         refuse_unchecked(conn);
     else
         web_serve(conn, request);
+    conn->call_bytes = 0;
     arena_reset(&web->arena);
 }
 
@@ -275,7 +271,7 @@ static size_t take(struct stream *stream, struct slice bytes)
     while (err == 0 && rest.size && may_read(&conn->base) && !stream->closing &&
            !stream->finishing) {
         err = http_scan_more(&conn->scan, rest, &request, &size);
-        if (err || !find_user(conn, &request))
+        if (err || !find_user(conn, &request) || web_tables_defers(conn, &request))
             break;
         rest = slice_of(rest.data + size, rest.size - size);
         begin(conn, &request);
@@ -283,6 +279,8 @@ static size_t take(struct stream *stream, struct slice bytes)
     if (err == ERR_AGAIN)
         err = take_head(conn, rest);
     conn->base.is_taking = false;
+    if (conn->scan.gathered.data) // a request that waits is scanned again
+        buffer_done(&conn->scan.gathered);
     if (err == ERR_AGAIN && (!may_read(&conn->base) || stream->finishing))
         err = 0;
     if (err == ERR_AGAIN && port_conn_lacks_memory(&conn->base, rest.size)) {
@@ -344,9 +342,17 @@ static void conn_init(struct port_conn *base)
     struct web_conn *conn = (struct web_conn *)base;
 
     conn->web = (struct web *)base->port;
+    base->stream.account = &base->port->loop->memory.http;
     http_scan_init(&conn->scan, base->port->loop->settings->value_max);
     conn->scan.body_max_api = DYNAMO_BODY_SIZE_MAX;
     TAILQ_INSERT_TAIL(&conn->web->resting, conn, entry);
+}
+
+static void on_cooled(struct port_conn *base)
+{
+    if (may_read(base))
+        stream_resume(&base->stream);
+    web_watch_cooled(base);
 }
 
 static const struct protocol http = {.name = "http",
@@ -364,7 +370,7 @@ static const struct protocol http = {.name = "http",
                                      .may_read = may_read,
                                      .is_busy = is_busy,
                                      .logged_in = on_login,
-                                     .cooled = web_watch_cooled};
+                                     .cooled = on_cooled};
 
 int web_open(struct web *web, const struct sockaddr *address, struct buffer *why)
 {

@@ -27,7 +27,7 @@ struct web_tables {
     struct loop_due due;
     uv_timer_t tick;
     struct dynamo *dynamo;
-    size_t memory; // that calls under way may take, about
+    struct web_conn *claimant; // the waiting call that has the ledger's claim; NULL: none
     struct rng rng;
 };
 
@@ -73,11 +73,14 @@ struct web_conn {
     bool sees_buckets;       // in /metrics
     struct web_call *call;   // of the DynamoDB API; NULL: none
     struct web_watch *watch; // the stream of events; NULL: none
+    size_t call_bytes;       // that its next call needs; 0: not estimated yet
+    uint64_t call_since_ms;  // when that call began to wait for memory
     struct survey_reader reader;
     uint64_t known; // the reader's: the digest of the record that it has
     bool is_busy;   // a request is under way
     bool keep_alive;
     bool is_head;
+    bool is_prepaid;             // the response is sent even if memory is short
     unsigned kv_form;            // of the response, see kv.h
     TAILQ_ENTRY(web_conn) entry; // in `resting`, unless it is busy
 };
@@ -106,6 +109,9 @@ void web_refuse(struct web_conn *conn, int status, const char *code, const char 
 // The port's `loop` and `tickets` are set.
 void web_tables_init(struct web *web);
 void web_tables_done(struct web *web);
+
+// Whether a complete request is a call that must wait for memory. It is offered again later.
+bool web_tables_defers(struct web_conn *conn, const struct http_request *request);
 
 // A request with a call of the API; its response comes once the cluster has answered.
 void web_tables_serve(struct web_conn *conn, const struct http_request *request);

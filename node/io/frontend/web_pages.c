@@ -9,6 +9,7 @@
 #include "node/http/kv.h"
 #include "node/http/metrics.h"
 #include "node/http/page.h"
+#include "node/io/config/memory_shares.h"
 #include "node/io/config/settings.h"
 #include "node/io/loop/board.h"
 
@@ -235,6 +236,22 @@ static int page_refusal(struct web_conn *conn, enum http_open open_from, enum me
     return node_refusal(loop->turn.node, &who, &request, out_why);
 }
 
+static void metrics_memory(const struct loop *loop, const struct status *status, struct buffer *out)
+{
+    const struct memory *memory = &loop->memory;
+    const struct memory_use uses[] = {{"store", status->memory_bytes},
+                                      {"requests", turn_memory(&loop->turn)},
+                                      {"native", memory->native.used},
+                                      {"redis", memory->redis.used},
+                                      {"http", memory->http.used},
+                                      {"watch", memory->watch.used},
+                                      {"dynamodb", memory->dynamodb.used},
+                                      {"links", memory->links.used},
+                                      {0}};
+
+    metrics_write_memory(uses, memory_shares_total(loop->settings), memory->buffers.shortages, out);
+}
+
 static void metrics_own(const struct web *web, const struct status *status, bool with_buckets,
                         struct buffer *out)
 {
@@ -254,6 +271,7 @@ static void metrics_own(const struct web *web, const struct status *status, bool
     for (uint32_t i = 0; i < refusals->count; i++)
         metrics_write_refused(refusals->rows[i].name, refusals->rows[i].count, out);
     metrics_write_process(&use, out);
+    metrics_memory(loop, status, out);
 }
 
 static void metrics_post(struct web *web, const struct status *status)

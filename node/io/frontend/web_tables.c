@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/json.h"
+#include "base/json_tree.h"
 #include "node/core/shard/keeper.h"
 #include "node/dynamo/dynamo.h"
 #include "node/io/config/log_text.h"
@@ -14,9 +15,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+// Bytes of memory that a call takes, without the items that it reads (operations/operation.c).
 enum {
-    BODY_WEIGHT = 20, // bytes in memory for one of a body, at most
-    CALL_WEIGHT = 4096
+    CALL_WEIGHT = 4096,
+    BYTE_WEIGHT = 4,  // for each byte of its body
+    VALUE_WEIGHT = 96 // for each JSON value in it
 };
 
 // Lives on when its connection has closed.
@@ -133,6 +136,7 @@ void web_tables_init(struct web *web)
     tables->asked.answer = answered;
     tables->due.run = work;
     records_init(&tables->records, &driver, web);
+    tables->records.store.account = &loop->memory.dynamodb;
     tables->dynamo = dynamo_new(&tables->records.store);
     rng_init(&tables->rng, uv_hrtime() ^ loop_wall_ms() << 20);
 }
@@ -156,7 +160,9 @@ static void respond(struct web_conn *conn, uint64_t id, int status, struct slice
 
     buffer_add_format(&headers, "x-amzn-RequestId: %016" PRIX64 "\r\n", id);
     response.headers = buffer_slice(&headers);
+    conn->is_prepaid = true; // SDKs would repeat a write whose response is refused
     web_respond(conn, &response);
+    stream_account(&conn->base.stream);
     buffer_done(&headers);
 }
 
@@ -261,7 +267,7 @@ static void responded(void *who, const struct dynamo_response *response)
     struct web_call *call = who;
     struct web_conn *conn = call->conn;
 
-    call->web->tables.memory -= call->memory;
+    account_update(&call->web->port.loop->memory.dynamodb, &call->memory, 0);
     if (call->change)
         audit_change_end(call->change, response->status == HTTP_STATUS_OK            ? "OK"
                                        : response->status == HTTP_STATUS_BAD_REQUEST ? "REFUSED"
@@ -273,10 +279,66 @@ static void responded(void *who, const struct dynamo_response *response)
     free(call);
 }
 
-static bool has_room(const struct web *web, size_t memory)
+static size_t call_weight(struct slice body)
 {
-    return !web->tables.memory ||
-           web->tables.memory + memory <= web->port.loop->settings->memory_max;
+    size_t values = 0;
+    bool is_in_string = false;
+
+    if (body.size <= LEDGER_TINY / 2) // not worth counting
+        return CALL_WEIGHT + body.size * (BYTE_WEIGHT + VALUE_WEIGHT / 6);
+    for (size_t i = 0; i < body.size; i++) {
+        uint8_t byte = body.data[i];
+
+        if (byte == '\\')
+            i++;
+        else if (byte == '"')
+            is_in_string = !is_in_string;
+        else if (!is_in_string)
+            values += byte == ',' || byte == '[' || byte == '{';
+    }
+    return CALL_WEIGHT + body.size * BYTE_WEIGHT +
+           (values < JSON_VALUES_MAX ? values : JSON_VALUES_MAX) * VALUE_WEIGHT;
+}
+
+static void claim_drop(struct web_conn *conn)
+{
+    if (conn->web->tables.claimant != conn)
+        return;
+    conn->web->tables.claimant = NULL;
+    conn->base.port->loop->memory.buffers.claimed = 0;
+}
+
+// The input buffer is freed as soon as the call has begun, so it counts towards the call's weight.
+static bool call_fits(const struct web_conn *conn)
+{
+    size_t held = conn->base.stream.uploaded < conn->call_bytes ? conn->base.stream.uploaded : 0;
+
+    return account_admits(&conn->base.port->loop->memory.dynamodb, held, conn->call_bytes - held);
+}
+
+// Without the claim, smaller requests would take the memory as it becomes free.
+bool web_tables_defers(struct web_conn *conn, const struct http_request *http)
+{
+    struct loop *loop = conn->base.port->loop;
+    struct ledger *ledger = &loop->memory.buffers;
+
+    if (!http->headers[HEADER_TARGET].size)
+        return false;
+    if (!conn->call_bytes) {
+        conn->call_bytes = call_weight(http->body);
+        conn->call_since_ms = loop->hub.now_ms;
+    }
+    claim_drop(conn);
+    if (conn->call_bytes > ledger->ceiling || call_fits(conn) || conn->base.port->is_stopping ||
+        loop->hub.now_ms - conn->call_since_ms > loop->settings->stall_ms / 2)
+        return false;
+    if (!conn->web->tables.claimant) {
+        conn->web->tables.claimant = conn;
+        ledger->claimed = conn->call_bytes - http->body.size;
+    }
+    conn->is_asked = true; // its password is not checked again
+    port_conn_cool(&conn->base);
+    return true;
 }
 
 // The status page reads the list of tables, which must not appear in the load that it shows.
@@ -299,22 +361,28 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                                      .refusal = refusal,
                                      .warn = warn,
                                      .asker = conn};
-    size_t memory = http->body.size * BODY_WEIGHT + CALL_WEIGHT;
+    struct account *account = tables->records.store.account;
     struct requester requester = port_conn_requester(&conn->base, "dynamodb");
     struct kept_requester client;
     struct web_call *call;
 
     if (!is_somebody(conn, http))
         return;
-    if (!has_room(conn->web, memory)) {
+    if (conn->call_bytes > account->ledger->ceiling) {
+        refuse(conn, "com.amazon.coral.validate#ValidationException",
+               "TOO_LARGE the request needs more memory than this node's buffers-max allows: send "
+               "fewer items at a time");
+        return;
+    }
+    if (!call_fits(conn)) {
         refuse(conn, "com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException",
                "OVERLOADED no memory for a request of this size now: try again later");
         return;
     }
     call = memory_new(sizeof *call);
-    *call = (struct web_call){conn->web, conn, memory, rng_u64(&tables->rng), request.target, NULL};
+    *call = (struct web_call){conn->web, conn, 0, rng_u64(&tables->rng), request.target, NULL};
     conn->call = call;
-    tables->memory += memory;
+    account_update(account, &call->memory, conn->call_bytes);
     requester_keep(&client, &requester, login_identity(&conn->base.user).user);
     tables->records.client = is_page_poll(http) ? NULL : &client;
     dynamo_begin(tables->dynamo, &request, responded, call);
@@ -323,6 +391,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
 
 void web_tables_forget(struct web_conn *conn)
 {
+    claim_drop(conn);
     if (conn->call)
         conn->call->conn = NULL;
 }

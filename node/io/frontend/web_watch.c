@@ -23,13 +23,17 @@ struct web_watch {
     struct loop_due due;
     struct web_conn *conn;
     struct request request;
-    struct arena arena;   // of the request
-    struct slice token;   // the bearer token, if the client authenticated with one
-    struct buffer cursor; // behind the events that were sent
-    uint64_t cursor_ms;   // when a cursor was last sent; 0: the response has not begun
-    bool is_event_source; // the client reconnects by itself, but only after status 200
-    bool has_failed;      // the last request did
-    bool owes_cursor;     // events have been sent since
+    struct arena arena;      // of the request
+    struct slice token;      // the bearer token, if the client authenticated with one
+    struct buffer cursor;    // behind the events that were sent
+    uint64_t cursor_ms;      // when a cursor was last sent; 0: the response has not begun
+    size_t page_bytes;       // of a page that was dropped for lack of memory; 0: none was
+    size_t reserved;         // charged for that page while it is requested again
+    uint64_t shortages;      // of the ledger, when the stream last looked
+    uint64_t short_until_ms; // until then, memory counts as short
+    bool is_event_source;    // the client reconnects by itself, but only after status 200
+    bool has_failed;         // the last request did
+    bool owes_cursor;        // events have been sent since
 };
 
 static uint64_t now_ms(void)
@@ -53,6 +57,7 @@ void web_watch_forget(struct web_conn *conn)
     if (!watch)
         return;
     loop_forget(conn->base.port->loop, &watch->due);
+    account_update(conn->base.stream.account, &watch->reserved, 0);
     arena_done(&watch->arena);
     buffer_done(&watch->cursor);
     free(watch);
@@ -110,27 +115,48 @@ static bool may_retry(const struct web_watch *watch, int err)
              node_is_cut_off(watch->conn->base.port->loop->turn.node));
 }
 
+// Escaping can multiply the size of a page, so the text is measured too. False: no memory.
+static bool events_send(struct web_watch *watch, const struct reply *reply, size_t reserved)
+{
+    struct stream *stream = &watch->conn->base.stream;
+    struct buffer text = {0};
+
+    watch->page_bytes = reply_values_size(reply);
+    if (watch->page_bytes > reserved && !account_admits(stream->account, 0, watch->page_bytes))
+        return false;
+    watch_add_events(&reply->feed, &text);
+    watch->page_bytes = text.size;
+    if (text.size <= reserved + LEDGER_TINY || account_admits(stream->account, 0, text.size)) {
+        if (!watch->cursor_ms)
+            response_begin(watch);
+        buffer_add_slice(stream_output(stream), buffer_slice(&text));
+        stream_account(stream);
+        watch->page_bytes = 0;
+    }
+    buffer_done(&text);
+    return !watch->page_bytes;
+}
+
 static void page_take(struct web_conn *conn, const struct reply *reply)
 {
     struct web_watch *watch = conn->watch;
     bool is_first = !watch->cursor_ms;
+    size_t reserved = watch->reserved;
 
+    account_update(conn->base.stream.account, &watch->reserved, 0);
     if (reply->err && (is_first || !may_retry(watch, reply->err))) {
         watch_fail(watch, reply->err, reply->text);
         return;
     }
     watch->has_failed = reply->err;
-    if (is_first && stream_is_over_budget(&conn->base.stream)) {
-        watch_fail(watch, ERR_OVERLOADED, slice_of_text("no memory for the response now"));
+    if (reply->err || !events_send(watch, reply, reserved)) {
+        if (is_first || watch->page_bytes > conn->base.stream.account->ledger->ceiling)
+            watch_fail(watch, ERR_OVERLOADED,
+                       slice_of_text("no memory for the events (buffers-max)"));
+        else
+            port_conn_cool(&conn->base); // and asks for the same page again
         return;
     }
-    if (reply->err || stream_is_over_budget(&conn->base.stream)) {
-        port_conn_cool(&conn->base); // and asks for the same page again
-        return;
-    }
-    if (is_first)
-        response_begin(watch);
-    watch_add_events(&reply->feed, stream_output(&conn->base.stream));
     watch->cursor.size = 0;
     buffer_add_slice(&watch->cursor, reply->after);
     watch->owes_cursor |= reply->feed.count > 0 || is_first;
@@ -151,7 +177,7 @@ static void page_ask(struct web_watch *watch)
         cursor_send(watch);
     watch->request.feed.wait_ms =
         (uint32_t)(passed_ms >= interval_ms ? IDLE_MS : interval_ms - passed_ms);
-    if (watch->has_failed)
+    if (watch->has_failed || watch->page_bytes)
         watch->request.feed.wait_ms = 0;
     watch->request.feed.cursor = buffer_slice(&watch->cursor);
     if (!port_conn_ask(base, &event, 0, false))
@@ -167,12 +193,31 @@ static bool token_is_valid(const struct web_watch *watch)
 }
 
 // While memory is short, the usual stall timeout applies.
-static void stall_timeout_set(struct port_conn *base)
+static void stall_timeout_set(struct web_watch *watch)
 {
+    struct port_conn *base = &watch->conn->base;
     uint64_t usual_ms = base->port->loop->settings->stall_ms;
+    uint64_t shortages = base->stream.account->ledger->shortages;
 
+    if (shortages != watch->shortages)
+        watch->short_until_ms = now_ms() + usual_ms / 4;
+    watch->shortages = shortages;
     base->stream.stall_ms =
-        stream_is_over_budget(&base->stream) || usual_ms > STALL_MS ? usual_ms : STALL_MS;
+        now_ms() < watch->short_until_ms || usual_ms > STALL_MS ? usual_ms : STALL_MS;
+}
+
+// Reserving the memory first keeps all waiting streams from reading a page that only one can send.
+static bool page_reserve(struct web_watch *watch)
+{
+    struct account *account = watch->conn->base.stream.account;
+
+    if (!watch->reserved && !account_admits(account, 0, watch->page_bytes)) {
+        if (now_ms() - watch->cursor_ms >= IDLE_MS)
+            cursor_send(watch);
+        return false;
+    }
+    account_update(account, &watch->reserved, watch->page_bytes);
+    return true;
 }
 
 static void watch_continue(struct loop_due *due)
@@ -182,12 +227,12 @@ static void watch_continue(struct loop_due *due)
 
     if (base->stream.closing)
         return;
-    stall_timeout_set(base);
+    stall_timeout_set(watch);
     if (base->port->is_stopping)
         watch_fail(watch, ERR_SHUTDOWN, slice_of_text("this node is shutting down"));
     else if (watch->token.size && !token_is_valid(watch))
         watch_fail(watch, ERR_DENIED, slice_of_text("the bearer token was revoked"));
-    else if (port_conn_is_drained(base))
+    else if (port_conn_is_drained(base) && page_reserve(watch))
         page_ask(watch);
     else
         port_conn_cool(base);
@@ -213,6 +258,8 @@ void web_watch_serve(struct web_conn *conn, const struct http_request *http)
     watch->is_event_source = http->headers[HEADER_LAST_EVENT_ID].size &&
                              slice_is(http->headers[HEADER_ACCEPT], WATCH_TYPE);
     conn->watch = watch;
+    stream_set_account(&conn->base.stream, &conn->base.port->loop->memory.watch);
+    watch->shortages = conn->base.stream.account->ledger->shortages;
     conn->keep_alive = false;
     if (node_asks_who(conn->base.port->loop->turn.node) &&
         http_read_bearer(http->headers[HEADER_AUTHORIZATION], &token) == 0)

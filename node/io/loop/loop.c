@@ -312,6 +312,8 @@ void loop_init(struct loop *loop, const struct settings *settings)
     err = uv_loop_init(&loop->uv);
     check(err == 0);
     hub_init(&loop->hub, &loop->uv, STREAM_READ_SIZE);
+    memory_init(&loop->memory, settings);
+    loop->hub.ledger = &loop->memory.buffers;
     loop->hub.shakes_max = HANDSHAKES_MAX;
     uv_timer_init(&loop->uv, &loop->timer);
     uv_timer_init(&loop->uv, &loop->sweep);

@@ -14,6 +14,7 @@
 #include "net/stream.h"
 #include "node/io/config/log_text.h"
 #include "node/io/loop/audit.h"
+#include "node/io/loop/memory.h"
 #include "node/io/loop/seals.h"
 #include "node/turn/turn.h"
 
@@ -38,6 +39,7 @@ struct loop {
     const struct settings *settings;
     uv_loop_t uv;
     struct hub hub;
+    struct memory memory;
     struct turn turn; // with store, node and its id
     struct seals seals;
     struct audit audit;

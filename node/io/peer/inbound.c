@@ -284,6 +284,7 @@ static void on_accept(struct listener *listener)
     talker->inbound = inbound;
     talker->since_ms = inbound->loop->hub.now_ms;
     talker->stream.keep = KEEP;
+    talker->stream.account = &inbound->loop->memory.inbound;
     talker->stream.takes_tls = true;
     talker->stream.stall_ms = inbound->loop->settings->stall_ms;
     rpc_scan_init(&talker->scan, HELLO_MAX, PEER_VALUES_MAX);

@@ -363,6 +363,7 @@ static void try_now(struct link *link)
     dial->link = link;
     dial->since_ms = links->loop->hub.now_ms;
     dial->stream.keep = KEEP;
+    dial->stream.account = &links->loop->memory.outbound;
     dial->stream.stall_ms = links->loop->settings->link_stall_ms;
     rpc_scan_init(&dial->scan, ANSWER_MAX, PEER_VALUES_MAX);
     link->dial = dial;
@@ -509,16 +510,29 @@ static void dial_send(struct dial *dial, const struct message *message)
     peer_message_encode(message, out);
 }
 
+// When all queues together are full, the short ones still take messages.
+static bool queue_is_full(const struct links *links, struct stream *stream)
+{
+    const struct account *all = stream->account;
+    size_t unsent = stream_unsent(stream);
+
+    if (unsent <= LEDGER_SMALL)
+        return false;
+    stream_account(stream);
+    return unsent > links->loop->settings->link_queue_max ||
+           (all->used > all->ledger->max && unsent > all->ledger->max / links->by_id.count);
+}
+
 void links_send(struct links *links, uint64_t to, const struct message *message)
 {
     struct link *link = table_find(&links->by_id, to);
 
     if (!link || link->state != LINK_UP || link->dial->stream.closing)
         return;
-    if (stream_unsent(&link->dial->stream) > links->loop->settings->link_queue_max) {
+    if (queue_is_full(links, &link->dial->stream)) {
         if (log_limit_pass(&links->log, loop_now_us()))
-            log_warning("link to %s: more than %" PRIu64 " bytes are queued; dropping messages",
-                        link->name, links->loop->settings->link_queue_max);
+            log_warning("link to %s: %zu bytes are queued; dropping messages", link->name,
+                        stream_unsent(&link->dial->stream));
         return;
     }
     dial_send(link->dial, message);

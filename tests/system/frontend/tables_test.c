@@ -19,8 +19,9 @@
 
 enum { LINES = 20, ADDITIONS = 10, LARGE = 3 << 20 };
 
-static const char *const settings[] = {"--http",       "127.0.0.1:0", "--value-max", "1M",
-                                       "--memory-max", "64M",         NULL};
+static const char *const settings[] = {
+    "--http", "127.0.0.1:0",     "--value-max", "1M", "--buffers-max",
+    "20M",    "--stall-timeout", "2s",          NULL};
 
 static void add_quoted(struct buffer *out, const char *text)
 {

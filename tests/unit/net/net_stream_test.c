@@ -178,19 +178,20 @@ static void what_a_turn_collects_leaves_at_once(void **state)
 
 static void more_than_the_socket_takes_arrives_in_order(void **state)
 {
-    struct stream_budget budget = {.max = BIG - 1};
+    struct ledger ledger = {0};
+    struct account account = {.ledger = &ledger};
     struct pair pair;
     size_t said = BIG;
 
     (void)state;
     pair_open(&pair);
-    pair.a.stream.budget = &budget;
+    pair.a.stream.account = &account;
     pair.a.stream.keep = BIG;
     say_pattern(&pair.a, 0, BIG);
     hub_flush(&pair.hub);
     assert_true(pair.a.stream.writing);
     assert_true(stream_unsent(&pair.a.stream) > 0);
-    assert_true(stream_is_over_budget(&pair.a.stream));
+    assert_true(ledger.used >= BIG);
     for (int i = 0; i < 100; i++, said += FRAME) {
         say_pattern(&pair.a, said, FRAME);
         pair_turn(&pair);
@@ -200,10 +201,9 @@ static void more_than_the_socket_takes_arrives_in_order(void **state)
     TURN_UNTIL(&pair, !pair.a.stream.writing && !pair.a.stream.is_touched);
     assert_int_equal(pair.a.stream.handed, said);
     assert_int_equal(stream_unsent(&pair.a.stream), 0);
-    assert_int_equal(budget.used, pair.a.stream.output.capacity); // one buffer, not two
-    budget.max = BIG; // it is the big one, if the socket was full when the frames were to follow
-    assert_false(stream_is_over_budget(&pair.a.stream));
+    assert_int_equal(ledger.used, pair.a.stream.output.capacity); // one buffer, not two
     pair_close(&pair);
+    assert_int_equal(ledger.used, 0);
 }
 
 // ---- taking -------------------------------------------------------------------------------------

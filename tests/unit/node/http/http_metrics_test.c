@@ -68,6 +68,7 @@ static void make(const struct status *status, struct buffer *out)
     metrics_write_refused("lpush", 2, out);
     metrics_write_process(
         &(struct process_use){1700000000123, 2500000, 4096, 1800000000000, 1000, 250}, out);
+    metrics_write_memory((struct memory_use[]){{"store", 700}, {"redis", 80}, {0}}, 9000, 2, out);
 }
 
 static void the_whole_text(void **state)

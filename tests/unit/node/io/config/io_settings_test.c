@@ -3,6 +3,7 @@
 #include "node/io/auth/keys.h"
 #include "node/io/config/command_line.h"
 #include "node/io/config/machine_memory.h"
+#include "node/io/config/memory_shares.h"
 #include "node/io/loop/descriptors.h"
 
 #include "base/check.h"
@@ -424,6 +425,8 @@ static void expect_shares(const char *given, uint64_t machine, const uint64_t wa
     assert_int_equal(settings.store.memtable_bytes >> 20, wanted[0]);
     assert_int_equal(settings.store.dot_log_bytes >> 20, wanted[1]);
     assert_int_equal(settings.memory_max >> 20, wanted[2]);
+    if (!*given && machine >= 512)
+        assert_true(memory_shares_total(&settings) < machine << 20);
     assert_true(settings.store.memtable_keys > settings.store.memtable_bytes / 400);
     settings_done(&settings);
 }
@@ -432,7 +435,8 @@ static void test_shares_of_memory(void **state)
 {
     (void)state;
     expect_shares("", 2048, (uint64_t[]){32, 32, 256});
-    expect_shares("", 128, (uint64_t[]){4, 8, 256});
+    expect_shares("", 512, (uint64_t[]){4, 8, 64});
+    expect_shares("", 128, (uint64_t[]){4, 8, 16});
     expect_shares("", 1 << 20, (uint64_t[]){141, 128, 256});
     expect_shares("memory = 64M\n", 2048, (uint64_t[]){4, 8, 64});
     expect_shares("memory = 1T\n", 2048, (uint64_t[]){2048, 65536, 1 << 20});

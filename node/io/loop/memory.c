@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/io/loop/memory.h"
+
+#include "node/io/config/memory_shares.h"
+
+#include <malloc.h>
+
+enum { MAPPED_MIN = 2 << 20, HEAP_SLACK = 8 << 20 };
+
+// By default, glibc keeps freed blocks of up to 32 MiB in its heaps, where no account sees them.
+// Mapping each large block costs page faults, so only a node with little to spare does that.
+static void allocator_configure(const struct settings *settings)
+{
+    if (memory_shares_total(settings) < settings->machine_bytes / 2)
+        return;
+    (void)mallopt(M_MMAP_THRESHOLD, MAPPED_MIN);
+    (void)mallopt(M_TRIM_THRESHOLD, HEAP_SLACK);
+}
+
+void memory_init(struct memory *memory, const struct settings *settings)
+{
+    *memory = (struct memory){
+        .buffers = {.max = settings->buffers_max, .ceiling = settings->buffers_ceiling},
+        .links = {.max = settings->links_max}};
+    memory->native = memory->redis = memory->http = memory->watch = memory->dynamodb =
+        (struct account){.ledger = &memory->buffers};
+    memory->outbound = memory->inbound = (struct account){.ledger = &memory->links};
+    allocator_configure(settings);
+}
