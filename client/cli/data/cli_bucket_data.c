@@ -16,6 +16,7 @@
 #include <uv.h>
 
 enum { POLL_MS = 100, PAGE = 4096, BATCH = 64 }; // a batch holds its values in memory
+enum { OVERLOAD_WAIT_MS = 10000 };               // for one request of a drop
 
 static struct bucket_options {
     uint32_t wait_ms;
@@ -202,19 +203,37 @@ static int results_end(struct quorate_result **results, size_t count, int code)
     return code;
 }
 
+// Repeats the requests that a rate quota or a busy node has refused, one at a time.
+static void series_run(struct quorate_client *client, struct ask_series series,
+                       struct quorate_result **results)
+{
+    (void)ask_wait_all(client, series, results);
+    for (size_t i = 0; i < series.count; i++) {
+        uint64_t until_ms = now_ms() + OVERLOAD_WAIT_MS;
+
+        while (results[i]->err == ERR_OVERLOADED) {
+            if (now_ms() >= until_ms)
+                return;
+            quorate_result_free(results[i]);
+            if (ask_wait(client, series.make(series.data, i), &results[i]) == ERR_OVERLOADED)
+                cli_pause(POLL_MS);
+        }
+    }
+}
+
 static int batch_drop(struct drop *drop, const struct quorate_key *keys, size_t count)
 {
     struct quorate_result *reads[BATCH], *deletes[BATCH];
     size_t found = 0;
 
     memcpy(drop->keys, keys, count * sizeof *keys);
-    (void)ask_wait_all(drop->client, (struct ask_series){read_make, drop, count}, reads);
+    series_run(drop->client, (struct ask_series){read_make, drop, count}, reads);
     for (size_t i = 0; i < count; i++) {
         drop->keys[found] = keys[i];
         drop->contexts[found] = reads[i]->context;
         found += !reads[i]->err && reads[i]->found;
     }
-    (void)ask_wait_all(drop->client, (struct ask_series){delete_make, drop, found}, deletes);
+    series_run(drop->client, (struct ask_series){delete_make, drop, found}, deletes);
     for (size_t i = 0; i < found; i++)
         drop->deleted += !deletes[i]->err;
     return results_end(deletes, found, results_end(reads, count, 0));

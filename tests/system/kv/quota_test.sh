@@ -108,6 +108,13 @@ eventually OK redis -n 1 MSET a 1 b 2 c 3 d 4
 says 0 bench read -b files --r 1 --connections 3 --operations 60 --warm-up 0 --format json
 has OVERLOADED
 
+# A drop slows down instead of failing.
+seq 64 | sed 's/$/\tv/' >"$TMPDIR/keys"
+says 0 load -b old "$TMPDIR/keys"
+says 0 bucket set old --max-rate 30
+says 0 bucket drop old --yes
+has '64 keys deleted'
+
 # The journal of RENAME is in a bucket of its own, which can inherit a default quota.
 gives 2 redis -n 2 HSET h1 f 1 g 2
 says 0 bucket set '$redis.2.renames' --max-rate 1
