@@ -20,13 +20,17 @@ struct delayed {
     const struct request *request;
 };
 
+// No result may depend on the locks of items, so a third of the runs do without them under faults.
 static void pass_on(void *data, uint64_t number)
 {
     const struct delayed *one = data;
+    struct request request = *one->request;
 
-    frontend_ask(one->server->frontend, one->server->node,
-                 &(struct frontend_question){
-                     one->request, {.is_node = true}, answered, one->question, number});
+    if (one->server->delays && one->server->frontend->setup.seed % 3 == 0 && !request.lock.releases)
+        request.lock = (struct lock_use){0};
+    frontend_ask(
+        one->server->frontend, one->server->node,
+        &(struct frontend_question){&request, {.is_node = true}, answered, one->question, number});
 }
 
 // Whether it writes a transaction's record or a mark. A value begins with the byte of its type.
