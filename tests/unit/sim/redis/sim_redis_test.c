@@ -262,8 +262,7 @@ static void a_removal_sees_what_was_acknowledged(void **state)
     assert_false(is_accepted(ROLE_HASH, STRICT, events));
 }
 
-// A node that does not know the time yet shows expired values.
-static void a_removal_does_not_find_an_expired_value(void **state)
+static void an_expired_value_stays_removed(void **state)
 {
     struct event_row events[] = {{"set $k $v px $u", 1, 2, "+OK"},
                                  {"getdel $k", 1000000, 1000001, "_"},
@@ -272,14 +271,14 @@ static void a_removal_does_not_find_an_expired_value(void **state)
                                  {0}};
 
     (void)state;
-    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
     assert_false(is_accepted(ROLE_TEXT, HEALTHY, events));
     events[1].reply = "+A";
     assert_false(is_accepted(ROLE_TEXT, STRICT, events));
     events[1] = (struct event_row){"del $k", 1000000, 1000001, ":1"};
     assert_false(is_accepted(ROLE_TEXT, STRICT, events));
     events[1] = (struct event_row){"flushdb", 1000000, 1000001, "+OK"};
-    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
     events[3] = (struct event_row){"get $k", 2000000, 2000001, "+B"};
     events[2] = events[1];
     events[1] = (struct event_row){"set $k $v", 3, 4, "+OK"}; // removes the expiry
@@ -333,8 +332,8 @@ static void a_script_keeps_acknowledged_increments(void **state)
 
     (void)state;
     assert_false(is_accepted(ROLE_COUNTER, SLOPPY, events));
-    events[1].command = SCRIPT_LIMIT; // an increment that is concurrent with an expiry can be lost
-    assert_true(is_accepted(ROLE_COUNTER, STRICT, events));
+    events[1].command = SCRIPT_LIMIT;
+    assert_false(is_accepted(ROLE_COUNTER, STRICT, events));
     events[1] = (struct event_row){SCRIPT_LIMIT, 5, 6, ":192"};
     assert_false(is_accepted(ROLE_COUNTER, STRICT, events));
     events[2].reply = "+192";
@@ -367,7 +366,7 @@ int main(void)
         cmocka_unit_test(each_increment_counts_once),
         cmocka_unit_test(only_a_sloppy_write_can_be_missed_by_a_later_rewrite),
         cmocka_unit_test(a_removal_sees_what_was_acknowledged),
-        cmocka_unit_test(a_removal_does_not_find_an_expired_value),
+        cmocka_unit_test(an_expired_value_stays_removed),
         cmocka_unit_test(a_plain_set_ends_an_earlier_time_to_live),
         cmocka_unit_test(a_key_of_two_types_keeps_its_last_write),
         cmocka_unit_test(a_lock_has_one_holder_under_faults),
