@@ -59,6 +59,7 @@ struct dynamo_request {
     // Logs a warning, before dynamo_begin returns. May be NULL.
     void (*warn)(void *asker, const char *text);
     void *asker;
+    uint64_t waited_ms; // for memory, which counts towards the deadline
 };
 
 // Good during the call.

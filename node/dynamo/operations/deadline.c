@@ -7,7 +7,7 @@ struct deadline {
     struct operation *op;
     void (*then)(void *who, const struct dynamo_response *response); // NULL once it was called
     void *who;
-    uint64_t began_ms; // the monotonic time of the first tick; 0 until then
+    uint64_t tick_ms; // the monotonic time of the last tick; 0 before the first
     bool is_repeatable;
     TAILQ_ENTRY(deadline) entry;
 };
@@ -52,12 +52,17 @@ static void expire(struct dynamo *dynamo, struct deadline *deadline)
 
 void deadlines_tick(struct dynamo *dynamo)
 {
-    struct deadline *one;
+    struct deadline *one, *next;
 
-    for (one = TAILQ_FIRST(&dynamo->deadlines); one; one = TAILQ_NEXT(one, entry)) {
-        if (!one->began_ms)
-            one->began_ms = dynamo->duty.monotonic_ms;
-        one->op->age_ms = dynamo->duty.monotonic_ms - one->began_ms;
+    for (one = TAILQ_FIRST(&dynamo->deadlines); one; one = next) {
+        next = TAILQ_NEXT(one, entry);
+        if (one->tick_ms)
+            one->op->age_ms += dynamo->duty.monotonic_ms - one->tick_ms;
+        one->tick_ms = dynamo->duty.monotonic_ms;
+        if (one->op->age_ms >= DEADLINE_MS) {
+            TAILQ_REMOVE(&dynamo->deadlines, one, entry);
+            TAILQ_INSERT_HEAD(&dynamo->deadlines, one, entry);
+        }
     }
     while ((one = TAILQ_FIRST(&dynamo->deadlines)) && one->op->age_ms >= DEADLINE_MS)
         expire(dynamo, one);

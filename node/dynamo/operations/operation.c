@@ -21,6 +21,7 @@ struct operation *operation_new(struct dynamo *dynamo, const struct dynamo_reque
     op->scope.arena = &op->arena;
     op->now_ms = request->now_ms;
     op->expiry_ms = request->expiry_ms;
+    op->age_ms = request->waited_ms;
     op->random = request->random;
     op->open = 1;
     dynamo->operations++;

@@ -360,7 +360,9 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                                      .random = rng_u64(&tables->rng),
                                      .refusal = refusal,
                                      .warn = warn,
-                                     .asker = conn};
+                                     .asker = conn,
+                                     .waited_ms =
+                                         conn->web->port.loop->hub.now_ms - conn->call_since_ms};
     struct account *account = tables->records.store.account;
     struct requester requester = port_conn_requester(&conn->base, "dynamodb");
     struct kept_requester client;
