@@ -474,6 +474,11 @@ int node_refusal_in(struct node *node, const struct identity *who, unsigned righ
     return rights_refusal_in(node, who, rights, bucket, out_text);
 }
 
+int node_quota_refusal(struct node *node, struct slice bucket, bool stores, const char **out_text)
+{
+    return quota_check(node, bucket, stores, out_text);
+}
+
 bool node_is_starting(const struct node *node)
 {
     return greeted_listens(node);

@@ -131,6 +131,10 @@ int node_refusal(struct node *node, const struct identity *who, const struct req
 int node_refusal_in(struct node *node, const struct identity *who, unsigned rights,
                     struct slice bucket, const char **out_text);
 
+// 0, or the error with which a quota would now refuse a request in this bucket. A driver asks
+// before work that must not be cut short, and then sets is_admitted in its requests.
+int node_quota_refusal(struct node *node, struct slice bucket, bool stores, const char **out_text);
+
 // Whether reads of the bucket stay in one of several regions by default, as far as the node knows.
 bool node_reads_locally(const struct node *node, struct slice bucket);
 

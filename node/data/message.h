@@ -217,6 +217,7 @@ struct request {
     bool is_continued;  // the command has begun: overload and shutdown let it finish
     bool is_follow_up;  // not its command's first request, so the rate quota does not count it
     bool may_overfill;  // the size quota does not apply, because its command must finish
+    bool is_admitted;   // the quotas were checked in advance: they count it, but do not refuse it
     uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
     union { // selected by method_row.params; the largest is first, so that initializers clear all

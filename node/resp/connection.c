@@ -447,9 +447,10 @@ void connection_exec(struct task *task)
     if (session->multi == MULTI_QUEUES) {
         session->multi = MULTI_RUNS;
         session->is_block_due = session->watch || block_is_atomic(session);
-        if (!session->is_block_due)
-            resp_array(task_out(task), session->queued_count);
-        task_done(task);
+        if (session->is_block_due)
+            task_done(task);
+        else
+            block_admit(task);
     } else if (session->multi == MULTI_REFUSES) {
         session_end_multi(session);
         say_error(task, "EXECABORT Transaction discarded because of previous errors.");

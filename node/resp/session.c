@@ -186,6 +186,7 @@ static void run(struct session *session, const struct command *command, const st
     task->count = session->all->args.count;
     task->scope = session->scope;
     task->filter = *filter;
+    task->is_admitted = session->multi == MULTI_RUNS && command != &command_block;
     note_filter(session, command, filter);
     session->all->commands++;
     session->is_walking = true; // a reply to another command may come from within

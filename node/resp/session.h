@@ -34,6 +34,8 @@ struct session_calls {
     void (*ask)(void *client, uint32_t id, const struct request *request);
     // Returns 0 if the client has the permission for this request, otherwise the error and why.
     int (*refusal)(void *client, const struct request *request, const char **out_why);
+    // The same for the quotas of a database; see node_quota_refusal. May be NULL.
+    int (*quota_refusal)(void *client, struct slice bucket, bool stores, const char **out_why);
     // Requests for these keys are about to follow: only their names are set.
     void (*expect)(void *client, const struct key *named, size_t count);
     // Where answers are collected.

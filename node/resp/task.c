@@ -152,6 +152,7 @@ static void quota_mark(struct task *command, struct request *request)
         return;
     request->is_follow_up = command->has_asked;
     request->may_overfill = command->has_stored || command->has_written;
+    request->is_admitted = command->is_admitted;
     command->has_asked = true;
     command->has_stored |= request->method == METHOD_PUT || request->method == METHOD_ADD;
 }

@@ -57,6 +57,7 @@ struct task {
     bool is_authorized;         // see task_authorize
     bool is_continued;          // a request under its lock has succeeded
     bool has_asked, has_stored; // the command has passed the rate quota, or the size quota
+    bool is_admitted;           // it has passed both in advance
     bool has_written;           // a write of the command has been acknowledged
     bool has_changed;           // the same, but for deletes that found nothing
     bool is_in_doubt;           // a write of the command may have taken effect

@@ -57,6 +57,13 @@ static int refusal(void *client, const struct request *request, const char **out
                         &(struct identity){.user = link->ports->user}, request, out_why);
 }
 
+static int quota_refusal(void *client, struct slice bucket, bool stores, const char **out_why)
+{
+    const struct redis_link *link = client;
+
+    return node_quota_refusal(host_node(sim_of(link), link->node), bucket, stores, out_why);
+}
+
 static void expect(void *client, const struct key *named, size_t count)
 {
     const struct redis_link *link = client;
@@ -114,6 +121,7 @@ static bool is_upgraded(void *client)
 
 static const struct session_calls calls = {.ask = ask,
                                            .refusal = refusal,
+                                           .quota_refusal = quota_refusal,
                                            .expect = expect,
                                            .output = output,
                                            .has_room = has_room,

@@ -63,6 +63,15 @@ QUORATE_BIN=$old soon 0 cluster status
 QUORATE_BIN=$old says 0 get colour --r all
 has red
 
+# The 0.3 command line knows no quotas, but keeps the other properties of a bucket that has one.
+says 0 put -b limited k v --w all
+says 0 bucket set limited --max-bytes 1G
+QUORATE_BIN=$old says 0 bucket set limited --conflict lww
+SOON_HAS='lww*max-bytes' soon 0 bucket show limited
+QUORATE_BIN=$old SOON_HAS=lww soon 0 bucket show limited
+QUORATE_BIN=$old SOON_HAS='"conflict":"lww"' soon 0 dump -b limited --format json
+QUORATE_BIN=$old says 0 backup "$TMPDIR/backup"
+
 node_start 4 "$old/quorate-node"
 SOON_HAS='too old for this cluster' soon 2 cluster plan join n4
 node_stop 3 4
@@ -79,4 +88,6 @@ for n in 1 2 3; do
 done
 nodes_found 4
 SOON_HAS='"finalized":true' soon 0 cluster status --format json
+says 0 restore "$TMPDIR/backup"
+SOON_HAS=lww soon 0 bucket show limited
 [ "$failures" = 0 ]

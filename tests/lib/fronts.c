@@ -322,6 +322,7 @@ static void redis_init(struct fronts *fronts)
 {
     static const struct session_calls calls = {redis_ask,
                                                redis_refusal,
+                                               NULL,
                                                redis_expect,
                                                redis_output,
                                                redis_has_room,

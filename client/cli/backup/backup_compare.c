@@ -179,6 +179,7 @@ static int changes_collect(struct comparing *comparing)
 
     while (!code && !comparing->mark_ms) {
         struct quorate_changes_options wanted = {.all_buckets = true,
+                                                 .raw = true, // with quotas
                                                  .cursor =
                                                      quorate_bytes(cursor->data, cursor->size),
                                                  .resync = true,

@@ -222,6 +222,7 @@ static int page_read(struct backup *backup)
 {
     const struct buffer *cursor = &backup->chain.label.cursor;
     struct quorate_changes_options wanted = {.all_buckets = true,
+                                             .raw = true, // with quotas
                                              .cursor = quorate_bytes(cursor->data, cursor->size),
                                              .snapshot = true,
                                              .resync = true,

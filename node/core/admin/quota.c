@@ -48,6 +48,7 @@ struct meter {
     uint8_t name[BUCKET_SIZE_MAX], name_size;
     struct demand own, others;
     double spent;        // tokens missing from a full token bucket
+    double max_rate;     // at the last upkeep
     double ceded_per_s;  // the part of the rate that the other nodes get
     struct buffer peers; // struct stored
     uint64_t peer_bytes; // their sum
@@ -100,32 +101,59 @@ static struct meter *meter_take(struct node *node, struct slice name, bool has_r
 
 // ---- requests -----------------------------------------------------------------------------------
 
-static bool is_full(struct node *node, const struct meter *meter, uint64_t max_bytes)
+static bool is_full(const struct meter *meter, uint64_t own, uint64_t max_bytes)
 {
-    uint64_t own = census_stored(node, meter_name(meter));
-
     return own >= max_bytes ||
            (double)own + (double)meter->peer_bytes >= (double)max_bytes * meter->replicas;
 }
 
-// The token bucket holds this node's part of one second, and may go into debt by one request.
+// The token bucket holds this node's part of one second, and may go into debt by one request or by
+// the MULTI blocks that it has admitted.
 static bool has_token(const struct meter *meter, uint64_t max_rate)
 {
     return meter->spent <= 0 || meter->spent + meter->ceded_per_s < (double)max_rate;
 }
 
+static const char *limit_text(struct node *node, const struct quota *quota, int err)
+{
+    return arena_text(&node->arena, "the bucket has reached its quota of %" PRIu64 " %s",
+                      err == ERR_DISK_FULL ? quota->max_bytes : quota->max_rate,
+                      err == ERR_DISK_FULL
+                          ? "bytes; nothing was written; delete keys or raise --max-bytes"
+                          : "requests a second; nothing was done; retry with backoff");
+}
+
 static void refuse(struct node *node, const struct origin *origin, enum method method, int err,
-                   uint64_t limit)
+                   const struct quota *quota)
 {
     struct reply *reply = reply_new(node, method);
 
     reply->err = err;
     reply->is_over_quota = true;
-    reply->text = slice_of_text(arena_text(
-        &node->arena, "the bucket has reached its quota of %" PRIu64 " %s", limit,
-        err == ERR_DISK_FULL ? "bytes; nothing was written; delete keys or raise --max-bytes"
-                             : "requests a second; nothing was done; retry with backoff"));
+    reply->text = slice_of_text(limit_text(node, quota, err));
     reply_send(node, origin, reply);
+}
+
+// No operation may start between steps, so this uses what the last upkeep has found.
+int quota_check(struct node *node, struct slice bucket, bool stores, const char **out_text)
+{
+    const struct quota *quota = node->has_quotas ? &bucket_last_known(node, bucket)->quota : NULL;
+    struct meter *meter;
+    int err;
+
+    if (!quota || !quota_is_set(quota))
+        return 0;
+    meter = meter_take(node, bucket, true);
+    meter->used_us = node->now_us;
+    if (quota->max_bytes && stores && is_full(meter, meter->reported_bytes, quota->max_bytes))
+        err = ERR_DISK_FULL;
+    else if (quota->max_rate && !has_token(meter, quota->max_rate))
+        err = ERR_OVERLOADED;
+    else
+        return 0;
+    meter->own.requests += err == ERR_OVERLOADED;
+    *out_text = limit_text(node, quota, err);
+    return err;
 }
 
 bool quota_refuses(struct node *node, const struct origin *origin, const struct request *request)
@@ -142,14 +170,14 @@ bool quota_refuses(struct node *node, const struct origin *origin, const struct 
         return false;
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
-    if (quota->max_bytes && stores && !request->may_overfill &&
-        is_full(node, meter, quota->max_bytes)) {
-        refuse(node, origin, request->method, ERR_DISK_FULL, quota->max_bytes);
+    if (quota->max_bytes && stores && !request->may_overfill && !request->is_admitted &&
+        is_full(meter, census_stored(node, bucket), quota->max_bytes)) {
+        refuse(node, origin, request->method, ERR_DISK_FULL, quota);
         return true;
     }
     meter->own.requests += counts;
-    if (quota->max_rate && counts && !has_token(meter, quota->max_rate)) {
-        refuse(node, origin, request->method, ERR_OVERLOADED, quota->max_rate);
+    if (quota->max_rate && counts && !request->is_admitted && !has_token(meter, quota->max_rate)) {
+        refuse(node, origin, request->method, ERR_OVERLOADED, quota);
         return true;
     }
     meter->spent += counts && quota->max_rate;
@@ -218,8 +246,11 @@ static void tokens_add(struct meter *meter, double max_rate, double seconds)
     meter->spent -= (max_rate - meter->ceded_per_s) * seconds;
     if (meter->spent < 0 || max_rate <= 0)
         meter->spent = 0;
-    if (meter->spent > max_rate + 1) // the quota was lowered
+    if (max_rate < meter->max_rate && meter->spent > max_rate + 1)
         meter->spent = max_rate + 1;
+    meter->max_rate = max_rate;
+    if (meter->spent > max_rate + 1) // a debt is demand, or each node would repay at the full rate
+        meter->own.requests += max_rate * seconds + 1;
 }
 
 // Replicas that are down or not counted yet are taken to be like the others. That needs reports
@@ -261,7 +292,8 @@ static void meter_upkeep(struct node *node, struct meter *meter, double seconds,
     }
     tokens_add(meter, (double)quota.max_rate, seconds);
     peers_sum(node, meter);
-    if (!quota.max_bytes && node->now_us - meter->used_us > IDLE_US)
+    if (!quota.max_bytes && meter->spent <= meter->max_rate + 1 &&
+        node->now_us - meter->used_us > IDLE_US)
         meter_drop(node, meter);
 }
 

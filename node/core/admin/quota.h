@@ -9,6 +9,9 @@
 // Counts a client's request for a key. Returns true if it exceeds a quota and has been refused.
 bool quota_refuses(struct node *node, const struct origin *origin, const struct request *request);
 
+// See node_quota_refusal.
+int quota_check(struct node *node, struct slice bucket, bool stores, const char **out_text);
+
 // Handles MESSAGE_USAGE.
 void quotas_reported(struct node *node, uint64_t from, const struct message *message);
 

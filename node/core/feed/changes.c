@@ -252,8 +252,7 @@ static void changes_reply(struct node *node, struct op *op)
                      "answer: retry");
         return;
     }
-    reply->feed = events_show(node, &changes->events, request->feed.raw || !request->bucket.size,
-                              changes->rule);
+    reply->feed = events_show(node, &changes->events, request, changes->rule);
     if (request->feed.mark_ms && goal_is_met(node, changes)) {
         reply->feed.events[reply->feed.count++] =
             (struct feed_event){.kind = FEED_MARK, .time_ms = cursor->goal_ms};

@@ -17,7 +17,7 @@ struct events {
 int events_append(struct node *node, struct events *events, struct slice bytes, uint32_t keys_max);
 
 // The page is in the step's arena, and has room for one more event.
-struct feed_page events_show(struct node *node, const struct events *events, bool raw,
-                             enum conflict_rule rule);
+struct feed_page events_show(struct node *node, const struct events *events,
+                             const struct request *request, enum conflict_rule rule);
 
 #endif

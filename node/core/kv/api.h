@@ -25,6 +25,9 @@ int bucket_lookup_unset(struct node *node, struct slice name, struct bucket_prop
 // The bucket's last known quota, or NULL. Properties that have one are read again when old.
 const struct quota *bucket_quota(struct node *node, struct slice name);
 
+// The properties that the last lookup gave, however old they are. It starts no read.
+const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
+
 // Whose properties a lookup of this key has just given.
 enum properties_source bucket_source(const struct node *node, const struct key *key);
 

@@ -18,7 +18,4 @@ void buckets_done(struct node *node);
 // Reads the properties in the background, unless they are fresh.
 void bucket_remember(struct node *node, struct slice name);
 
-// The properties that the last lookup gave, however old they are. It starts no read.
-const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
-
 #endif

@@ -140,6 +140,13 @@ static int refusal(void *client, const struct request *request, const char **out
     return err;
 }
 
+static int quota_refusal(void *client, struct slice bucket, bool stores, const char **out_why)
+{
+    const struct port_conn *conn = client;
+
+    return node_quota_refusal(conn->port->loop->turn.node, bucket, stores, out_why);
+}
+
 static void expect(void *client, const struct key *named, size_t count)
 {
     static_assert((int)AHEAD_KEYS_MAX <= (int)STORE_EXPECT_MAX, "they are fetched at one time");
@@ -214,6 +221,7 @@ static uint64_t cpu_us(void)
 
 static const struct session_calls session_calls = {.ask = ask,
                                                    .refusal = refusal,
+                                                   .quota_refusal = quota_refusal,
                                                    .expect = expect,
                                                    .output = output,
                                                    .has_room = has_room,

@@ -15,7 +15,11 @@ void scripts_done(struct sessions *all);
 // Whether the commands that are queued after MULTI all name the same key and can run atomically.
 bool block_is_atomic(struct session *session);
 
-// Runs those commands and answers for EXEC. If a block without WATCH exceeds a limit, it only
+// Begins the answer of a block whose commands run one by one, after which no quota refuses them.
+// If a quota refuses the block, it answers with that error and skips the commands.
+void block_admit(struct task *task);
+
+// Runs the queued commands and answers for EXEC. If a block without WATCH exceeds a limit, it only
 // begins the answer, and the session runs the commands one by one.
 extern const struct command command_block;
 

@@ -51,6 +51,77 @@ bool block_is_atomic(struct session *session)
     return is_atomic;
 }
 
+// A write is taken to store data unless it is listed here, so a new command cannot evade the quota.
+static bool may_store(const struct command *command, const struct resp_args *args)
+{
+    static const char *const exempt[] = {"del",       "expire", "expireat", "flushall", "flushdb",
+                                         "getdel",    "getex",  "hdel",     "persist",  "pexpire",
+                                         "pexpireat", "spop",   "srem",     "unlink"};
+
+    for (size_t i = 0; i < sizeof exempt / sizeof *exempt; i++) {
+        if (strcmp(command->name, exempt[i]) == 0)
+            return false;
+    }
+    if (strcmp(command->name, "quorate") == 0)
+        return word_is(args->items[1], "put");
+    return command->flags & COMMAND_WRITES;
+}
+
+// Bit sets of the databases that a block uses, and of those in which it may store data.
+struct databases {
+    unsigned used, stored;
+};
+
+static struct databases databases_of(const struct session *session)
+{
+    unsigned selected = 1u << session->scope.database;
+    struct databases found = {0};
+    struct resp_args args = {0};
+
+    for (size_t at = 0; next_command(session, &at, &args);) {
+        const struct command *command = command_for(&args);
+        int64_t number;
+
+        if (strcmp(command->name, "select") == 0 && typed_integer(args.items[1], &number) &&
+            number >= 0 && number < SESSION_DATABASES) {
+            selected = 1u << number;
+        } else if (strcmp(command->name, "flushall") == 0) {
+            found.used = ~0u;
+        } else if (command_key_positions(command, &args).first || command->flags & COMMAND_ALL) {
+            found.used |= selected;
+            found.stored |= may_store(command, &args) ? selected : 0;
+        }
+    }
+    resp_args_done(&args);
+    return found;
+}
+
+void block_admit(struct task *task)
+{
+    struct session *session = task->session;
+    const struct session_calls *calls = session->all->calls;
+    struct databases databases = databases_of(session);
+
+    for (uint8_t i = 0; calls->quota_refusal && i < SESSION_DATABASES; i++) {
+        const char *why;
+        int err;
+
+        if (!(databases.used >> i & 1))
+            continue;
+        err = calls->quota_refusal(session->client, database_bucket(i), databases.stored >> i & 1,
+                                   &why);
+        // A block that proved too large to be atomic has passed the rate quota already.
+        if (err && !(err == ERR_OVERLOADED && task->has_asked)) {
+            session->queued_at = session->queued.size;
+            say_failure(task, err, slice_of_text(why));
+            return;
+        }
+    }
+    session->queued_at = 0;
+    resp_array(task_out(task), session->queued_count);
+    task_done(task);
+}
+
 // As in Redis, a command that fails does not stop the others.
 static bool run(struct task *task, struct draft *draft, struct resp_out out)
 {
@@ -69,9 +140,7 @@ static bool run(struct task *task, struct draft *draft, struct resp_out out)
 static void run_one_by_one(struct task *task, const char *why)
 {
     (void)why;
-    task->session->queued_at = 0;
-    resp_array(task_out(task), task->session->queued_count);
-    task_done(task);
+    block_admit(task);
 }
 
 static void start(struct task *task)

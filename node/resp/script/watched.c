@@ -19,7 +19,8 @@
 struct watched_key {
     atomic_run *block;
     uint64_t fingerprint;
-    bool is_read; // false: WATCH has failed, which the client may have ignored
+    bool is_read;       // false: WATCH has failed, which the client may have ignored
+    bool is_over_quota; // WATCH has answered OK without reading, and EXEC fails
     bool has_changed;
     bool has_second_key;
     uint8_t database;
@@ -102,8 +103,24 @@ static bool run_watch(struct task *task, struct draft *draft, struct resp_out ou
     return false;
 }
 
-// A second key is refused only in the block. After an error from WATCH, redis-py would return the
-// connection to its pool without UNWATCH.
+static void watch_admit(struct task *task)
+{
+    struct session *session = task->session;
+    const struct session_calls *calls = session->all->calls;
+    const char *why;
+
+    if (calls->quota_refusal &&
+        calls->quota_refusal(session->client, database_bucket(task->scope.database), false, &why)) {
+        session->watch->is_over_quota = true;
+        say_ok(task);
+        return;
+    }
+    task->is_admitted = true;
+    job_start(task, run_watch);
+}
+
+// A second key or an exceeded rate quota is refused only in the block. After an error from WATCH,
+// redis-py would return the connection to its pool without UNWATCH.
 void watched_watch(struct task *task)
 {
     struct session *session = task->session;
@@ -112,13 +129,13 @@ void watched_watch(struct task *task)
         say_error(task, "ERR WATCH inside MULTI is not allowed");
         return;
     }
-    if (!session->watch || !session->watch->is_read)
+    if (!session->watch || !(session->watch->is_read || session->watch->is_over_quota))
         key_remember(session, task->args[1]);
     session->watch->has_second_key |= keys_of_task(task) != NAMES_WATCHED;
-    if (session->watch->is_read)
+    if (session->watch->is_read || session->watch->is_over_quota)
         say_ok(task);
     else if (task_authorize(task, task->args[1], ACCESS_READ, 0) && atomic_is_enabled(task))
-        job_start(task, run_watch);
+        watch_admit(task);
 }
 
 void watched_unwatch(struct task *task)
@@ -192,6 +209,9 @@ void watched_block_start(struct task *task, atomic_run *block)
     watch->block = block;
     if (watch->has_second_key) {
         refuse_block(task);
+    } else if (watch->is_over_quota) {
+        say_error(task, "TRYAGAIN WATCH exceeded the bucket's rate quota; nothing was done; retry "
+                        "with backoff");
     } else if (watch->is_read && !watch->has_changed) {
         job_start(task, run_block);
     } else {

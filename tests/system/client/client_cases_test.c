@@ -332,7 +332,7 @@ static void do_levels(struct cases *cases, const json_t *step)
 static void do_properties(struct cases *cases, const json_t *step)
 {
     const char *conflict = json_string_value(json_object_get(step, "conflict"));
-    const json_t *has = json_object_get(step, "has");
+    const json_t *has = json_object_get(step, "has"), *quota = json_object_get(step, "quota");
     struct quorate_bucket wanted = {.lww = conflict && strcmp(conflict, "lww") == 0,
                                     .w = level_of(step, "w"),
                                     .ttl_ms = number_of(step, "ttl")};
@@ -344,13 +344,21 @@ static void do_properties(struct cases *cases, const json_t *step)
     set |= json_object_get(step, "w") ? QUORATE_BUCKET_W : 0;
     set |= json_object_get(step, "ttl") ? QUORATE_BUCKET_TTL : 0;
     set |= json_object_get(step, "reset") ? QUORATE_BUCKET_RESET : 0;
-    err = set ? quorate_bucket_set(cases->client, cases->bucket, set, &wanted, &result)
-              : quorate_bucket_show(cases->client, cases->bucket, &result);
+    if (json_object_get(step, "max_rate"))
+        err = quorate_quota_set(
+            cases->client, cases->bucket,
+            (struct quorate_quota){number_of(step, "max_rate"), number_of(step, "max_bytes")},
+            &result);
+    else
+        err = set ? quorate_bucket_set(cases->client, cases->bucket, set, &wanted, &result)
+                  : quorate_bucket_show(cases->client, cases->bucket, &result);
     result_check(cases, step, err, result);
     assert_string_equal(result->bucket->lww ? "lww" : "siblings",
                         json_string_value(json_array_get(has, 0)));
     assert_int_equal(result->bucket->w, level_named(json_array_get(has, 1)));
     assert_int_equal(result->bucket->ttl_ms, json_integer_value(json_array_get(has, 2)));
+    assert_int_equal(result->quota.max_rate, json_integer_value(json_array_get(quota, 0)));
+    assert_int_equal(result->quota.max_bytes, json_integer_value(json_array_get(quota, 1)));
     quorate_result_free(result);
 }
 

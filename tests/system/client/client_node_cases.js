@@ -13,8 +13,8 @@ const { cases } = require('../../../client/cases.json');
 // The other words of a step are options.
 const WORDS = ['do', 'bucket', 'key', 'keys', 'value', 'save', 'values', 'each', 'expires', 'found',
     'listed', 'number', 'changed', 'members', 'fields', 'member', 'field', 'amount', 'error',
-    'meanwhile', 'keepsExpiry', 'json', 'fence', 'eventually', 'required', 'has', 'items',
-    'outcomes'];
+    'meanwhile', 'keepsExpiry', 'json', 'fence', 'eventually', 'required', 'has', 'quota',
+    'items', 'outcomes'];
 
 function bytesOf(word) {
     if (typeof word === 'string')
@@ -176,6 +176,8 @@ async function runStep(name, step, saved) {
         assert.strictEqual(result.explain.replicas.length, 3);
     if (step.has)
         assert.deepStrictEqual([result.conflict, result.w, result.ttl_ms], step.has);
+    if (step.quota)
+        assert.deepStrictEqual([result.max_rate ?? 0, result.max_bytes ?? 0], step.quota);
     if (step.each)
         step.each.forEach((wanted, i) => sameValues(result[i], wanted));
     if (step.expires !== undefined)

@@ -16,7 +16,7 @@ import quorate
 
 Step = dict[str, Any]
 OPTIONS = ("r", "w", "pr", "pw", "ttl", "blind", "strict", "latest", "timeout", "wait", "explain",
-           "conflict", "reset")
+           "conflict", "reset", "max_rate", "max_bytes")
 
 
 def range_of(step: Step) -> dict[str, Any]:
@@ -62,6 +62,8 @@ class Case:
             assert len(result.explain["replicas"]) == 3, result.explain
         if "has" in step:
             assert [result["conflict"], result["w"], result["ttl_ms"]] == step["has"], result
+        if "quota" in step:
+            assert [result.get("max_rate", 0), result.get("max_bytes", 0)] == step["quota"], result
         if "save" in step:
             self.saved[step["save"]] = result if step["do"] == "lock" else result.context
 

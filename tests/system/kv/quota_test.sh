@@ -85,6 +85,13 @@ for pair in '0 EXISTS x y' '2 HLEN h' '-1 TTL h' '1 EXPIRE a 1000' '1 HDEL h f' 
 done
 gives OK redis -n 1 SET x 1
 
+# Size: so is a block on several keys or databases.
+eventually OOM session MULTI 'SET a 1' 'GET b' EXEC
+gives OOM session MULTI 'DEL a' 'SET x 1' EXEC
+gives OOM session 'SELECT 1' MULTI 'DEL x' 'SELECT 0' 'SELECT 99' 'SET x 1' EXEC
+gives OOM session MULTI 'DEL a' "EVAL 'redis.call([[SET]], KEYS[1], 1)' 1 x" EXEC
+gives $'QUEUED\n1\n0\nOK\n2' session MULTI 'EXISTS a' 'DEL x' 'SELECT 1' 'INCR x' EXEC
+
 # Size: DynamoDB.
 gives ' 200 ' dynamo CreateTable "$dynamo_links"
 for code in a b c; do gives ' 200 ' dynamo PutItem "$(item $code)"; done
@@ -107,6 +114,20 @@ eventually ProvisionedThroughputExceededException dynamo GetItem "$(key a)"
 eventually OK redis -n 1 MSET a 1 b 2 c 3 d 4
 says 0 bench read -b files --r 1 --connections 3 --operations 60 --warm-up 0 --format json
 has OVERLOADED
+
+# An admitted block runs to its end, and the database then owes 100 seconds.
+says 0 bucket set '$redis.3' --max-rate 1
+eventually TRYAGAIN redis -n 3 GET x
+mapfile -t block < <(seq 100 | sed 's/.*/INCRBY k& &/')
+eventually "$(seq 100)" session 'SELECT 3' MULTI "${block[@]}" EXEC
+sleep 3 # a debt that was cut to one second's quota would be repaid by now
+gives TRYAGAIN session 'SELECT 4' MULTI 'SET x 1' 'SELECT 3' 'SET x 1' EXEC
+# A WATCH over the rate fails its own EXEC, even if that is within the quotas, and no later one.
+gives $'OK\nOK\nOK\nOK\nQUEUED\nTRYAGAIN WATCH' session 'SELECT 3' 'WATCH x' 'SELECT 4' \
+    MULTI 'SET x 1' EXEC MULTI 'INCRBY x 70' EXEC
+has $'QUEUED\n70'
+says 0 bucket set '$redis.3' --max-rate none
+eventually 100 redis -n 3 GET k100
 
 # A drop slows down instead of failing.
 seq 64 | sed 's/$/\tv/' >"$TMPDIR/keys"
