@@ -461,6 +461,28 @@ static void a_silent_store_cannot_delay_the_response(void **state)
     assert_false(has_moved(c));
 }
 
+static void status_keep(void *who, const struct dynamo_response *response)
+{
+    *(int *)who = response->status;
+}
+
+static void a_wait_for_memory_counts_towards_the_deadline(void **state)
+{
+    struct dynamo_client *c = *state;
+    struct dynamo_request late = {.target = slice_of_text("DynamoDB_20120810.ListTables"),
+                                  .body = slice_of_text("{}"),
+                                  .waited_ms = 5000};
+    int status = c->status = 0;
+
+    dynamo_client_begin(c, "UpdateItem", "{" A ADD "}");
+    dynamo_begin(c->dynamo, &late, status_keep, &status);
+    for (uint64_t ms = 250; ms < 5000; ms += 250)
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.monotonic_ms = ms});
+    assert_int_equal(status, 500);
+    assert_int_equal(c->status, 0);
+    dynamo_client_drain(c);
+}
+
 static void a_fast_clock_expires_no_item(void **state)
 {
     struct dynamo_client *c = *state;
@@ -616,6 +638,7 @@ int main(void)
                                        TEST(a_token_counts_for_ten_minutes),
                                        TEST(other_requests_ask_no_more),
                                        TEST(a_silent_store_cannot_delay_the_response),
+                                       TEST(a_wait_for_memory_counts_towards_the_deadline),
                                        TEST(a_fast_clock_expires_no_item),
                                        cmocka_unit_test(the_sweeper_leaves_all_or_nothing),
                                        cmocka_unit_test(a_retry_takes_effect_once),
