@@ -6,8 +6,7 @@
 #                        finds, tries seeds from 1 on, SEEDS (10000) at most, and records the first
 #                        that fails
 #   plants.sh --names    their names
-#   plants.sh --knobs NAME   the knobs of its runs: only bugs called moves-..., winner-..., dead-...
-#                        or fold-... need changes of the cluster
+#   plants.sh --knobs NAME   the knobs of its runs
 #   plants.sh --story NAME   whether the story that plants.txt names for it goes otherwise with it
 #   plants.sh --apply    copies the sources that tests/plants.patch changes to build/plant/src and
 #                        changes them there
@@ -38,6 +37,10 @@ feed_knobs() {
         echo "moves-ms=0,fold-ms=500,$log,$intact,keys=600,fault-ms=2000,fault-length-ms=300,\
 loss=500000,reads=0,open=2,roam=100,disk-us=50,empty=100"
         ;;
+    feed-plain-repair) # reads spread a delete, and the only disk with its dot is lost
+        echo "$steady,$log,$intact,keys=200,fault-ms=1500,fault-length-ms=300,loss=300000,\
+reads=60,deletes=50,open=2,roam=100,disk-us=50,empty=100"
+        ;;
     feed-both-halves) echo "moves-ms=100,bury=0,fold-ms=0,$log,shards=1,keys=100,fault-ms=3600000" ;;
     feed-fold-taken) echo "moves-ms=0,fold-ms=500,$log,keys=100,fault-ms=3600000" ;;
     feed-unsynced) echo "$steady,keys=30,disk-us=5000,delay-us=50" ;;
@@ -46,6 +49,9 @@ loss=500000,reads=0,open=2,roam=100,disk-us=50,empty=100"
 }
 
 knobs() {
+    local small=old=0,nodes=3,replicas=3,moves-ms=0,fold-ms=0,native=0
+    local healthy=fault-ms=3600000,loss=0,corrupt=0,reorder=0,tail-us=0
+    local moving=moves-ms=1000,bury=0,fold-ms=0,old=0,seconds=8,fighters=0,counting=0
     printf mix=0,page-keys=0,step-bytes=0,
     [[ $1 == regions-* ]] || printf regions=0,
     [[ $1 == feed-* ]] || printf watchers=0,
@@ -56,16 +62,23 @@ knobs() {
 fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
         ;;
     hosts-*) echo moves-ms=0,fold-ms=0,nodes=6,replicas=3,sloppy=100 ;;
+    erase-memory-only) echo "$moving,memtable-keys=4" ;;
+    moves-owners-feed) echo "$moving,replicas=2,dot-log-kib=1,keys=300,sloppy=100" ;;
     moves-* | winner-*) echo moves-ms=2000,bury=0,fold-ms=0 ;;
     dynamo-txn-absence | dynamo-txn-read-old | dynamo-txn-token-only) # many transactions succeed
         echo dynamo=4,moves-ms=0,fold-ms=0,old=0,fault-ms=3600000,loss=0,delay-us=200,disk-us=1000,\
 seconds=60,nodes=3
         ;;
     dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,old=0,fault-ms=3600000,loss=0,nodes=3 ;;
+    dynamo-deleted-table) echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20" ;;
+    dynamo-txn-unknown) # lost messages leave the outcome of a mark unknown
+        echo "dynamo=4,$small,fault-ms=3600000,loss=30000,delay-us=200,disk-us=1000,seconds=60"
+        ;;
     dynamo-*) echo dynamo=4,moves-ms=0,fold-ms=0,old=0 ;;
     redis-script-overwrites) # fallback nodes acknowledge increments on the minority side
-        echo redis=4,nodes=5,replicas=3,moves-ms=0,old=0,fault-ms=1500,fault-length-ms=3000,\
-halves=50,rot=0,rollback=0,empty=0,hide=0
+        echo redis=8,native=0,nodes=5,replicas=3,moves-ms=0,fold-ms=0,old=0,fault-ms=1500,\
+fault-length-ms=3000,halves=100,rot=0,rollback=0,empty=0,hide=0,loss=0,corrupt=0,clock=0,\
+delay-us=200,disk-us=500,detect-ms=200,break-ms=200,seconds=30
         ;;
     redis-flush-* | redis-keys-* | redis-script-*) # short partitions of a small cluster
         echo redis=4,nodes=3,replicas=3,moves-ms=0,old=0,fault-ms=1500,fault-length-ms=1000,\
@@ -74,6 +87,13 @@ halves=50,isolate=50,rot=0,rollback=0,empty=0,hide=0
     redis-rename-again) # a few lost messages interrupt a rename and let its retry finish
         echo redis=1,old=0,loss=15000,corrupt=0,fault-ms=3600000,moves-ms=0,seconds=100
         ;;
+    redis-rename-untrue) # overloaded nodes refuse a later step of a rename
+        echo "redis=2,$small,operations=4,fault-ms=300,fault-length-ms=300,seconds=20,rot=0,\
+rollback=0,empty=0,hide=0"
+        ;;
+    redis-expire-loses | redis-expire-revives) # after a fault, redis-unfinalized exempts the key
+        echo "redis=8,$small,$healthy,seconds=10"
+        ;;
     redis-*) echo redis=4 ;;
     regions-*) # short runs on machines that keep up, so that the WAN is watched
         echo copies=32,nodes=7,moves-ms=0,fold-ms=0,seconds=3,tail-us=0,memtable-kib=256,\
@@ -81,6 +101,10 @@ memtable-keys=1000,local=50,each=50,sloppy=50
         ;;
     feed-*) feed_knobs "$1" ;;
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
+    fold-unequal) # lost messages keep the owners different
+        echo moves-ms=0,old=0,fold-ms=500,nodes=3,replicas=3,shards=1,loss=200000,kill=50,\
+seconds=10,fighters=0,counting=0
+        ;;
     fold-*) echo moves-ms=0,old=0,fold-ms=500 ;;
     *) echo moves-ms=0,fold-ms=0 ;;
     esac
