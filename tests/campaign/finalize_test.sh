@@ -48,7 +48,7 @@ says 0 cluster finalize
 
 # One key gets 40% of the requests, so one of the three members is clearly the idlest.
 says 0 bench c --keys 1000 --distribution hotspot --hot-keys 0.001 --hot-operations 0.4 --operations 20000 \
-    --warm-up 0 --timeout 30s
+    --warm-up 0 --timeout 30s --spread first
 says 0 top --once
 has 'quorate cluster plan balance'
 says 0 cluster plan balance

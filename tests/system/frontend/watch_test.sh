@@ -154,7 +154,7 @@ check_slow_reader() {
     read -r line <&3
     [[ $line == 'HTTP/1.1 200'* ]] || fail "$line"
     for i in $(seq 16); do
-        says 0 put -b large "k$i" @large
+        says 0 put -b large "k$i" @large --timeout 30s
     done
     streams 1 'large?prefix=unread&marks=500ms' # a reader that keeps up sees it
     says 0 put -b large unread 'never seen'
