@@ -48,7 +48,7 @@ static void reads_wait_for_memory(uint32_t nodes)
     uint64_t tickets[READS];
 
     assert_int_equal(world_init(world, 1, nodes), 0);
-    for (char key = 1; key <= READS; key++)
+    for (char key = 1; key <= (char)READS; key++)
         assert_int_equal(world_wait(world, request_send(world, METHOD_PUT, key)).err, 0);
     world_run(world, 1000000);
     host_calls = world_node(world, 0)->turn.calls;
@@ -62,7 +62,7 @@ static void reads_wait_for_memory(uint32_t nodes)
         node_retune(turn->node, &settings);
         turn->calls = &calls;
     }
-    for (char key = 1; key <= READS; key++)
+    for (char key = 1; key <= (char)READS; key++)
         tickets[key - 1] = request_send(world, METHOD_GET, key);
     for (int i = 0; i < READS; i++) {
         struct world_reply got = world_wait(world, tickets[i]);

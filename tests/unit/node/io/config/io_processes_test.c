@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // --processes: the number, and the settings that each process derives from the node's.
 #include "node/io/config/machine_memory.h"
+#include "node/io/config/memory_shares.h"
 #include "node/io/config/processes.h"
 #include "tests/lib/files.h"
 
