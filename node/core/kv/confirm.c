@@ -28,7 +28,7 @@
 enum {
     ANSWER_BYTES = 64 << 10, // of objects in one answer: larger ones are asked for one by one
     TIME_PART = 2,           // of its time a get waits for the answer, be it never so late
-    GET_COST = 112 // bytes beside its own: not sizeof, so that every build decides the same
+    GET_COST = 168 // bytes beside its own: not sizeof, so that every build decides the same
 };
 
 // A get that waits for the other owner. Its name stands in the question, what our copy has of it in
@@ -135,6 +135,8 @@ static struct confirming *gathering(struct node *node, struct peer *peer)
     buffer_add(&node->kv->gathered, &op->id, sizeof op->id);
     return confirming;
 }
+
+_Static_assert(sizeof(struct asked) <= GET_COST, "a waiting get is charged in full");
 
 static size_t bytes_of(const struct confirming *confirming)
 {
