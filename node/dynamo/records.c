@@ -18,7 +18,17 @@ enum {
     RECORDS_FIRST = 64,    // of an answer that grows
     TICK_CREDIT = 128,     // paced requests for single records
     LISTING_COST = 16,     // of a request that reads up to SCAN_ITEMS_MAX records
-    DEFERRED_MS_MAX = 2000
+    DEFERRED_MS_MAX = 2000,
+    SLOW_WALK_MS = 750, // after which a walk reads several shards at once
+    PARTS_MIN = 16,     // shards that it then reads in one round, at least
+    PART_ROUNDS = 16    // in which it crosses all shards, at most
+};
+
+// One of the shards that a walk reads at once.
+struct part {
+    struct record_question *walk;
+    struct slice from, to;
+    struct dynamo_answer answer; // its records are in the walk's arena
 };
 
 struct record_question {
@@ -42,6 +52,9 @@ struct record_question {
     uint32_t found_room;
     struct buffer after;
     uint32_t count_max;
+    uint64_t slow_tick; // from when it reads several shards at once; 0: never
+    struct part *parts;
+    uint32_t part_count, parts_open;
     const char *refusal; // why it is not asked
     TAILQ_ENTRY(record_question) entry;
 };
@@ -235,6 +248,8 @@ static void ask(struct dynamo_store *store, const struct dynamo_question *from)
     question->who = from->who;
     if (records->client && from->priority != DYNAMO_PACED)
         question->client = *records->client;
+    if (from->verb == DYNAMO_WALK && from->is_ordered && from->priority != DYNAMO_PACED)
+        question->slow_tick = records->tick + SLOW_WALK_MS / RECORDS_TICK_MS;
     request_make(question, from);
     question_queue(question);
 }
@@ -282,35 +297,56 @@ static void value_take(const struct reply *reply, struct dynamo_answer *answer)
     }
 }
 
-static void found_add(struct record_question *question, const struct scan_item *item)
+static struct dynamo_record record_copy(struct arena *arena, const struct dynamo_record *record)
 {
-    struct dynamo_record record;
+    return (struct dynamo_record){arena_copy(arena, record->group), arena_copy(arena, record->rest),
+                                  arena_copy(arena, record->value),
+                                  arena_copy(arena, record->token)};
+}
 
-    if (!text_of(item->versions, item->version_count, &record.value) ||
-        group_decode(item->key, &record.group, &record.rest))
-        return;
+static void found_append(struct record_question *question, struct dynamo_record record)
+{
     array_reserve(question->found, question->found_count, question->found_room, RECORDS_FIRST);
     question->size += record.value.size + RECORD_BYTES;
-    question->found[question->found_count++] = (struct dynamo_record){
-        arena_copy(&question->arena, record.group), arena_copy(&question->arena, record.rest),
-        arena_copy(&question->arena, record.value), arena_copy(&question->arena, item->token)};
+    question->found[question->found_count++] = record;
+}
+
+static void found_add(struct record_question *question, const struct scan_item *item)
+{
+    struct dynamo_record record = {.token = item->token};
+
+    if (text_of(item->versions, item->version_count, &record.value) &&
+        group_decode(item->key, &record.group, &record.rest) == 0)
+        found_append(question, record_copy(&question->arena, &record));
+}
+
+// How many more records the answer may have.
+static uint32_t found_room_left(const struct record_question *question)
+{
+    if (question->found_count && question->size >= question->size_max)
+        return 0;
+    return question->count_max ? question->count_max - question->found_count : UINT32_MAX;
+}
+
+static void listing_resume(struct record_question *question, struct slice after)
+{
+    uint32_t left = found_room_left(question);
+
+    question->after.size = 0;
+    question->request.is_follow_up = true;
+    buffer_add_slice(&question->after, after);
+    question->request.list.after = buffer_slice(&question->after);
+    question->request.list.items_max = left < SCAN_ITEMS_MAX ? left : 0;
 }
 
 // True when there is more to ask for before anybody can be answered.
 static bool listing_take(struct record_question *question, const struct reply *reply)
 {
-    uint32_t left;
-
     for (uint32_t i = 0; i < reply->scan.item_count; i++)
         found_add(question, &reply->scan.items[i]);
-    left = question->count_max ? question->count_max - question->found_count : UINT32_MAX;
-    if (!reply->more || !left || (question->found_count && question->size >= question->size_max))
+    if (!reply->more || !found_room_left(question))
         return false;
-    question->after.size = 0;
-    question->request.is_follow_up = true;
-    buffer_add_slice(&question->after, reply->after);
-    question->request.list.after = buffer_slice(&question->after);
-    question->request.list.items_max = left < SCAN_ITEMS_MAX ? left : 0;
+    listing_resume(question, reply->after);
     return true;
 }
 
@@ -328,6 +364,104 @@ static void question_end(struct record_question *question, const struct dynamo_a
     free(question->found);
     free(question);
 }
+
+// ---- several shards at once ---------------------------------------------------------------------
+
+// A walk of a small table crosses many shards. Across regions, one round trip for each would miss
+// the request's deadline, and no page can end early, because only an item can mark its end.
+
+static void listing_continue(struct record_question *walk);
+
+// Takes the parts in order. The walk repeats a failed part itself, and so reports its error.
+static void parts_merge(struct record_question *walk)
+{
+    struct slice end = walk->parts[walk->part_count - 1].to;
+    bool is_full = false;
+
+    for (uint32_t i = 0; i < walk->part_count && !is_full; i++) {
+        const struct dynamo_answer *answer = &walk->parts[i].answer;
+
+        if (answer->err) {
+            listing_resume(walk, walk->parts[i].from);
+            question_queue(walk);
+            return;
+        }
+        for (uint32_t j = 0; j < answer->count && found_room_left(walk); j++)
+            found_append(walk, answer->records[j]);
+        is_full = answer->more || !found_room_left(walk);
+    }
+    if (is_full || slice_equal(end, walk->request.list.to)) {
+        question_end(walk, &(struct dynamo_answer){.records = walk->found,
+                                                   .count = walk->found_count,
+                                                   .more = is_full});
+        return;
+    }
+    listing_resume(walk, end);
+    listing_continue(walk);
+}
+
+static void part_answered(void *who, const struct dynamo_answer *answer)
+{
+    struct part *part = who;
+    struct record_question *walk = part->walk;
+    struct dynamo_record *copies = arena_alloc(&walk->arena, (answer->count + 1) * sizeof *copies);
+
+    for (uint32_t i = 0; i < answer->count; i++)
+        copies[i] = record_copy(&walk->arena, &answer->records[i]);
+    part->answer = (struct dynamo_answer){
+        .err = answer->err, .records = copies, .count = answer->count, .more = answer->more};
+    if (--walk->parts_open == 0)
+        parts_merge(walk);
+}
+
+// Reads from a position to the end of its shard or of the walk, and returns that end.
+static struct slice part_ask(struct record_question *walk, struct slice from, uint32_t shards)
+{
+    uint64_t next = (bytes_u64_big(from.data) | UINT64_MAX / shards) + 1;
+    struct record_question *question = memory_new(sizeof *question);
+    struct part *part = &walk->parts[walk->part_count++];
+    uint8_t *half = arena_alloc(&walk->arena, SPAN_HALF);
+
+    bytes_put_u64_big(half, next);
+    *part = (struct part){.walk = walk, .from = from, .to = walk->request.list.to};
+    if (next && (!part->to.size || next < bytes_u64_big(part->to.data)))
+        part->to = slice_of(half, SPAN_HALF);
+    *question = (struct record_question){.records = walk->records,
+                                         .verb = walk->verb,
+                                         .priority = walk->priority,
+                                         .request = walk->request,
+                                         .then = part_answered,
+                                         .who = part,
+                                         .client = walk->client};
+    question->request.list.after = from;
+    question->request.list.to = part->to;
+    walk->parts_open++;
+    question_queue(question);
+    return part->to;
+}
+
+static void listing_continue(struct record_question *walk)
+{
+    struct records *records = walk->records;
+    const struct topology *topology = records->driver->topology(records);
+    struct slice from = walk->request.list.after;
+    uint32_t count;
+
+    if (!walk->slow_tick || records->tick < walk->slow_tick || !topology ||
+        from.size != SPAN_HALF) {
+        question_queue(walk);
+        return;
+    }
+    count = PARTS_MIN + topology->shards / PART_ROUNDS;
+    from = arena_copy(&walk->arena, from);
+    walk->parts = arena_alloc(&walk->arena, count * sizeof *walk->parts);
+    walk->part_count = 0;
+    do
+        from = part_ask(walk, from, topology->shards);
+    while (walk->part_count < count && !slice_equal(from, walk->request.list.to));
+}
+
+// ---- replies ------------------------------------------------------------------------------------
 
 // Only the leader says that a condition does not hold, and gives the token of what is there.
 // Whoever serves no such buckets as yet says PRECONDITION as well.
@@ -369,7 +503,7 @@ void records_reply(struct record_question *question, const struct reply *reply)
         return;
     if (!reply->err && is_listing(question)) {
         if (listing_take(question, reply)) {
-            question_queue(question);
+            listing_continue(question);
             return;
         }
         answer.records = question->found;
@@ -439,8 +573,10 @@ bool records_work(struct records *records)
 
 void records_init(struct records *records, const struct records_driver *driver, void *data)
 {
-    *records = (struct records){
-        .store = {ask, runs_0_3, is_local}, .driver = driver, .data = data, .tick = 1};
+    *records = (struct records){.store = {.ask = ask, .runs_0_3 = runs_0_3, .is_local = is_local},
+                                .driver = driver,
+                                .data = data,
+                                .tick = 1};
     TAILQ_INIT(&records->paced);
     TAILQ_INIT(&records->deferred);
     TAILQ_INIT(&records->waiting);
