@@ -5,6 +5,7 @@
 
 #include "node/data/planner/sample.h"
 #include "node/data/planner/step.h"
+#include "node/data/process.h"
 #include "node/data/region.h"
 #include "sim/world/host.h"
 
@@ -183,6 +184,19 @@ static uint64_t node_draw(struct moves *moves, bool member)
     return from;
 }
 
+// A supervisor's processes cannot join without the first one. Here they could, and would count as
+// separate nodes, which may share a shard if too few hosts remain.
+static const char *joiner_draw(struct moves *moves)
+{
+    const struct member *drawn = host_member(moves->sim, (uint32_t)node_draw(moves, false));
+
+    for (uint32_t first = 0; first < sim_nodes(moves->sim); first++) {
+        if (process_number_of(host_member(moves->sim, first), drawn) && !is_member(moves, first))
+            return name_of(moves, first);
+    }
+    return drawn->name;
+}
+
 // Never more than at first: levels are numbers here, and r + w is to be greater. Never one alone: a
 // disk that is lost may have it.
 static unsigned copies_draw(struct moves *moves)
@@ -196,7 +210,7 @@ static size_t step_draw(struct moves *moves, char *out, size_t size)
 {
     uint64_t draw = rng_below(&moves->rng, 100);
     const char *in = name_of(moves, node_draw(moves, true));
-    const char *other = name_of(moves, node_draw(moves, false));
+    const char *other = joiner_draw(moves);
     int written;
 
     if (moves->knobs->at[KNOB_BURY] && rng_below(&moves->rng, 6) == 0)
@@ -303,8 +317,8 @@ static void move_draw(struct moves *moves, struct buffer *out)
     uint16_t from = topology_owners(newest, shard)[rng_below(&moves->rng, newest->replicas)];
     uint16_t others[MEMBERS_MAX];
     uint32_t count = topology_stand_ins(newest, shard, others);
-    const char *to = count ? newest->members[others[rng_below(&moves->rng, count)]].name
-                           : name_of(moves, node_draw(moves, false));
+    const char *to =
+        count ? newest->members[others[rng_below(&moves->rng, count)]].name : joiner_draw(moves);
 
     if (!count)
         buffer_add_format(out, "join %s\n", to);
