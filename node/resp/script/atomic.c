@@ -177,6 +177,7 @@ static void forget(struct atomic *atomic)
     const struct draft *old = &atomic->draft;
 
     atomic->draft = (struct draft){.task = old->task, .key = old->key, .seed = old->seed};
+    atomic->draft.had_conflict = atomic->conflicts > 0;
     atomic->after = (struct slice){0};
     atomic->has_first_page = false;
     atomic->records = atomic->gone = 0;

@@ -198,6 +198,16 @@ static struct scan_item item_of(struct draft *draft, struct draft_record *record
                               .version_count = 1};
 }
 
+// The store may refuse every new field or member of a key that has two types, so repeating such a
+// write is futile. The command fails with WRONGTYPE, as it does outside a script.
+static bool cannot_create(struct draft *draft, const struct draft_record *record,
+                          const struct request *request)
+{
+    return draft->had_conflict && !record->was.bytes.size &&
+           (request->method == METHOD_PUT || request->method == METHOD_ADD) &&
+           *present_of(draft, record->kind) != present_all(draft);
+}
+
 // Nothing else writes to a draft, so a record is always unchanged since a command has read it.
 static void record_serve(struct draft *draft, const struct request *request, struct reply *reply)
 {
@@ -207,7 +217,7 @@ static void record_serve(struct draft *draft, const struct request *request, str
     draft->misses += !record->is_known && !draft->is_whole;
     reply->kv.found = reply->kv.replaced = exists;
     reply->kv.token = slice_of_text("draft");
-    if (!exists && is_other_kind(draft, record->kind))
+    if (!exists && (is_other_kind(draft, record->kind) || cannot_create(draft, record, request)))
         reply->err = ERR_KIND;
     else if (request->write.condition == (exists ? CONDITION_ABSENT : CONDITION_PRESENT))
         reply->err = ERR_PRECONDITION;

@@ -52,6 +52,7 @@ struct draft {
     struct slice key;     // without data: no command has named one yet
     uint64_t seed;        // the same for every run, so that each reads the same records
     bool is_whole;        // all records of the key have been read
+    bool had_conflict;    // the store has refused the writes of an earlier run
     uint64_t fingerprint; // of the versions that have been read
     int64_t stored_count; // fields or members, as the owners have counted them; 0: unknown
     struct draft_record *first, *last;
