@@ -46,9 +46,9 @@ soon 0 cluster finalize
 SOON_HAS='"finalized":true*"staged":[]' soon 0 cluster status --format json
 says 0 cluster finalize
 
-# One key gets 40% of the requests, so one of the three members is clearly the idlest.
-says 0 bench c --keys 1000 --distribution hotspot --hot-keys 0.001 --hot-operations 0.4 --operations 20000 \
-    --warm-up 0 --timeout 30s --spread first
+# One key gets 30% of the requests. A balance gains about 6%, so the noise of the sample must be near 1%.
+says 0 bench c --keys 1000 --distribution hotspot --hot-keys 0.001 --hot-operations 0.3 --operations 250000 \
+    --warm-up 0 --timeout 30s --spread first --depth 16
 says 0 top --once
 has 'quorate cluster plan balance'
 says 0 cluster plan balance
