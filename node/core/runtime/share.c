@@ -28,7 +28,8 @@ enum {
     BUSY_REQUESTS = 4096, // between upkeeps; they need no memory if they are answered at once
     QUEUE_US = 500,       // of delay that is never a standing queue
     DRAIN_MS = 2048,
-    REMEMBER_US = 5000000 // how long the node counts as busy, or as serving a light flow
+    CONTENDED_US = 1000000, // how long heavy flows yield after a request of a light one
+    REMEMBER_US = 5000000   // how long the node counts as busy
 };
 
 // The latencies of a flow's reads, or of its writes, without the time in the flow's queue.
@@ -58,7 +59,8 @@ struct shares {
     const struct flow *heaviest; // by demand
     struct flow *recent;
     uint64_t busy_until_us, contended_until_us;
-    uint64_t requests; // that the node had counted at the last upkeep
+    uint64_t light_bucket; // the hash of the bucket of the last light request
+    uint64_t requests;     // that the node had counted at the last upkeep
 };
 
 static struct flow *flow_of(const struct node *node, const struct origin *origin)
@@ -131,8 +133,18 @@ static void busy_note(struct node *node)
 
 static void contention_note(struct node *node, struct slice bucket)
 {
-    if (node->shares->heaviest->demand >= HEAVY_DEMAND && !bucket_is_internal(bucket))
-        node->shares->contended_until_us = node->now_us + REMEMBER_US;
+    if (node->shares->heaviest->demand < HEAVY_DEMAND || bucket_is_internal(bucket))
+        return;
+    node->shares->contended_until_us = node->now_us + CONTENDED_US;
+    node->shares->light_bucket = name_hash(bucket);
+}
+
+// A flow that follows another heavy one looks light at first, and must not yield to itself.
+static void heaviest_set(struct shares *shares, const struct flow *flow)
+{
+    if (flow->bucket == shares->light_bucket && flow->bucket != shares->heaviest->bucket)
+        shares->contended_until_us = 0;
+    shares->heaviest = flow;
 }
 
 // A node with small limits can be overloaded before it counts as busy.
@@ -157,7 +169,7 @@ void share_assign(struct node *node, const struct event *event, const struct req
     flow->bucket = bucket;
     flow->demand += cost;
     if (flow->demand > shares->heaviest->demand)
-        shares->heaviest = flow;
+        heaviest_set(shares, flow);
     if (flow->demand * LIGHT_RATIO < shares->heaviest->demand)
         contention_note(node, request->bucket);
     else if (node->now_us >= shares->contended_until_us && flow->demand >= HEAVY_DEMAND &&
