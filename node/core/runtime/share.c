@@ -42,6 +42,7 @@ struct minimum {
 struct flow {
     uint64_t id, bucket; // hashes
     uint64_t demand;     // the cost of recent requests; it decays at each upkeep
+    uint64_t decayed;    // `demand` after the last upkeep
     uint32_t count;      // requests in flight, whether in progress or waiting
     uint32_t running;    // the cost of those in progress
     uint32_t window;
@@ -352,6 +353,22 @@ bool shares_wake(struct node *node)
 
 // ---- state --------------------------------------------------------------------------------------
 
+// A flow that has stopped loses its demand at once, so that its successor does not look light.
+static void demands_decay(struct node *node)
+{
+    struct flow *flows = node->shares->flows;
+    uint32_t uncounted = node->client_ops;
+
+    for (struct flow *flow = flows; flow < flows + FLOWS; flow++)
+        uncounted -= flow->count;
+    for (struct flow *flow = flows; flow < flows + FLOWS; flow++) {
+        bool has_stopped = flow->demand >= HEAVY_DEMAND && flow->demand == flow->decayed &&
+                           !flow->count && uncounted < LIGHT_REQUESTS;
+
+        flow->demand = flow->decayed = has_stopped ? 0 : flow->demand * 3 / 4;
+    }
+}
+
 void shares_upkeep(struct node *node)
 {
     struct shares *shares = node->shares;
@@ -362,8 +379,8 @@ void shares_upkeep(struct node *node)
     if (!node->tracks_flows)
         return;
     node->tracks_flows = always_tracks(node) || node->now_us < shares->busy_until_us;
+    demands_decay(node);
     for (struct flow *flow = shares->flows; flow < shares->flows + FLOWS; flow++) {
-        flow->demand -= (flow->demand + 3) / 4;
         // The requests in the window are stuck, and must not block those for other keys.
         if (flow->waiting.first && !flow->has_moved && !node->room_count) {
             flow->window = flow->running + WINDOW_MIN + flow->running / 2;
