@@ -128,11 +128,11 @@ test-s3: deps ## test backups against a local S3 server; needs rclone and Seawee
 other-system: ## run make test in a Debian 13 root directory; COMMAND='make check'
 	$(Q)MAKEFLAGS= tests/other_system.sh trixie $(COMMAND)
 
-bench: deps ## benchmark clusters against baseline servers; BENCH=full runs all, WRITE=1 writes a page
+bench: deps ## benchmark clusters against baseline servers; BENCH=full runs all
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/disk_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/nodes.sh $(if $(WRITE),--write)
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/nodes.sh
 
-bench-peers: deps ## benchmark against Redis and etcd (installs both)
+bench-peers: deps ## benchmark against Redis and etcd (installs both); WRITE=1 updates the manual
 	@tests/deps.sh --peers || true
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/etcd_main \
 	    build/release/tests/system/free_port_main

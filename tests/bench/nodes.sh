@@ -6,7 +6,6 @@
 # works one after the other, so that what the machine does meanwhile falls on all of them.
 #   make bench                  the rows that the aims are about; five minutes
 #   BENCH=full make bench       all cells; hours
-#   make bench WRITE=1          writes docs/reference/benchmarks.md as well
 # ROUNDS, DURATION (seconds) or OPERATIONS, KEYS, PARTS (disk rates calls space), and in a full run NODES, MODES,
 # SIZES, SHAPES, DISTRIBUTIONS and WORKS choose; BENCH_DIR is where data goes, the folder of temporary
 # files unless it is named.
@@ -307,4 +306,3 @@ else
     plan_short
 fi
 say "CPU steal time: $(bench_stolen "$times") %."
-[ "${1:-}" != --write ] || bench_page 'make bench'
