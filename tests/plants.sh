@@ -74,6 +74,10 @@ seconds=60,nodes=3
     dynamo-txn-unknown) # lost messages leave the outcome of a mark unknown
         echo "dynamo=4,$small,fault-ms=3600000,loss=30000,delay-us=200,disk-us=1000,seconds=60"
         ;;
+    dynamo-entry-once) # the race is rare, and one node runs the most calls
+        echo dynamo=6,moves-ms=0,fold-ms=0,old=0,nodes=1,replicas=1,shards=1,fault-ms=3600000,loss=0,\
+seconds=120,delay-us=200,disk-us=200,tail-us=0,operations=4096,memtable-keys=1000,memtable-kib=256
+        ;;
     dynamo-*) echo dynamo=4,moves-ms=0,fold-ms=0,old=0 ;;
     redis-script-overwrites) # fallback nodes acknowledge increments on the minority side
         echo redis=8,native=0,nodes=5,replicas=3,moves-ms=0,fold-ms=0,old=0,fault-ms=1500,\
