@@ -443,12 +443,12 @@ static struct slice part_ask(struct record_question *walk, struct slice from, ui
 static void listing_continue(struct record_question *walk)
 {
     struct records *records = walk->records;
-    const struct topology *topology = records->driver->topology(records);
+    bool is_slow = walk->slow_tick && records->tick >= walk->slow_tick;
+    const struct topology *topology = is_slow ? records->driver->topology(records) : NULL;
     struct slice from = walk->request.list.after;
     uint32_t count;
 
-    if (!walk->slow_tick || records->tick < walk->slow_tick || !topology ||
-        from.size != SPAN_HALF) {
+    if (!topology || from.size != SPAN_HALF) {
         question_queue(walk);
         return;
     }
