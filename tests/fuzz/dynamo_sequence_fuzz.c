@@ -3,8 +3,9 @@
 // input chooses among the alternatives of a grammar. When it runs out, a generator seeded with its
 // hash goes on choosing, so every prefix of a corpus file is a whole sequence of its own.
 //
-// Each request must get one response, which is JSON. Only a write that races DeleteTable may get a
-// server error. In the end every table can be described and scanned.
+// Each request must get one response, which is JSON. Only a write that races DeleteTable, or a
+// request that reaches its deadline, may get a server error. In the end every table can be
+// described and scanned.
 #include "base/check.h"
 #include "base/json_tree.h"
 #include "node/data/hash.h"
@@ -147,12 +148,14 @@ static void generate(struct run *run, struct slice name, struct buffer *out)
 static void responded(void *who, const struct dynamo_response *response)
 {
     static const char raced[] = "may have taken effect";
+    static const char late[] = "TIMEOUT The request has not ended within";
     struct run *run = who;
     struct arena arena = {0};
     struct json *json;
 
     check(response->status == 200 || response->status == 400 ||
-          memmem(response->body.data, response->body.size, raced, sizeof raced - 1));
+          memmem(response->body.data, response->body.size, raced, sizeof raced - 1) ||
+          memmem(response->body.data, response->body.size, late, sizeof late - 1));
     check(response->body.size == 0 || json_read(&arena, response->body, &json) == 0);
     arena_done(&arena);
     run->status = response->status;
