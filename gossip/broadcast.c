@@ -202,9 +202,12 @@ bool broadcasts_pending(const struct broadcasts *broadcasts, uint64_t about)
 
 uint32_t broadcasts_sends_max(uint32_t mult, size_t members)
 {
+    enum { SMALL_POOL = 10 };
     uint32_t digits = 0;
 
     for (uint64_t reach = 1; reach < (uint64_t)members + 1; reach *= 10)
         digits++;
+    if (members <= SMALL_POOL && members > (size_t)mult * digits)
+        return (uint32_t)members - 1;
     return mult * digits;
 }

@@ -52,7 +52,8 @@ size_t broadcasts_fill(struct broadcasts *broadcasts, const struct broadcast_roo
 // True while news about the member waits.
 bool broadcasts_pending(const struct broadcasts *broadcasts, uint64_t about);
 
-// Sends of one message among so many members: mult * ceil(log10(members + 1)).
+// Sends of one message among so many members: mult * ceil(log10(members + 1)). Up to ten members,
+// it is at least one for each other member, so that none has to wait for a push-pull exchange.
 uint32_t broadcasts_sends_max(uint32_t mult, size_t members);
 
 #endif

@@ -54,6 +54,7 @@ struct event {
     uint64_t from; // node id
     const struct message *message;
     bool up;
+    bool era_unknown;  // link: the peer did not know the era when the link came up
     uint32_t features; // link: FEATURE_* that both sides have; 0 when it is down
     uint64_t epoch;    // link: of the record that the other had when it came up; 0: none
     struct slice why;  // link: why it is down, or why the last attempt failed; may be empty

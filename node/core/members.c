@@ -75,6 +75,7 @@ void peer_link(struct node *node, const struct event *event)
         typed_linked(node, peer);
         shutdown_linked(peer);
         peer->linked_epoch = event->epoch;
+        peer->era_unknown = event->era_unknown;
         era_look(node);
         users_linked(node, peer);     // before a record by which it could begin to serve
         offers_greet(node, peer->id); // before anything that it could answer

@@ -36,6 +36,7 @@
 #include "node/core/runtime/share.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/era.h"
 #include "node/core/shard/greeted.h"
 #include "node/core/shard/met.h"
 #include "node/core/shard/takeover.h"
@@ -423,6 +424,11 @@ uint64_t node_deadline(const struct node *node)
 uint64_t node_expiry_ms(const struct node *node)
 {
     return node->expiry_ms;
+}
+
+bool node_knows_era(const struct node *node)
+{
+    return era_is_known(node);
 }
 
 const struct topology *node_topology(const struct node *node)

@@ -93,6 +93,9 @@ uint64_t node_expiry_ms(const struct node *node);
 // NULL before cluster init. Valid until the next step.
 const struct topology *node_topology(const struct node *node);
 
+// Whether the node has confirmed that its disk missed no clock compaction. A handshake reports it.
+bool node_knows_era(const struct node *node);
+
 // How many of this node's writes the region that is furthest behind is not known to have.
 uint64_t node_region_lag(struct node *node);
 

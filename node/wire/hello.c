@@ -27,7 +27,7 @@ static void write_bytes(struct buffer *out, const char *name, struct slice bytes
 static void hello_write(const struct hello *hello, struct buffer *out)
 {
     pack_map(out, hellos.count + (hello->features != 0) + (hello->challenge.size != 0) +
-                      (hello->proof.size != 0) + (hello->redis.size != 0));
+                      (hello->proof.size != 0) + (hello->redis.size != 0) + hello->era_unknown);
     shape_write_fields(&hellos, hello, out);
     if (hello->features)
         write_number(out, "features", hello->features);
@@ -35,6 +35,8 @@ static void hello_write(const struct hello *hello, struct buffer *out)
     write_bytes(out, "proof", hello->proof);
     if (hello->redis.size)
         pack_key_raw(out, "redis", hello->redis);
+    if (hello->era_unknown)
+        write_number(out, "era_unknown", 1);
 }
 
 static struct slice read_bytes(struct pack_fields *fields, const char *name)
@@ -55,6 +57,7 @@ static int hello_read(const msgpack_object *map, struct hello *out)
     hello.challenge = read_bytes(&fields, "challenge");
     hello.proof = read_bytes(&fields, "proof");
     hello.redis = pack_field_raw(&fields, "redis", ADDRESS_SIZE_MAX);
+    hello.era_unknown = pack_field_u64(&fields, "era_unknown", 1);
     if (fields.failed || !hello.node || !hello.actor || !hello.protocol ||
         hello.name.size > NAME_SIZE_MAX)
         return ERR_PROTOCOL;

@@ -24,6 +24,7 @@ struct hello {
     struct slice challenge; // HELLO_PROOF bytes to be proved with, or none
     struct slice proof;     // that it belongs to the cluster, or none
     struct slice redis;     // its address for Redis clients; empty: none
+    bool era_unknown;       // in an answer: its disk may have missed a clock compaction
 };
 
 // The answer to a hello: the other side's own, or why it does not want us.
@@ -35,7 +36,7 @@ struct hello_answer {
 };
 
 // [0, id, "hello", [{cluster, node, actor, epoch, protocol, name, features, challenge, proof,
-// redis}]]; of the last four only those that there are.
+// redis, era_unknown}]]; the last five are optional.
 void hello_encode(uint32_t id, const struct hello *hello, struct buffer *out);
 
 // ERR_PROTOCOL when it is anything else. Whether cluster and protocol suit is for the caller to

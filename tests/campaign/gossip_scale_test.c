@@ -122,6 +122,26 @@ static void test_join(void **state)
     }
 }
 
+// A member that missed the join would learn of it only by a push-pull exchange, many seconds later.
+static void test_small_pool_misses_no_join(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 100; seed++) {
+        struct swarm swarm;
+
+        swarm_init(&swarm, seed);
+        swarm.timing = swim_timing_of(SWIM_LOCAL);
+        swarm_start(&swarm, 0);
+        for (size_t i = 1; i < 10; i++) {
+            swarm_start(&swarm, i);
+            swarm_join(&swarm, i, 0);
+            swarm_run(&swarm, 1000);
+            assert_true(all_know_all(&swarm));
+        }
+        swarm_done(&swarm);
+    }
+}
+
 struct crash {
     uint64_t suspected_ms; // until the first suspects it
     uint64_t known_ms;     // until all know
@@ -527,10 +547,10 @@ static void test_rest_of_many(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_join),         cmocka_unit_test(test_crash),
-        cmocka_unit_test(test_loss),         cmocka_unit_test(test_one_way),
-        cmocka_unit_test(test_halves),       cmocka_unit_test(test_memory),
-        cmocka_unit_test(test_rest_of_many),
+        cmocka_unit_test(test_join),    cmocka_unit_test(test_small_pool_misses_no_join),
+        cmocka_unit_test(test_crash),   cmocka_unit_test(test_loss),
+        cmocka_unit_test(test_one_way), cmocka_unit_test(test_halves),
+        cmocka_unit_test(test_memory),  cmocka_unit_test(test_rest_of_many),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,7 @@ void saying_hello(struct saying *saying, struct hello *out)
                           .protocol = 1 + below(saying, 3),
                           .name = saying_text(saying, NAME_SIZE_MAX),
                           .features = below(saying, FEATURES_ALL + 1) & FEATURES_ALL,
+                          .era_unknown = below(saying, 2),
                           .challenge = some_proof(saying),
                           .proof = some_proof(saying)};
 }

@@ -331,6 +331,7 @@ void saying_same_hello(const struct hello *a, const struct hello *b)
     SAME(protocol);
     SAME_BYTES(name);
     SAME(features);
+    SAME(era_unknown);
     SAME_BYTES(challenge);
     SAME_BYTES(proof);
 }

@@ -52,6 +52,7 @@ struct peer {
     struct member_view view;
     uint64_t cluster;
     bool linked;
+    bool era_unknown;           // when the link came up
     uint32_t features;          // FEATURE_* that both sides have; 0: no link stands
     enum release release;       // that it ran when a link was last up
     uint64_t linked_epoch;      // of its record when the link came up

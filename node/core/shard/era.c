@@ -16,8 +16,10 @@
 //   - the record has a sum of the old dots that each member had, and only a disk that has just
 //     these folds. One that was emptied or set back since receives a full copy instead.
 //
-// A disk that was set back has an old record, and dots of that era would count as seen. So a life
-// goes by its record only when more than half of the members have none that is newer.
+// A restored disk has an old topology, and new dots of its era would count as deleted. A node
+// therefore uses that era only once a majority of the members has no newer topology. They may all
+// have been restored, so one of them must itself know the era, unless every member agrees. A member
+// that knows the era cannot fall behind while it runs, because each compaction needs its report.
 #include "node/core/shard/era.h"
 
 #include "node/core/runtime/action.h"
@@ -46,6 +48,7 @@ static bool peer_vouches(const struct node *node, const struct peer *peer)
 static bool record_is_new_enough(const struct node *node)
 {
     uint32_t voters = 0, vouch = 0;
+    bool has_witness = false;
 
     for (uint32_t i = 0; i < members_count(node); i++) {
         const struct peer *peer = peer_find(node, member_at(node, i));
@@ -56,8 +59,9 @@ static bool record_is_new_enough(const struct node *node)
             return true; // no era has begun
         voters += 1;
         vouch += (int)i == node->self || (peer && peer_vouches(node, peer));
+        has_witness |= peer && peer_vouches(node, peer) && !peer->era_unknown;
     }
-    return vouch > voters / 2;
+    return has_witness ? vouch > voters / 2 : vouch == voters;
 }
 
 void era_look(struct node *node)
@@ -73,6 +77,11 @@ void era_follow(struct node *node, bool founds)
     node->shards->era.is_known |= founds;
     era_word_drop(node);
     era_look(node);
+}
+
+bool era_is_known(const struct node *node)
+{
+    return node->shards->era.is_known;
 }
 
 bool era_life_goes_on(const struct node *node, uint64_t actor)
@@ -281,8 +290,8 @@ static int copy_fold(struct node *node, uint32_t shard, uint32_t era)
     return store_fold(node->store, shard, fold, &position);
 }
 
-// A disk was set back to when its node was the only member, or more than half of all were; or the
-// node had been declared dead, and went on alone.
+// Every member of the old topology was restored while newer members kept their disks, or this node
+// was declared dead and continued alone.
 static void losses_alarm(struct node *node)
 {
     uint64_t actor = store_mint(node->store, 0).actor;

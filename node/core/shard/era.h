@@ -13,6 +13,7 @@ void era_follow(struct node *node, bool founds);
 
 // Something is known of another member: our dots may be called by the era of our record now.
 void era_look(struct node *node);
+bool era_is_known(const struct node *node);
 
 // Whether it is an actor of a member's present life, as far as these are known.
 bool era_life_goes_on(const struct node *node, uint64_t actor);

@@ -180,6 +180,7 @@ static void take_hello(struct talker *talker, struct slice frame)
     talker->from = hello.node;
     talker->actor = hello.actor;
     replace_older(talker);
+    answer.hello.era_unknown = !node_knows_era(inbound->loop->turn.node);
     answer_hello(talker, &hello, &answer);
 }
 

@@ -35,6 +35,7 @@ struct link {
     uint64_t epoch;    // as its hello told it
     uint64_t answered; // as the other side told in its hello, while the link is up
     uint32_t features; // that both sides have, while the link is up
+    bool era_unknown;  // from its hello
     char name[META_NAME_MAX + 1];
     char address[META_ADDRESS_MAX + 1];
     char client_address[META_ADDRESS_MAX + 1]; // a name in it is what TLS verifies
@@ -70,6 +71,7 @@ static void tell(struct link *link, bool up)
     struct event event = {.kind = EVENT_LINK, .from = link->id, .up = up, .epoch = link->epoch};
 
     event.features = up ? link->features : 0;
+    event.era_unknown = link->era_unknown;
     loop_step(link->links->loop, &event);
 }
 
@@ -127,6 +129,7 @@ static void go_up(struct link *link, const struct hello *other)
     link->state = LINK_UP;
     link->answered = other->actor;
     link->epoch = other->epoch;
+    link->era_unknown = other->era_unknown;
     link->features = other->features & link->links->self->features;
     link->up_since_ms = link->links->loop->hub.now_ms;
     log_info("link to %s (%s) is up", link->name, link->address);

@@ -86,8 +86,8 @@ static void test_logarithms(void **state)
 
 static void test_sends(void **state)
 {
-    static const uint32_t rows[][3] = {{4, 0, 0},   {4, 1, 4},    {4, 9, 4},
-                                       {4, 10, 8},  {4, 99, 8},   {4, 100, 12},
+    static const uint32_t rows[][3] = {{4, 0, 0},   {4, 1, 4},    {2, 5, 4},  {4, 9, 8},
+                                       {4, 10, 9},  {4, 11, 8},   {4, 99, 8}, {4, 100, 12},
                                        {2, 999, 6}, {2, 1000, 8}, {4, 40, 8}};
 
     (void)state;
