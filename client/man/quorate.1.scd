@@ -115,8 +115,8 @@ key's causal context. Colour and progress appear only on terminals.
 	nothing has succeeded for a minute. An invalid line or a permanent failure ends the load once the
 	writes in flight have finished, unless *--continue-on-error* is given.
 
-	*--if-absent* writes only keys that have no value and counts the others as _kept_. Each member of a
-	set and each field of a hash counts as a key. *--prefix* TEXT loads only keys that begin with TEXT,
+	*--if-absent* writes only keys that have no value and counts the others as _kept_. An existing set
+	or hash is kept as a whole. *--prefix* TEXT loads only keys that begin with TEXT,
 	and no bucket properties. *--dry-run* writes nothing, and prints _create_ or _replace_, the bucket
 	and the key for each record that it would write.
 
@@ -262,8 +262,7 @@ key's causal context. Colour and progress appear only on terminals.
 
 	*--default* instead of BUCKET selects the cluster defaults, which apply to every bucket without its
 	own properties. The first change to a bucket copies the defaults, and later changes to the defaults
-	do not affect it. *show* reports which applies as _source_. The defaults cannot be set (exit code 7)
-	while a member runs release 0.1, or is down and may run it.
+	do not affect it. *show* reports which applies as _source_.
 
 	*--reset* returns a bucket to the cluster defaults, or the defaults to those of a new cluster.
 
@@ -369,7 +368,7 @@ key's causal context. Colour and progress appear only on terminals.
 
 *top*
 	Shows the busiest keys, shards, buckets, clients and members of the last 10 to 20 seconds, and says
-	whether a lower weight or more shards would help. On a terminal it refreshes every two seconds, unless
+	whether a balance or more shards would help. On a terminal it refreshes every two seconds, unless
 	*--once* is given. *--limit* sets the rows of each list. It needs read permission for all buckets. The
 	exit code is 3 if a member did not report.
 
@@ -553,8 +552,8 @@ Windows line endings are accepted.
 JSON lines
 	One object per line, as *dump* writes them, with _key_, _value_ and optionally _bucket_ and _expires_ms_
 	(milliseconds since 1970). A value that is not a string is stored as its JSON text. Instead of _key_
-	and _value_, a set member has _set_ and _member_, and a hash field has _hash_, _field_ and _value_;
-	release 0.1 refuses these lines. *--key* and *--value* select other JSON members. A _ttl_ member is
+	and _value_, a set member has _set_ and _member_, and a hash field has _hash_, _field_ and _value_.
+	*--key* and *--value* select other JSON members. A _ttl_ member is
 	ignored with a warning. With *--key* alone, whole objects are stored if the first has no _value_.
 	The key may be a MongoDB _$oid_.
 
@@ -685,7 +684,7 @@ A key that is not UTF-8 is given in base64, which _key_encoding_ indicates.
 
 *bucket set*, *bucket show*
 	_bucket_ (absent with *--default*), _conflict_, _r_, _w_, _pr_, _pw_, _ttl_ms_ or null, _strict_, and _source_
-	(bucket for its own properties, cluster for the defaults, or unknown from a node of release 0.1).
+	(bucket for its own properties, cluster for the defaults, or unknown if the node does not report it).
 
 *bucket list*
 	One object per bucket: _bucket_, _keys_, _bytes_, _approximate_.

@@ -225,7 +225,7 @@ Limits, and what happens when they are reached:
 *fold-runs* _N_ (6)
 	When a shard clock lists this many retired actors, the node starts a clock
 	compaction, which removes them from shard clocks and causal contexts. Automatic
-	compaction begins only after an operator has committed a cluster change. 0: never.
+	compaction begins once the cluster is finalized or its topology has changed. 0: never.
 
 *connections-max* _N_ (4096)
 	Further clients get OVERLOADED and are disconnected. The node lowers this limit
@@ -405,9 +405,6 @@ After a start, nothing expires until a majority of the members have reported the
 clocks. A single-node cluster uses its own clock. If that clock is behind the newest
 write on disk, expiry is paused until the clock is corrected, for at most an hour.
 
-Nodes of release 0.1 do not report their clocks. During an upgrade from it, each
-node uses its own clock until a majority is upgraded.
-
 # GOSSIP KEYS
 
 Create a key with *head -c 32 /dev/urandom | base64*. To rotate keys without a
@@ -425,8 +422,8 @@ result. From the configuration file it reloads *log-level*, *log-format*,
 *slow-threshold*, *repair-rate*, *repair-keys* and *wan-rate*. It does not reopen the log, which is standard error. Rotate the log by
 copying and truncating the file, or use the journal.
 
-SIGTERM and SIGINT: the node refuses new requests (SHUTDOWN), announces its
-departure by gossip, finishes the requests in flight and closes the store. After a
+SIGTERM and SIGINT: the node refuses new requests (SHUTDOWN), finishes the
+requests in flight, announces its departure by gossip and closes the store. After a
 second signal it stops waiting for requests.
 
 SIGSEGV, SIGBUS, SIGILL, SIGFPE and SIGABRT: the node logs the signal and a
