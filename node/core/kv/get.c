@@ -7,6 +7,7 @@
 
 #include "node/core/kv/api.h"
 #include "node/core/kv/ask.h"
+#include "node/core/kv/lock.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
@@ -258,7 +259,8 @@ static void settle(struct node *node, struct get *get)
     } while (get->may_leave_region && region_leave(node, get));
     switch (poll_verdict(node, poll)) {
     case QUORUM_MET:
-        get_reply(node, get);
+        if (!lock_awaits_local(node, poll))
+            get_reply(node, get);
         break;
     case QUORUM_IMPOSSIBLE:
         get_fail(node, get, ERR_UNAVAILABLE);

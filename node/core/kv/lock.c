@@ -33,6 +33,7 @@
 #include "node/core/time/api.h"
 #include "node/data/hash.h"
 #include "node/data/repair.h"
+#include "node/data/tally.h"
 
 #include <stdlib.h>
 
@@ -364,6 +365,45 @@ void lock_applied(struct node *node, struct origin *origin)
 
     origin->is_applied = true;
     buffer_add(&node->claim_events, &event, sizeof event);
+}
+
+static struct clock answer_context(struct node *node, const struct poll *poll, uint32_t rank)
+{
+    struct reader reader = reader_of(buffer_slice(&poll->answers[rank].object));
+    struct tallied tallied;
+    struct object object;
+    struct page page;
+
+    if (poll->counts) {
+        check(tallied_decode(&reader, &node->arena, &tallied) == 0);
+        return tallied.clock;
+    }
+    if (poll->range.items_max) {
+        check(page_decode(&reader, &node->arena, &page) == 0);
+        return page.context;
+    }
+    check(object_decode(&reader, &node->arena, &object) == 0);
+    return object.rest;
+}
+
+// Only the local replica certainly has the previous holder's writes, and its answer counts once
+// they are durable. A quorum that has all writes of this node need not wait for a stalled disk.
+bool lock_awaits_local(struct node *node, const struct poll *poll)
+{
+    int own = poll->op.origin.claim ? poll_rank(poll, node->settings.self.id) : -1;
+    struct clock unseen;
+
+    if (own < 0 || poll->answers[own].state != ANSWER_WAITING || poll->answers[own].busy)
+        return false;
+    unseen = answer_context(node, poll, (uint32_t)own);
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (poll->answers[rank].state == ANSWER_OK) {
+            struct clock seen = answer_context(node, poll, rank);
+
+            clock_subtract(&unseen, &seen);
+        }
+    }
+    return clock_last(&unseen, store_mint(node->store, poll->key.shard).actor) > 0;
 }
 
 static bool claim_has_moved(const struct node *node, const struct claim *claim)

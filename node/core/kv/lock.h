@@ -26,6 +26,9 @@ void lock_set_ranks(struct node *node, const struct origin *origin, uint32_t ran
 // The local replica has applied the write of this origin, so the next holder will see it.
 void lock_applied(struct node *node, struct origin *origin);
 
+// Whether a read under a lock must wait for the local replica, although it has its quorum.
+bool lock_awaits_local(struct node *node, const struct poll *poll);
+
 // Passes locks on after the replies and writes of this step. Returns false if there were none.
 bool locks_step(struct node *node);
 

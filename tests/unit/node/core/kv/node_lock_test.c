@@ -2,6 +2,7 @@
 // The order of a key's writes at its first owner: locks, atomic expiry, deletes that read first.
 #include "base/err.h"
 #include "node/data/typed.h"
+#include "sim/world/host.h"
 #include "tests/lib/typed.h"
 
 #include <setjmp.h>
@@ -79,6 +80,48 @@ static void test_holder_keeps_others_out(void **state)
     assert_true(world_reply(world, write_ticket).came);
     assert_true(world_reply(world, read_ticket).came);
     assert_in_range(world_reply(world, read_ticket).reply->scan.item_count, 2, 3);
+}
+
+// The first owner's disk stalls for half a second, so the other two replicas answer a read first.
+static uint64_t read_after_unsynced_write(struct world *world, struct request read)
+{
+    struct request last = locked(typed_put("h", "hb", "2"), 7, true);
+    uint32_t first = owner(world, 0);
+    uint64_t ticket;
+
+    host_stall_disk(world_node(world, first)->sim, first, world_now_us(world) + 500000);
+    world_request(world, first, &last);
+    read = locked(read, 8, true);
+    ticket = world_request(world, first, &read);
+    world_run(world, 400000);
+    return ticket;
+}
+
+static void test_holder_sees_unreplicated_writes(void **state)
+{
+    struct world *world = *state;
+    uint64_t ticket;
+
+    ask_ok(world, owner(world, 0), locked(typed_put("h", "ha", "1"), 7, false));
+    world_set_mute(world, MESSAGE_APPLY, true);
+    ticket = read_after_unsynced_write(world, typed_request(METHOD_GROUP, "h", ""));
+    assert_int_equal(world_wait(world, ticket).reply->scan.item_count, 2);
+}
+
+static void test_holder_does_not_wait_for_replicated_writes(void **state)
+{
+    struct request reads[] = {typed_request(METHOD_GET, "h", "hb"),
+                              typed_request(METHOD_GROUP, "h", ""),
+                              typed_request(METHOD_GROUP, "h", "h")};
+
+    reads[2].list.counts = true;
+    for (size_t i = 0; i < sizeof reads / sizeof *reads; i++) {
+        struct world_reply reply = world_reply(*state, read_after_unsynced_write(*state, reads[i]));
+
+        assert_true(reply.came);
+        assert_int_equal(reply.err, 0);
+        world_run(*state, 1000000);
+    }
 }
 
 static struct request record_read(const char *rest, uint64_t id, enum lock_mode mode)
@@ -507,6 +550,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_holder_keeps_others_out, begin, end),
+        cmocka_unit_test_setup_teardown(test_holder_sees_unreplicated_writes, begin, end),
+        cmocka_unit_test_setup_teardown(test_holder_does_not_wait_for_replicated_writes, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(test_readers_of_a_record_take_turns, begin, end),
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_waiters_do_not_keep_the_holder_out, begin, end),
