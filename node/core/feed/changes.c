@@ -14,11 +14,12 @@
 #include "node/core/feed/api.h"
 
 #include "node/core/auth/api.h"
-#include "node/core/feed/events.h"
+#include "node/core/feed/gap.h"
+#include "node/core/feed/goal.h"
 #include "node/core/feed/idle.h"
 #include "node/core/feed/provisional.h"
+#include "node/core/feed/questions.h"
 #include "node/core/feed/start.h"
-#include "node/core/feed/steer.h"
 #include "node/core/kv/api.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/memory.h"
@@ -27,200 +28,16 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
-#include "node/core/runtime/send.h"
-#include "node/core/shard/greeted.h"
-
-#include <inttypes.h>
 
 enum {
     PAUSE_US_MIN = 5000,
     PAUSE_US_MAX = 100000,
-    YIELD_US = 100,     // between polls that have more to read: other requests run meanwhile
-    GOAL_AGE_MS = 5000, // after which a mark that no owner's changes reach is given up
-    ROUNDS_MAX = 200,   // the number of a round has 8 bits, and must not fit a late answer
+    YIELD_US = 100,   // between polls that have more to read: other requests run meanwhile
+    ROUNDS_MAX = 200, // the number of a round has 8 bits, and must not fit a late answer
     PAGE_BYTES_MAX = 4 * SCAN_BYTES_MAX, // each owner may exceed its share by one large key
-    GAP_SHARDS_SHOWN = 8,
-    PLACE_COST = 512, // bytes: not sizeof, so that every build decides the same
-    WAITING_SHARE = 2 // waiting requests may take this part of those in flight
+    PLACE_COST = 512,                    // bytes: not sizeof, so that every build decides the same
+    WAITING_SHARE = 2                    // waiting requests may take this part of those in flight
 };
-
-enum phase { PHASE_PAUSE, PHASE_EPOCH, PHASE_CLOCKS, PHASE_MAJORITY, PHASE_CHANGES, PHASE_IDLE };
-
-struct changes {
-    struct op op;
-    struct request request; // without the cursor
-    enum conflict_rule rule;
-    bool is_local; // the bucket is read at the level `local`
-    struct arena arena;
-    struct cursor cursor;
-    struct steer *steers; // by shard
-    struct events events;
-    enum phase phase;
-    uint64_t epoch;       // of the topology that this poll uses
-    struct table awaited; // the owners that have not answered in this round
-    uint64_t asked_ms;    // PHASE_CLOCKS
-    uint64_t round_us;    // when the round began
-    uint64_t idle_end_us; // PHASE_IDLE: when the owners forget the question
-    bool has_caught_up;   // the last poll has ended with nothing left to read
-    bool is_blocked;      // in this poll, a shard cannot continue for lack of a majority
-    uint64_t wait_end_us;
-    uint64_t pause_us;
-    bool has_new_stall;     // the client's cursor does not have its start time yet
-    bool has_failed_clocks; // a quorum has not answered; it is not asked again in this request
-    bool has_asked_epoch;
-    uint32_t unconfirmed; // PHASE_EPOCH: the members that may have a newer topology
-};
-
-static uint32_t keys_left(const struct changes *changes)
-{
-    return changes->request.feed.limit - changes->events.keys;
-}
-
-static bool all_have(const struct cursor *cursor, enum cursor_state least)
-{
-    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
-        if (cursor->places[shard].state && cursor->places[shard].state < least)
-            return false;
-    }
-    return true;
-}
-
-// ---- marks --------------------------------------------------------------------------------------
-
-static void goal_drop(struct cursor *cursor)
-{
-    cursor->goal_ms = 0;
-    for (uint32_t shard = 0; shard < cursor->shards; shard++)
-        cursor->places[shard].goal.count = 0;
-}
-
-static bool goal_is_met(struct node *node, const struct changes *changes)
-{
-    const struct cursor *cursor = &changes->cursor;
-
-    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
-        if (!clock_covers(&cursor->places[shard].done, &cursor->places[shard].goal))
-            return false;
-    }
-    return cursor->goal_ms && all_have(cursor, CURSOR_LOG) &&
-           !provisional_delays_mark(node, changes->request.bucket, cursor);
-}
-
-// An owner that has nothing more, and still lacks the goal after seconds, may be cut off from the
-// others. The goal may also name a write whose only replica is down.
-static void goal_review(const struct node *node, struct changes *changes)
-{
-    struct cursor *cursor = &changes->cursor;
-    bool is_stuck = false;
-
-    if (!cursor->goal_ms || node->wall_ms - cursor->goal_ms < GOAL_AGE_MS)
-        return;
-    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
-        const struct cursor_place *place = &cursor->places[shard];
-
-        changes->steers[shard].wants_change =
-            clock_covers(&place->done, &place->shown) && !clock_covers(&place->done, &place->goal);
-        is_stuck |= changes->steers[shard].wants_change;
-    }
-    if (is_stuck)
-        goal_drop(cursor);
-}
-
-static bool mark_is_due(const struct node *node, const struct changes *changes)
-{
-    const struct cursor *cursor = &changes->cursor;
-    uint32_t every_ms = changes->request.feed.mark_ms;
-
-    return every_ms && !cursor->goal_ms && !changes->has_failed_clocks &&
-           (every_ms == 1 || node->wall_ms - cursor->marked_ms >= every_ms) &&
-           all_have(cursor, CURSOR_LOG);
-}
-
-static bool has_quorum(const struct node *node, const struct steer *steer)
-{
-    return __builtin_popcount(steer->clocks) >= level_resolve(LEVEL_QUORUM, replicas_count(node));
-}
-
-static bool all_have_quorum(const struct node *node, const struct changes *changes)
-{
-    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
-        if (changes->cursor.places[shard].state && !has_quorum(node, &changes->steers[shard]))
-            return false;
-    }
-    return true;
-}
-
-// ---- majorities ---------------------------------------------------------------------------------
-
-static bool asks_for_clocks(enum phase phase)
-{
-    return phase == PHASE_CLOCKS || phase == PHASE_MAJORITY;
-}
-
-// A first snapshot sweeps nothing that the consumer has, so it follows the bucket's read level.
-static bool has_majority(const struct node *node, const struct changes *changes,
-                         const struct steer *steer)
-{
-    bool is_first = steer->place->state == CURSOR_NEW && steer->place->reason == FEED_SNAPSHOT;
-    uint32_t local = changes->is_local && is_first ? owners_local(node, steer->shard) : 0;
-
-    return has_quorum(node, steer) ||
-           2 * __builtin_popcount(steer->clocks & local) > __builtin_popcount(local);
-}
-
-static bool wants_majority(const struct changes *changes)
-{
-    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
-        if (changes->steers[shard].majority == MAJORITY_WANTED)
-            return true;
-    }
-    return false;
-}
-
-static void majority_want(struct steer *steer)
-{
-    steer->majority = MAJORITY_WANTED;
-    steer->clocks = 0;
-    if (steer->place->state == CURSOR_NEW)
-        steer->place->shown.count = 0;
-}
-
-// A resync must begin at a replica that covers these clocks, which have every write that a strict
-// quorum has acknowledged.
-static void majority_take(const struct node *node, struct changes *changes, uint64_t from,
-                          const struct feed_ask *answer)
-{
-    for (const struct feed_shard *at = answer->list; at < answer->list + answer->count; at++) {
-        struct steer *steer = &changes->steers[at->shard];
-        int rank = owner_rank(node, at->shard, from);
-
-        if (at->outcome != FED_CURRENT || rank < 0 || steer->majority != MAJORITY_WANTED)
-            continue;
-        steer->clocks |= (uint8_t)(1U << rank);
-        if (steer->place->state == CURSOR_NEW)
-            clock_join(&steer->place->shown, &at->place.shown);
-        if (has_majority(node, changes, steer))
-            steer->majority = MAJORITY_MET;
-    }
-}
-
-static bool is_cut_off(const struct node *node, const struct changes *changes)
-{
-    return !greeted_listens(node) && members_are_cut_off(node, changes->is_local);
-}
-
-// Whether a wait without events may only mean that changes or marks cannot reach this node.
-static bool waits_in_vain(const struct node *node, const struct changes *changes)
-{
-    const struct cursor *cursor = &changes->cursor;
-
-    for (uint32_t shard = 0; changes->request.feed.mark_ms && shard < cursor->shards; shard++) {
-        if (cursor->places[shard].state &&
-            2 * owners_reachable(node, shard) <= replicas_count(node))
-            return true;
-    }
-    return is_cut_off(node, changes);
-}
 
 // ---- the reply ----------------------------------------------------------------------------------
 
@@ -246,7 +63,7 @@ static void changes_reply(struct node *node, struct op *op)
     struct cursor *cursor = &changes->cursor;
     struct reply *reply = reply_new(node, METHOD_CHANGES);
 
-    if (!all_have(cursor, CURSOR_NEW)) {
+    if (!places_all_have(cursor, CURSOR_NEW)) {
         changes_fail(node, changes, ERR_UNAVAILABLE,
                      "changes: starting a feed needs an owner of every shard, and some did not "
                      "answer: retry");
@@ -277,6 +94,19 @@ static void poll_pause(struct node *node, struct changes *changes, uint64_t paus
     op_look_at(node, &changes->op, node->now_us + pause_us);
 }
 
+// Whether a wait without events may only mean that changes or marks cannot reach this node.
+static bool waits_in_vain(const struct node *node, const struct changes *changes)
+{
+    const struct cursor *cursor = &changes->cursor;
+
+    for (uint32_t shard = 0; changes->request.feed.mark_ms && shard < cursor->shards; shard++) {
+        if (cursor->places[shard].state &&
+            2 * owners_reachable(node, shard) <= replicas_count(node))
+            return true;
+    }
+    return changes_is_cut_off(node, changes);
+}
+
 static void poll_finish(struct node *node, struct changes *changes)
 {
     uint64_t left_us =
@@ -291,7 +121,7 @@ static void poll_finish(struct node *node, struct changes *changes)
         changes_fail(node, changes, ERR_UNAVAILABLE,
                      "changes: this node cannot reach a majority of the replicas: use another "
                      "node, or retry with the same cursor");
-    } else if (!all_have(&changes->cursor, CURSOR_NEW)) { // ends at the deadline
+    } else if (!places_all_have(&changes->cursor, CURSOR_NEW)) { // ends at the deadline
         poll_pause(node, changes, PAUSE_US_MAX);
     } else if (has_news || !left_us || node->draining || changes->op.round >= ROUNDS_MAX) {
         changes_reply(node, &changes->op);
@@ -302,199 +132,26 @@ static void poll_finish(struct node *node, struct changes *changes)
     }
 }
 
-// ---- choosing owners ----------------------------------------------------------------------------
+// ---- rounds -------------------------------------------------------------------------------------
 
-struct trouble {
-    enum steer_verdict verdict; // of the first shard
-    enum feed_reason reason;
-    uint32_t count;
-    const char *shards;
-};
-
-static void trouble_add(struct node *node, struct trouble *trouble, uint32_t shard,
-                        enum steer_verdict verdict, enum feed_reason reason)
+static void trouble_reply(struct node *node, struct changes *changes,
+                          const struct feed_trouble *trouble)
 {
-    if (!trouble->count || (verdict == STEER_GAP && trouble->verdict != STEER_GAP))
-        *trouble = (struct trouble){verdict, reason, 0, ""};
-    if (verdict != trouble->verdict || reason != trouble->reason)
-        return;
-    trouble->count += 1;
-    if (trouble->count <= GAP_SHARDS_SHOWN)
-        trouble->shards = arena_text(&node->arena, "%s%s%" PRIu32, trouble->shards,
-                                     trouble->count > 1 ? ", " : "", shard);
-}
+    const char *text;
+    int err = trouble_error(node, trouble, &text);
 
-static void trouble_reply(struct node *node, struct changes *changes, const struct trouble *trouble)
-{
-    static const char *const causes[] = {
-        [FEED_TRIMMED] = "no owner's change log has all the changes since this cursor",
-        [FEED_LOST] = "the disk that served the last page is lost or was rolled back",
-        [FEED_UNREACHABLE] = "only an unreachable owner could continue from this cursor"};
-    const char *shards = arena_text(
-        &node->arena, "shard%s %s%s", trouble->count > 1 ? "s" : "", trouble->shards,
-        trouble->count > GAP_SHARDS_SHOWN
-            ? arena_text(&node->arena, " and %" PRIu32 " more", trouble->count - GAP_SHARDS_SHOWN)
-            : "");
-
-    node->counts.feed_gaps += trouble->verdict == STEER_GAP;
-    if (trouble->verdict == STEER_GAP)
-        changes_fail(node, changes, ERR_GAP,
-                     arena_text(&node->arena, "%s: %s (%s): resync to receive the keys again",
-                                feed_reason_names[trouble->reason], causes[trouble->reason],
-                                shards));
-    else
-        changes_fail(node, changes,
-                     trouble->verdict == STEER_DAMAGED ? ERR_DAMAGED : ERR_UNAVAILABLE,
-                     arena_text(&node->arena,
-                                "changes: no owner has been able to continue %s for 10 s%s: retry "
-                                "with the same cursor",
-                                shards,
-                                trouble->verdict == STEER_DAMAGED
-                                    ? ", because of corrupt records or read errors"
-                                    : ""));
-}
-
-static void shard_resync(struct node *node, struct changes *changes, struct steer *steer,
-                         enum feed_reason reason)
-{
-    *steer->place = cursor_place_in(&changes->arena, CURSOR_NEW);
-    steer->place->reason = reason;
-    *steer = (struct steer){steer->shard, steer->place, .refused = steer->refused};
-    majority_want(steer);
-    changes->cursor.goal_ms = 0;
-    node->counts.feed_resyncs += 1;
-}
-
-// No owner is left to ask. A node that is cut off does not make the consumer wait for one.
-static void shard_judge(struct node *node, struct changes *changes, struct steer *steer,
-                        struct trouble *trouble)
-{
-    uint64_t stalled_ms = steer->place->stalled_ms;
-    enum steer_verdict verdict = steer_judge(node, steer, &steer->reason);
-
-    changes->has_new_stall |= steer->place->stalled_ms != stalled_ms;
-    steer->has_gap = verdict == STEER_GAP;
-    steer->is_settled = !steer->has_gap;
-    if (steer->has_gap)
-        return;
-    if (verdict != STEER_DAMAGED && is_cut_off(node, changes))
-        changes->is_blocked = true;
-    else if (verdict != STEER_WAIT)
-        trouble_add(node, trouble, steer->shard, verdict, steer->reason);
-}
-
-// Without a majority, this node may be the only one that cannot continue from the cursor.
-static void gap_settle(struct node *node, struct changes *changes, struct steer *steer,
-                       struct trouble *trouble)
-{
-    steer->is_settled = steer->majority != MAJORITY_UNASKED;
-    if (steer->majority == MAJORITY_UNASKED)
-        majority_want(steer);
-    else if (steer->majority == MAJORITY_MISSED)
-        changes->is_blocked = true;
-    else if (changes->request.feed.resync && steer->place->state >= CURSOR_SCAN)
-        shard_resync(node, changes, steer, steer->reason);
-    else
-        trouble_add(node, trouble, steer->shard, STEER_GAP, steer->reason);
-}
-
-static void shard_assign(struct node *node, struct changes *changes, struct steer *steer,
-                         struct trouble *trouble)
-{
-    if (steer->is_settled || steer->majority == MAJORITY_WANTED)
-        return;
-    if (!steer->has_gap)
-        steer->asked = steer_choose(node, steer);
-    if (!steer->has_gap && !steer->asked)
-        shard_judge(node, changes, steer, trouble);
-    if (steer->has_gap)
-        gap_settle(node, changes, steer, trouble);
-}
-
-// ---- asking -------------------------------------------------------------------------------------
-
-// Sends the question with the shards that are meant for this member.
-static void member_ask(struct node *node, struct changes *changes, uint64_t member,
-                       struct feed_ask *ask)
-{
-    struct message message = {.kind = MESSAGE_FEED, .op = op_asking(&changes->op)};
-
-    ask->count = 0;
-    node->scratch.size = 0;
-    for (uint32_t shard = 0; shard < ask->shards; shard++) {
-        const struct steer *steer = &changes->steers[shard];
-
-        if (changes->phase == PHASE_MAJORITY && steer->majority != MAJORITY_WANTED)
-            continue;
-        if (steer->asked == member && steer->place->state == CURSOR_NEW)
-            clock_encode(&steer->place->shown, &node->scratch);
-        if (!ask->wants_clocks && steer->asked == member)
-            ask->list[ask->count++] = (struct feed_shard){
-                shard, steer->only_checks ? FED_REFUSED : FED_CURRENT, *steer->place};
-        else if (ask->wants_clocks && steer->place->state && owner_rank(node, shard, member) >= 0)
-            ask->list[ask->count++] = (struct feed_shard){.shard = shard};
-    }
-    ask->events = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    node->scratch.size = 0;
-    feed_ask_encode(ask, &node->scratch);
-    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    node_send(node, member, &message);
-}
-
-// Asks the awaited members, which share the page equally. Half of the timeout is left for others.
-static void members_ask(struct node *node, struct changes *changes, enum phase phase)
-{
-    struct cursor *cursor = &changes->cursor;
-    uint32_t left = (uint32_t)changes->awaited.count, keys = keys_left(changes);
-    uint32_t first = (uint32_t)rng_below(&node->rng, members_count(node));
-    size_t bytes = changes->events.bytes.size;
-    uint32_t share = bytes < SCAN_BYTES_MAX ? (uint32_t)(SCAN_BYTES_MAX - bytes) / left + 1 : 0;
-    struct feed_ask ask = {.wants_clocks = asks_for_clocks(phase),
-                           .epoch = asks_for_clocks(phase) ? changes->epoch : cursor->epoch,
-                           .shards = cursor->shards,
-                           .bucket = changes->request.bucket,
-                           .prefix = changes->request.feed.prefix,
-                           .list = arena_alloc(&node->arena, cursor->shards * sizeof *ask.list)};
-
-    changes->phase = phase;
-    changes->round_us = node->now_us;
-    changes->op.round += 1;
-    for (uint32_t i = 0; left > 0 && i < members_count(node); i++) {
-        uint64_t member = member_at(node, (first + i) % members_count(node));
-
-        if (!table_find(&changes->awaited, member))
-            continue;
-        ask.bytes_max = steer_page_bytes(node, member, share);
-        ask.keys_max = keys / left--;
-        keys -= ask.keys_max;
-        member_ask(node, changes, member, &ask);
-    }
-    op_look_at(node, &changes->op,
-               node->now_us +
-                   (uint64_t)changes->request.timeout_ms * (ask.wants_clocks ? 250 : 500));
-}
-
-// Returns false if no member is reachable, which requires that this node is no longer one.
-static bool owners_ask_clocks(struct node *node, struct changes *changes, enum phase phase)
-{
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        if (steer_reaches(node, member_at(node, i)))
-            table_set(&changes->awaited, member_at(node, i), changes);
-    }
-    if (changes->awaited.count)
-        members_ask(node, changes, phase);
-    return changes->awaited.count > 0;
+    changes_fail(node, changes, err, text);
 }
 
 static void round_begin(struct node *node, struct changes *changes)
 {
-    struct trouble trouble = {0};
+    struct feed_trouble trouble = {0};
 
     table_done(&changes->awaited);
     for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
         struct steer *steer = &changes->steers[shard];
 
-        shard_assign(node, changes, steer, &trouble);
+        shard_assign_owner(node, changes, steer, &trouble);
         if (steer->asked)
             table_set(&changes->awaited, steer->asked, changes);
     }
@@ -503,8 +160,8 @@ static void round_begin(struct node *node, struct changes *changes)
     else if (trouble.count)
         trouble_reply(node, changes, &trouble);
     else if (changes->awaited.count)
-        members_ask(node, changes, PHASE_CHANGES);
-    else if (!wants_majority(changes) || !owners_ask_clocks(node, changes, PHASE_MAJORITY))
+        questions_send(node, changes, PHASE_CHANGES);
+    else if (!majority_is_wanted(changes) || !questions_send_clocks(node, changes, PHASE_MAJORITY))
         poll_finish(node, changes);
 }
 
@@ -523,38 +180,6 @@ static void steers_reset(struct node *node, struct changes *changes)
             majority_want(&changes->steers[shard]);
     }
     changes->is_blocked = false;
-}
-
-// A cursor has a newer topology than this node if the node lags, or if the cluster was rolled back.
-// A member answers a question for clocks only at the same epoch, so if all answer, it was rolled
-// back. Returns whether the members are being asked.
-static bool epoch_ask(struct node *node, struct changes *changes)
-{
-    struct feed_ask ask = {
-        .wants_clocks = true, .epoch = changes->epoch, .shards = node->topology->shards};
-
-    if (changes->has_asked_epoch ||
-        (changes->cursor.epoch <= changes->epoch && changes->cursor.shards <= ask.shards))
-        return false;
-    table_done(&changes->awaited);
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        if (member_is_dead(node, member_at(node, i)))
-            continue;
-        if (!steer_reaches(node, member_at(node, i)))
-            return false;
-        table_set(&changes->awaited, member_at(node, i), changes);
-    }
-    changes->has_asked_epoch = true;
-    changes->unconfirmed = (uint32_t)changes->awaited.count;
-    changes->phase = PHASE_EPOCH;
-    changes->op.round += 1;
-    ask.list = arena_alloc(&node->arena, ask.shards * sizeof *ask.list);
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        if (table_find(&changes->awaited, member_at(node, i)))
-            member_ask(node, changes, member_at(node, i), &ask);
-    }
-    op_look_at(node, &changes->op, node->now_us + (uint64_t)changes->request.timeout_ms * 250);
-    return true;
 }
 
 static void epoch_settle(struct node *node, struct changes *changes)
@@ -583,7 +208,7 @@ static void poll_start(struct node *node, struct changes *changes)
 {
     changes->epoch = node->topology->epoch;
     steers_reset(node, changes);
-    if (epoch_ask(node, changes))
+    if (questions_send_epoch(node, changes))
         return;
     if (changes->cursor.shards > node->topology->shards) {
         changes_fail(node, changes, ERR_UNAVAILABLE,
@@ -594,13 +219,13 @@ static void poll_start(struct node *node, struct changes *changes)
     goal_review(node, changes);
     table_done(&changes->awaited);
     if (!mark_is_due(node, changes)) {
-        if (!wants_majority(changes) || !owners_ask_clocks(node, changes, PHASE_MAJORITY))
+        if (!majority_is_wanted(changes) || !questions_send_clocks(node, changes, PHASE_MAJORITY))
             round_begin(node, changes);
         return;
     }
     goal_drop(&changes->cursor);
     changes->asked_ms = node->wall_ms;
-    if (!owners_ask_clocks(node, changes, PHASE_CLOCKS))
+    if (!questions_send_clocks(node, changes, PHASE_CLOCKS))
         round_begin(node, changes);
 }
 
@@ -660,7 +285,7 @@ static void round_end(struct node *node, struct changes *changes)
         epoch_settle(node, changes);
         return;
     }
-    if (changes->phase == PHASE_CLOCKS && all_have_quorum(node, changes))
+    if (changes->phase == PHASE_CLOCKS && goal_has_quorum(node, changes))
         changes->cursor.goal_ms = changes->asked_ms;
     else if (changes->phase == PHASE_CLOCKS)
         changes->has_failed_clocks = changes->awaited.count > 0;
@@ -673,21 +298,6 @@ static void round_end(struct node *node, struct changes *changes)
             steer->majority = MAJORITY_MISSED;
     }
     round_begin(node, changes);
-}
-
-static void clocks_take(const struct node *node, struct changes *changes, uint64_t from,
-                        const struct feed_ask *answer)
-{
-    for (const struct feed_shard *at = answer->list; at < answer->list + answer->count; at++) {
-        struct steer *steer = &changes->steers[at->shard];
-        int rank = owner_rank(node, at->shard, from);
-
-        if (at->outcome != FED_CURRENT || rank < 0 || has_quorum(node, steer))
-            continue;
-        steer->clocks |= (uint8_t)(1U << rank);
-        if (changes->cursor.provisional.size || !clock_covers(&steer->place->done, &at->place.done))
-            clock_join(&steer->place->goal, &at->place.done);
-    }
 }
 
 static void changes_take(struct node *node, struct changes *changes, uint64_t from,
@@ -704,7 +314,7 @@ static void changes_take(struct node *node, struct changes *changes, uint64_t fr
             steer_postpone(&changes->steers[answer->list[i].shard]);
         return;
     }
-    if (events_append(node, &changes->events, answer->events, keys_left(changes)))
+    if (events_append(node, &changes->events, answer->events, changes_keys_left(changes)))
         return;
     provisional_note(node, &changes->request, answer->events, &changes->cursor, &changes->arena);
     op_account(node, &changes->op, answer->events.size);
@@ -734,8 +344,9 @@ static void changes_peer_gone(struct node *node, struct op *op, uint64_t peer)
     if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
         !table_remove(&changes->awaited, peer))
         return;
-    if (!changes->awaited.count || (changes->phase == PHASE_MAJORITY && !wants_majority(changes)) ||
-        (changes->phase == PHASE_CLOCKS && all_have_quorum(node, changes)))
+    if (!changes->awaited.count ||
+        (changes->phase == PHASE_MAJORITY && !majority_is_wanted(changes)) ||
+        (changes->phase == PHASE_CLOCKS && goal_has_quorum(node, changes)))
         round_end(node, changes);
 }
 
@@ -761,7 +372,7 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
         if (changes->phase == PHASE_MAJORITY)
             majority_take(node, changes, from, &answer);
         else if (answer.wants_clocks)
-            clocks_take(node, changes, from, &answer);
+            goal_take(node, changes, from, &answer);
         else
             changes_take(node, changes, from, &answer);
     }

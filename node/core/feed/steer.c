@@ -4,6 +4,7 @@
 // waits for the others; asking the first one again would keep `shown` ahead of their clocks.
 #include "node/core/feed/steer.h"
 
+#include "node/core/quorum/levels.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/time/api.h"
@@ -19,6 +20,11 @@ bool steer_reaches(const struct node *node, uint64_t member)
 {
     return member == node->settings.self.id ||
            (node_reachable(node, member) && peer_has(node, member, FEATURE_0_3));
+}
+
+bool steer_has_quorum(const struct node *node, const struct steer *steer)
+{
+    return __builtin_popcount(steer->clocks) >= level_resolve(LEVEL_QUORUM, replicas_count(node));
 }
 
 uint32_t steer_page_bytes(const struct node *node, uint64_t owner, uint32_t bytes)

@@ -39,6 +39,9 @@ enum steer_verdict {
 // Whether a feed may send a question to this member.
 bool steer_reaches(const struct node *node, uint64_t member);
 
+// Whether a quorum of the shard's owners has reported its clocks.
+bool steer_has_quorum(const struct node *node, const struct steer *steer);
+
 // The state of a shard at the start of a poll.
 struct steer steer_begin(uint32_t shard, struct cursor_place *place);
 
