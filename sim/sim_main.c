@@ -2,7 +2,7 @@
 // quorate-sim: experiments on clusters that are not there.
 #include "base/err.h"
 #include "base/version.h"
-#include "sim/check/command.h"
+#include "sim/campaign/command.h"
 #include "sim/cluster/cluster.h"
 #include "sim/forecast/command.h"
 #include "sim/placement/placement.h"

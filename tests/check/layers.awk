@@ -40,6 +40,7 @@ BEGIN {
     rule("sim/dynamo", "base node/data node/core node/dynamo sim/world sim/checker sim/frontend")
     rule("sim/check", "base node/data node/core node/store sim/world sim/checker sim/frontend " \
          "sim/redis sim/dynamo")
+    rule("sim/campaign", "base sim/world sim/checker sim/check")
     rule("sim/checker", "base node/data")
     rule("sim/reproduce", "base sim/number sim/output sim/placement")
     folders["tests"] = 1

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Seeds, knobs and shrinking of `quorate-sim check`, and a few whole runs.
 #include "base/err.h"
-#include "sim/check/shrink.h"
+#include "sim/campaign/shrink.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sim/check/shrink.h"
+#include "sim/campaign/shrink.h"
 
 #include "base/err.h"
-#include "sim/check/campaign.h"
+#include "sim/campaign/campaign.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 // Makes a failing run smaller while it still fails: a shorter phase, fewer faults (delta debugging:
 // Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002), fewer clients,
 // keys, nodes.
-#ifndef SIM_CHECK_SHRINK_H
-#define SIM_CHECK_SHRINK_H
+#ifndef SIM_CAMPAIGN_SHRINK_H
+#define SIM_CAMPAIGN_SHRINK_H
 
 #include "sim/check/trial.h"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sim/check/command.h"
+#include "sim/campaign/command.h"
 #include "base/err.h"
 #include "base/option.h"
 #include "base/text.h"
-#include "sim/check/campaign.h"
-#include "sim/check/shrink.h"
+#include "sim/campaign/campaign.h"
+#include "sim/campaign/shrink.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 // Each worker is a process that takes every n-th seed and writes one result after another into its
 // pipe. When a worker dies, its seed was the one behind its last result; another process goes on
 // behind that. What a worker said on standard error belongs to the finding and is left there.
-#include "sim/check/campaign.h"
+#include "sim/campaign/campaign.h"
 
 #include "base/check.h"
 #include "base/err.h"

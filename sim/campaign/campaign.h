@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Many runs, in several processes: a run that aborts, or never ends, is a finding like any other
 // and does not end the campaign.
-#ifndef SIM_CHECK_CAMPAIGN_H
-#define SIM_CHECK_CAMPAIGN_H
+#ifndef SIM_CAMPAIGN_CAMPAIGN_H
+#define SIM_CAMPAIGN_CAMPAIGN_H
 
 #include "sim/check/trial.h"
 
