@@ -132,8 +132,23 @@ static void turn_pass(struct node *node, uint64_t next)
         buffer_add(&node->conditional->turns, &next, sizeof next);
 }
 
+static void room_offer(struct node *node, const struct wait_queue *waiting)
+{
+    if (waiting && waiting->first)
+        turn_pass(node, queue_first(waiting)->id);
+}
+
+static void room_leave(struct node *node, struct task *task)
+{
+    const struct wait_queue *waiting = task->room.queue;
+
+    queue_remove(&task->room);
+    room_offer(node, waiting);
+}
+
 static void task_end(struct node *node, struct task *task)
 {
+    room_leave(node, task);
     turn_pass(node, task_step_out(node, task));
     poll_end(node, &task->poll);
 }
@@ -243,6 +258,38 @@ static void accept_ask(struct node *node, struct task *task, bool again)
     round_ask(node, &task->poll, &message, UINT32_MAX);
 }
 
+// Writes get room in the order in which they asked for it, so small ones cannot starve a large one.
+static bool task_has_room(const struct node *node, const struct task *task)
+{
+    const struct leading *leading = term_find(node, task->poll.key.shard);
+
+    return (!leading->waiting.first || leading->waiting.first == &task->room) &&
+           term_has_room(node, leading, task->room_size);
+}
+
+static bool task_fits(const struct node *node, struct task *task, const struct object *merged)
+{
+    struct request request = task_wish(task);
+
+    task->room_size = put_renews(&request) ? versions_size(merged->versions, merged->count)
+                                           : request.write.value.size;
+    return task_has_room(node, task);
+}
+
+// The task stays first in its key's line, so what it has read remains current. It gives up after
+// half its time, while the node that forwarded it can still learn that nothing was written.
+static void room_await(struct node *node, struct task *task)
+{
+    struct op *op = &task->poll.op;
+
+    if (node->now_us + op_age_us(node, op) >= op->deadline.item.key)
+        task_fail(node, task, ERR_OVERLOADED,
+                  "too many conditional writes are in flight for this shard: nothing was written; "
+                  "retry with backoff");
+    else if (!task->room.queue)
+        queue_append(&term_find(node, task->poll.key.shard)->waiting, &task->room, op);
+}
+
 // Nobody waits any more, or has been told that time is up: what he was told next must stay true.
 static bool is_over(const struct node *node, const struct task *task)
 {
@@ -254,20 +301,12 @@ static bool is_over(const struct node *node, const struct task *task)
 static void task_decide(struct node *node, struct task *task, const struct object *merged)
 {
     struct leading *leading = term_find(node, task->poll.key.shard);
-    struct request request = task_wish(task);
-    size_t size = put_renews(&request) ? versions_size(merged->versions, merged->count)
-                                       : request.write.value.size;
 
+    room_leave(node, task);
     recall_begin(node, task);
     if (is_over(node, task)) {
         task_fail(node, task, ERR_UNAVAILABLE,
                   "timed out before the condition was evaluated: nothing was done");
-        return;
-    }
-    if (!term_has_room(node, leading, size)) {
-        task_fail(node, task, ERR_OVERLOADED,
-                  "too many conditional writes are in flight for this shard: nothing was written; "
-                  "retry with backoff");
         return;
     }
     task_write(node, task, merged);
@@ -302,8 +341,10 @@ static void task_applied(struct node *node, struct task *task)
 {
     struct leading *leading = term_find(node, task->poll.key.shard);
 
-    if (task_is_of(task, leading))
+    if (task_is_of(task, leading)) {
         term_applied(node, leading, task->number, task->write.size);
+        room_offer(node, &leading->waiting);
+    }
     recall_end(node, task, &(struct version){.dot = task->dot}, task->poll.op.method == METHOD_PUT);
     task_hand_on(node, task);
     if (!task->found)
@@ -319,6 +360,7 @@ static void task_judge(struct node *node, struct task *task)
     struct object answers, merged;
     bool unanimous = answers_merge(node, poll, &answers);
     bool decided = task->dot.counter && clock_contains(&answers.rest, task->dot);
+    bool was_handed = task->handed;
     const char *why = NULL;
 
     object_copy(&node->arena, &answers, &merged); // the task may end before the step does
@@ -341,6 +383,10 @@ static void task_judge(struct node *node, struct task *task)
         task_reply_read(node, task, &merged, unanimous);
     } else if ((why = task_refusal(node, task, &merged))) {
         task_reply_refused(node, task, &merged, unanimous, why);
+    } else if (!task_fits(node, task, &merged)) {
+        task->handed = was_handed; // it is evaluated again, with the same answers
+        room_await(node, task);
+        return;
     } else if (task_suits(node, task, &merged)) {
         task_decide(node, task, &merged);
         return;
@@ -370,7 +416,8 @@ static bool task_decide_at_once(struct node *node, struct task *task)
     struct object own;
 
     if (task->dot.counter || node->draining || !recall_find(node, task, &own) ||
-        task_refusal(node, task, &own) || !is_wanted_still(node, task))
+        task_refusal(node, task, &own) || !task_fits(node, task, &own) ||
+        !is_wanted_still(node, task))
         return false;
     task->handed = false;
     if (task_suits(node, task, &own))
@@ -454,6 +501,8 @@ static void task_settle(struct node *node, struct op *op)
              (task->state == TASK_READS &&
               (task_overlooks(node, task) || !is_wanted_still(node, task))))
         return; // another answer is wanted, or its turn
+    else if (task->room.queue && !task_has_room(node, task))
+        room_await(node, task);
     else if (task->state == TASK_READS)
         task_judge(node, task);
     else if (task->state == TASK_ACCEPTS)
@@ -654,6 +703,15 @@ static void heard_settle(struct node *node)
     }
 }
 
+// A term may have begun since the turn was passed, with a write of the task's key.
+static void turn_take(struct node *node, struct task *task)
+{
+    if (task->room.queue)
+        task_settle(node, &task->poll.op);
+    else if (task_is_first(task) && !task_goes_on(node, task) && task->state == TASK_QUEUED)
+        task_start(node, task);
+}
+
 void leader_step(struct node *node)
 {
     if (clocks_take_heard(node) && node->conditional->terms.count)
@@ -671,10 +729,8 @@ void leader_step(struct node *node)
 
             memcpy(&id, node->conditional->turns.data + at, sizeof id);
             task = (struct task *)op_find(node, id);
-            // A term may have begun since, with a write of its key.
-            if (task && task_is_first(task) && !task_goes_on(node, task) &&
-                task->state == TASK_QUEUED)
-                task_start(node, task);
+            if (task)
+                turn_take(node, task);
         }
         node->conditional->turns.size = 0;
     }

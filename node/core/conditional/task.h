@@ -31,6 +31,8 @@ struct task {
     struct buffer wish;   // struct request
     struct buffer write;  // struct written, encoded
     struct waiter turn;   // in the line of its key
+    struct waiter room;   // in its term's queue, after its condition has held
+    size_t room_size;     // the bytes that it waits for there
     bool found;           // its term began with it: it has no client
     bool ahead;           // it reads while the write before it is under way ..
     bool handed;          // .. and that is done: `write` has it

@@ -23,6 +23,7 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/queue.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 
@@ -41,6 +42,16 @@ static void leading_done(struct node *node, struct op *op)
     table_remove(&node->conditional->terms, ((struct leading *)op)->poll.key.shard);
 }
 
+// Tasks wait for room only while their term leads. Afterwards they start again (leader_step).
+static void waiters_dismiss(struct node *node, struct op *op)
+{
+    struct wait_queue *waiting = &((struct leading *)op)->waiting;
+
+    (void)node;
+    while (waiting->first)
+        queue_remove(waiting->first);
+}
+
 static const struct op_form leading_form; // at the end of this file
 
 struct leading *term_find(const struct node *node, uint32_t shard)
@@ -54,6 +65,7 @@ static void phase_set(struct node *node, struct leading *leading, enum term_phas
     if (phase == TERM_LEADS && leading->phase != phase)
         leading->led_us = node->now_us;
     leading->phase = phase;
+    waiters_dismiss(node, &leading->poll.op);
     node->conditional->terms_changed = true;
 }
 
@@ -410,6 +422,7 @@ static const struct op_form leading_form = {
     .kind = OP_TERM,
     .size = sizeof(struct leading),
     .buffers = {offsetof(struct leading, opens)},
+    .ended = waiters_dismiss,
     .done = leading_done,
     .answers = {MESSAGE_LED, MESSAGE_DECIDED},
     .answered = term_answered,
