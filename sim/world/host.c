@@ -343,6 +343,15 @@ static int open_store(struct sim *sim, struct host *host)
     return 0;
 }
 
+static uint32_t longest_delay_us(const struct sim_settings *settings)
+{
+    uint32_t apart_us = 0;
+
+    for (uint32_t i = 0; settings->apart_us && i < settings->nodes * settings->nodes; i++)
+        apart_us = settings->apart_us[i] > apart_us ? settings->apart_us[i] : apart_us;
+    return settings->delay_us + apart_us;
+}
+
 static int open_node(struct sim *sim, struct host *host)
 {
     struct node_settings settings;
@@ -365,8 +374,8 @@ static int open_node(struct sim *sim, struct host *host)
     settings.operations_max = sim->settings.operations_max;
     // Real parts have thousands of records. Each costs a round trip, so slow links get larger ones.
     if (sim->settings.indexed)
-        settings.ordered_part_items =
-            1 + (uint32_t)rng_below(&host->process_rng, 16) + sim->settings.delay_us / 2000;
+        settings.ordered_part_items = 1 + (uint32_t)rng_below(&host->process_rng, 16) +
+                                      longest_delay_us(&sim->settings) / 2000;
     if (sim->settings.value_size_max)
         settings.value_size_max = sim->settings.value_size_max;
     if (sim->settings.wan_bytes_per_s)
