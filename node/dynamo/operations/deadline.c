@@ -59,11 +59,11 @@ void deadlines_tick(struct dynamo *dynamo)
         if (one->tick_ms)
             one->op->age_ms += dynamo->duty.monotonic_ms - one->tick_ms;
         one->tick_ms = dynamo->duty.monotonic_ms;
-        if (one->op->age_ms >= DEADLINE_MS) {
+        if (deadline_has_passed(one->op)) {
             TAILQ_REMOVE(&dynamo->deadlines, one, entry);
             TAILQ_INSERT_HEAD(&dynamo->deadlines, one, entry);
         }
     }
-    while ((one = TAILQ_FIRST(&dynamo->deadlines)) && one->op->age_ms >= DEADLINE_MS)
+    while ((one = TAILQ_FIRST(&dynamo->deadlines)) && deadline_has_passed(one->op))
         expire(dynamo, one);
 }

@@ -19,6 +19,12 @@ static inline bool deadline_is_near(const struct operation *op)
     return op->age_ms >= DEADLINE_COMPETE_MS;
 }
 
+// Whether the client has been told TIMEOUT. A write that began now could undo that client's next.
+static inline bool deadline_has_passed(const struct operation *op)
+{
+    return op->age_ms >= DEADLINE_MS;
+}
+
 // Updates the ages of the unanswered requests, and answers the overdue ones.
 void deadlines_tick(struct dynamo *dynamo);
 

@@ -296,10 +296,10 @@ static uint32_t changes_count(const struct json *request)
 
 static bool has_same_units(const struct json *request, const struct json *before, const char *name)
 {
-    const struct json *new = json_member(json_member(request, "ProvisionedThroughput"), name);
+    const struct json *wanted = json_member(json_member(request, "ProvisionedThroughput"), name);
     const struct json *old = json_member(json_member(before, "ProvisionedThroughput"), name);
 
-    return new &&old &&slice_equal(new->text, old->text);
+    return wanted && old && slice_equal(wanted->text, old->text);
 }
 
 static int table_edit(struct operation *op, struct alteration *alteration, const struct table *old,

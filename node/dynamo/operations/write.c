@@ -127,8 +127,10 @@ static void renew(struct operation *op, struct write *write, struct known *known
                               .given = write->given,
                               .then = renewed,
                               .place = write->place,
+                              .lock = write->lock,
                               .parent = write,
                               .known = known};
+    write->lock = (struct dynamo_lock){0};
     write_begin(op, renewal);
 }
 
@@ -251,7 +253,7 @@ static void item_written(struct operation *op, void *what, const struct dynamo_a
     struct write *write = what;
     struct slice why = answer->why.size ? answer->why : slice_of_text(err_text(answer->err));
 
-    if (!answer->err || answer->err == ERR_PRECONDITION)
+    if (write->lock.releases && (!answer->err || answer->err == ERR_PRECONDITION))
         write->lock = (struct dynamo_lock){0};
     if (answer->err == ERR_PRECONDITION && ++write->attempts < ATTEMPTS_MAX &&
         (!deadline_is_near(op) || !write->reads || must_repair(write))) {
@@ -274,14 +276,22 @@ static void item_written(struct operation *op, void *what, const struct dynamo_a
 
 // ---- the item -----------------------------------------------------------------------------------
 
+static bool is_abandoned(const struct operation *op, const struct write *write)
+{
+    return deadline_has_passed(op) && write->kind != WRITE_RENEW;
+}
+
 static void item_write(struct operation *op, struct write *write)
 {
     struct dynamo_question question =
         operation_question(write->kind == WRITE_DELETE ? DYNAMO_DELETE : DYNAMO_PUT, &write->place);
     struct buffer text = {0};
 
-    if (op->age_ms >= DEADLINE_MS && !must_repair(write)) { // it could undo its client's next write
-        item_written(op, write, &(struct dynamo_answer){.err = ERR_UNAVAILABLE});
+    if (is_abandoned(op, write)) { // a further attempt only repairs the entries
+        int err = must_repair(write) ? ERR_PRECONDITION : ERR_UNAVAILABLE;
+
+        operation_unlock(op, &write->place, &write->lock);
+        item_written(op, write, &(struct dynamo_answer){.err = err});
         return;
     }
     if (write->kind != WRITE_DELETE) {
@@ -296,8 +306,9 @@ static void item_write(struct operation *op, struct write *write)
     question.token = write->token;
     question.is_follow_up = write->reads || write->parent;
     question.may_overfill = write->kind == WRITE_RENEW || (write->fresh && !write->attempts);
+    // A slow write keeps its lock to the end, because a renewal would have no time to queue again.
+    write->lock.releases = write->reads && !deadline_is_near(op);
     question.lock = write->lock;
-    question.lock.releases = write->reads;
     ask(op, write, &question, item_written, write);
     buffer_done(&text);
 }
@@ -457,6 +468,8 @@ int write_evaluate(struct operation *op, struct write *write, const struct dynam
 {
     if (old_read(op, write, answer))
         return ERR_INVALID;
+    if (is_abandoned(op, write))
+        return operation_store_fault(&write->scope, ERR_UNAVAILABLE);
     if (write->condition && !judge_condition(&write->arena, write->condition, &write->old))
         return scope_refuse(&write->scope, FAULT_CONDITION, "The conditional request failed");
     return new_make(write);
@@ -480,10 +493,11 @@ static void item_fetch(struct operation *op, struct write *write, operation_then
 {
     struct marks_reader reader = {.place = write->place,
                                   .policy = must_repair(write) ? MARKS_PERSIST : MARKS_WRITE,
-                                  .priority = write->parent ? DYNAMO_FINISHING : DYNAMO_NORMAL,
-                                  .lock = operation_lock(op, DYNAMO_EXCLUSIVE)};
+                                  .priority = write->parent ? DYNAMO_FINISHING : DYNAMO_NORMAL};
 
-    write->lock = reader.lock;
+    if (!write->lock.mode)
+        write->lock = operation_lock(op, DYNAMO_EXCLUSIVE);
+    reader.lock = write->lock;
     arena_reset(&write->arena);
     write->stale = write->fresh = NULL;
     write->reads = true;
@@ -601,12 +615,21 @@ static void early_fetched(struct operation *op, void *what, const struct dynamo_
     early_step(op, early);
 }
 
+// An altered table has the same items, so the write keeps its place in the item's queue.
 static void early_described(struct operation *op, void *what, struct known *known, int err)
 {
     struct early *early = what;
+    struct write *write = early->write;
+    struct scope trial = {.arena = &op->arena};
 
     early->err = err;
-    early->is_current = known && &known->table == early->write->table;
+    early->is_current = known && known->table.id == write->table->id;
+    if (early->is_current && &known->table != write->table) {
+        known->uses++;
+        op->tables[op->table_count++] = known;
+        write->table = &known->table;
+        early->is_current = write_check(&trial, write) == 0;
+    }
     early_step(op, early);
 }
 

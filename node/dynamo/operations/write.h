@@ -67,7 +67,7 @@ struct write {
 int write_check(struct scope *scope, const struct write *write);
 
 // Sets `old` from a read of the item, tests the condition and computes `new`, all in the write's
-// arena. A refusal is noted in its scope.
+// arena. A refusal is noted in its scope. Every write is refused after its request's deadline.
 int write_evaluate(struct operation *op, struct write *write, const struct dynamo_answer *answer);
 
 // The entries that `old` and `new` have in a global index.
@@ -88,7 +88,8 @@ bool write_table_is_gone(struct arena *arena, const struct table *table,
 void write_begin(struct operation *op, struct write *write);
 
 // write_begin if `table` may be outdated or NULL: reads the item and the current description at the
-// same time. Calls `restart` instead of `then` if the table differs, or if no read is needed.
+// same time. Calls `restart` instead of `then` if the table has been deleted, the write does not
+// suit it, or no read is needed.
 void write_begin_early(struct operation *op, struct write *write,
                        void (*restart)(struct operation *op, struct write *write));
 

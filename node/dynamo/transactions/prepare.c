@@ -105,7 +105,7 @@ static void evaluate(struct operation *op, struct transact_action *action,
     if (write_evaluate(op, write, answer) == 0 && !action->keeps_item)
         image_make(op, action);
     else if (write->scope.of_store)
-        transact_fail(op, transact, ERR_DAMAGED);
+        transact_fail(op, transact, deadline_has_passed(op) ? ERR_UNAVAILABLE : ERR_DAMAGED);
     else if (write->scope.fault)
         transact_cancel(action, write->scope.fault, write->scope.message);
     action->old_size = size_of(&write->old);

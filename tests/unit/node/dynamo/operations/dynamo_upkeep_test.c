@@ -64,6 +64,7 @@ struct trap {
     int err;  // of all further ones; 0: the next one waits for `meanwhile`
     void (*meanwhile)(struct dynamo_client *c);
     struct dynamo_client *client;
+    bool releases; // the last trapped question released its lock
 };
 
 static int spring(struct dynamo_memory *memory, const struct dynamo_question *question, void *what)
@@ -73,6 +74,7 @@ static int spring(struct dynamo_memory *memory, const struct dynamo_question *qu
     if (question->verb != trap->verb || !slice_is(question->bucket, trap->bucket) ||
         trap->skip-- > 0)
         return 0;
+    trap->releases = question->lock.releases;
     if (trap->meanwhile) {
         memory->before = NULL;
         on_another_node(trap->client, trap->meanwhile);
@@ -229,6 +231,59 @@ static void a_slow_writer_enters_an_index_that_was_backfilled_meanwhile(void **s
     set(c, &(struct trap){DYNAMO_PUT, "$table.plain", .meanwhile = backfill});
     dynamo_client_assert(c, "PutItem", put_plain, "{}");
     dynamo_client_assert(c, "Scan", scan_by_q, "'Count':1");
+}
+
+// Fails if a request asks for an item's lock after it has released one.
+static int lock_watch(struct dynamo_memory *memory, const struct dynamo_question *question,
+                      void *what)
+{
+    bool *is_released = what;
+
+    (void)memory;
+    assert_false(question->lock.mode && *is_released);
+    *is_released |= question->lock.releases;
+    return 0;
+}
+
+static void assert_indexed_in_one_turn(struct dynamo_client *c)
+{
+    bool is_released = false;
+
+    c->memory.before = lock_watch;
+    c->memory.what = &is_released;
+    dynamo_client_drain(c);
+    set(c, NULL);
+    assert_true(is_released);
+    assert_int_equal(c->status, 200);
+    assert_int_equal(dynamo_memory_count(&c->memory, "$index.plain.byQ"), 1);
+}
+
+static const char set_q[] =
+    PLAIN_KEY ",'UpdateExpression':'SET q = :q','ExpressionAttributeValues':{':q':{'S':'x'}}}";
+
+static void an_outdated_description_costs_no_second_turn(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    dynamo_client_assert(c, "GetItem", PLAIN_KEY "}", "{}");
+    on_another_node(c, backfill);
+    dynamo_client_begin(c, "UpdateItem", set_q);
+    assert_indexed_in_one_turn(c);
+}
+
+static void a_slow_write_renews_its_item_in_the_same_turn(void **state)
+{
+    struct trap trap = {DYNAMO_PUT, "$table.plain", .meanwhile = backfill};
+    struct dynamo_client *c = *state;
+
+    dynamo_client_begin(c, "UpdateItem", set_q);
+    for (uint64_t ms = 250; ms < 5000; ms += 250)
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.monotonic_ms = ms});
+    set(c, &trap);
+    while (c->memory.before)
+        assert_true(dynamo_memory_step(&c->memory));
+    assert_false(trap.releases);
+    assert_indexed_in_one_turn(c);
 }
 
 static void backfill_survives_failures_and_the_death_of_its_node(void **state)
@@ -523,6 +578,8 @@ int main(void)
         TEST(a_batch_does_not_call_an_unknown_outcome_unprocessed),
         TEST(a_slow_creator_keeps_its_index_entry),
         TEST(a_slow_writer_enters_an_index_that_was_backfilled_meanwhile),
+        TEST(an_outdated_description_costs_no_second_turn),
+        TEST(a_slow_write_renews_its_item_in_the_same_turn),
         TEST(backfill_survives_failures_and_the_death_of_its_node),
         TEST(backfill_does_not_revive_a_deleted_index),
         TEST(a_job_leaves_no_entry_of_a_deleted_table),

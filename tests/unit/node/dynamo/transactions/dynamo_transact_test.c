@@ -461,6 +461,28 @@ static void a_silent_store_cannot_delay_the_response(void **state)
     assert_false(has_moved(c));
 }
 
+static void no_write_begins_after_its_deadline(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    dynamo_client_assert(c, "UpdateTimeToLive",
+                         "{'TableName':'ranged','TimeToLiveSpecification':"
+                         "{'Enabled':true,'AttributeName':'e'}}",
+                         "true");
+    dynamo_client_assert(c, "GetItem", "{" R "}", "'x'");
+    dynamo_client_begin(c, "UpdateItem",
+                        "{" R ",'UpdateExpression':'SET e = :e',"
+                        "'ExpressionAttributeValues':{':e':{'N':'1700001000'}}}");
+    for (int i = 0; i < 2; i++) // the update reads, and is then giving its index entry an expiry
+        assert_true(dynamo_memory_step(&c->memory));
+    dynamo_client_begin(c, "TransactWriteItems", move);
+    for (uint64_t ms = 250; ms < 10000; ms += 250)
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.monotonic_ms = ms});
+    dynamo_client_drain(c);
+    c->memory.now_ms += 2000000;
+    assert_false(has_moved(c));
+}
+
 static void status_keep(void *who, const struct dynamo_response *response)
 {
     *(int *)who = response->status;
@@ -638,6 +660,7 @@ int main(void)
                                        TEST(a_token_counts_for_ten_minutes),
                                        TEST(other_requests_ask_no_more),
                                        TEST(a_silent_store_cannot_delay_the_response),
+                                       TEST(no_write_begins_after_its_deadline),
                                        TEST(a_wait_for_memory_counts_towards_the_deadline),
                                        TEST(a_fast_clock_expires_no_item),
                                        cmocka_unit_test(the_sweeper_leaves_all_or_nothing),
