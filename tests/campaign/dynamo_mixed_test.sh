@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Transactions, updates and snapshots compete for three items through all nodes, at each stage of an
-# upgrade from release 0.3, whose nodes neither take nor grant the locks of items.
+# upgrade from release 0.3, whose nodes neither take nor grant the locks of items. Halfway, a node
+# of each release is killed and restarted.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -28,10 +29,46 @@ follow() {
 
 compete() {
     python3 tests/lib/contend.py check 6 6 "${http[@]}" || fail "$1"
+    commits=$((commits + 36))
     follow
 }
 
-http=()
+# progresses: waits for further commits, or ends the test if the clients have failed.
+progresses() {
+    local from
+    from=$(wc -l <"$TMPDIR/progress")
+    until [ "$(wc -l <"$TMPDIR/progress")" -ge $((from + 4)) ]; do
+        kill -0 "${node_pids[4]}" 2>/dev/null || exit 1
+        sleep 0.05
+    done
+}
+
+# crash NODE FOLDER: the clients must commit without the node, and after its return.
+crash() {
+    kill -KILL "${node_pids[$1]}"
+    wait "${node_pids[$1]}" 2>/dev/null
+    progresses
+    node_start "$1" "$2/quorate-node" --http "${http[$1]}"
+    node_ready "$1" || exit 1
+    soon 0 cluster status
+    progresses
+}
+
+survive() {
+    mkfifo "$TMPDIR/stop"
+    : >"$TMPDIR/progress"
+    python3 tests/lib/contend.py survive 6 3 "${http[@]}" <>"$TMPDIR/stop" >>"$TMPDIR/progress" &
+    node_pids[4]=$!
+    progresses
+    crash 3 "$old"
+    crash 1 "$QUORATE_BIN"
+    echo 1<>"$TMPDIR/stop"
+    wait "${node_pids[4]}" || exit 1
+    node_pids[4]=
+    commits=$(tail -n 1 "$TMPDIR/progress")
+}
+
+http=() commits=0
 for n in 1 2 3; do
     http[n]=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
     node_start $n "$old/quorate-node" --http "${http[n]}"
@@ -42,11 +79,13 @@ for n in 1 2 3; do
     node_start $n "$QUORATE_BIN/quorate-node" --http "${http[n]}"
     node_ready $n || exit 1
     soon 0 cluster status
+    [ $n != 2 ] || survive
     compete "with $n upgraded"
 done
 soon 0 cluster finalize
 compete 'after finalizing'
-[ "$(grep -cF '\"n\":{\"N\":\"144\"}' "$TMPDIR/events")" -ge 3 ] || fail 'the feed lacks the last items'
+[ "$(grep -cF '\"n\":{\"N\":\"'"$commits"'\"}' "$TMPDIR/events")" -ge 3 ] ||
+    fail 'the feed lacks the last items'
 
 # A check of an absent item has no event, and a delete has one.
 : >"$TMPDIR/events"

@@ -3,6 +3,8 @@
 
 rate CLIENTS SECONDS ADDRESS...  prints the commits within that time, and the longest call in ms
 check CLIENTS ROUNDS ADDRESS...  verifies snapshots, and that each write takes effect exactly once
+survive CLIENTS ROUNDS ADDRESS...  the same without updates, while nodes die; prints a line after
+                                 each ROUNDS of a client, until a line of input, and then the total
 times 1 ROUNDS ADDRESS           prints the median time of each kind of call, without competition
 With BACKOFF=0, clients retry at once.
 """
@@ -11,6 +13,7 @@ import itertools
 import json
 import os
 import random
+import select
 import statistics
 import sys
 import time
@@ -34,21 +37,36 @@ class Client:
     def __init__(self, address: str) -> None:
         self.link = http.client.HTTPConnection(address, timeout=60)
         self.longest = 0.0
+        self.broken = 0
         self.end = float("inf")
+
+    def send(self, operation: str, body: Json) -> tuple[int, str]:
+        try:
+            self.link.request("POST", "/", json.dumps(body).encode(),
+                              {"X-Amz-Target": f"DynamoDB_20120810.{operation}"})
+            response = self.link.getresponse()
+            return response.status, response.read().decode()
+        except (ConnectionError, http.client.HTTPException) as error:
+            if MODE != "survive":
+                raise
+            self.broken += 1
+            self.connect(random.choice(ADDRESSES))
+            return 500, str(error)
+
+    def connect(self, address: str) -> None:
+        self.link.close()
+        self.link = http.client.HTTPConnection(address, timeout=60)
 
     def call(self, operation: str, **body: Any) -> Json:
         """Retries with exponential backoff and full jitter. Returns nothing after `end`."""
         for attempt in itertools.count():
             if (began := time.monotonic()) >= self.end:
                 break
-            self.link.request("POST", "/", json.dumps(body).encode(),
-                              {"X-Amz-Target": f"DynamoDB_20120810.{operation}"})
-            response = self.link.getresponse()
-            text = response.read().decode()
+            status, text = self.send(operation, body)
             self.longest = max(self.longest, time.monotonic() - began)
-            if response.status == 200 or "ResourceInUse" in text:
+            if status == 200 or "ResourceInUse" in text:
                 return dict(json.loads(text))
-            if response.status != 500 and not any(word in text for word in RETRIED):
+            if status != 500 and not any(word in text for word in RETRIED):
                 sys.exit(f"{operation}: {text}")
             time.sleep(random.uniform(0, BACKOFF * 2 ** min(attempt, 6)))
         return {}
@@ -78,6 +96,17 @@ class Client:
             self.call("UpdateItem", **add(random.choice(ITEMS), "m"))
             self.totals()
 
+    def survive(self) -> int:
+        commits = 0
+        while not select.select([sys.stdin], [], [], 0)[0]:
+            self.connect(random.choice(ADDRESSES))
+            self.transact()
+            self.totals()
+            commits += 1
+            if commits % AMOUNT == 0:
+                os.write(1, b"committed\n")
+        return commits
+
     def median_ms(self, operation: str, **body: Any) -> str:
         times = []
         for _ in range(AMOUNT):
@@ -98,6 +127,12 @@ elif MODE == "check":
     wanted = tuple(total + CLIENTS * AMOUNT for total in first.totals())
     list(pool.map(Client.check, clients))
     assert first.totals() == wanted, f"the totals are {first.totals()}, not {wanted}"
+elif MODE == "survive":
+    before = first.totals()
+    wanted = (before[0] + sum(pool.map(Client.survive, clients)), before[1])
+    assert first.totals() == wanted, f"the totals are {first.totals()}, not {wanted}"
+    assert any(one.broken for one in clients), "no client met a dead node"
+    print(wanted[0])
 else:
     print(first.median_ms("GetItem", **ITEMS[0]),
           first.median_ms("GetItem", **ITEMS[0], ConsistentRead=True) + " (consistent)",
