@@ -10,6 +10,8 @@
 // A majority decides before anybody applies. Else a write that only some had, of a leader who is
 // cut off, would be read, be gone when the next leader decides otherwise, and come back by sync.
 //
+// Writes of one key are pipelined: while one is applied, the next is decided and a third reads.
+//
 // A term that ends leaves it open whether a write under way was decided. The next one knows: its
 // beginning settles all that was open before, so the key has seen the write by then, or never will.
 // The task reads again, and tells its client what is true.
@@ -302,6 +304,7 @@ static void task_decide(struct node *node, struct task *task, const struct objec
 {
     struct leading *leading = term_find(node, task->poll.key.shard);
 
+    task->handed = false;
     room_leave(node, task);
     recall_begin(node, task);
     if (is_over(node, task)) {
@@ -337,6 +340,15 @@ static void task_apply(struct node *node, struct task *task)
     apply_ask(node, task);
 }
 
+static void task_accepted(struct node *node, struct task *task)
+{
+    const struct task *next = (const struct task *)queue_next(&task->turn);
+
+    task_apply(node, task);
+    if (next && next->ahead)
+        turn_pass(node, next->poll.op.id);
+}
+
 static void task_applied(struct node *node, struct task *task)
 {
     struct leading *leading = term_find(node, task->poll.key.shard);
@@ -360,13 +372,13 @@ static void task_judge(struct node *node, struct task *task)
     struct object answers, merged;
     bool unanimous = answers_merge(node, poll, &answers);
     bool decided = task->dot.counter && clock_contains(&answers.rest, task->dot);
-    bool was_handed = task->handed;
     const char *why = NULL;
 
     object_copy(&node->arena, &answers, &merged); // the task may end before the step does
     if (!unanimous)
         answers_repair(node, poll, &merged);
-    task_add_handed(node, task, &merged);
+    if (task->handed)
+        task_add_write(node, task, &merged);
     if (!decided)
         task->dot = (struct dot){0}; // what an earlier term had is void
     if (decided) {
@@ -384,7 +396,6 @@ static void task_judge(struct node *node, struct task *task)
     } else if ((why = task_refusal(node, task, &merged))) {
         task_reply_refused(node, task, &merged, unanimous, why);
     } else if (!task_fits(node, task, &merged)) {
-        task->handed = was_handed; // it is evaluated again, with the same answers
         room_await(node, task);
         return;
     } else if (task_suits(node, task, &merged)) {
@@ -392,6 +403,32 @@ static void task_judge(struct node *node, struct task *task)
         return;
     }
     task_end(node, task);
+}
+
+// The task has read ahead. Once the write before it is decided, every later term applies that
+// write, so the task may build on it. The task's own write supersedes it and takes its place in the
+// line, so later requests still wait until a majority has the key's newest version. A refusal waits
+// for its turn, because a quorum read must find what the refusal showed. So does a write to a typed
+// bucket, which also depends on this node's replica.
+static void task_overtake(struct node *node, struct task *task)
+{
+    const struct leading *leading = term_find(node, task->poll.key.shard);
+    struct task *front = (struct task *)queue_first(task->turn.queue);
+    struct object answers, merged;
+
+    if (queue_next(&front->turn) != &task->poll.op || front->state != TASK_APPLIES ||
+        front->found || !task_is_of(front, leading) || leading->phase != TERM_LEADS ||
+        task->dot.counter || bucket_is_typed(task->poll.key.bucket) || is_over(node, task) ||
+        !is_wanted_still(node, task))
+        return;
+    (void)answers_merge(node, &task->poll, &answers);
+    object_copy(&node->arena, &answers, &merged);
+    task_add_write(node, front, &merged);
+    if (task_refusal(node, task, &merged) || !task_fits(node, task, &merged))
+        return;
+    task->ahead = false;
+    (void)task_step_out(node, front);
+    task_decide(node, task, &merged);
 }
 
 // It is this one's turn. False: it has not read ahead, or what came before it came to nothing.
@@ -419,7 +456,6 @@ static bool task_decide_at_once(struct node *node, struct task *task)
         task_refusal(node, task, &own) || !task_fits(node, task, &own) ||
         !is_wanted_still(node, task))
         return false;
-    task->handed = false;
     if (task_suits(node, task, &own))
         task_decide(node, task, &own);
     else
@@ -497,16 +533,17 @@ static void task_settle(struct node *node, struct op *op)
         task_give_up(node, task);
     else if (task->state == TASK_READS && verdict == QUORUM_WAIT && round_lacks(&task->poll))
         read_ask(node, task, UINT32_MAX);
-    else if (verdict != QUORUM_MET || task->ahead ||
-             (task->state == TASK_READS &&
-              (task_overlooks(node, task) || !is_wanted_still(node, task))))
-        return; // another answer is wanted, or its turn
+    else if (verdict == QUORUM_MET && task->ahead)
+        task_overtake(node, task);
+    else if (verdict != QUORUM_MET || (task->state == TASK_READS && (task_overlooks(node, task) ||
+                                                                     !is_wanted_still(node, task))))
+        return; // another answer is wanted
     else if (task->room.queue && !task_has_room(node, task))
         room_await(node, task);
     else if (task->state == TASK_READS)
         task_judge(node, task);
     else if (task->state == TASK_ACCEPTS)
-        task_apply(node, task);
+        task_accepted(node, task);
     else
         task_applied(node, task);
 }
@@ -706,7 +743,7 @@ static void heard_settle(struct node *node)
 // A term may have begun since the turn was passed, with a write of the task's key.
 static void turn_take(struct node *node, struct task *task)
 {
-    if (task->room.queue)
+    if (task->room.queue || (task->ahead && !task_is_first(task)))
         task_settle(node, &task->poll.op);
     else if (task_is_first(task) && !task_goes_on(node, task) && task->state == TASK_QUEUED)
         task_start(node, task);

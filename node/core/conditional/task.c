@@ -272,15 +272,12 @@ void task_hand_on(struct node *node, struct task *task)
     op_account(node, &next->poll.op, task->write.size);
 }
 
-void task_add_handed(struct node *node, struct task *task, struct object *merged)
+void task_add_write(struct node *node, const struct task *task, struct object *merged)
 {
     struct clock rest = clock_in(&node->arena);
     struct written written;
     struct object handed;
 
-    if (!task->handed)
-        return;
-    task->handed = false;
     clock_copy(&rest, &merged->rest); // messages of this step may point at the one before
     merged->rest = rest;
     task_written(node, task, &written);

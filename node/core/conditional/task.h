@@ -85,7 +85,9 @@ bool task_suits(struct node *node, struct task *task, const struct object *merge
 
 // Its write is done. It counts among the answers to the next one's read, which may have missed it.
 void task_hand_on(struct node *node, struct task *task);
-void task_add_handed(struct node *node, struct task *task, struct object *merged);
+
+// Merges `write`, its own or the one that it was handed, into an object.
+void task_add_write(struct node *node, const struct task *task, struct object *merged);
 
 // NULL, or why the condition does not hold for what a majority has.
 const char *task_refusal(struct node *node, const struct task *task, const struct object *merged);

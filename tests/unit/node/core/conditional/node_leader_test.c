@@ -73,12 +73,40 @@ static void a_write_that_gets_no_room_is_refused(void **state)
     assert_int_equal(world_wait(world, put(world, 2, CONDITION_ABSENT, VALUE_MAX)).err, 0);
 }
 
+// No owner applies anything, and then the leader dies. Its successor must find all the writes.
+static void writes_of_one_key_do_not_wait_to_be_applied(void **state)
+{
+    enum { WRITES = 5 };
+    struct world *world = *state;
+    const struct reply *reply;
+    struct request get;
+    uint64_t refused;
+
+    world_set_mute(world, MESSAGE_APPLY, true);
+    for (size_t size = 1; size <= WRITES; size++)
+        put(world, 1, size == 1 ? CONDITION_ABSENT : CONDITION_PRESENT, size);
+    refused = put(world, 1, CONDITION_ABSENT, 1);
+    world_run(world, SECOND / 10);
+    assert_false(world_reply(world, refused).came);
+    world_crash(world, 0);
+    world_tell_members(world, 0);
+    world_set_mute(world, MESSAGE_APPLY, false);
+    request_init(&get, METHOD_GET);
+    get.bucket = slice_of_text("b");
+    get.key = slice_of_text("k1");
+    get.latest = true;
+    reply = world_wait(world, world_request(world, 1, &get)).reply;
+    assert_int_equal(reply->kv.version_count, 1);
+    assert_int_equal(reply->kv.versions->value.size, WRITES);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(writes_wait_for_room),
-                                       TEST(a_write_that_gets_no_room_is_refused)};
+                                       TEST(a_write_that_gets_no_room_is_refused),
+                                       TEST(writes_of_one_key_do_not_wait_to_be_applied)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
