@@ -71,8 +71,10 @@ struct slice text_trim(struct slice text)
 bool text_is_utf8(struct slice bytes)
 {
     for (size_t i = 0; i < bytes.size;) {
-        size_t length = utf8_length(bytes.data + i, bytes.size - i);
+        size_t length = sizeof(uint64_t); // of ASCII
 
+        if (bytes.size - i < length || bytes_u64(bytes.data + i) & 0x8080808080808080)
+            length = utf8_length(bytes.data + i, bytes.size - i);
         if (length == 0)
             return false;
         i += length;
@@ -178,11 +180,29 @@ static void add_json_byte(struct buffer *out, uint8_t byte)
         buffer_add_u8(out, byte);
 }
 
+// Whether all eight bytes are printable ASCII that needs no escape. Each term sets the high bit of a byte that is not.
+static bool is_plain_json(uint64_t bytes)
+{
+    const uint64_t ones = 0x0101010101010101;
+    uint64_t special = bytes | (bytes + ones) | (bytes - ' ' * ones) |
+                       ((bytes ^ '"' * ones) - ones) | ((bytes ^ '\\' * ones) - ones);
+
+    return !(special & 0x80 * ones);
+}
+
 void text_add_json(struct buffer *out, struct slice utf8)
 {
     buffer_add_u8(out, '"');
-    for (size_t i = 0; i < utf8.size; i++)
-        add_json_byte(out, utf8.data[i]);
+    for (size_t i = 0; i < utf8.size;) {
+        size_t from = i;
+
+        while (utf8.size - i >= sizeof(uint64_t) && is_plain_json(bytes_u64(utf8.data + i)))
+            i += sizeof(uint64_t);
+        if (i > from)
+            buffer_add(out, utf8.data + from, i - from);
+        for (size_t end = utf8.size - i > 16 ? i + 16 : utf8.size; i < end; i++)
+            add_json_byte(out, utf8.data[i]);
+    }
     buffer_add_u8(out, '"');
 }
 

@@ -344,9 +344,33 @@ static void ids(void **state)
     assert_true(id == 0x0123456789abcdef);
 }
 
+// Long texts are scanned eight bytes at a time.
+static void every_byte_is_seen_at_every_offset(void **state)
+{
+    struct buffer alone = {0}, whole = {0};
+    uint8_t text[43];
+
+    (void)state;
+    for (size_t i = 0; i < 256 * sizeof text; i++) {
+        size_t at = i / 256;
+
+        memset(text, 'a', sizeof text);
+        text[at] = (uint8_t)i;
+        alone.size = whole.size = 0;
+        text_add_json(&alone, slice_of(text + at, 1));
+        text_add_json(&whole, slice_of(text, sizeof text));
+        assert_int_equal(whole.size, alone.size + sizeof text - 1);
+        assert_memory_equal(whole.data + 1 + at, alone.data + 1, alone.size - 2);
+        assert_int_equal(text_is_utf8(slice_of(text, sizeof text)), text[at] < 0x80);
+    }
+    buffer_done(&alone);
+    buffer_done(&whole);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_byte_is_seen_at_every_offset),
         cmocka_unit_test(ids),
         cmocka_unit_test(base64_vectors),
         cmocka_unit_test(base64_refusals),
