@@ -172,9 +172,12 @@ static bool has_room(void *client, size_t size)
     size_t held = conn->redis->sessions.held;
 
     commands_charge(conn->redis);
-    stream_account(stream);
-    return stream_unsent(stream) <= conn->base.port->loop->settings->output_max &&
-           account_admits(stream->account, size < held ? size : held, size);
+    if (!conn->is_closed) { // a script may still run after that
+        stream_account(stream);
+        if (stream_unsent(stream) > conn->base.port->loop->settings->output_max)
+            return false;
+    }
+    return account_admits(stream->account, size < held ? size : held, size);
 }
 
 static const char *address(void *client, uint64_t member)

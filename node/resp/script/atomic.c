@@ -19,8 +19,9 @@ enum {
     RECORDS_MAX = 16384, // that are read of one key
     GONE_MAX = 1024,     // of those; an expired hash can leave many until the next sweep
     BYTES_MAX = 32 << 20,
-    SMALL_BYTES = 64 << 10, // of a result that needs no share of the memory budget
-    MISS_ROUNDS_MAX = 8,    // then the whole key is read
+    SMALL_BYTES = 64 << 10,    // of a result that needs no share of the memory budget
+    SMALL_RUN_BYTES = 1 << 20, // the same for a run; there is only one at a time
+    MISS_ROUNDS_MAX = 8,       // then the whole key is read
     CONFLICTS_MAX = 8
 };
 
@@ -337,21 +338,37 @@ static void wait_for_turn(struct task *task)
 
 // ---- running ------------------------------------------------------------------------------------
 
-// Returns whether the draft may be committed.
-static bool run_once(struct task *task, struct budget *budget)
+struct execution {
+    struct budget budget; // first, for run_has_memory
+    const struct task *task;
+    struct buffer out;
+};
+
+// Nothing else allocates during a run, so its memory only has to be free, and is not charged.
+static bool run_has_memory(const struct budget *budget)
 {
+    const struct execution *once = (const struct execution *)budget;
+    const struct session *session = once->task->session;
+    size_t size = budget->lua_bytes + once->task->pages.total + once->out.size;
+
+    return size <= SMALL_RUN_BYTES || session->all->calls->has_room(session->client, size);
+}
+
+// Returns whether the draft may be committed.
+static bool run_once(struct task *task, struct execution *once)
+{
+    struct budget *budget = &once->budget;
     struct atomic *atomic = task->state;
     struct session *session = task->session;
-    struct buffer out = {0};
     uint64_t us;
     bool commits;
 
     budget_begin(budget);
     draft_begin(&atomic->draft, budget, atomic->job.is_3);
-    commits = atomic->job.run(task, &atomic->draft, (struct resp_out){&out, session->is_3});
+    commits = atomic->job.run(task, &atomic->draft, (struct resp_out){&once->out, session->is_3});
     draft_end(&atomic->draft);
-    atomic->answer = arena_copy(&task->pages, buffer_slice(&out));
-    buffer_done(&out);
+    atomic->answer = arena_copy(&task->pages, buffer_slice(&once->out));
+    buffer_done(&once->out);
     us = budget_elapsed_us(budget);
     session->script_us += us;
     if (us > SHORT_US && budget->us_max > SHORT_US)
@@ -391,18 +408,23 @@ static void run(struct task *task)
     struct atomic *atomic = task->state;
     const struct sessions *all = task->session->all;
     bool is_long = may_run_long(all);
-    struct budget budget = {.cpu_us = all->calls->cpu_us,
-                            .steps_max = is_long ? LONG_STEPS : SHORT_STEPS,
-                            .us_max = is_long ? LONG_US : SHORT_US};
-    bool commits = run_once(task, &budget);
+    struct execution once = {.budget = {.cpu_us = all->calls->cpu_us,
+                                        .steps_max = is_long ? LONG_STEPS : SHORT_STEPS,
+                                        .us_max = is_long ? LONG_US : SHORT_US,
+                                        .has_memory = run_has_memory},
+                             .task = task};
+    bool commits = run_once(task, &once);
 
-    if (draft_has_missed(&atomic->draft)) {
+    if (once.budget.lacks_memory) {
+        say_failure(task, ERR_OVERLOADED,
+                    slice_of_text("no memory to run it now (buffers-max): nothing was written"));
+    } else if (draft_has_missed(&atomic->draft)) {
         read_more(task);
     } else if (atomic->draft.has_other_key) {
         atomic->job.give_up(task, "a script can use only one key, which must be in KEYS");
-    } else if (budget.is_spent && !is_long) {
+    } else if (once.budget.is_spent && !is_long) {
         wait_for_turn(task);
-    } else if (budget.is_spent) {
+    } else if (once.budget.is_spent) {
         atomic->job.give_up(task, "a script can run for at most 5000000 steps and 100 ms");
     } else if (!has_room(task)) {
         say_failure(task, ERR_OVERLOADED,

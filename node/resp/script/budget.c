@@ -17,5 +17,7 @@ bool budget_check(struct budget *budget)
     budget->checked = budget->steps;
     if (budget->steps > budget->steps_max || budget_elapsed_us(budget) > budget->us_max)
         budget->is_spent = true;
+    else if (budget->has_memory && !budget->has_memory(budget))
+        budget->is_spent = budget->lacks_memory = true;
     return !budget->is_spent;
 }

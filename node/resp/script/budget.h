@@ -20,11 +20,15 @@ struct budget {
     uint64_t checked; // steps at the last look at the clock
     uint32_t stride;  // steps between such looks
     bool is_spent;
+    // Whether the node has memory for the run as it is now. NULL: it always has.
+    bool (*has_memory)(const struct budget *budget);
+    size_t lua_bytes;  // including the allocation that is being charged
+    bool lacks_memory; // the reason for is_spent
 };
 
 void budget_begin(struct budget *budget);
 
-// Compares the steps and the time with their limits. Returns false if the budget is spent.
+// Compares steps, time and memory with their limits. Returns false if the budget is spent.
 bool budget_check(struct budget *budget);
 
 static inline bool budget_spend(struct budget *budget, uint64_t steps)

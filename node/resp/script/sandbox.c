@@ -73,7 +73,8 @@ static bool may_grow(struct sandbox *sandbox, size_t old_size, size_t size)
         budget->stride = (uint32_t)stride;
         hook_set(sandbox);
     }
-    if (size > SANDBOX_MEMORY_MAX || sandbox->memory + size - old_size > SANDBOX_MEMORY_MAX)
+    budget->lua_bytes = sandbox->memory + size - old_size;
+    if (size > SANDBOX_MEMORY_MAX || budget->lua_bytes > SANDBOX_MEMORY_MAX)
         sandbox->refusal = TOO_LARGE;
     else if (is_large_hash(sandbox, old_size, size))
         sandbox->refusal = TOO_MANY_KEYS;

@@ -172,6 +172,18 @@ static void the_buffer_of_the_json_encoder_counts_as_memory(void **state)
                TOO_LARGE);
 }
 
+static void a_large_script_needs_free_memory(void **state)
+{
+    const char *large = SET_FIRST "pcall(function() " MIB_OF_ZEROS "s = s .. s end) return 1";
+
+    (void)state;
+    store.is_full = true;
+    assert_has(eval(large), "-TRYAGAIN");
+    assert_has(eval("return redis.call('exists', KEYS[1])"), ":0");
+    store.is_full = false;
+    assert_has(eval(large), ":1");
+}
+
 static void the_sandbox_is_closed(void **state)
 {
     static const char *const absent[] = {"io",      "os",       "debug",      "package",  "require",
@@ -517,6 +529,7 @@ int main(void)
         TEST(time_stops_instructions_on_long_strings),
         TEST(the_hash_part_of_a_table_is_bounded),
         TEST(the_buffer_of_the_json_encoder_counts_as_memory),
+        TEST(a_large_script_needs_free_memory),
         TEST(the_sandbox_is_closed),
         TEST(permissions_apply_to_each_call),
         TEST(older_members_turn_scripts_off),
