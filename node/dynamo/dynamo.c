@@ -276,6 +276,7 @@ void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
         operation_reject(op, &op->scope);
     } else {
         ignored_report(&dynamo->ignored, request, named->name, ignored);
+        op->is_read = named->right == DYNAMO_READ;
         deadline_start(op, is_repeatable(named, op->request));
         if (named->right == DYNAMO_READ && is_consistent(op->request))
             catalog_guard(op, named->begin);

@@ -60,6 +60,7 @@ struct dynamo_request {
     void (*warn)(void *asker, const char *text);
     void *asker;
     uint64_t waited_ms; // for memory, which counts towards the deadline
+    size_t weight;      // bytes charged to the store's account until the operation has ended
 };
 
 // Good during the call.

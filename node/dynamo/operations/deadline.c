@@ -41,11 +41,15 @@ static void expire(struct dynamo *dynamo, struct deadline *deadline)
 
     op->then = responded;
     op->who = deadline;
-    scope_refuse(&op->scope, deadline->is_repeatable ? FAULT_SERVER : FAULT_UNREPEATABLE,
-                 "TIMEOUT The request has not ended within %d seconds, and a write may still take "
-                 "effect%s",
-                 DEADLINE_MS / 1000,
-                 deadline->is_repeatable ? "" : "; repeating it may apply it twice");
+    if (deadline->op->is_read && operation_is_crowded_out(deadline->op))
+        scope_refuse(&op->scope, FAULT_THROUGHPUT,
+                     "OVERLOADED the node is short of memory: retry with backoff");
+    else
+        scope_refuse(
+            &op->scope, deadline->is_repeatable ? FAULT_SERVER : FAULT_UNREPEATABLE,
+            "TIMEOUT The request has not ended within %d seconds, and a write may still take "
+            "effect%s",
+            DEADLINE_MS / 1000, deadline->is_repeatable ? "" : "; repeating it may apply it twice");
     operation_reject(op, &op->scope);
     operation_leave(op);
 }

@@ -25,6 +25,10 @@ struct operation *operation_new(struct dynamo *dynamo, const struct dynamo_reque
     op->random = request->random;
     op->open = 1;
     dynamo->operations++;
+    if (op->store->account) {
+        account_update(op->store->account, &op->weight, request->weight);
+        op->shortages = op->store->account->ledger->shortages;
+    }
     return op;
 }
 
@@ -44,6 +48,7 @@ void operation_leave(struct operation *op)
         return;
     check(op->responded);
     op->dynamo->operations--;
+    op->charged += op->weight;
     if (op->charged)
         account_update(op->store->account, &op->charged, 0);
     for (uint32_t i = 0; i < op->table_count; i++)
@@ -59,6 +64,8 @@ struct pending {
     struct operation *op;
     operation_then *then;
     void *what;
+    enum dynamo_verb verb;
+    bool is_catalog;
 };
 
 struct dynamo_question operation_question(enum dynamo_verb verb, const struct place *place)
@@ -75,15 +82,17 @@ void operation_note(struct operation *op, const struct dynamo_answer *answer)
 }
 
 // Calls that grow side by side could all fail halfway, so one at a time may go up to the ceiling.
+// So may a large write, which has already waited for its admission, for the items that it replaces.
 static bool may_grow(struct operation *op, size_t size)
 {
     const struct account *account = op->store->account;
+    bool is_replacing = op->charged + size <= op->weight;
 
     if (size <= LEDGER_TINY || account_admits(account, op->charged, size))
         return true;
-    if (!op->dynamo->favored)
+    if (!op->dynamo->favored && !is_replacing)
         op->dynamo->favored = op;
-    return op->dynamo->favored == op &&
+    return (is_replacing || op->dynamo->favored == op) &&
            account->ledger->used + size <= account->ledger->ceiling - account->ledger->max / 16;
 }
 
@@ -104,6 +113,21 @@ static bool answer_charge(struct operation *op, const struct dynamo_answer *answ
     return true;
 }
 
+bool operation_is_crowded_out(const struct operation *op)
+{
+    const struct account *account = op->store->account;
+
+    return !op->responded && account && account->ledger->shortages != op->shortages;
+}
+
+// The catalog needs the real error, because it falls back on its cache when owners are unavailable.
+static bool is_throttled(const struct pending *pending, int err)
+{
+    return (err == ERR_TIMEOUT || err == ERR_UNAVAILABLE) && !pending->is_catalog &&
+           pending->verb != DYNAMO_PUT && pending->verb != DYNAMO_DELETE &&
+           operation_is_crowded_out(pending->op);
+}
+
 static void answered(void *who, const struct dynamo_answer *answer)
 {
     struct pending *pending = who;
@@ -114,6 +138,9 @@ static void answered(void *who, const struct dynamo_answer *answer)
         refusal = (struct dynamo_answer){
             .err = ERR_OVERLOADED,
             .why = slice_of_text("no memory for the items now (buffers-max): retry with backoff")};
+        answer = &refusal;
+    } else if (answer->err && is_throttled(pending, answer->err)) {
+        refusal = (struct dynamo_answer){.err = ERR_OVERLOADED, .why = answer->why};
         answer = &refusal;
     }
     if (pending->then != operation_ignore)
@@ -129,7 +156,8 @@ void operation_ask(struct operation *op, const struct dynamo_question *question,
     struct dynamo_question asked = *question;
     struct pending *pending = memory_new(sizeof *pending); // not in the arena: sweeps ask a lot
 
-    *pending = (struct pending){op, then, what};
+    *pending = (struct pending){op, then, what, question->verb,
+                                slice_is(question->bucket, DYNAMO_TABLES_BUCKET)};
     asked.then = answered;
     asked.who = pending;
     op->open++;

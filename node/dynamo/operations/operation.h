@@ -27,7 +27,10 @@ struct operation {
     uint32_t open;     // questions without an answer, and callers that still use it
     bool responded;
     size_t read_bytes;         // of the items that it has read and may still hold
-    size_t charged;            // to store->account
+    size_t charged;            // for them, to store->account
+    size_t weight;             // charged for the request
+    uint64_t shortages;        // of the account's ledger, when the operation began
+    bool is_read;              // the call changes no item
     struct known *tables[100]; // that it has looked at
     uint32_t table_count;
     void (*then)(void *who, const struct dynamo_response *response);
@@ -59,6 +62,10 @@ void operation_unlock(struct operation *op, const struct place *place, struct dy
 
 // Keeps the store's explanation of a failure for the response.
 void operation_note(struct operation *op, const struct dynamo_answer *answer);
+
+// Whether the node has run short of memory during the call. If a read times out then, the client
+// should back off, so it is told of throttling and not of a server error.
+bool operation_is_crowded_out(const struct operation *op);
 
 // Responds with the body.
 void operation_respond(struct operation *op);

@@ -60,6 +60,8 @@ struct transact {
     uint32_t locked;                // the actions before this place in `order` have been read
     bool is_marking;
     struct transact_entry *next_entry;
+    uint32_t fetched;  // the actions that this round of a snapshot has begun to read
+    size_t large_size; // of the large items in its first round
     bool is_changing;  // a read has seen another version than the one before
     size_t size;       // of the items that it writes or returns
     int err;           // the first failure of the store

@@ -24,9 +24,7 @@ enum {
 
 // Lives on when its connection has closed.
 struct web_call {
-    struct web *web;
     struct web_conn *conn; // NULL: closed
-    size_t memory;
     uint64_t id;
     struct slice target;         // the operation's name; valid during dynamo_begin
     struct audit_change *change; // NULL: the call does not change a table
@@ -267,7 +265,6 @@ static void responded(void *who, const struct dynamo_response *response)
     struct web_call *call = who;
     struct web_conn *conn = call->conn;
 
-    account_update(&call->web->port.loop->memory.dynamodb, &call->memory, 0);
     if (call->change)
         audit_change_end(call->change, response->status == HTTP_STATUS_OK            ? "OK"
                                        : response->status == HTTP_STATUS_BAD_REQUEST ? "REFUSED"
@@ -361,6 +358,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                                      .refusal = refusal,
                                      .warn = warn,
                                      .asker = conn,
+                                     .weight = conn->call_bytes,
                                      .waited_ms =
                                          conn->web->port.loop->hub.now_ms - conn->call_since_ms};
     struct account *account = tables->records.store.account;
@@ -382,9 +380,8 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
         return;
     }
     call = memory_new(sizeof *call);
-    *call = (struct web_call){conn->web, conn, 0, rng_u64(&tables->rng), request.target, NULL};
+    *call = (struct web_call){conn, rng_u64(&tables->rng), request.target, NULL};
     conn->call = call;
-    account_update(account, &call->memory, conn->call_bytes);
     requester_keep(&client, &requester, login_identity(&conn->base.user).user);
     tables->records.client = is_page_poll(http) ? NULL : &client;
     dynamo_begin(tables->dynamo, &request, responded, call);

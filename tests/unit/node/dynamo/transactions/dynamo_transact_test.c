@@ -2,6 +2,7 @@
 // Transactions over a store in memory. Many tests stop the coordinator after each possible number
 // of steps, and let another node act meanwhile.
 #include "base/err.h"
+#include "base/ledger.h"
 #include "node/data/item_mark.h"
 #include "tests/lib/dynamo_client.h"
 
@@ -505,6 +506,55 @@ static void a_wait_for_memory_counts_towards_the_deadline(void **state)
     dynamo_client_drain(c);
 }
 
+static void late_calls_stay_charged_and_reads_are_throttled(void **state)
+{
+    struct dynamo_client *c = *state;
+    struct ledger ledger = {.max = 1 << 20, .ceiling = 1 << 20};
+    struct dynamo_request late = {.target = slice_of_text("DynamoDB_20120810.ListTables"),
+                                  .body = slice_of_text("{}"),
+                                  .weight = 5000};
+    int status = 0;
+
+    c->memory.store.account = &(struct account){.ledger = &ledger};
+    dynamo_client_begin(c, "GetItem", "{" A "}");
+    dynamo_begin(c->dynamo, &late, status_keep, &status);
+    ledger.shortages++;
+    for (uint64_t ms = 250; ms < 10000; ms += 250)
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.monotonic_ms = ms});
+    assert_non_null(strstr((char *)c->body.data, "ProvisionedThroughputExceeded"));
+    assert_int_equal(status, 500);
+    assert_int_equal(ledger.used, late.weight);
+    dynamo_client_drain(c);
+    assert_int_equal(ledger.used, 0);
+    c->memory.store.account = NULL;
+}
+
+static void a_busy_node_stops_reading_at_the_size_limit(void **state)
+{
+    struct dynamo_client *c = *state;
+    struct buffer body = {0};
+
+    buffer_add_format(&body, "{'TransactItems':[");
+    for (int i = 0; i < 30; i++) {
+        struct buffer put = {0};
+
+        buffer_add_format(&put, "{'TableName':'plain','Item':{'pk':{'S':'%d'},'s':{'S':'%*s'}}}%c",
+                          i, 400000, "", 0);
+        dynamo_client_assert(c, "PutItem", (char *)put.data, "{}");
+        buffer_add_format(&body, "%s{'Get':{'TableName':'plain','Key':{'pk':{'S':'%d'}}}}",
+                          i ? "," : "", i);
+        buffer_done(&put);
+    }
+    buffer_add(&body, "]}", 3);
+    c->memory.asked = 0;
+    for (int i = 0; i < 8; i++)
+        dynamo_client_begin(c, "TransactGetItems", (char *)body.data);
+    dynamo_client_drain(c);
+    assert_non_null(strstr((char *)c->body.data, "larger than 4 MB"));
+    assert_in_range(c->memory.asked, 8 * 11, 8 * 25);
+    buffer_done(&body);
+}
+
 static void a_fast_clock_expires_no_item(void **state)
 {
     struct dynamo_client *c = *state;
@@ -662,6 +712,8 @@ int main(void)
                                        TEST(a_silent_store_cannot_delay_the_response),
                                        TEST(no_write_begins_after_its_deadline),
                                        TEST(a_wait_for_memory_counts_towards_the_deadline),
+                                       TEST(late_calls_stay_charged_and_reads_are_throttled),
+                                       TEST(a_busy_node_stops_reading_at_the_size_limit),
                                        TEST(a_fast_clock_expires_no_item),
                                        cmocka_unit_test(the_sweeper_leaves_all_or_nothing),
                                        cmocka_unit_test(a_retry_takes_effect_once),
