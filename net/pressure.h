@@ -1,29 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides which connections wait or close when hub->ledger runs short. Only stream.c calls this.
+// Decides which connections wait or close when their ledger runs short.
 //
 // An upload is a large frame that has arrived in part. Uploads share a quarter of the ledger.
 // Beyond that, one at a time is read to its end, so incomplete frames cannot deadlock each other.
+// Together they hold at most half of the ledger and one frame.
 #ifndef NET_PRESSURE_H
 #define NET_PRESSURE_H
 
 #include "net/stream.h"
 
-static inline bool pressure_applies(const struct stream *stream)
-{
-    return stream->account && stream->account->ledger == stream->hub->ledger;
-}
+// The connections that are charged to one ledger.
+struct pressure {
+    struct ledger *ledger;
+    struct stream_list uploads; // oldest first
+    struct stream *favored;     // the upload that may exceed the limit; NULL: none
+    uint64_t favored_ms;        // when it was chosen
+    uint64_t uploaded;          // bytes of all uploads
+    uint64_t shortages;         // of the ledger, at the last sweep
+    bool is_short;              // as of the last sweep
+    struct pressure *next;      // of the hub
+};
 
-// Records that the connection's input is an upload, or is none any more.
-void pressure_upload_note(struct stream *stream);
+// The struct must live as long as the hub.
+void pressure_init(struct pressure *pressure, struct hub *hub, struct ledger *ledger);
+
+// The rest is private to net/.
+
+// After input was offered: stops reading if the remainder is an upload that has to wait.
+void pressure_review(struct stream *stream, bool has_taken);
 void pressure_upload_end(struct stream *stream);
 
-// Whether more of the upload may be read now. Ask for the starved ones oldest first.
-bool pressure_upload_may_grow(struct stream *stream);
+// Resumes the uploads for which there is memory now.
+void pressure_continue(struct hub *hub);
 
-// Whether the upload has waited for stall_ms in a queue that does not move.
-bool pressure_upload_gives_up(const struct stream *stream);
-
-// At each sweep during a shortage: whether the other side holds memory and makes no progress.
-bool pressure_evicts(struct stream *stream);
+// A sweep calls the first once, and then the second for each connection. During a shortage, that
+// frees empty buffers and closes a connection that holds memory without making progress.
+void pressure_sweep_begin(struct hub *hub);
+void pressure_relieve(struct stream *stream);
 
 #endif

@@ -26,6 +26,7 @@
 
 enum { STREAM_READ_SIZE = 64 << 10 }; // bytes; what most hubs read at once
 
+struct pressure;
 struct stream;
 
 // Called from the loop. All but `take` and `closed` may be NULL.
@@ -54,33 +55,34 @@ struct stream {
     uv_shutdown_t shutdown;
     struct hub *hub;
     const struct stream_calls *calls;
-    struct account *account;  // is charged for the buffers; NULL: none
-    struct buffer input;      // arrived, not taken
-    struct buffer output;     // to be sent
-    struct buffer flying;     // being sent by uv_write
-    struct tls *tls;          // NULL: plain
-    struct buffer late;       // of the handshake: arrived, and waits for its turn
-    uint64_t handed;          // bytes ever given to the system, flying ones included
-    size_t accounted;         // bytes charged to the account
-    size_t uploaded;          // of those, for a large incomplete frame; 0: not in hub->uploads
-    uint64_t upload_since_ms; // when the upload last advanced, or began to wait
-    size_t upload_mark;       // its size at that time
-    size_t keep;              // an empty buffer of up to so many bytes is kept
-    size_t unread_max;        // unsent bytes that the other side may leave unread for long
-    uint64_t stall_ms;        // the bound of that, and of a frame's arrival; 0: none
-    uint64_t input_since_ms;  // since when an unfinished frame is there; 0: none
-    uint64_t output_since_ms; // since when nothing could be sent; 0: nothing to send
-    size_t flying_left;       // of flying, at the last look
-    int unacknowledged;       // bytes in the kernel's send queue, at the last look
-    int why;                  // 0: closed by us; else libuv's error; see stream_why
-    bool takes_tls;           // set before stream_accept: the other side may begin with TLS
-    bool undecided;           // whether it does is not known yet
-    bool dials;               // we have connected
+    struct account *account;   // is charged for the buffers; NULL: none
+    struct pressure *pressure; // of the account's ledger; NULL: it never waits for memory
+    struct buffer input;       // arrived, not taken
+    struct buffer output;      // to be sent
+    struct buffer flying;      // being sent by uv_write
+    struct tls *tls;           // NULL: plain
+    struct buffer late;        // of the handshake: arrived, and waits for its turn
+    uint64_t handed;           // bytes ever given to the system, flying ones included
+    size_t accounted;          // bytes charged to the account
+    size_t uploaded;           // of those, for a large incomplete frame; 0: it has none
+    uint64_t upload_since_ms;  // when the upload last advanced, or began to wait
+    size_t upload_mark;        // its size at that time
+    size_t keep;               // an empty buffer of up to so many bytes is kept
+    size_t unread_max;         // unsent bytes that the other side may leave unread for long
+    uint64_t stall_ms;         // the bound of that, and of a frame's arrival; 0: none
+    uint64_t input_since_ms;   // since when an unfinished frame is there; 0: none
+    uint64_t output_since_ms;  // since when nothing could be sent; 0: nothing to send
+    size_t flying_left;        // of flying, at the last look
+    int unacknowledged;        // bytes in the kernel's send queue, at the last look
+    int why;                   // 0: closed by us; else libuv's error; see stream_why
+    bool takes_tls;            // set before stream_accept: the other side may begin with TLS
+    bool undecided;            // whether it does is not known yet
+    bool dials;                // we have connected
     bool connecting;
     bool writing;
     bool is_starved;  // its upload waits for memory
     bool has_starved; // it has waited for stall_ms: the owner must refuse the frame
-    bool seems_idle;  // see pressure_evicts
+    bool seems_idle;  // at the last sweep, during a shortage
     bool paused;
     bool reading;
     bool finishing; // only sends what is left
@@ -115,15 +117,10 @@ struct hub {
     struct tls_context *tls;    // NULL: no connection has TLS
     uint8_t *memory;            // read into by connections without input: it stays in the cache
     size_t read_size;
-    struct buffer opened; // the same, of what TLS has decrypted
-    struct buffer sealed; // .. and of a single record on its way out
-    // Connections with an account in this ledger are subject to pressure.h. NULL: none are.
-    struct ledger *ledger;
-    struct stream_list uploads; // oldest first
-    struct stream *favored;     // the upload that may exceed the limit; NULL: none
-    uint64_t favored_ms;        // when it was chosen
-    uint64_t uploaded;          // bytes of all uploads
-    uint64_t shortages;         // of the ledger, at the last sweep
+    struct buffer opened;       // the same, of what TLS has decrypted
+    struct buffer sealed;       // .. and of a single record on its way out
+    struct pressure *pressures; // a list; see pressure.h
+    size_t uploads;             // in all of them
 };
 
 // The most that is read at once, in bytes, is read_size.
@@ -144,8 +141,8 @@ void hub_flush(struct hub *hub);
 // Closes what has stalled. To be called some times a second at most.
 void hub_sweep(struct hub *hub);
 
-// Sets up a connection that its owner holds zeroed, or with keep, stall_ms, account and unread_max
-// set. One of the next three follows; after `closed` it may be zeroed and used again.
+// Sets up a connection that its owner holds zeroed, or with keep, stall_ms, account, pressure and
+// unread_max set. One of the next three follows; after `closed` it may be zeroed and used again.
 void stream_init(struct stream *stream, struct hub *hub, const struct stream_calls *calls);
 
 // Takes over a connection that waits at the listener, and starts reading. A libuv error: the

@@ -71,10 +71,20 @@ static uint64_t reserve_bytes(const struct settings *settings)
     return 32 * MIB + 12 * settings->value_max;
 }
 
+uint64_t memory_shares_inbound(const struct settings *settings)
+{
+    return default_share(settings, 16, 256 * MIB);
+}
+
+static uint64_t links_bytes(const struct settings *settings)
+{
+    return settings->links_max + memory_shares_inbound(settings);
+}
+
 uint64_t memory_shares_total(const struct settings *settings)
 {
     return settings->memory + settings->memory_max + settings->buffers_ceiling +
-           settings->links_max + reserve_bytes(settings);
+           links_bytes(settings) + reserve_bytes(settings);
 }
 
 void memory_shares_log(const struct settings *settings)
@@ -84,8 +94,8 @@ void memory_shares_log(const struct settings *settings)
     log_info("memory budget: %" PRIu64 " of %" PRIu64 " MiB (store %" PRIu64 ", requests %" PRIu64
              ", client buffers %" PRIu64 ", links %" PRIu64 ", reserve %" PRIu64 ")",
              total / MIB, settings->machine_bytes / MIB, settings->memory / MIB,
-             settings->memory_max / MIB, settings->buffers_ceiling / MIB, settings->links_max / MIB,
-             reserve_bytes(settings) / MIB);
+             settings->memory_max / MIB, settings->buffers_ceiling / MIB,
+             links_bytes(settings) / MIB, reserve_bytes(settings) / MIB);
     if (total > settings->machine_bytes)
         log_warning("the memory budget exceeds the available memory, so a heavy load can stop this "
                     "node: lower value-max, memory, memory-max or buffers-max");

@@ -14,4 +14,7 @@ uint64_t memory_shares_total(const struct settings *settings);
 // Logs the total and its parts, and warns if the machine has less.
 void memory_shares_log(const struct settings *settings);
 
+// The bytes that incomplete messages from all peers may hold, besides one that is read to its end.
+uint64_t memory_shares_inbound(const struct settings *settings);
+
 #endif

@@ -184,7 +184,7 @@ static void on_turn(struct loop_due *due)
 }
 
 // Otherwise each hop of a light client's request would wait until the pipelines of all other
-// connections have been read.
+// connections have been read. The pieces of one large request cost little, and would hold their memory for longer if each had to wait.
 static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 {
     struct loop *loop = conn->port->loop;
@@ -194,7 +194,8 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 
     conn->period_bytes = periods < 32 ? conn->period_bytes >> periods : 0;
     conn->period += periods;
-    if (!conn->has_turn && !is_last && conn->period_bytes + bytes.size > HEAVY_BYTES) {
+    if (!conn->has_turn && !is_last && !conn->stream.uploaded &&
+        conn->period_bytes + bytes.size > HEAVY_BYTES) {
         stream_pause(&conn->stream);
         loop_yield(loop, &conn->turn);
         return 0;
@@ -277,6 +278,7 @@ static void on_accept(struct listener *listener)
     conn->tickets.answer = on_answer;
     conn->turn.run = on_turn;
     conn->stream.keep = protocol->keep;
+    conn->stream.pressure = &port->loop->memory.of_clients;
     conn->stream.unread_max = UNREAD_MAX;
     conn->stream.stall_ms = port->loop->settings->stall_ms;
     conn->stream.takes_tls = true;

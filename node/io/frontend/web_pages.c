@@ -246,7 +246,7 @@ static void metrics_memory(const struct loop *loop, const struct status *status,
                                       {"http", memory->http.used},
                                       {"watch", memory->watch.used},
                                       {"dynamodb", memory->dynamodb.used},
-                                      {"links", memory->links.used},
+                                      {"links", memory->outbound.used + memory->inbound.used},
                                       {0}};
 
     metrics_write_memory(uses, memory_shares_total(loop->settings), memory->buffers.shortages, out);

@@ -291,6 +291,7 @@ static void on_sweep(uv_timer_t *timer)
 
     tell_disk_full(loop);
     loop->hub.now_ms = uv_hrtime() / 1000000;
+    loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);
@@ -312,8 +313,7 @@ void loop_init(struct loop *loop, const struct settings *settings)
     err = uv_loop_init(&loop->uv);
     check(err == 0);
     hub_init(&loop->hub, &loop->uv, STREAM_READ_SIZE);
-    memory_init(&loop->memory, settings);
-    loop->hub.ledger = &loop->memory.buffers;
+    memory_init(&loop->memory, &loop->hub, settings);
     loop->hub.shakes_max = HANDSHAKES_MAX;
     uv_timer_init(&loop->uv, &loop->timer);
     uv_timer_init(&loop->uv, &loop->sweep);

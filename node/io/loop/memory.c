@@ -17,13 +17,17 @@ static void allocator_configure(const struct settings *settings)
     (void)mallopt(M_TRIM_THRESHOLD, HEAP_SLACK);
 }
 
-void memory_init(struct memory *memory, const struct settings *settings)
+void memory_init(struct memory *memory, struct hub *hub, const struct settings *settings)
 {
     *memory = (struct memory){
         .buffers = {.max = settings->buffers_max, .ceiling = settings->buffers_ceiling},
-        .links = {.max = settings->links_max}};
+        .links = {.max = settings->links_max},
+        .arrivals = {.max = 2 * memory_shares_inbound(settings), .ceiling = UINT64_MAX}};
     memory->native = memory->redis = memory->http = memory->watch = memory->dynamodb =
         (struct account){.ledger = &memory->buffers};
-    memory->outbound = memory->inbound = (struct account){.ledger = &memory->links};
+    memory->outbound = (struct account){.ledger = &memory->links};
+    memory->inbound = (struct account){.ledger = &memory->arrivals};
+    pressure_init(&memory->of_clients, hub, &memory->buffers);
+    pressure_init(&memory->of_peers, hub, &memory->arrivals); // it fills half of the ledger
     allocator_configure(settings);
 }

@@ -4,7 +4,7 @@
 #ifndef NODE_IO_LOOP_MEMORY_H
 #define NODE_IO_LOOP_MEMORY_H
 
-#include "base/ledger.h"
+#include "net/pressure.h"
 
 struct settings;
 
@@ -13,10 +13,14 @@ struct memory {
     struct account native, redis, http, watch, dynamodb;
     struct ledger links;     // of all peers together
     struct account outbound; // messages are dropped when it is full
-    struct account inbound;  // at most one incomplete message for each connection
+    // Incomplete messages from peers wait only for each other, and a complete one is always taken.
+    // So a node never stops reading because it cannot send, which could deadlock two nodes.
+    struct ledger arrivals;
+    struct account inbound;
+    struct pressure of_clients, of_peers;
 };
 
 // Also configures the allocator.
-void memory_init(struct memory *memory, const struct settings *settings);
+void memory_init(struct memory *memory, struct hub *hub, const struct settings *settings);
 
 #endif

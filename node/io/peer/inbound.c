@@ -179,6 +179,7 @@ static void take_hello(struct talker *talker, struct slice frame)
         memcpy(talker->name, hello.name.data, size);
     talker->from = hello.node;
     talker->actor = hello.actor;
+    talker->stream.pressure = &inbound->loop->memory.of_peers;
     replace_older(talker);
     answer.hello.era_unknown = !node_knows_era(inbound->loop->turn.node);
     answer_hello(talker, &hello, &answer);
@@ -246,7 +247,9 @@ static size_t take(struct stream *stream, struct slice bytes)
         if (ahead == 0 && talker->from)
             ahead = look_ahead(talker, rest);
     }
-    if (talker->from && rest.size == bytes.size)
+    if (rest.size == bytes.size && stream->has_starved)
+        cut(talker, "no memory for its message");
+    else if (talker->from && rest.size == bytes.size)
         loop_step(talker->inbound->loop,
                   &(struct event){.kind = EVENT_RECEIVING, .from = talker->from});
     return bytes.size - rest.size;

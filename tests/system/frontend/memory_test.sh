@@ -34,5 +34,5 @@ soon 0 cluster init --nodes "$count" --replicas "$count" --if-absent
 soon 0 bucket set large --conflict lww
 python3 -B tests/system/frontend/memory_load.py "$TMPDIR/ports1" "${DURATION:-0}" "${node_pids[@]}" ||
     fail "the load failed: $(tail -n 25 "$TMPDIR"/n?.log)"
-grep -q 'memory budget: 4[0-9][0-9] of 512 MiB' "$TMPDIR/n1.log" || fail 'the budget is not logged'
+grep -q 'memory budget: 50[0-9] of 512 MiB' "$TMPDIR/n1.log" || fail 'the budget is not logged'
 [ "$failures" = 0 ]

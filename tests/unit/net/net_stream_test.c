@@ -2,7 +2,7 @@
 // What a connection promises to its owner, between two ends on one loop. Time is the hub's and
 // moves when a test says so.
 #include "base/check.h"
-#include "net/stream.h"
+#include "net/pressure.h"
 #include "tests/lib/wait.h"
 
 #include <netinet/in.h>
@@ -391,6 +391,42 @@ static void beyond_the_bound_nobody_is_let_in(void **state)
     pair_close(&pair);
 }
 
+// Each frame is larger than the share of all uploads.
+static void large_frames_arrive_one_at_a_time(void **state)
+{
+    enum { LARGE = 1 << 20 };
+    struct ledger ledger = {.max = LARGE / 2, .ceiling = UINT64_MAX};
+    struct account account = {.ledger = &ledger};
+    struct end senders[4], receivers[4];
+    struct pressure pressure;
+    struct pair pair;
+
+    (void)state;
+    pair_init(&pair);
+    pressure_init(&pressure, &pair.hub, &ledger);
+    for (int i = 0, sockets[2]; i < 4; i++) {
+        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, sockets), 0);
+        end_init(&pair, &senders[i]);
+        end_init(&pair, &receivers[i]);
+        receivers[i].frame = LARGE;
+        receivers[i].stream.account = &account;
+        receivers[i].stream.pressure = &pressure;
+        assert_int_equal(stream_adopt(&senders[i].stream, sockets[0]), 0);
+        assert_int_equal(stream_adopt(&receivers[i].stream, sockets[1]), 0);
+        say_pattern(&senders[i], 0, LARGE);
+    }
+    for (int i = 0; i < 4; i++) {
+        TURN_UNTIL(&pair, receivers[i].got.size || ledger.used > 2 * LARGE);
+        assert_in_range(ledger.used, 0, 2 * LARGE);
+        assert_true(has_pattern(&receivers[i].got, LARGE));
+        stream_close(&senders[i].stream, 0);
+        stream_close(&receivers[i].stream, 0);
+        buffer_done(&receivers[i].got);
+    }
+    pair_close(&pair);
+    assert_int_equal(ledger.used + pair.hub.uploads, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +440,7 @@ int main(void)
         cmocka_unit_test(an_unfinished_frame_has_its_time),
         cmocka_unit_test(connecting_fails_and_succeeds),
         cmocka_unit_test(beyond_the_bound_nobody_is_let_in),
+        cmocka_unit_test(large_frames_arrive_one_at_a_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
