@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """memory_load.py PORT_FILE SECONDS PID...: the clients of memory_test.sh.
 
-A round ends when every kind of request has succeeded. Rounds repeat for SECONDS, at least once.
-On a slow machine, the kinds that have succeeded pause after FULL_LOAD_SECONDS of a round, because
-the others would miss their deadlines for lack of CPU. New clients stall all the time.
+A round begins with a burst of clients that stall, and ends when every kind of request has succeeded.
+Rounds repeat for SECONDS under unbroken load, and no kind may go without a success for GAP_SECONDS.
+
+With 0 seconds there is one round, which must also pass beside other tests on a slow machine. The
+kinds that have succeeded then pause after SHORT_LOAD_SECONDS, and leave the CPU to the others.
 """
 import http.client
 import json
@@ -21,7 +23,9 @@ from typing import NamedTuple
 
 MIB = 1 << 20
 ROUND_SECONDS_MAX = 180
-FULL_LOAD_SECONDS = 15 if int(sys.argv[2]) else 3
+GAP_SECONDS = 60
+SHORT_LOAD_SECONDS = 3
+SECONDS = int(sys.argv[2])
 PORTS = dict(re.findall(r"(\w+)=.*:(\d+)", Path(sys.argv[1]).read_text()))
 VALUE = random.Random(1).randbytes(4 * MIB).hex().encode()
 STRING = VALUE[1:]  # a Redis string has one byte of overhead
@@ -41,8 +45,15 @@ class Request(NamedTuple):
             with self.connect() as link:
                 link.sendall(self.data)
                 return self.succeeds(link)
-        except (OSError, http.client.HTTPException):
-            return False
+        except (OSError, http.client.HTTPException) as error:
+            return fails(type(error).__name__.encode())
+
+
+def fails(why: bytes) -> bool:
+    """Counts the reason for the report."""
+    text = re.sub(r"^.*#|\d+", "", why[:200].decode(errors="replace")).strip()
+    reasons[f"{threading.current_thread().name}: {text}"] += 1
+    return False
 
 
 def receives(link: socket.socket, size: int) -> bool:
@@ -66,7 +77,7 @@ def redis(*words: bytes, times: int = 1) -> Request:
             while left:
                 line = replies.readline()
                 if line[:1] in (b"", b"-") or line == b"$-1\r\n":
-                    return False
+                    return fails(line)
                 if line[:1] == b"$" and not replies.read(int(line[1:]) + 2).endswith(b"\r\n"):
                     return False
                 left += (int(line[1:]) if line[:1] == b"*" else 0) - 1
@@ -83,7 +94,7 @@ def web(line: str, body: bytes = b"", header: str = "", size: int = 0) -> Reques
             text = response.read(size or None)
         if b'"PutRequest"' in text:  # SDKs send the rest of a batch again
             return dynamo("BatchWriteItem", RequestItems=json.loads(text)["UnprocessedItems"]).run()
-        return response.status < 300 and len(text) >= size
+        return (response.status < 300 and len(text) >= size) or fails(text)
 
     head = f"{line} HTTP/1.1\r\nHost: localhost\r\n{header}Content-Length: {len(body)}\r\n\r\n"
     return Request("http", head.encode() + body, succeeds)
@@ -132,6 +143,8 @@ READS = {
     "watch": web("GET /watch/large?prefix=read&from=snapshot", size=len(VALUE)),
     "GET": redis(b"GET", b"string", times=2),
     "HGETALL": redis(b"HGETALL", b"hash"),
+    "EVAL": redis(b"EVAL", b"local s = redis.call('GET', KEYS[1]) return s .. s .. s .. s",
+                  b"1", b"medium"),
     "BatchGetItem": dynamo("BatchGetItem", 40 * len(ITEM),
                            RequestItems={"docs": {"Keys": [key(i) for i in range(40)]}}),
     "TransactGetItems": dynamo("TransactGetItems", 10 * len(ITEM), TransactItems=[
@@ -140,6 +153,9 @@ READS = {
 REQUESTS = WRITES | READS
 completed = Counter(dict.fromkeys(REQUESTS, 0))
 refused: Counter[str] = Counter()
+reasons: Counter[str] = Counter()
+completed_at: dict[str, float] = {}
+gaps: Counter[str] = Counter()  # the most seconds without a success
 peaks: Counter[str] = Counter()  # MiB
 stalled: deque[socket.socket] = deque()
 paused: set[str] = set()
@@ -148,8 +164,19 @@ stop = threading.Event()
 
 def repeat(name: str) -> None:
     while not stop.wait(random.uniform(0.2, 1)):
-        if name not in paused:
-            (completed if REQUESTS[name].run() else refused)[name] += 1
+        if name in paused:
+            continue
+        if REQUESTS[name].run():
+            completed[name] += 1
+            completed_at[name] = time.monotonic()
+        else:
+            refused[name] += 1
+
+
+def check_gaps() -> None:
+    for name, at in completed_at.items():
+        gaps[name] = max(gaps[name], int(time.monotonic() - at))
+        assert gaps[name] < GAP_SECONDS, f"{name} has not succeeded for {GAP_SECONDS} seconds"
 
 
 def stall(request: Request) -> None:
@@ -192,13 +219,14 @@ def run_round(burst: list[Request]) -> None:
     def is_done() -> bool:
         if random.random() < 0.4:
             stall(random.choice(list(REQUESTS.values())))
-        if time.monotonic() > began + FULL_LOAD_SECONDS:
+        if SECONDS:
+            check_gaps()
+        elif time.monotonic() > began + SHORT_LOAD_SECONDS:
             paused.update(completed - before)
         return len(completed - before) == len(REQUESTS)
 
     for request in burst:
         stall(request)
-    paused.clear()
     before, began = completed.copy(), time.monotonic()
     wait_until("a kind of request never succeeds", is_done)
 
@@ -207,9 +235,10 @@ def main() -> None:
     for request in SETUP:
         wait_until(repr(request.data[:100]), request.run)
     assert redis(b"GET", b"medium", times=60).run(), "a pipeline must wait at output-max"
-    end = time.monotonic() + int(sys.argv[2])
+    end = time.monotonic() + SECONDS
     for name in REQUESTS:
-        threading.Thread(target=repeat, args=(name,), daemon=True).start()
+        completed_at[name] = time.monotonic()
+        threading.Thread(target=repeat, name=name, args=(name,), daemon=True).start()
     run_round(list(READS.values()) * 8)
     while time.monotonic() < end:
         run_round([random.choice(list(REQUESTS.values()))] * 80)
@@ -224,3 +253,6 @@ try:
     main()
 finally:
     print(f"completed: {dict(completed)}\nrefused: {dict(refused)}\npeak MiB: {dict(peaks)}")
+    print(f"longest gap in seconds: {dict(gaps)}")
+    for reason, count in reasons.most_common(20):
+        print(count, reason)
