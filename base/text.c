@@ -180,7 +180,8 @@ static void add_json_byte(struct buffer *out, uint8_t byte)
         buffer_add_u8(out, byte);
 }
 
-// Whether all eight bytes are printable ASCII that needs no escape. Each term sets the high bit of a byte that is not.
+// Whether all eight bytes are printable ASCII that needs no escape. Each term sets the high bit of
+// a byte that is not.
 static bool is_plain_json(uint64_t bytes)
 {
     const uint64_t ones = 0x0101010101010101;
