@@ -60,6 +60,8 @@ struct dial {
     struct rpc_scan scan;
     struct acks acks; // at the end of what is collected
     uint64_t since_ms;
+    size_t reserve_used;     // by small messages in the output buffer, while the queue was full
+    uint64_t reserve_handed; // stream.handed at that time
     uint8_t challenge[HELLO_PROOF];
     bool has_proved; // that we belong to the cluster
 };
@@ -526,19 +528,42 @@ static bool queue_is_full(const struct links *links, struct stream *stream)
            (all->used > all->ledger->max && unsent > all->ledger->max / links->by_id.count);
 }
 
+// A few large values can fill a queue, which must not lose the small messages of other clients.
+// Logs a message that is not admitted.
+__attribute__((noinline)) static bool reserve_admits(struct link *link,
+                                                     const struct message *message)
+{
+    enum { RESERVE_BYTES = 256 << 10 };
+    struct dial *dial = link->dial;
+    struct buffer encoded = {0};
+    size_t size = message->payload.size;
+
+    if (size <= LEDGER_TINY) {
+        peer_message_encode(message, &encoded);
+        size = encoded.size;
+        buffer_done(&encoded);
+    }
+    if (dial->reserve_handed != dial->stream.handed)
+        dial->reserve_used = 0;
+    dial->reserve_handed = dial->stream.handed;
+    if (size <= LEDGER_TINY && dial->reserve_used < RESERVE_BYTES) {
+        dial->reserve_used += size;
+        return true;
+    }
+    if (log_limit_pass(&link->links->log, loop_now_us()))
+        log_warning("link to %s: %zu bytes are queued; dropping messages (this one has %zu bytes)",
+                    link->name, stream_unsent(&dial->stream), size);
+    return false;
+}
+
 void links_send(struct links *links, uint64_t to, const struct message *message)
 {
     struct link *link = table_find(&links->by_id, to);
 
     if (!link || link->state != LINK_UP || link->dial->stream.closing)
         return;
-    if (queue_is_full(links, &link->dial->stream)) {
-        if (log_limit_pass(&links->log, loop_now_us()))
-            log_warning("link to %s: %zu bytes are queued; dropping messages", link->name,
-                        stream_unsent(&link->dial->stream));
-        return;
-    }
-    dial_send(link->dial, message);
+    if (!queue_is_full(links, &link->dial->stream) || reserve_admits(link, message))
+        dial_send(link->dial, message);
 }
 
 bool links_are_idle(const struct links *links)
