@@ -184,8 +184,8 @@ static void on_turn(struct loop_due *due)
 }
 
 // Otherwise each hop of a light client's request would wait until the pipelines of all other
-// connections have been read. The pieces of one large request cost little, and would hold their memory for
-// longer if each had to wait.
+// connections have been read. The pieces of one large request cost little, and would hold their
+// memory for longer if each had to wait.
 static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 {
     struct loop *loop = conn->port->loop;
