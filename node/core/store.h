@@ -332,11 +332,12 @@ uint64_t store_dots_room(const struct store *store);
 // ---------------------------------------------------------------- the change log
 
 enum store_change_kind {
-    STORE_CHANGE_KEY,        // the dots were applied to this key
-    STORE_CHANGE_NAMELESS,   // to a key whose name this replica does not know
-    STORE_CHANGE_VOID,       // to no key of this shard
-    STORE_CHANGE_FOLD,       // `fold` has replaced them
-    STORE_CHANGE_PLACEHOLDER // to this key, which was absent before and after (bucket_class.h)
+    STORE_CHANGE_KEY,         // the dots were applied to this key
+    STORE_CHANGE_NAMELESS,    // to a key whose name this replica does not know
+    STORE_CHANGE_VOID,        // to no key of this shard
+    STORE_CHANGE_FOLD,        // `fold` has replaced them
+    STORE_CHANGE_PLACEHOLDER, // to this key, which was absent before and after (bucket_class.h)
+    STORE_CHANGE_AMBIGUOUS    // the same, but a value may have existed in between
 };
 
 // An entry of the change log; valid only during the call that is given it.
@@ -359,6 +360,11 @@ struct store_changes {
 // Gives the entries in order, except those that were trimmed or are corrupt. Returns the position
 // at which to continue, which is store_end + 1 after the last entry.
 uint64_t store_changes(struct store *store, const struct store_changes *ask);
+
+// The shard's next record after the tree key `after` (NULL: the first) that has a provisional value
+// (bucket_class.h), found without a scan. ERR_NOT_FOUND after the last; ERR_DAMAGED, ERR_IO.
+int store_provisional_next(struct store *store, uint32_t shard, const uint8_t *after,
+                           struct arena *arena, struct store_item *out);
 
 // ---------------------------------------------------------------- uncached pages
 //

@@ -16,6 +16,7 @@
 #include "node/store/write/acceptors.h"
 #include "node/store/write/change.h"
 #include "node/store/write/fill.h"
+#include "node/store/write/provisional.h"
 #include "node/store/write/rebuild.h"
 #include "node/store/write/registry.h"
 #include "node/store/write/strip.h"
@@ -112,6 +113,8 @@ static int meta_take(struct store *store, struct slice name, struct slice record
         err = record_open(TREE_META, name, record, &body);
         return err ? err : own[i].take(store, body) ? ERR_DAMAGED : 0;
     }
+    if (slice_is(name, PROVISIONAL_NAME) && !record_open(TREE_META, name, record, &body))
+        provisional_load(store, body); // no data depends on it, so a corrupt one is skipped
     if (acceptor_name_read(name, &shard))
         return record_open(TREE_META, name, record, &body) || acceptor_load(store, shard, body)
                    ? ERR_DAMAGED

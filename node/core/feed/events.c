@@ -157,7 +157,7 @@ struct feed_page events_show(struct node *node, const struct events *events,
             key_show(node, &record, raw, rule);
         if (!request->feed.raw && slice_is(record.event.bucket, BUCKET_PROPERTIES))
             quotas_hide(node, &record.event);
-        if (raw || !record.is_quiet)
+        if (record.event.kind != FEED_MARK && (raw || !record.is_quiet))
             page.events[page.count++] = record.event;
     }
     return page;

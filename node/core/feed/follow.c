@@ -22,12 +22,25 @@ struct following {
     bool is_full; // a key did not fit into the answer
 };
 
-enum delivery { DELIVERED, WITHHELD, NO_ROOM };
+enum delivery { DELIVERED, WITHHELD, DECLINED, NO_ROOM };
+
+// An owner that received the writes one by one knows whether an ambiguous entry hides a delete, so
+// each owner declines once. If it is asked again, no other owner could help, and it reports a delete.
+// Returns this owner's bit for `unsure` if it declines, or 0.
+static uint8_t unsure_bit(const struct giving *giving, const struct feed_shard *shard,
+                          const struct store_change *change)
+{
+    int rank = -1;
+
+    if (change->kind == STORE_CHANGE_AMBIGUOUS && giving->ask.bucket.size)
+        rank = owner_rank(giving->node, shard->shard, giving->node->settings.self.id);
+    return rank < 0 ? 0 : (uint8_t)(1U << rank & ~(unsigned)shard->place.unsure);
+}
 
 // Rule 1: a dot is delivered only with the current state of its key. A read that fails, also for
 // lack of a proof of absence, is never a delete.
 static enum delivery key_deliver(struct following *following, struct cursor_place *place,
-                                 const struct store_change *change)
+                                 const struct store_change *change, bool is_unsure)
 {
     struct giving *giving = following->giving;
     struct node *node = giving->node;
@@ -38,10 +51,11 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
         return DELIVERED;
     if (key_locate(node, change->bucket, change->key, &key))
         return WITHHELD;
-    giving->is_quiet = change->kind == STORE_CHANGE_PLACEHOLDER;
-    if (table_find(&following->given, key.high) ||
-        (giving->is_quiet && table_find(&following->quiet, key.high)))
+    giving->is_quiet = change->kind == STORE_CHANGE_PLACEHOLDER || is_unsure;
+    if (table_find(&following->given, key.high))
         return DELIVERED;
+    if (giving->is_quiet && table_find(&following->quiet, key.high))
+        return is_unsure ? DECLINED : DELIVERED;
     if (!giving_has_room(giving, following->keys_max))
         return NO_ROOM;
     err = giving_read(giving, &key);
@@ -49,7 +63,7 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     if (err)
         return WITHHELD;
     table_set(giving->is_quiet ? &following->quiet : &following->given, key.high, following);
-    return DELIVERED;
+    return is_unsure && giving->is_quiet ? DECLINED : DELIVERED;
 }
 
 // Dots of unknown keys are logged under the shard's last hash (repair/adopt.c). After a doubling,
@@ -84,6 +98,7 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
 {
     struct cursor_place *place = &shard->place;
     enum delivery delivery = DELIVERED;
+    uint8_t unsure = unsure_bit(following->giving, shard, change);
 
     if (change->kind == STORE_CHANGE_FOLD) {
         fold_take(following, shard, change);
@@ -97,12 +112,17 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
     if ((change->low & (following->giving->ask.shards - 1)) == shard->shard ||
         is_anywhere(change)) {
         if (change->key.size)
-            delivery = key_deliver(following, place, change);
+            delivery = key_deliver(following, place, change, unsure);
         else if (change->kind == STORE_CHANGE_NAMELESS)
             delivery = WITHHELD;
     }
     if (delivery == DELIVERED)
         clock_join(&place->done, &following->missing);
+    if (delivery == DECLINED) { // the shard's hint stays before this entry
+        place->unsure |= unsure;
+        shard->outcome = FED_MORE;
+        following->lagging[shard->shard] = NULL;
+    }
     following->is_full |= delivery == NO_ROOM;
     return delivery != NO_ROOM;
 }
@@ -139,6 +159,8 @@ static bool repeat_take(void *data, const struct store_change *change)
 
 static void due_clear(struct cursor_place *place)
 {
+    if (place->due.count || clock_covers(&place->done, &place->shown))
+        place->unsure = 0;
     place->due.count = 0;
     place->due_end = 0;
     place->tried = 0;

@@ -30,13 +30,11 @@ bool giving_has_room(const struct giving *giving, uint32_t keys_max)
 void giving_add(struct giving *giving, const struct key *key, const struct object *stored)
 {
     struct feed_record record = {{.kind = FEED_PUT, .bucket = key->bucket, .key = key->key},
-                                 object_seen(giving->node, key->shard, stored),
-                                 false};
+                                 .object = object_seen(giving->node, key->shard, stored)};
     size_t before = giving->events.size;
     uint8_t tree_key[TREE_KEY_SIZE];
 
-    giving->is_quiet &=
-        !stored->count || versions_are_placeholder(key->bucket, stored->versions, stored->count);
+    giving->is_quiet &= object_is_absent(key->bucket, stored);
     record.is_quiet = giving->is_quiet;
     key_tree(key, tree_key);
     record.event.hash = feed_hash(tree_key);

@@ -6,23 +6,37 @@
 #include "node/core/runtime/release.h"
 #include "node/data/feed/feed_ask.h"
 #include "node/data/hash.h"
-#include "node/data/typed.h"
+#include "node/data/placeholder.h"
 
 enum { PATIENCE_MS = 250 }; // a live coordinator has usually replaced its values by then
 
-// NULL if there is none. One that expires would vanish without an event.
-static const struct version *provisional_of(const struct feed_record *record)
+int provisional_give(struct giving *giving, uint32_t shard)
 {
-    const struct bucket_class *hooks = bucket_class_of(record->event.bucket);
-    const struct version *latest;
+    struct node *node = giving->node;
+    size_t before = giving->events.size;
+    struct arena arena = {0};
+    struct store_item item;
+    int err;
 
-    if (!record->object.count || !hooks->is_provisional)
-        return NULL;
-    latest = &record->object.versions[object_latest(&record->object)];
-    return !latest->expires_ms && typed_is_text(latest->value) &&
-                   hooks->is_provisional(slice_of(latest->value.data + 1, latest->value.size - 1))
-               ? latest
-               : NULL;
+    if (giving->only_fetches || !bucket_class_of(giving->ask.bucket)->is_provisional ||
+        !cluster_runs(node, RELEASE_0_4))
+        return 0;
+    err = store_provisional_next(node->store, shard, NULL, &arena, &item);
+    while (!err && giving->events.size < node->settings.value_size_max / 2) {
+        struct feed_record record = {
+            .event.kind = FEED_MARK,
+            .provisional = {item.key, object_provisional(item.bucket, &item.object)->dot}};
+
+        if (giving_wants(giving, item.bucket, item.key))
+            feed_record_encode(&record, &giving->events);
+        arena_reset(&arena);
+        err = store_provisional_next(node->store, shard, item.tree_key, &arena, &item);
+    }
+    arena_done(&arena);
+    if (!err || err == ERR_NOT_FOUND)
+        return 0;
+    giving->events.size = before;
+    return err;
 }
 
 // The cursor must fit into the next request.
@@ -60,11 +74,13 @@ void provisional_note(struct node *node, const struct request *request, struct s
         const struct version *version;
 
         check(feed_record_decode(&reader, &node->arena, &record) == 0);
+        if (record.event.kind == FEED_MARK && !request->feed.raw)
+            entry_add(node, &record.provisional, &list);
         if (record.event.kind != FEED_PUT)
             continue;
         table_set(&changed, hash_64(record.event.key), cursor);
         if (!request->feed.raw && cluster_runs(node, RELEASE_0_4) &&
-            (version = provisional_of(&record)))
+            (version = object_provisional(record.event.bucket, &record.object)))
             entry_add(node, &(struct cursor_provisional){record.event.key, version->dot}, &list);
     }
     for (reader = reader_of(cursor->provisional); cursor_provisional_next(&reader, &entry);) {

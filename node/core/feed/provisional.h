@@ -5,8 +5,11 @@
 #ifndef NODE_CORE_FEED_PROVISIONAL_H
 #define NODE_CORE_FEED_PROVISIONAL_H
 
-#include "node/core/runtime/machine.h"
-#include "node/data/feed/cursor.h"
+#include "node/core/feed/giving.h"
+
+// For an owner at which a feed starts without a snapshot: adds the shard's provisional keys to the
+// answer. It adds none if one is unreadable, and returns that error.
+int provisional_give(struct giving *giving, uint32_t shard);
 
 // Updates the cursor's list from an owner's validated records. The new list is in `arena`.
 void provisional_note(struct node *node, const struct request *request, struct slice records,

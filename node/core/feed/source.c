@@ -4,6 +4,7 @@
 
 #include "node/core/feed/follow.h"
 #include "node/core/feed/idle.h"
+#include "node/core/feed/provisional.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -248,6 +249,9 @@ static void changes_give(struct giving *giving)
 
     for (struct feed_shard *shard = ask->list; shard < ask->list + ask->count; shard++) {
         shard->outcome = shard->place.state ? shard_admit(node, ask, shard) : FED_REFUSED;
+        if (shard->outcome == FED_CURRENT && shard->place.state == CURSOR_NOW &&
+            provisional_give(giving, shard->shard))
+            shard->outcome = FED_DAMAGED;
         if (shard->outcome != FED_CURRENT)
             continue;
         if (shard->place.state == CURSOR_NOW)

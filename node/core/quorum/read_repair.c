@@ -8,6 +8,7 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/data/placeholder.h"
 
 struct object object_unexpired(struct node *node, const struct object *object)
 {
@@ -70,6 +71,10 @@ void answers_repair(struct node *node, struct poll *poll, const struct object *m
         if (answer->state != ANSWER_OK || answer->repaired || answer_is_guest(poll, rank))
             continue;
         answer_decode(node, answer, &stored);
+        // Anti-entropy repairs placeholders, because the feed would take a repair's dot for a delete.
+        if (object_is_absent(poll->key.bucket, &stored) &&
+            object_is_absent(poll->key.bucket, merged))
+            continue;
         if (answer_behind(node, &stored, merged))
             repair_send(node, poll, answer, merged);
     }

@@ -13,7 +13,15 @@
 #include <assert.h>
 
 enum { VERSION = 1, SUM_SIZE = 8 };
-enum { HAS_AFTER = 1, HAS_SHOWN = 2, HAS_DUE = 4, HAS_STALL = 8, HAS_GOAL = 16, DAMAGED = 32 };
+enum {
+    HAS_AFTER = 1,
+    HAS_SHOWN = 2,
+    HAS_DUE = 4,
+    HAS_STALL = 8,
+    HAS_GOAL = 16,
+    DAMAGED = 32,
+    HAS_UNSURE = 64
+};
 static_assert(TREE_KEY_SIZE == 2 * sizeof(uint64_t), "an actor and a position replace `after`");
 
 struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state)
@@ -46,7 +54,8 @@ static unsigned flags_of(const struct cursor_place *place)
     return (has_after ? HAS_AFTER : 0U) |
            (clock_equal(&place->shown, &place->done) ? 0U : HAS_SHOWN) |
            (place->due.count ? HAS_DUE : 0U) | (place->stalled_ms ? HAS_STALL : 0U) |
-           (place->goal.count ? HAS_GOAL : 0U) | (place->is_damaged ? DAMAGED : 0U);
+           (place->goal.count ? HAS_GOAL : 0U) | (place->is_damaged ? DAMAGED : 0U) |
+           (place->unsure ? HAS_UNSURE : 0U);
 }
 
 void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
@@ -83,6 +92,8 @@ void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
         buffer_add_varint(out, place->stalled_ms);
     if (flags & HAS_GOAL)
         clock_encode(&place->goal, out);
+    if (flags & HAS_UNSURE)
+        buffer_add_u8(out, place->unsure);
 }
 
 static void clock_read(struct reader *reader, struct clock *out)
@@ -122,7 +133,8 @@ static void progress_read(struct reader *reader, struct cursor_place *out)
     if (flags & HAS_GOAL)
         clock_read(reader, &out->goal);
     out->is_damaged = flags & DAMAGED;
-    if (flags >= 2 * DAMAGED)
+    out->unsure = flags & HAS_UNSURE ? reader_u8(reader) : 0;
+    if (flags >= 2 * HAS_UNSURE)
         reader->failed = true;
 }
 

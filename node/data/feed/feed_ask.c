@@ -80,6 +80,8 @@ void feed_record_encode(const struct feed_record *record, struct buffer *out)
         sized_write(event->bucket, out);
         sized_write(event->key, out);
         object_encode(&record->object, out);
+    } else if (event->kind == FEED_MARK) {
+        cursor_provisional_encode(&record->provisional, out);
     } else {
         buffer_add_u16(out, (uint16_t)event->first);
         buffer_add_u16(out, (uint16_t)event->last);
@@ -91,10 +93,12 @@ int feed_record_decode(struct reader *reader, struct arena *arena, struct feed_r
 {
     struct feed_event *event = &out->event;
 
-    *event = (struct feed_event){.kind = (enum feed_event_kind)number_read(reader, FEED_SWEEP)};
+    *event = (struct feed_event){.kind = (enum feed_event_kind)number_read(reader, FEED_MARK)};
     out->is_quiet = event->kind == FEED_DELETE;
     if (out->is_quiet)
         event->kind = FEED_PUT;
+    if (event->kind == FEED_MARK)
+        return cursor_provisional_next(reader, &out->provisional) ? 0 : ERR_PROTOCOL;
     if (event->kind != FEED_PUT) {
         event->first = reader_u16(reader);
         event->last = reader_u16(reader);

@@ -49,15 +49,17 @@ void feed_ask_encode(const struct feed_ask *ask, struct buffer *out);
 // Slices point into the bytes. ERR_PROTOCOL if they are malformed; the events are not examined.
 int feed_ask_decode(struct slice bytes, struct arena *arena, struct feed_ask *out);
 
-// An event as a replica reports it.
+// An event as a replica reports it. FEED_MARK is no event: it names a key that had a provisional
+// version when the feed began.
 struct feed_record {
-    struct feed_event event; // FEED_PUT, FEED_RESET or FEED_SWEEP, without versions
+    struct feed_event event; // without versions
     struct object object;    // FEED_PUT: the stored versions, perhaps none, and the full context
     bool is_quiet; // FEED_PUT: only placeholders have changed; encoded as the kind FEED_DELETE
+    struct cursor_provisional provisional; // FEED_MARK
 };
 
-// Layout: u8 kind; for a key u16 hash, bucket, key and object; otherwise u16 first, u16 last and
-// u8 reason.
+// Layout: u8 kind; for a key u16 hash, bucket, key and object; for FEED_MARK the cursor's entry;
+// otherwise u16 first, u16 last and u8 reason.
 void feed_record_encode(const struct feed_record *record, struct buffer *out);
 int feed_record_decode(struct reader *reader, struct arena *arena, struct feed_record *out);
 

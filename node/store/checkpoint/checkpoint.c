@@ -17,6 +17,7 @@
 #include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
 #include "node/store/write/acceptors.h"
+#include "node/store/write/provisional.h"
 #include "node/store/write/split.h"
 #include "node/store/write/strip.h"
 
@@ -108,6 +109,7 @@ static void metas_gather(struct store *store, struct checkpoint_load *load)
 {
     uint8_t index[INDEX_HEAD_SIZE];
     struct slice head = index_head(store, load->position, index);
+    struct buffer provisional = {0};
     uint8_t position[17];
     uint8_t shards[4];
 
@@ -127,6 +129,9 @@ static void metas_gather(struct store *store, struct checkpoint_load *load)
     }
     if (store->damaged_keys.changed)
         meta_gather(load, "unknown", buffer_slice(&store->damaged_keys.keys));
+    if (provisional_gather(store, &provisional))
+        meta_gather(load, PROVISIONAL_NAME, buffer_slice(&provisional));
+    buffer_done(&provisional);
     if (head.size)
         meta_gather(load, INDEX_HEAD_NAME, head);
     acceptors_gather(store, load);

@@ -190,7 +190,7 @@ static inline void entry_add(struct store *store, enum store_change_kind kind,
         bytes_put_u64(at, run->actor);
         at = bytes_put_varint(bytes_put_varint(at + 8, run->first), run->last - run->first);
     }
-    if (kind == STORE_CHANGE_KEY || kind == STORE_CHANGE_PLACEHOLDER) {
+    if (entry_has_name(kind)) {
         at[0] = (uint8_t)bucket.size;
         bytes_put_u16(at + 1, (uint16_t)name.size);
         memcpy(at + 3, bucket.data, bucket.size);
@@ -201,10 +201,8 @@ static inline void entry_add(struct store *store, enum store_change_kind kind,
 }
 
 void feed_log_note(struct store *store, const struct key *key, const struct clock *dots,
-                   uint64_t position, bool is_placeholder)
+                   uint64_t position, enum store_change_kind named)
 {
-    enum store_change_kind named = is_placeholder ? STORE_CHANGE_PLACEHOLDER : STORE_CHANGE_KEY;
-
     if (store->settings.feed_bytes)
         entry_add(store, key_is_named(key) ? named : nameless_kind(key), key, dots, position);
 }

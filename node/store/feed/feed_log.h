@@ -9,8 +9,7 @@
 #ifndef NODE_STORE_FEED_FEED_LOG_H
 #define NODE_STORE_FEED_FEED_LOG_H
 
-#include "node/data/clock.h"
-#include "node/data/key.h"
+#include "node/core/store.h"
 
 struct feed_log;
 struct store;
@@ -21,9 +20,10 @@ void feed_log_done(struct store *store);
 // Finds the files. The data file's position is known, and replay has not begun.
 void feed_log_open(struct store *store);
 
-// The record that ends at this position has added these dots to the key's shard.
+// The record that ends at this position has added these dots to the key's shard. `named` is the
+// entry's kind if the key has a name.
 void feed_log_note(struct store *store, const struct key *key, const struct clock *dots,
-                   uint64_t position, bool is_placeholder);
+                   uint64_t position, enum store_change_kind named);
 
 // The shard's clock is about to take this fold.
 void feed_log_note_fold(struct store *store, uint32_t shard, struct run fold, uint64_t position);

@@ -38,7 +38,7 @@ static bool entry_read(struct reader *reader, struct buffer *runs, struct store_
                                  .shards = 1U << (first & ((1 << ENTRY_KIND_SHIFT) - 1))};
     out->low = reader_u16(reader);
     runs_read(reader, runs, &out->dots);
-    if (out->kind == STORE_CHANGE_KEY || out->kind == STORE_CHANGE_PLACEHOLDER) {
+    if (entry_has_name(out->kind)) {
         uint8_t bucket_size = reader_u8(reader);
         uint16_t key_size = reader_u16(reader);
 

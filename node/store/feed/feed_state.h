@@ -13,12 +13,13 @@
 //     u8      kind (enum store_change_kind) << 5 | log2 of the number of shards
 //     u16     the low bits of the key's hash; for a fold, the shard
 //     varint  number of runs; for each: u64 actor, varint first, varint last - first
-//     then, for a key or a placeholder: u8 bucket size, u16 key size, bucket, key
+//     then, if the kind has a name: u8 bucket size, u16 key size, bucket, key
 //
 // The runs of a fold are those that it replaced, followed by the fold itself.
 #ifndef NODE_STORE_FEED_FEED_STATE_H
 #define NODE_STORE_FEED_FEED_STATE_H
 
+#include "node/core/store.h"
 #include "node/data/hash.h"
 #include "node/store/feed/feed_files.h"
 
@@ -56,6 +57,12 @@ struct feed_log {
     struct feed_job job;
     struct buffer block; // read from a file
 };
+
+static inline bool entry_has_name(enum store_change_kind kind)
+{
+    return kind == STORE_CHANGE_KEY || kind == STORE_CHANGE_PLACEHOLDER ||
+           kind == STORE_CHANGE_AMBIGUOUS;
+}
 
 static inline uint64_t block_sum(const uint8_t *block, uint64_t seed)
 {

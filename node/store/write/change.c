@@ -5,12 +5,12 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/placeholder.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/count.h"
 #include "node/store/read/lookup.h"
+#include "node/store/write/provisional.h"
 #include "node/store/write/write_state.h"
 
 static struct change change_of(struct store *store, const struct key *key, struct arena *arena)
@@ -158,6 +158,7 @@ void change_put(struct store *store, const struct change *change, const struct o
                        stored_bytes(&change->key, next) - stored_bytes(&change->key, &change->old));
     if (store->writes->tallies.count)
         tallies_follow(&store->writes->tallies, change, next);
+    provisional_follow(store, change, next);
     entry = object_replace(store, &change->key, change->tree_key, next, &old);
     entry->tried = replica->changes;
     if (change->old.count == 0 && next->count > 0)
@@ -200,7 +201,7 @@ void dots_enter(struct store *store, const struct change *change, uint64_t posit
     replica->changed = true;
     store->clock_changes += 1;
     replica_log_dots(replica, &store->dot_log, shard, change->tree_key, &change->dots);
-    feed_log_note(store, &change->key, &change->dots, position, change->is_placeholder);
+    feed_log_note(store, &change->key, &change->dots, position, change->kind);
     dots_evict(store);
     check(replica->counter >= own);
     check(replica->dots <= store->dot_log.count);
@@ -227,9 +228,7 @@ void change_apply(struct store *store, struct change *change, const struct delta
 {
     struct object next = change_result(store, change, delta);
 
-    change->is_placeholder =
-        versions_are_placeholder(change->key.bucket, delta->versions, delta->count) &&
-        clock_size(&change->dots) == 1 && clock_contains(&change->dots, delta->versions->dot);
+    provisional_classify(store, change, &next);
     dots_enter(store, change, position);
     change_put(store, change, &next, position);
 }

@@ -12,12 +12,12 @@ struct change {
     struct arena *arena;
     struct object old;
     uint64_t old_position;
-    bool old_rest;       // as stored it has a rest
-    bool found;          // something is stored, be it an empty object
-    bool damaged;        // nobody knows what (change_begin_anyway)
-    struct clock passed; // by fills: what the key has seen beyond clock and rest
-    struct clock dots;   // new ones
-    bool is_placeholder; // the only new dot is that of a placeholder (bucket_class.h)
+    bool old_rest;               // as stored it has a rest
+    bool found;                  // something is stored, be it an empty object
+    bool damaged;                // nobody knows what (change_begin_anyway)
+    struct clock passed;         // by fills: what the key has seen beyond clock and rest
+    struct clock dots;           // new ones
+    enum store_change_kind kind; // for the change log, if the key has a name
 };
 
 // What is stored of a key. ERR_DAMAGED, ERR_COLLISION, ERR_IO.

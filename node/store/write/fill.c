@@ -21,6 +21,7 @@
 #include "node/store/read/absence.h"
 #include "node/store/read/walk.h"
 #include "node/store/write/change.h"
+#include "node/store/write/provisional.h"
 #include "node/store/write/registry.h"
 
 #include <assert.h>
@@ -123,6 +124,8 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
 
     check(replica_fill(replica) && is_behind(replica_fill(replica), change->tree_key));
     cursor_set(replica, change->tree_key);
+    if (!change->damaged)
+        provisional_classify(store, change, &meeting->next);
     dots_enter(store, change, position);
     if (change->damaged)
         return;

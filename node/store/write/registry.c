@@ -28,6 +28,7 @@ void write_state_done(struct store *store)
     }
     acceptors_done(store);
     tallies_done(&store->writes->tallies);
+    key_set_done(&store->writes->provisional);
     free(store->writes);
 }
 
@@ -220,6 +221,7 @@ void erase_apply(struct store *store, uint32_t shard)
     check(replica->dots == 0);
     key_set_remove_range(&store->damaged_keys, &range);
     key_set_remove_range(&store->broken, &range);
+    key_set_remove_range(&store->writes->provisional, &range);
     absence_forget(store, &range);
     tallies_forget(&store->writes->tallies, &range);
     replica_done(replica);

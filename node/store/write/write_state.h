@@ -3,6 +3,7 @@
 #ifndef NODE_STORE_WRITE_WRITE_STATE_H
 #define NODE_STORE_WRITE_WRITE_STATE_H
 
+#include "node/store/common/key_set.h"
 #include "node/store/write/tallies.h"
 
 struct write_state {
@@ -16,6 +17,8 @@ struct write_state {
     uint8_t sweep_at[TREE_KEY_SIZE];
     uint64_t renewed_group; // the last one in which the sweep has met an unexpired renewal
     uint64_t renewed_since_ms;
+    struct key_set provisional;
+    bool has_placeholders; // so the cluster is finalized, and the change log may have new kinds
 };
 
 #endif
