@@ -63,6 +63,14 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
     return 0;
 }
 
+bool object_keeps_name(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                       const struct object *object)
+{
+    const struct replica *replica = replica_of(store, tree_key);
+
+    return object_is_empty(object) && store->settings.feed_bytes && replica_keeps_dots(replica) && replica->clock.count;
+}
+
 struct memtable_entry *object_replace(struct store *store, const struct key *key,
                                       const uint8_t tree_key[TREE_KEY_SIZE],
                                       const struct object *object, const struct lookup *old)
@@ -71,7 +79,13 @@ struct memtable_entry *object_replace(struct store *store, const struct key *key
     struct replica *counted = count_of_key(store, tree_key);
     struct memtable_entry *entry = old->entry;
     struct buffer *record = &store->scratch;
+    struct object name_only;
 
+    // No record is empty, so this one repeats a run of the shard clock, which every read strips.
+    if (key_is_named(key) && object_keeps_name(store, tree_key, object)) {
+        name_only = (struct object){.rest = {replica->clock.runs, 1, 1, NULL}};
+        object = &name_only;
+    }
     record->size = 0;
     if (!object_is_empty(object))
         object_record_put(key, object, record);

@@ -68,4 +68,9 @@ struct memtable_entry *object_replace(struct store *store, const struct key *key
                                       const uint8_t tree_key[TREE_KEY_SIZE],
                                       const struct object *object, const struct lookup *old);
 
+// Whether the key needs a record although its object is empty. A fallback node keeps the names of
+// deleted keys until it hands them off, because no owner may know them for its change log.
+bool object_keeps_name(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                       const struct object *object);
+
 #endif

@@ -415,7 +415,6 @@ int fill_end_replay(struct store *store, const struct log_record *record)
     // Dots of this life that came back with a start clock were given out, whoever says so.
     store_skip(store, record->number, clock_last(&fill->start, store->actor));
     replica_end_fill(replica, &store->dot_log, record->number);
-    store->clock_changes += 1;
     born_apply(store, record->number);
     (void)absence_check_range(store, &range, &broken);
     return 0;

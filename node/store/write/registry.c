@@ -85,6 +85,8 @@ void born_apply(struct store *store, uint32_t shard)
 {
     store->replicas[shard].born = true;
     store->replicas[shard].changed = true;
+    store->replicas[shard].changes += 1; // so that the names of deleted keys are stripped
+    store->clock_changes += 1;
     // Its dots may go from the dot log for want of room from now on.
     dot_log_keep_none(&store->dot_log);
 }

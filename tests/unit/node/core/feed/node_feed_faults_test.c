@@ -51,6 +51,34 @@ static void a_cursor_survives_restarts_doubling_folds_and_a_departure(void **sta
     consumer_free(consumer);
 }
 
+static void a_fallback_node_names_a_delete_that_no_owner_took(void **state)
+{
+    struct consumer *consumer = consumer_new(5, 2, LOG_BYTES);
+    uint32_t stranger = query_stranger(consumer->world, "0"), owners[REPLICAS_MAX];
+
+    (void)state;
+    query_owners(consumer->world, "0", owners);
+    assert_int_equal(consumer_take(consumer, stranger), 0);
+    for (int rank = 0; rank < 2; rank++) {
+        world_crash(consumer->world, owners[rank]);
+        world_tell_members(consumer->world, owners[rank]);
+    }
+    consumer_write(consumer, stranger, 0, 1, "v");
+    consumer_write(consumer, stranger, 0, 1, "");
+    for (uint32_t node = 0; node < 5; node++) {
+        if (node == owners[0] || node == owners[1])
+            continue;
+        checkpoint(consumer, node);
+        restart(consumer, node);
+    }
+    world_restart(consumer->world, owners[0]);
+    world_restart(consumer->world, owners[1]);
+    level_wait(consumer->world, 60 * SECOND_US);
+    consumer_expect_mirror(consumer, stranger);
+    assert_int_equal(consumer->counts[FEED_DELETE], 1);
+    consumer_free(consumer);
+}
+
 static void another_owner_names_a_delete_that_came_without_a_name(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
@@ -645,6 +673,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_cursor_survives_restarts_doubling_folds_and_a_departure),
+        cmocka_unit_test(a_fallback_node_names_a_delete_that_no_owner_took),
         cmocka_unit_test(another_owner_names_a_delete_that_came_without_a_name),
         cmocka_unit_test(a_trimmed_log_is_a_gap_and_a_resync_sweeps),
         cmocka_unit_test(a_corrupt_log_costs_no_change),
