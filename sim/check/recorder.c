@@ -181,8 +181,6 @@ void recorder_applied(struct recorder *recorder, uint32_t node, const struct key
     recorder->incidents.held[node] |= slots;
     if (feed_log_bytes(store) > recorder->feed_bytes / 2)
         note(recorder, INCIDENT_LOG_TRIMMED, recorder->incidents.held[node]);
-    if (!key_is_named(key))
-        note(recorder, INCIDENT_NAMELESS, slots);
     if (!key_is_named(key) || bucket_is_redis(key->bucket))
         delivery_note(recorder, key, delta);
     if (!bucket_is_redis(key->bucket))

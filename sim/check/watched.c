@@ -329,9 +329,7 @@ static bool gap_has_cause(const struct consumer *consumer, enum feed_reason reas
         return consumer->request.feed.start == FEED_FROM_SNAPSHOT;
     case FEED_TRIMMED:
         return incidents_any(incidents, losses | INCIDENT_LOG_TRIMMED, slots) ||
-               is_exempt(consumer, EXEMPT_FEED_GAP_MOVED, INCIDENT_MOVED | INCIDENT_FILLED,
-                         slots) ||
-               is_exempt(consumer, EXEMPT_FEED_GAP_NAMELESS, INCIDENT_NAMELESS, slots);
+               is_exempt(consumer, EXEMPT_FEED_GAP_MOVED, INCIDENT_MOVED | INCIDENT_FILLED, slots);
     case FEED_LOST:
         return incidents_any(incidents, losses, slots) ||
                is_exempt(consumer, EXEMPT_FEED_GAP_MOVED, INCIDENT_MOVED, slots);

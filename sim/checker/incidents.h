@@ -19,23 +19,22 @@ enum incident {
     INCIDENT_MOVED = 1 << 4,         // the shard's owners changed
     INCIDENT_FILLED = 1 << 5,        // a replica received a full shard transfer
     INCIDENT_FILL_RELAYED = 1 << 6,  // a replica with an unfinished transfer was a source
-    INCIDENT_NAMELESS = 1 << 7,      // a replica applied dots without the name of their key
-    INCIDENT_LOG_TRIMMED = 1 << 8, // a change log neared its bound, or its disk was full or failed
-    INCIDENT_CLOCK_WRONG = 1 << 9, // this concerns all shards, as do the next two
-    INCIDENT_CLOCK_FAR = 1 << 10,  // it was wrong by years
-    INCIDENT_CLOCK_TRUSTED = 1 << 11,  // no majority could correct it
-    INCIDENT_FALLBACK = 1 << 12,       // a fallback node took a value of the key
-    INCIDENT_STAMP_INVERTED = 1 << 13, // after a wrong clock, the key's timestamps went back
-    INCIDENT_DELETE_MISSED = 1 << 14,  // a delete did not cover all versions of a record of the key
-    INCIDENT_RECREATED = 1 << 15,      // a record of the key got a new version after a delete
+    INCIDENT_LOG_TRIMMED = 1 << 7, // a change log neared its bound, or its disk was full or failed
+    INCIDENT_CLOCK_WRONG = 1 << 8, // this concerns all shards, as do the next two
+    INCIDENT_CLOCK_FAR = 1 << 9,   // it was wrong by years
+    INCIDENT_CLOCK_TRUSTED = 1 << 10,  // no majority could correct it
+    INCIDENT_FALLBACK = 1 << 11,       // a fallback node took a value of the key
+    INCIDENT_STAMP_INVERTED = 1 << 12, // after a wrong clock, the key's timestamps went back
+    INCIDENT_DELETE_MISSED = 1 << 13,  // a delete did not cover all versions of a record of the key
+    INCIDENT_RECREATED = 1 << 14,      // a record of the key got a new version after a delete
     // A Redis request for the key failed, was slow or reordered, or ran while an owner was
     // unreachable; a fallback node was asked; or the key's writes changed their coordinator.
-    INCIDENT_DISTURBED = 1 << 16,
-    INCIDENT_LISTING_DISTURBED = 1 << 17, // the same for a listing of the shard
-    INCIDENT_CLOCK_USED = 1 << 18 // a Redis request for the key involved a node with a wrong clock
+    INCIDENT_DISTURBED = 1 << 15,
+    INCIDENT_LISTING_DISTURBED = 1 << 16, // the same for a listing of the shard
+    INCIDENT_CLOCK_USED = 1 << 17 // a Redis request for the key involved a node with a wrong clock
 };
 
-enum { INCIDENT_KINDS = 19, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
+enum { INCIDENT_KINDS = 18, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
 
 #define ALL_SLOTS UINT64_MAX
 
