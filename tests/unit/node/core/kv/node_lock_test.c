@@ -13,14 +13,26 @@
 
 enum { NODES = 3, HOUR_MS = 3600000, MOMENT_US = 100000 };
 
-static int begin(void **state)
+static int begin_with(void **state, bool slow_disk)
 {
-    const struct world_settings settings = {.nodes = NODES, .seed = 1, .delay_us_max = 500};
+    const struct world_settings settings = {
+        .nodes = NODES, .seed = 1, .delay_us_max = 500, .slow_disk = slow_disk};
 
     *state = world_new(&settings);
     assert_int_equal(world_init(*state, 1, NODES), 0);
     world_run(*state, 3000000);
     return 0;
+}
+
+static int begin(void **state)
+{
+    return begin_with(state, false);
+}
+
+// Only a disk that takes time can stall.
+static int begin_slow(void **state)
+{
+    return begin_with(state, true);
 }
 
 static int end(void **state)
@@ -89,11 +101,14 @@ static uint64_t read_after_unsynced_write(struct world *world, struct request re
     uint32_t first = owner(world, 0);
     uint64_t ticket;
 
+    for (int i = 0; i < 50; i++) // earns a hedge
+        ask_ok(world, first, typed_request(METHOD_GET, "other", ""));
     host_stall_disk(world_node(world, first)->sim, first, world_now_us(world) + 500000);
     world_request(world, first, &last);
+    world_run(world, 1000);
     read = locked(read, 8, true);
     ticket = world_request(world, first, &read);
-    world_run(world, 400000);
+    world_run(world, 300000);
     return ticket;
 }
 
@@ -550,8 +565,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_holder_keeps_others_out, begin, end),
-        cmocka_unit_test_setup_teardown(test_holder_sees_unreplicated_writes, begin, end),
-        cmocka_unit_test_setup_teardown(test_holder_does_not_wait_for_replicated_writes, begin,
+        cmocka_unit_test_setup_teardown(test_holder_sees_unreplicated_writes, begin_slow, end),
+        cmocka_unit_test_setup_teardown(test_holder_does_not_wait_for_replicated_writes, begin_slow,
                                         end),
         cmocka_unit_test_setup_teardown(test_readers_of_a_record_take_turns, begin, end),
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
