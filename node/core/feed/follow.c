@@ -25,7 +25,7 @@ struct following {
 enum delivery { DELIVERED, WITHHELD, DECLINED, NO_ROOM };
 
 // An owner that received the writes one by one knows whether an ambiguous entry hides a delete, so
-// each owner declines once. If it is asked again, no other owner could help, and it reports a delete.
+// each owner declines once. If no other owner can help, it is asked again and reports a delete.
 // Returns this owner's bit for `unsure` if it declines, or 0.
 static uint8_t unsure_bit(const struct giving *giving, const struct feed_shard *shard,
                           const struct store_change *change)

@@ -71,7 +71,7 @@ void answers_repair(struct node *node, struct poll *poll, const struct object *m
         if (answer->state != ANSWER_OK || answer->repaired || answer_is_guest(poll, rank))
             continue;
         answer_decode(node, answer, &stored);
-        // Anti-entropy repairs placeholders, because the feed would take a repair's dot for a delete.
+        // Anti-entropy repairs placeholders, since the feed would take a new dot for a delete.
         if (object_is_absent(poll->key.bucket, &stored) &&
             object_is_absent(poll->key.bucket, merged))
             continue;

@@ -68,7 +68,8 @@ bool object_keeps_name(const struct store *store, const uint8_t tree_key[TREE_KE
 {
     const struct replica *replica = replica_of(store, tree_key);
 
-    return object_is_empty(object) && store->settings.feed_bytes && replica_keeps_dots(replica) && replica->clock.count;
+    return object_is_empty(object) && store->settings.feed_bytes && replica_keeps_dots(replica) &&
+           replica->clock.count;
 }
 
 struct memtable_entry *object_replace(struct store *store, const struct key *key,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the change feed needs to know about provisional values (bucket_class.h): which keys have one,
-// and which changes involve only placeholders. Each checkpoint saves this state, and replay continues it.
+// What the change feed needs to know about provisional values (bucket_class.h): which keys have
+// one, and which changes involve only placeholders. Checkpoints and replay preserve this state.
 #ifndef NODE_STORE_WRITE_PROVISIONAL_H
 #define NODE_STORE_WRITE_PROVISIONAL_H
 

@@ -29,7 +29,8 @@ static void key_strip(struct store *store, const uint8_t *tree_key)
         object_read(store, tree_key, &found, &store->arena, &item))
         return;
     clean = item.object.rest.count == 0;
-    if (found.stripped && (clean || found.entry) && !object_keeps_name(store, tree_key, &item.object))
+    if (found.stripped && (clean || found.entry) &&
+        !object_keeps_name(store, tree_key, &item.object))
         object_replace(store, &(struct key){.bucket = item.bucket, .key = item.key}, tree_key,
                        &item.object, &found); // in place: the turn is over
     else if (found.entry && found.entry->has_rest)
