@@ -399,6 +399,17 @@ bool cli_feed_timeout(const struct cli *cli, const struct quorate_result *result
     return grows;
 }
 
+uint32_t cli_transfer_timeout(uint32_t given_ms, size_t bytes, uint32_t timeouts)
+{
+    enum { BASE_MS = 6000, MIB_MS = 1000, RETRY_MS = 15000 };
+    // The first timeout more likely means a node that hangs.
+    uint64_t more_ms = (bytes >> 20) * MIB_MS + (timeouts ? timeouts - 1 : 0) * (uint64_t)RETRY_MS;
+
+    if (given_ms || !more_ms)
+        return given_ms;
+    return BASE_MS + more_ms < TIMEOUT_MS_MAX ? (uint32_t)(BASE_MS + more_ms) : TIMEOUT_MS_MAX;
+}
+
 void cli_pause(uint32_t ms)
 {
     const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};

@@ -102,6 +102,10 @@ void cli_read(struct cli *cli, const struct command *command, int argc, char **a
 bool cli_feed_timeout(const struct cli *cli, const struct quorate_result *result,
                       uint32_t *timeout_ms);
 
+// For a request of a bulk transfer: `given_ms` if that is set. Otherwise the timeout grows with the
+// bytes to move and, since a reply's size is unknown, with repeated timeouts. 0 is the default.
+uint32_t cli_transfer_timeout(uint32_t given_ms, size_t bytes, uint32_t timeouts);
+
 void cli_pause(uint32_t ms);
 uint64_t cli_wall_ms(void); // since 1970
 

@@ -52,6 +52,7 @@ struct slot {
     struct quorate_key key; // in the names
     enum slot_state state;
     int err; // refused: why
+    uint32_t timeouts;
     struct buffer line;
 };
 
@@ -268,6 +269,7 @@ static void slot_answered(void *data, const struct quorate_result *result)
     if (result->err) {
         slot->state = SLOT_REFUSED;
         slot->err = result->err;
+        slot->timeouts += result->err == ERR_TIMEOUT;
         return;
     }
     slot->state = SLOT_DONE;
@@ -281,9 +283,9 @@ static void slot_answered(void *data, const struct quorate_result *result)
 
 static void slot_ask(struct slot *slot)
 {
-    struct quorate_get_options options = {.r = slot->dump->names.r,
-                                          .timeout_ms = slot->dump->cli->timeout_ms};
-
+    struct quorate_get_options options = {
+        .r = slot->dump->names.r,
+        .timeout_ms = cli_transfer_timeout(slot->dump->cli->timeout_ms, 0, slot->timeouts)};
     struct ask ask = ask_get(slot->key, &options);
 
     ask.is_record = true;
@@ -392,6 +394,7 @@ static void slot_begin(struct dump *dump, size_t index)
     const struct quorate_item *item = NULL;
 
     slot->dump = dump;
+    slot->timeouts = 0;
     slot->key = listing_key(&dump->names, index);
     slot->state = SLOT_DONE;
     buffer_reset(&slot->line, 64 << 10);

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-enum { LINE_SIZE_MAX = 192 << 20 };
+enum { LINE_SIZE_MAX = 384 << 20 }; // the largest key that replicates, in base64
 
 struct load_options load_options;
 

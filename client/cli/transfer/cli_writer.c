@@ -23,7 +23,10 @@ struct delivery {
     struct delivery *after; // the next record of the same key
     uint64_t hash;          // of the key
     uint64_t line;
-    uint64_t failing_us;             // since when; 0: not so
+    uint64_t failing_us; // since when; 0: not so
+    uint32_t timeouts;
+    bool is_merged;                  // its siblings exceed the limits of ordinary puts
+    uint64_t default_ttl_ms;         // with is_merged: for values without an expiry
     bool is_unknown;                 // the last put may have taken effect
     bool was_unknown;                // an earlier one
     bool is_forced;                  // see struct writer
@@ -60,6 +63,8 @@ static void ask(struct delivery *delivery, struct ask ask,
 {
     if (delivery->kind != GROUP_TEXT)
         ask = ask_field(delivery->kind, delivery->field, ask);
+    ask.request.timeout_ms =
+        cli_transfer_timeout(ask.request.timeout_ms, delivery->size, delivery->timeouts);
     (void)ask_start(delivery->writer->client, ask, quorate_done(answered, delivery));
 }
 
@@ -169,6 +174,7 @@ static void delivery_failed(struct delivery *delivery, const struct quorate_resu
 {
     struct writer *writer = delivery->writer;
 
+    delivery->timeouts += result->err == ERR_TIMEOUT;
     if (!writer->trouble_us)
         writer->trouble_us = writer->last_us;
     if (!delivery->failing_us)
@@ -223,6 +229,33 @@ static bool is_kept_type(const struct delivery *delivery, const struct quorate_r
            bucket_is_redis(slice_of_bytes(delivery->key.bucket));
 }
 
+static void properties_answered(void *data, const struct quorate_result *result)
+{
+    struct delivery *delivery = data;
+    uint64_t ttl_ms = delivery->writer->put.ttl_ms;
+
+    if (result->err) {
+        delivery_failed(delivery, result);
+        return;
+    }
+    delivery->is_merged = true;
+    delivery->default_ttl_ms = ttl_ms ? ttl_ms : result->bucket->ttl_ms;
+    delivery_put(delivery);
+}
+
+// Concurrent writes can leave more siblings than puts may add. A node accepts them as in a restore,
+// with exact expiry times, so the writer has to apply the bucket's TTL itself.
+static bool merged_retry(struct delivery *delivery)
+{
+    const struct writer *writer = delivery->writer;
+
+    if (delivery->count == 1 || delivery->is_merged || writer->keeps_expiry || writer->blind)
+        return false;
+    (void)ask_start(writer->client, ask_bucket_show(delivery->key.bucket),
+                    quorate_done(properties_answered, delivery));
+    return true;
+}
+
 static void put_answered(void *data, const struct quorate_result *result)
 {
     struct delivery *delivery = data;
@@ -234,6 +267,8 @@ static void put_answered(void *data, const struct quorate_result *result)
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     }
+    if (result->err == ERR_SIBLINGS && merged_retry(delivery))
+        return;
     if (result->err) {
         delivery->is_unknown |= result->unknown;
         delivery_failed(delivery, result);
@@ -256,6 +291,7 @@ static void delivery_put(struct delivery *delivery)
     struct writer *writer = delivery->writer;
     struct quorate_put_options options = writer->put;
     uint64_t now_ms = cli_wall_ms();
+    bool is_exact = writer->keeps_expiry || delivery->is_merged;
     uint64_t expires_ms;
     struct ask put;
 
@@ -275,13 +311,15 @@ static void delivery_put(struct delivery *delivery)
     expires_ms = delivery->values[delivery->at].expires_ms;
     if (expires_ms > now_ms + TTL_MS_MAX) // the front ends shorten such a time in the same way
         expires_ms = now_ms + TTL_MS_MAX;
-    if (expires_ms && !writer->keeps_expiry)
-        options.ttl_ms = expires_ms - now_ms;
+    if (!expires_ms && delivery->default_ttl_ms)
+        expires_ms = now_ms + delivery->default_ttl_ms;
+    if (expires_ms)
+        options.ttl_ms = is_exact ? 0 : expires_ms - now_ms;
     if (delivery->count > 1)
         options.blind = QUORATE_BLIND_SIBLINGS;
     options.context = quorate_bytes(delivery->context.data, delivery->context.size);
     put = ask_put(delivery->key, value_of(delivery, delivery->at), &options);
-    if (writer->keeps_expiry) {
+    if (is_exact) {
         put.request.set = PUT_SET_EXPIRES;
         put.request.write.expires_ms = expires_ms;
     }

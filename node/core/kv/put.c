@@ -157,16 +157,21 @@ static struct siblings siblings_left(const struct node *node, const struct write
     return left;
 }
 
-// Each coordinator checks the limit alone, so a backup can hold a key that exceeds it. A restore
+// Each coordinator checks the limits alone, so a backup can hold a key that exceeds them. A restore
 // copies such siblings with their exact expiry, and gets the room of several coordinators.
-static uint64_t siblings_bytes_max(const struct node *node, const struct write *write)
+static struct siblings siblings_limit(const struct node *node, const struct write *write)
 {
-    enum { COORDINATORS = 8 };
-    uint64_t bytes = SIBLINGS_VALUES * (uint64_t)node->settings.value_size_max;
+    enum { COORDINATORS = 8, BACKUP_SIBLINGS = 128 };
+    struct siblings limit = {node->settings.siblings_max,
+                             SIBLINGS_VALUES * (uint64_t)node->settings.value_size_max};
 
-    if (write->request->set & PUT_SET_EXPIRES && write->params->blind == BLIND_SIBLINGS)
-        bytes *= COORDINATORS;
-    return bytes < node->settings.key_bytes_max ? bytes : node->settings.key_bytes_max;
+    if (write->request->set & PUT_SET_EXPIRES && write->params->blind == BLIND_SIBLINGS) {
+        limit.count = limit.count > BACKUP_SIBLINGS ? limit.count : BACKUP_SIBLINGS;
+        limit.bytes *= COORDINATORS;
+    }
+    if (limit.bytes > node->settings.key_bytes_max)
+        limit.bytes = node->settings.key_bytes_max;
+    return limit;
 }
 
 // NULL, or why the write may not be added to the siblings that there are. Repair sends a key's
@@ -174,7 +179,7 @@ static uint64_t siblings_bytes_max(const struct node *node, const struct write *
 static const char *siblings_refusal(struct node *node, const struct write *write,
                                     const struct object *stored)
 {
-    uint64_t bytes_max = siblings_bytes_max(node, write);
+    struct siblings limit = siblings_limit(node, write);
     struct siblings left = siblings_left(node, write, stored);
 
     if (left.count == 0 || write->deletes)
@@ -184,17 +189,17 @@ static const char *siblings_refusal(struct node *node, const struct write *write
             node, LOG_WARNING,
             "%s now has more than %d siblings: a client is writing it without a causal context",
             key_title(node, write->key), SIBLINGS_WARN);
-    if (left.count >= node->settings.siblings_max)
+    if (left.count >= limit.count)
         return arena_text(&node->arena,
                           "the key has %" PRIu32 " siblings, the limit is %" PRIu32
                           ": get the key and write with the causal context that it returns",
-                          left.count, node->settings.siblings_max);
-    if (left.bytes + write->params->value.size > bytes_max)
+                          left.count, limit.count);
+    if (left.bytes + write->params->value.size > limit.bytes)
         return arena_text(&node->arena,
                           "this value and the %" PRIu32 " siblings of the key would have %" PRIu64
                           " bytes together, the limit is %" PRIu64
                           ": get the key and write with the causal context that it returns",
-                          left.count, left.bytes + write->params->value.size, bytes_max);
+                          left.count, left.bytes + write->params->value.size, limit.bytes);
     if (!write_is_typed(write))
         observe_siblings(node, left.count + 1);
     return NULL;

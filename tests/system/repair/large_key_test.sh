@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Each node alone accepts as many siblings as one key may have. The merged key is larger than half a WAL
-# segment. It must replicate, survive a kill, be backed up, restored and resolved.
+# segment. It must replicate, survive a kill, be backed up, restored, dumped, loaded and resolved.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -16,7 +16,8 @@ size=${QUORATE_VALUE_BYTES:-1200000}
 start() {
     local n
     for n in "$@"; do
-        node_start "$n" "$QUORATE_BIN/quorate-node" --value-max "$size" --log-segment 64K --memory 128M
+        node_start "$n" "$QUORATE_BIN/quorate-node" --value-max "$size" --log-segment 64K --memory 128M \
+            --siblings-max 4
     done
     node_ready "$@" || exit 1
 }
@@ -53,4 +54,11 @@ says 0 del big --timeout 20s
 says 1 get big
 says 0 restore "$TMPDIR/backup" --overwrite
 has_all_siblings 'after a restore'
+"$quorate" dump >"$TMPDIR/dump" || fail "dump exits with $?"
+says 0 del big --timeout 20s
+says 0 bucket set default --ttl 1h
+says 0 load "$TMPDIR/dump"
+has_all_siblings 'after a load'
+count=$("$quorate" dump | grep -F '"key":"big"' | grep -o '"expires_ms":' | wc -l)
+[ "$count" = 6 ] || fail "the bucket's TTL was applied to $count siblings"
 [ "$failures" -eq 0 ]
