@@ -5,6 +5,10 @@
 // records, or have not come for a while: a second after the first of them. Until then it is alone,
 // and gossip may take longer than that to find anybody. Alone for good it answers, too: it may be
 // the last one.
+//
+// A node that hears of a newer topology waits for it. If the member that announced it goes down,
+// the node asks the others again, and stops waiting once a majority has nothing newer. It is then
+// in the same state as those members, which never heard the announcement and keep serving.
 #include "node/core/shard/greeted.h"
 
 #include "node/core/runtime/action.h"
@@ -43,6 +47,7 @@ static bool awaits_newer(const struct node *node)
 
 static void listening_look(struct node *node)
 {
+    uint32_t answered = 0;
     bool all = true;
 
     for (uint32_t i = 0; i < members_count(node); i++) {
@@ -50,8 +55,10 @@ static void listening_look(struct node *node)
         const struct peer *peer = table_find(&node->peers, id);
 
         all &= id == node->settings.self.id || member_is_dead(node, id) || (peer && peer->greeted);
+        answered += id == node->settings.self.id || (peer && peer->greeted);
     }
-    // Who speaks of a newer record is waited for without a limit.
+    if (node->shards->heard_is_gone && answered > members_count(node) / 2)
+        node->shards->heard_epoch = 0;
     node->shards->listens =
         awaits_newer(node) || (!all && node->now_us < node->shards->listens_until_us);
 }
@@ -79,7 +86,10 @@ void greeted_record(struct node *node, uint64_t from)
 // link to us is up, and so often sooner than what we asked for.
 void greeted_epoch(struct node *node, uint64_t from, uint64_t epoch)
 {
-    if (node->shards->listens && epoch >= node->shards->heard_epoch) {
+    bool is_new_source = node->shards->heard_is_gone && epoch > node->topology->epoch;
+
+    if (node->shards->listens && (epoch >= node->shards->heard_epoch || is_new_source)) {
+        node->shards->heard_is_gone = false;
         node->shards->heard_epoch = epoch;
         node->shards->heard_from = from;
     }
@@ -96,9 +106,26 @@ static void waiting_warn(struct node *node)
                  node_name_of(node, node->shards->heard_from));
 }
 
+static void announcer_review(struct node *node)
+{
+    struct shard_state *state = node->shards;
+    struct peer *peer;
+    size_t at = 0;
+
+    if (!awaits_newer(node) || state->heard_is_gone || node->now_us < state->listens_until_us ||
+        node_reachable(node, state->heard_from) ||
+        !peer_is_silent(node, state->heard_from, PATIENCE_US))
+        return;
+    state->heard_is_gone = true;
+    while ((peer = table_next(&node->peers, &at)))
+        peer->greeted = false;
+}
+
 // An answer may have found no link to us yet.
 void greeted_upkeep(struct node *node)
 {
+    if (node->shards->listens)
+        announcer_review(node);
     for (uint32_t i = 0; node->shards->listens && i < members_count(node); i++) {
         struct peer *peer = table_find(&node->peers, member_at(node, i));
 

@@ -36,6 +36,7 @@ struct shard_state {
     uint64_t heard_epoch; // the newest that another member has spoken of while we listened
     uint64_t heard_from;  // the last one that did
     uint64_t heard_warn_us;
+    bool heard_is_gone; // that member is down, and the others are asked again
 };
 
 #endif
