@@ -113,11 +113,16 @@ static void room_refuse(struct node *node, struct op *op)
     op_end(node, op);
 }
 
+// A full queue refuses new writes. It can overshoot its limit (room_drain), which must not cost
+// earlier writes their place until it has doubled.
 static bool room_patience(const struct node *node, const struct op *op)
 {
+    uint32_t count_max = node->settings.operations_max / ROOM_WAITS_SHARE;
+
+    if (queue_last(&node->room_queue) != op)
+        count_max *= 2;
     return op->origin.kind != ORIGIN_NONE && // somebody still waits
-           op_age_us(node, op) < op_time_us(op) / ROOM_SHARE &&
-           node->room_count <= node->settings.operations_max / ROOM_WAITS_SHARE &&
+           op_age_us(node, op) < op_time_us(op) / ROOM_SHARE && node->room_count <= count_max &&
            node->memory <= node->settings.memory_max / ROOM_WAITS_SHARE;
 }
 
