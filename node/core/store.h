@@ -232,6 +232,9 @@ int store_range(struct store *store, const struct store_range *range, struct are
 bool store_unknown_next(const struct store *store, uint32_t shard, const uint8_t *after,
                         uint8_t out[TREE_KEY_SIZE]);
 
+// The names in a corrupt record, or empty ones. They are true only if they hash to the tree key.
+struct key store_unknown_names(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
+
 // ---------------------------------------------------------------- absence
 //
 // "There is nothing" is believed only with proof: the keys of each small block of neighbours must

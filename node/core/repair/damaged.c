@@ -182,6 +182,23 @@ static bool nothing_is_final(struct node *node, const struct damaged *damaged)
     return true;
 }
 
+// No replica may be left to supply the name, but corruption usually spares it.
+static void corruption_warn(struct node *node, uint64_t from, const struct key *hashed,
+                            const uint8_t *tree_key)
+{
+    struct key names, key;
+    bool is_named;
+
+    if (!node_once_in(node, &node->repair->key_warned_us, ALARM_US))
+        return;
+    names = store_unknown_names(node->store, tree_key);
+    is_named = key_is_named(&names) && key_locate(node, names.bucket, names.key, &key) == 0 &&
+               key.low == hashed->low && key.high == hashed->high;
+    node_log(node, LOG_WARNING, "shard %" PRIu32 ": %s is corrupt both on this node and on %s",
+             hashed->shard, is_named ? key_title(node, &key) : "a key whose name is unreadable",
+             node_name_of(node, from));
+}
+
 // Nothing of the key (`seen`: by then), or nothing whole (NULL). That is enough from somebody who
 // had seen all that our record may hold.
 static void nothing_reported(struct node *node, uint64_t from, struct damaged *damaged,
@@ -210,6 +227,8 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
     key = key_locate_tree(node, damaged->tree_key);
     if (store_read(node->store, &key, &node->arena, &view) != ERR_DAMAGED)
         return; // it has been rebuilt meanwhile
+    if (message->err == ERR_DAMAGED)
+        corruption_warn(node, from, &key, damaged->tree_key);
     if (message->err == ERR_NOT_FOUND || message->err == ERR_DAMAGED)
         nothing_reported(node, from, damaged,
                          message->err == ERR_NOT_FOUND ? &message->name.seen : NULL);

@@ -319,3 +319,14 @@ bool store_unknown_next(const struct store *store, uint32_t shard, const uint8_t
     memcpy(out, key, TREE_KEY_SIZE);
     return true;
 }
+
+struct key store_unknown_names(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    const size_t header = TREE_RECORD_HEADER_SIZE;
+    struct slice key = slice_of(tree_key, TREE_KEY_SIZE), record;
+    struct key names = {0};
+
+    if (!store->tree->calls->get(store->tree, TREE_OBJECTS, key, &record) && record.size > header)
+        (void)object_record_names(slice_of(record.data + header, record.size - header), &names);
+    return names;
+}
