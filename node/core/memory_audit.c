@@ -2,6 +2,7 @@
 #include "node/core/memory_audit.h"
 
 #include "node/core/quorum/poll.h"
+#include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
 
 enum {
@@ -45,5 +46,7 @@ void memory_audit(const struct node *node)
         check(!serves_request(op->form->kind) || op_need(op) <= op->memory + UNCHARGED_MAX);
         charged += op->memory;
     }
+    if (charged != node->memory)
+        charged += repair_memory(node);
     check(holds_messages ? charged <= node->memory : charged == node->memory);
 }

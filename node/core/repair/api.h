@@ -10,6 +10,11 @@
 // `status` has the store's totals already.
 void repair_status(struct node *node, struct status *status);
 
+// ---- pull.c -------------------------------------------------------------------------------------
+
+// The part of node->memory that is charged for pages that wait for room in the store.
+size_t repair_memory(const struct node *node);
+
 // ---- rebuild.c ----------------------------------------------------------------------------------
 
 // The id of the operation that rebuilds the key, a running one or a new one; 0 when no rebuild is

@@ -360,31 +360,6 @@ void work_turn(struct node *node)
         work_look(node, node->replicas->shards, UINT32_MAX, true);
 }
 
-static bool pull_is_lost(struct node *node, const struct pull *pull)
-{
-    // An urgent sync is waiting to take its place.
-    if (pull->kind == PULL_SYNC && !pull->urgent && requests_wait(node, pull->shard))
-        return node->now_us >= pull->due_us;
-    return answer_is_lost(node, pull->node, pull->due_us);
-}
-
-void pulls_turn(struct node *node)
-{
-    struct repair *repair = node->repair;
-
-    for (uint32_t i = 0; i < PULLS_MAX; i++) {
-        struct pull *pull = &repair->pulls[i];
-
-        if (pull->kind && !pull->op)
-            pull_ask(node, pull);
-        else if (pull->kind && pull_is_lost(node, pull))
-            pull_over(node, pull, ERR_TIMEOUT);
-        else if (pull->kind && member_is_remote(node, pull->node) &&
-                 peer_is_sending(node, pull->node, AGAIN_US_MIN))
-            offers_report_fetch(node);
-    }
-}
-
 // Nothing limits the number of urgent pages, so an exhausted budget is not charged for them. The
 // debt would stop all other repair for as long as those pages would have taken at its rate.
 static void page_charge(struct budget *budget, const struct pull *pull, size_t bytes, uint32_t keys)
@@ -400,21 +375,12 @@ static bool pull_can_pause(const struct pull *pull)
            (pull->kind == PULL_SYNC && !pull->urgent && !pull->skipped.count);
 }
 
-static void page_arrived(struct node *node, struct pull *pull, const struct message *message)
+static void page_use(struct node *node, struct pull *pull, const struct page *page)
 {
-    struct repair *repair = node->repair;
-    const struct page *page = message->page;
     bool remote = member_is_remote(node, pull->node);
     bool fills = pull->kind == PULL_FILL;
     uint64_t backlog = remote ? 0 : wan_backlog(node, page->shard);
 
-    pull->refusals = 0;
-    window_answered(node, pull, message->payload.size);
-    page_charge(&node->replicas->budget, pull, message->payload.size, page->count);
-    if (remote)
-        page_charge(wan_budget(node), pull, message->payload.size, 0);
-    repair->pulled_bytes += message->payload.size;
-    repair->pulled_items += page->count;
     if (pull->kind == PULL_SYNC)
         sync_taken(node, pull, page);
     else if (fills)
@@ -422,13 +388,30 @@ static void page_arrived(struct node *node, struct pull *pull, const struct mess
     else
         compare_taken(node, pull, page);
     if (backlog && (fills || wan_backlog(node, page->shard) < backlog))
-        repair->caught_up_us = node->now_us;
+        node->repair->caught_up_us = node->now_us;
+    if (pull->kept.size)
+        return;
     if (pull_can_pause(pull) && window_room(node, pull->node) < 0)
         pull_over(node, pull, 0);
     if (pull->kind) // it goes on
         pull_ask(node, pull);
     else // another shard need not wait for the turn: most are small
         work_look(node, LOOKS_MAX, page->shard, remote);
+}
+
+static void page_arrived(struct node *node, struct pull *pull, const struct message *message)
+{
+    struct repair *repair = node->repair;
+    const struct page *page = message->page;
+
+    pull->refusals = 0;
+    window_answered(node, pull, message->payload.size);
+    page_charge(&node->replicas->budget, pull, message->payload.size, page->count);
+    if (member_is_remote(node, pull->node))
+        page_charge(wan_budget(node), pull, message->payload.size, 0);
+    repair->pulled_bytes += message->payload.size;
+    repair->pulled_items += page->count;
+    page_use(node, pull, page);
 }
 
 void pull_answered(struct node *node, uint64_t from, const struct message *message)
@@ -455,4 +438,33 @@ void pull_answered(struct node *node, uint64_t from, const struct message *messa
         pull_refused(node, pull, message->err);
     else
         page_arrived(node, pull, message);
+}
+
+static bool pull_is_lost(struct node *node, const struct pull *pull)
+{
+    // An urgent sync is waiting to take its place.
+    if (pull->kind == PULL_SYNC && !pull->urgent && requests_wait(node, pull->shard))
+        return node->now_us >= pull->due_us;
+    return answer_is_lost(node, pull->node, pull->due_us);
+}
+
+void pulls_turn(struct node *node)
+{
+    struct repair *repair = node->repair;
+
+    for (uint32_t i = 0; i < PULLS_MAX; i++) {
+        struct pull *pull = &repair->pulls[i];
+
+        if (node->now_us < pull->resume_us)
+            continue;
+        if (pull->kept.size)
+            page_use(node, pull, pull_page_resume(node, pull));
+        else if (pull->kind && !pull->op)
+            pull_ask(node, pull);
+        else if (pull->kind && pull_is_lost(node, pull))
+            pull_over(node, pull, ERR_TIMEOUT);
+        else if (pull->kind && member_is_remote(node, pull->node) &&
+                 peer_is_sending(node, pull->node, AGAIN_US_MIN))
+            offers_report_fetch(node);
+    }
 }

@@ -262,17 +262,19 @@ static int page_begin(struct taking *taking, const struct own_copy *own)
                : store_fill_begin(node->store, shard, &taking->page->start, &taking->position);
 }
 
+// Removes the items that it takes from the page.
 // ERR_AGAIN: more than is good for one turn; where the cursor is now it is asked for again.
-static int page_take(struct node *node, const struct own_copy *own, const struct page *page,
-                     bool *out_some)
+static int page_take(struct node *node, const struct own_copy *own, struct pull *pull,
+                     struct page *page)
 {
     struct taking taking = {.node = node, .page = page, .steps = STEPS_MAX};
     int err = page_begin(&taking, own);
 
-    *out_some = false;
-    for (uint32_t i = 0; i < page->count && !err; i++) {
-        err = item_take(&taking, &page->items[i]);
-        *out_some |= !err;
+    while (!err && page->count && !(err = item_take(&taking, page->items))) {
+        pull->has_after = true; // the rest is valid only while the cursor is here (page_fits)
+        memcpy(pull->after, page->items->tree_key, TREE_KEY_SIZE);
+        page->items += 1;
+        page->count -= 1;
     }
     return err ? err : page_end(&taking);
 }
@@ -328,7 +330,7 @@ void fill_taken(struct node *node, struct pull *pull, const struct page *page)
 {
     struct own_copy *own = own_copy_find(node, pull->shard);
     struct peer_copy *other = peer_copy_find(own, pull->node);
-    bool some;
+    struct page rest = *page;
     int err;
 
     if (!page_fits(node, own, pull, page)) {
@@ -339,7 +341,7 @@ void fill_taken(struct node *node, struct pull *pull, const struct page *page)
         return;
     }
     own->gaps &= !own->renew; // a new fill has none yet
-    err = page_take(node, own, page, &some);
+    err = page_take(node, own, pull, &rest);
     rebuilds_claim_more(node, pull->shard);
     if (!err)
         node->repair->progress_us = node->now_us;
@@ -349,9 +351,9 @@ void fill_taken(struct node *node, struct pull *pull, const struct page *page)
     own->renew = err == ERR_TOO_LARGE;
     if (err && err != ERR_AGAIN) {
         // The store was full in the middle: the rest follows as soon as it has room again.
-        if (some && other)
+        if (rest.count < page->count && other)
             other->pull_wait_us = 0;
-        pull_over(node, pull, err);
+        pull_page_refused(node, pull, &rest, err);
     } else if (!err && !page->has_upto) {
         fill_ended(node, own);
         pull_over(node, pull, 0);

@@ -30,11 +30,11 @@ static void blocks_reset(struct repair *repair)
     repair->blocks = (struct blocks){0};
 }
 
-static void transfers_reset(struct repair *repair)
+static void transfers_reset(struct node *node)
 {
     for (uint32_t i = 0; i < PULLS_MAX; i++)
-        pull_clear(&repair->pulls[i]);
-    blocks_reset(repair);
+        pull_clear(node, &node->repair->pulls[i]);
+    blocks_reset(node->repair);
 }
 
 static void replica_dropped(struct node *node, uint32_t shard)
@@ -43,7 +43,7 @@ static void replica_dropped(struct node *node, uint32_t shard)
 
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         if (repair->pulls[i].kind && repair->pulls[i].shard == shard)
-            pull_clear(&repair->pulls[i]);
+            pull_clear(node, &repair->pulls[i]);
     }
     if (repair->blocks.count && repair->blocks.shard == shard)
         blocks_reset(repair);
@@ -57,7 +57,7 @@ static void table_renewed(struct node *node, bool is_resized)
     repair->progress_us = node->now_us;
     if (!is_resized)
         return;
-    transfers_reset(repair);
+    transfers_reset(node);
 }
 
 void repair_link(struct node *node, uint64_t peer, bool up)
@@ -232,6 +232,6 @@ void repair_new(struct node *node)
 
 void repair_done(struct node *node)
 {
-    transfers_reset(node->repair);
+    transfers_reset(node);
     free(node->repair);
 }

@@ -28,9 +28,11 @@ struct pull {
     uint64_t bytes;       // of the pages that have arrived from it since
     struct clock skipped; // heap: the dots of keys that this sync could not apply
     int skipped_why;
-    uint32_t refusals; // for want of budget, since the last page
-    bool urgent;       // requests wait for the answer, so the question bypassed the budget
-    bool has_after;    // compare
+    struct buffer kept; // a page that waits for room in the store, until due_us
+    uint64_t resume_us; // when it is tried again
+    uint32_t refusals;  // for want of budget, since the last page
+    bool urgent;        // requests wait for the answer, so the question bypassed the budget
+    bool has_after;     // compare
     uint8_t after[TREE_KEY_SIZE];
 };
 

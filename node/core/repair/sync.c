@@ -164,7 +164,7 @@ void sync_taken(struct node *node, struct pull *pull, const struct page *page)
         // The store was full in the middle: the rest follows as soon as it has room again.
         if (some && other)
             other->pull_wait_us = 0;
-        pull_over(node, pull, err);
+        pull_page_refused(node, pull, page, err);
     } else if ((!some && !skips) || pull->skipped.count > CLOCK_RUNS_MAX / 4) {
         // The missing keys are corrupt, here or at the source.
         pull_over(node, pull, pull->skipped_why ? pull->skipped_why : ERR_AGAIN);
