@@ -446,8 +446,8 @@ static uint64_t far_late_us(const struct node *node, const struct poll *poll)
     return first_us;
 }
 
-// A handoff takes milliseconds, unless a corrupt key holds it up. Requests for other shards must not
-// fail for that. Returns whether the read has stopped waiting for some owner.
+// A handoff takes milliseconds, unless a corrupt key holds it up. Requests for other shards must
+// not fail for that. Returns whether the read has stopped waiting for some owner.
 static bool handoffs_abandon(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;

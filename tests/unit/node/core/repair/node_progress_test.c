@@ -88,6 +88,31 @@ static void siblings_beyond_a_segment_replicate(void **state)
     world_free(world);
 }
 
+// A page is larger than the room in the log of a world, so each is applied in several parts.
+static void pages_wait_for_room_in_the_log(void **state)
+{
+    enum { KEYS = 100, SIZE = 10000 };
+    struct world *world = world_of(2, 2);
+    char key[16];
+
+    (void)state;
+    world_cut(world, 0, 1, true);
+    for (uint32_t i = 0; i < KEYS; i++) {
+        (void)snprintf(key, sizeof key, "k%u", i);
+        put_sized(world, 0, key, SIZE);
+    }
+    world_heal(world);
+    level_wait(world, 30 * second);
+    world_crash(world, 1);
+    world_empty_disk(world, 1);
+    world_restart(world, 1);
+    level_wait(world, 30 * second);
+    assert_int_equal(status_of(world, 1).keys, KEYS);
+    assert_in_range(world_sent_bytes(world, MESSAGE_FILLED), KEYS * SIZE, KEYS * SIZE * 5 / 4);
+    assert_in_range(world_sent_bytes(world, MESSAGE_SYNCED), KEYS * SIZE, KEYS * SIZE * 5 / 4);
+    world_free(world);
+}
+
 static void an_unsendable_key_is_skipped_and_reported(void **state)
 {
     struct world *world = world_of(2, 2);
@@ -184,6 +209,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(siblings_beyond_a_segment_replicate),
+        cmocka_unit_test(pages_wait_for_room_in_the_log),
         cmocka_unit_test(an_unsendable_key_is_skipped_and_reported),
         cmocka_unit_test(a_move_without_progress_is_reported),
         cmocka_unit_test(a_feed_adapts_to_a_slow_link),
