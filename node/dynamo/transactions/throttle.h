@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Limits the bytes that one transaction is writing at a time. A shard's leader sends all its open
 // writes again for each one that is slow, so megabytes at once can keep it busy until they time
-// out.
+// out. Different partitions mostly have different shards, so they are spread over a few lanes, each
+// with its own limit.
 #ifndef NODE_DYNAMO_TRANSACTIONS_THROTTLE_H
 #define NODE_DYNAMO_TRANSACTIONS_THROTTLE_H
 
 #include "node/dynamo/operations/marks.h"
 
-// Zeroed, it is ready for use.
-struct throttle {
+enum { THROTTLE_LANES = 4 };
+
+struct throttle_lane {
     size_t size; // of the values in flight
     struct throttled *waiting;
+};
+
+// Zeroed, it is ready for use.
+struct throttle {
+    struct throttle_lane lanes[THROTTLE_LANES];
 };
 
 // operation_ask, now or when earlier writes have ended. The record's name must stay valid.

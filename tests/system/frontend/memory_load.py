@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """memory_load.py PORT_FILE SECONDS PID...: the clients of memory_test.sh.
 
-A round begins with a burst of clients that stall, and ends when every kind of request has succeeded.
+A round begins with a burst of stalled clients, and ends when every kind of request has succeeded.
 Rounds repeat for SECONDS under unbroken load, and no kind may go without a success for GAP_SECONDS.
 
 With 0 seconds there is one round, which must also pass beside other tests on a slow machine. The
