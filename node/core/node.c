@@ -17,6 +17,7 @@
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/lock.h"
+#include "node/core/kv/reap.h"
 #include "node/core/kv/replica.h"
 #include "node/core/kv/shutdown.h"
 #include "node/core/members.h"
@@ -303,6 +304,7 @@ static void sweep(struct node *node)
     horizons_advance(node);
     for (int round = 0; round < SWEEP_ROUNDS && dropped >= SWEEP_ITEMS / 4; round++) {
         dropped = store_sweep(node->store, expiry_ms, SWEEP_ITEMS);
+        dropped += reap_start(node);
         repair_spend(node, 0, dropped);
     }
 }

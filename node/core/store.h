@@ -532,6 +532,20 @@ uint64_t store_end(const struct store *store);
 // nothing when nothing has an expiry.
 uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max);
 
+// Redis records are kept for this long after their deadline. If the first owner's time lags, it
+// would otherwise take some members for deleted, and still find the others.
+enum { STORE_LOCKABLE_DELAY_MS = 2000 };
+
+// In a shard with a horizon, the sweep only reports expired members of sets and hashes, and expiry
+// registers without members. The list is valid until the next store_sweep.
+struct store_lapsed {
+    struct key key;       // the first such record of its group
+    uint32_t records;     // of the group that the sweep has passed from there on
+    uint64_t deadline_ms; // of that record
+    struct store_lapsed *next;
+};
+const struct store_lapsed *store_lapsed(const struct store *store);
+
 // The sweep keeps the shard's renewable records (renewal.h) that expire after the horizon. Returns
 // whether it may be keeping some that have expired by wall_ms.
 bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms, uint64_t wall_ms);

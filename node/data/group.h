@@ -24,6 +24,7 @@ enum {
 
 // What the rest of a record in "$redis." begins with. A text has no rest.
 enum group_kind { GROUP_TEXT = 0, GROUP_HASH = 'h', GROUP_SET = 's' };
+enum { GROUP_LIFETIME = 'e' }; // the expiry register (expiry/lifetime.h), which clients never see
 
 // For front ends and clients. The core and the store use bucket_class_of.
 bool bucket_is_redis(struct slice bucket);

@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/group.h"
 #include "node/data/hash.h"
 
@@ -43,6 +44,11 @@ static int low_of_group(uint64_t seed, struct slice bucket, struct slice key, ui
     return 0;
 }
 
+uint64_t key_lifetime_high(uint64_t low, struct slice name)
+{
+    return hash_128(name, low).high;
+}
+
 int key_make(uint64_t seed, uint32_t shards, struct slice bucket, struct slice key, struct key *out)
 {
     uint8_t bytes[1 + BUCKET_SIZE_MAX + KEY_SIZE_MAX];
@@ -60,6 +66,8 @@ int key_make(uint64_t seed, uint32_t shards, struct slice bucket, struct slice k
     hash = hash_128(slice_of(bytes, 1 + bucket.size + key.size), seed);
     if (bucket_is_typed(bucket) && low_of_group(seed, bucket, key, &hash.low))
         return ERR_INVALID;
+    if (key.data[key.size - 1] == GROUP_LIFETIME && record_is_lifetime(bucket, key))
+        hash.high = key_lifetime_high(hash.low, key);
     *out = (struct key){bucket, key, hash.low, hash.high, (uint32_t)(hash.low & (shards - 1))};
     return 0;
 }

@@ -52,6 +52,9 @@ static inline uint32_t key_shard(const struct key *key, uint32_t shards)
 int key_make(uint64_t seed, uint32_t shards, struct slice bucket, struct slice key,
              struct key *out);
 
+// The high half for an expiry register. It needs no seed, so that the store can find the register.
+uint64_t key_lifetime_high(uint64_t low, struct slice name);
+
 // The low halves of `count` keys that are numbers, from `first` on, each as 8 little-endian bytes:
 // what key_make gives, for whoever places many. The bucket is within its limit.
 void key_lows_of_numbers(uint64_t seed, struct slice bucket, uint64_t first, size_t count,

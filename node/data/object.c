@@ -13,8 +13,8 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/hash.h"
-#include "node/data/renewal.h"
 
 enum { VERSION_SIZE_MIN = 8 + 1 + 8 + 1 + 1 }; // bytes of an encoded version
 

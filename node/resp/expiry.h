@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // When keys end: EXPIRE, TTL and their like, and the times that other commands take.
-//
-// The expiry of a hash or a set is that of each of its records, which all get the same deadline.
 #ifndef NODE_RESP_EXPIRY_H
 #define NODE_RESP_EXPIRY_H
 

@@ -116,8 +116,7 @@ static void read_end(struct task *task)
     for (uint32_t i = 0; i < gather->count; i++) {
         const struct gathered *group = &gather->groups[i];
 
-        if (group->more && !gather->is_one_page &&
-            (gather->is_whole || !group->first || group->count < gather->least))
+        if (group->more && (gather->is_whole || !group->first || group->count < gather->least))
             gather->asked[parts++] = i;
     }
     if (parts) {

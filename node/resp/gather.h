@@ -29,7 +29,6 @@ struct gather {
     uint32_t count;
     uint32_t items_max; // of a page; 0: as many as there is room for
     bool is_whole;      // all pages; otherwise up to the first that has a record
-    bool is_one_page;   // even if it has no record
     uint32_t least;     // without is_whole: reads on until it has so many records
     struct slice after; // with one key: where to go on
     bool wants_values;

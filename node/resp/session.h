@@ -73,7 +73,7 @@ struct sessions {
     uint32_t shards;       // that a scan counts by; 0: no cluster yet
     uint32_t replicas;     // the replication factor
     bool has_regions;
-    bool has_renewals;  // the cluster is finalized (node/data/renewal.h)
+    bool has_renewals;  // the cluster is finalized (node/data/expiry/renewal.h)
     uint64_t seed;      // of the hash of keys
     uint64_t now_ms;    // since 1970
     uint64_t expiry_ms; // the cluster time that decides expiry; 0: unknown

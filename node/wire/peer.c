@@ -32,12 +32,14 @@
 //      access                      digest (u64), list of users or nothing, to the end
 //
 // where bucket is u8 size and bytes, and key is varint size and bytes. node/data/repair.h lays out
-// offers, need and page.
+// offers, need and page. Expiry registers (node/data/expiry/lifetime.h) may follow the body of
+// `object` and `ranged`.
 #include "node/wire/peer.h"
 
 #include "base/check.h"
 #include "base/err.h"
 #include "base/pack.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/hash.h"
 #include "node/data/message.h"
 #include "node/data/span_question.h"
@@ -314,7 +316,10 @@ static void write_body(const struct message *message, struct buffer *out)
         buffer_add_u64(out, message->base.digest);
         break;
     case BODY_OBJECT:
-        object_encode(&message->object, out);
+        if (message->payload.size) // it has an attachment
+            buffer_add_slice(out, message->payload);
+        else
+            object_encode(&message->object, out);
         if (message->err == ERR_PRECONDITION)
             buffer_add_varint(out, message->ballot);
         break;
@@ -449,6 +454,12 @@ static int read_need(struct reader *reader, struct arena *arena, struct message 
                                      : need_decode_fill(reader, arena, need);
 }
 
+static void read_attachments(struct reader *reader, struct arena *arena)
+{
+    for (struct object object; lifetime_attachment_next(reader, arena, &object);)
+        ;
+}
+
 static int read_page(struct reader *reader, struct arena *arena, struct message *out)
 {
     const uint8_t *begin = reader->at;
@@ -457,6 +468,8 @@ static int read_page(struct reader *reader, struct arena *arena, struct message 
 
     if (out->err)
         return 0;
+    if (!err && out->kind == MESSAGE_RANGED)
+        read_attachments(reader, arena);
     out->page = page;
     out->payload = slice_of(begin, (size_t)(reader->at - begin));
     return err;
@@ -490,6 +503,8 @@ static int read_object(struct reader *reader, struct arena *arena, struct messag
     const uint8_t *begin = reader->at;
     int err = object_decode(reader, arena, &out->object);
 
+    if (!err && !out->err)
+        read_attachments(reader, arena);
     out->payload = slice_of(begin, (size_t)(reader->at - begin));
     if (!err && out->err == ERR_PRECONDITION)
         out->ballot = reader_varint(reader);

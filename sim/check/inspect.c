@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/check/inspect.h"
 
+#include "node/data/expiry/lifetime.h"
 #include "sim/world/host.h"
 
 #include <stdlib.h>
@@ -162,4 +163,54 @@ bool inspect_names_lost(const struct inspect *inspect, const struct sim *sim, ui
             any |= names_lost(state, &state->objects[j].object->rest, store);
     }
     return any;
+}
+
+static bool record_awaits_reaping(struct store *store, struct arena *arena,
+                                  const struct store_item *item, uint64_t wall_ms)
+{
+    struct key key = key_of_tree(item->tree_key, store_shards(store));
+    struct lifetime lifetime;
+    struct store_page group;
+    struct store_view view;
+
+    if (record_is_lifetime(item->bucket, item->key) &&
+        !store_scan_group(store, &(struct store_scan){key.shard, NULL, 3, SIZE_MAX}, item->tree_key,
+                          arena, &group)) {
+        for (uint32_t i = 0; i < group.count; i++)
+            group.more |= record_is_member(group.items[i].bucket, group.items[i].key);
+        return !group.more;
+    }
+    key.bucket = item->bucket;
+    key.key = item->key;
+    key = lifetime_key(arena, &key);
+    if (!record_is_member(item->bucket, item->key) || store_read(store, &key, arena, &view))
+        return false;
+    lifetime = lifetime_decode(arena, &view.object);
+    for (uint32_t i = 0; i < item->object.count; i++) {
+        if (deadline_outlasts(lifetime_deadline(&lifetime, &item->object.versions[i]), wall_ms))
+            return false;
+    }
+    return true;
+}
+
+bool inspect_awaits_reaping(struct sim *sim, uint32_t node, uint64_t wall_ms)
+{
+    struct store *store = host_store(sim, node);
+    uint8_t after[TREE_KEY_SIZE];
+    struct arena arena = {0};
+    bool awaits = false;
+
+    for (uint32_t shard = 0; store && shard < store_shards(store); shard++) {
+        struct store_scan scan = {shard, NULL, 64, SIZE_MAX};
+        struct store_page page = {.more = true};
+
+        while (!awaits && page.more && !store_scan(store, &scan, &arena, &page)) {
+            for (const struct store_item *at = page.items; at < page.items + page.count; at++)
+                awaits |= at->object.count && record_awaits_reaping(store, &arena, at, wall_ms);
+            scan.after = memcpy(after, page.reached, sizeof after);
+            arena_reset(&arena);
+        }
+    }
+    arena_done(&arena);
+    return awaits;
 }

@@ -21,7 +21,7 @@
     X(WAN_KIB, "wan-kib", 0, 1048576, "repair from other regions, in KiB/s; 0: the default")       \
     X(LOCAL, "local", 0, 100, "percent of operations at the level local")                          \
     X(LOCAL_DEFAULT, "local-default", 0, 1, "1: the default levels of buckets are local")          \
-    X(REDIS_WATCH, "redis-watch", 0, 1, "1: with redis, four more clients use WATCH")              \
+    X(REDIS_WATCH, "redis-watch", 0, 1, "1: with redis, more clients use WATCH, EXPIRE")           \
     X(EVERYWHERE, "everywhere", 0, 1, "1: with local-default, Redis clients use all regions")      \
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \

@@ -210,6 +210,28 @@ static void buried_restart(struct running *run)
     become_equal(run);
 }
 
+// Nodes delete expired members by writes of their own. Those must end, also because the remaining
+// phases expect a cluster at rest.
+static void reaping_await(struct running *run)
+{
+    enum { LOOK_US = 5000000, LOOKS_MAX = 120, AHEAD_MS = 120000 };
+    uint32_t node = 0, looks = 0;
+
+    if (!run->knobs.at[KNOB_REDIS] || !all_are_up(run) || !run->moves.newest->finalized)
+        return;
+    while (node < run->knobs.at[KNOB_NODES] && looks < LOOKS_MAX) {
+        if (inspect_awaits_reaping(run->sim, node, sim_wall_ms(run->sim) + AHEAD_MS)) {
+            pass(run, LOOK_US);
+            looks += 1;
+        } else {
+            node += 1;
+        }
+    }
+    if (looks == LOOKS_MAX)
+        verdict_add(&run->verdict, VERDICT_STATE, "n%" PRIu32 " keeps an expired set or hash",
+                    node + 1);
+}
+
 static void phase_converge(struct running *run)
 {
     sim_tell(run->sim, -1, "---- all are healed");
@@ -224,6 +246,7 @@ static void phase_converge(struct running *run)
     }
     count_once_more(run);
     running_settle(run);
+    reaping_await(run);
     become_equal(run); // dots of ended lives enter the clocks after a while of calm
 }
 

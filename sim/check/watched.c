@@ -3,8 +3,9 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "node/data/expiry/lifetime.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
-#include "node/data/renewal.h"
 #include "node/data/typed_text.h"
 #include "sim/world/host.h"
 
@@ -100,6 +101,8 @@ void watched_applied(struct watched *watched, const struct key *key, const struc
     if (!watched)
         return;
     replaced_note(&watched->replaced, key, delta);
+    if (record_is_lifetime(key->bucket, key->key))
+        table_set(&watched->expiring, key->low, watched);
     for (uint32_t i = 0; i < delta->count; i++) {
         if (version_is_renewal(&delta->versions[i]) &&
             version_deadline(&object, &delta->versions[i]))
@@ -163,6 +166,7 @@ static bool on_removed(void *data, const struct mirror_key *entry, const struct 
     bool is_replaced = replaced_anywhere(&watched->replaced, &entry->key, dot);
 
     if (version->expires_ms || shows_types(consumer) ||
+        table_find(&watched->expiring, entry->key.low) ||
         table_find(&watched->expiring, entry->key.high) || is_shown_renewal(&entry->key, version))
         return is_shown_replaced(consumer, &entry->key, dot);
     if (is_replaced)
@@ -501,19 +505,38 @@ static bool predates(const struct consumer *consumer, const struct key *key,
     return all;
 }
 
+// Events show a member with the deadline from its expiry register.
+static struct object item_dated(struct comparison *comparison, const struct key *key,
+                                const struct object *stored)
+{
+    struct store *store = host_store(comparison->consumer->watched->setup.sim, comparison->node);
+    struct key place = lifetime_key(&comparison->arena, key);
+    struct lifetime lifetime = {0};
+    struct store_view view;
+
+    place.shard = comparison->shard;
+    if (record_is_member(key->bucket, key->key) &&
+        !store_read(store, &place, &comparison->arena, &view))
+        lifetime = lifetime_decode(&comparison->arena, &view.object);
+    return lifetime_apply(&comparison->arena, &lifetime, stored);
+}
+
 static void item_compare(struct comparison *comparison, const struct store_item *item)
 {
     const struct consumer *consumer = comparison->consumer;
     struct key key = key_of_tree(item->tree_key, 1);
     const struct mirror_key *entry = mirror_find(&consumer->mirror, &key);
+    struct object dated;
 
     key.bucket = item->bucket;
     key.key = item->key;
-    if (!item->object.count || !is_watched(consumer, &key))
+    if (!item->object.count || !is_watched(consumer, &key) ||
+        record_is_lifetime(key.bucket, key.key))
         return;
+    dated = item_dated(comparison, &key, &item->object);
     table_set(&comparison->stored, key.high, comparison);
     if (entry || !predates(consumer, &key, item))
-        key_compare(comparison, &key, &item->object, entry ? &entry->object : &(struct object){0});
+        key_compare(comparison, &key, &dated, entry ? &entry->object : &(struct object){0});
 }
 
 static void shard_compare(const struct consumer *consumer, uint32_t node, uint32_t shard,

@@ -6,7 +6,7 @@
 #include "sim/checker/state.h"
 
 #include "base/check.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -112,7 +112,7 @@ static uint32_t region_of(const struct sim *sim, uint32_t node)
     return first;
 }
 
-static bool any_unfinalized(struct redis_run *run)
+bool redis_any_unfinalized(struct redis_run *run)
 {
     const struct sim *sim = run->frontend->setup.sim;
 
@@ -454,7 +454,7 @@ static void count_keys(void *data, uint64_t number)
     (void)number;
     player->has_counted = true;
     player->began = redis_now_us(player->run);
-    player->is_unfinalized = any_unfinalized(player->run);
+    player->is_unfinalized = redis_any_unfinalized(player->run);
     player->mode = MODE_WHOLE;
     add_command(player, (struct redis_command){.row = &redis_rows[redis_row_count - 1]});
     redis_client_send(&player->client, redis_patience_us(player->run));
@@ -487,7 +487,7 @@ static void play(void *data, uint64_t number)
     player->count = 0;
     player->is_dropped = false;
     player->began = redis_now_us(run);
-    player->is_unfinalized = any_unfinalized(run);
+    player->is_unfinalized = redis_any_unfinalized(run);
     if (run->phase == FRONTEND_FINAL)
         add_final(player);
     else if (run->phase != FRONTEND_STOP && run->phase != FRONTEND_ROLLED && player->rounds-- > 0)

@@ -32,6 +32,7 @@ struct redis_run {
     struct redis_player *players;
     struct redis_renames *renames;
     struct redis_optimists *optimists;
+    struct redis_renewers *renewers;
     uint64_t beat;
     uint32_t turns;       // taken in that beat
     uint32_t busy;        // clients that have not finished the phase

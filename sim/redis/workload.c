@@ -7,6 +7,7 @@
 #include "sim/redis/optimists.h"
 #include "sim/redis/players.h"
 #include "sim/redis/renames.h"
+#include "sim/redis/renewers.h"
 #include "sim/world/host.h"
 
 #include <stdlib.h>
@@ -66,6 +67,7 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_players_start(run);
     redis_renames_start(run->renames);
     redis_optimists_start(run->optimists);
+    redis_renewers_start(run->renewers);
 }
 
 static void setup_answer(void *data, uint64_t node, const struct reply *reply)
@@ -197,6 +199,7 @@ static void *create(struct frontend *frontend)
     run->players = redis_players_new(run);
     run->renames = redis_renames_new(run);
     run->optimists = redis_optimists_new(run);
+    run->renewers = redis_renewers_new(run);
     return run;
 }
 
@@ -207,6 +210,7 @@ static void destroy(void *data)
     redis_players_free(run->players);
     redis_renames_free(run->renames);
     redis_optimists_free(run->optimists);
+    redis_renewers_free(run->renewers);
     redis_ports_done(&run->ports);
     for (uint32_t i = 0; i < REDIS_KEYS_MAX; i++)
         buffer_done(&run->targets[i].key.ops);

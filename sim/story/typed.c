@@ -7,8 +7,8 @@
 #include "sim/story/stage.h"
 
 #include "base/text.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
-#include "node/data/renewal.h"
 #include "node/data/typed.h"
 
 #include <inttypes.h>

@@ -47,7 +47,7 @@ BEGIN {
 
     # Subsystems, lowest first: each may include those before it. The files directly in the folder
     # come last, except for its interface headers, which every subsystem may include.
-    subsystems("node/data", ". planner feed", "feed/feed")
+    subsystems("node/data", ". expiry planner feed", "feed/feed expiry/lifetime expiry/renewal")
     subsystems("node/core", "runtime quorum time auth shard topology types conditional repair " \
                "observe kv feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
@@ -67,6 +67,7 @@ BEGIN {
     # that define state, with the folders that may include them.
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
     public("node/data/planner", "balance chain labels next regional sample step")
+    public("node/data/expiry", "lifetime renewal")
     public("node/data/feed", "cursor feed feed_ask feed_text")
     public("node/store", "engine")
     public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version")

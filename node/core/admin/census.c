@@ -11,6 +11,7 @@
 
 #include "node/core/admin/api.h"
 #include "node/core/admin/state.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/shard/copies.h"
 #include "node/data/hash.h"
 
@@ -155,6 +156,7 @@ static void record_count(struct node *node, struct census *census, const struct 
     if (census->running.is_followed && object.count)
         stored_add(&census->running, item->bucket,
                    (int64_t)(item->key.size + versions_size(object.versions, object.count)));
+    object = deadlines_of_item(node, item);
     object_expire(&object, node->expiry_ms);
     if (object.count == 0 || item->bucket.size == 0 || bucket_class_of(item->bucket)->is_reserved)
         return;

@@ -4,6 +4,7 @@
 // forwarded and nothing waits for the log: it is no answer to a reader.
 #include "node/core/admin/held.h"
 
+#include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
@@ -52,11 +53,22 @@ void replicas_request(struct node *node, const struct origin *origin, const stru
     reply_send(node, origin, reply);
 }
 
+// A member also lists the dots of its expiry register, because a dump trusts a single replica for a
+// key whose dots are the same on all.
 static void key_look(struct node *node, const struct store_item *from, struct held_key *to)
 {
-    struct object object = from->object;
+    struct object object = deadlines_of_item(node, from);
+    struct store_view lifetime;
+    struct key key;
 
     object_expire(&object, node->expiry_ms);
+    if (object.count && record_is_member(from->bucket, from->key) &&
+        !key_locate(node, from->bucket, from->key, &key) && !deadlines_read(node, &key, &lifetime))
+        object_merge(&node->arena,
+                     &(struct merge_side){.versions = object.versions, .count = object.count},
+                     &(struct merge_side){.versions = lifetime.object.versions,
+                                          .count = lifetime.object.count},
+                     &object);
     *to = (struct held_key){.tree_key =
                                 arena_copy(&node->arena, slice_of(from->tree_key, TREE_KEY_SIZE)),
                             .bucket = from->bucket,

@@ -8,6 +8,7 @@
 // disk could still lose has none: only a read, which waits for the log, tells whether it is there.
 #include "node/core/admin/keys.h"
 
+#include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
@@ -42,7 +43,7 @@ static void key_add(struct search *search, const struct store_item *item)
     struct node *node = search->node;
     struct reply *reply = search->reply;
     struct held_key *held = &reply->keys.items[reply->keys.count];
-    struct object object = item->object;
+    struct object object = deadlines_of_item(node, item);
 
     object_expire(&object, node->expiry_ms);
     if (object.count == 0)

@@ -7,6 +7,7 @@
 #include "node/core/kv/api.h"
 #include "node/core/observe/api.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
@@ -218,7 +219,8 @@ void topology_request(struct node *node, const struct origin *origin, const stru
 static void scan_item(struct node *node, uint32_t shard, const struct store_item *from,
                       struct scan_item *to)
 {
-    struct object object = object_seen(node, shard, &from->object);
+    struct object dated = deadlines_of_item(node, from);
+    struct object object = object_seen(node, shard, &dated);
 
     object_expire(&object, node->expiry_ms);
     *to = (struct scan_item){.bucket = from->bucket,

@@ -24,6 +24,7 @@
 #include "node/core/conditional/task.h"
 #include "node/core/conditional/term.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/quorum/read_repair.h"
@@ -379,6 +380,7 @@ static void task_judge(struct node *node, struct task *task)
         answers_repair(node, poll, &merged);
     if (task->handed)
         task_add_write(node, task, &merged);
+    merged = deadlines_of_read(node, poll, &merged);
     if (!decided)
         task->dot = (struct dot){0}; // what an earlier term had is void
     if (decided) {

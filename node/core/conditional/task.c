@@ -15,7 +15,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/era.h"
 #include "node/core/types/api.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/typed.h"
 
 #include <stdlib.h>

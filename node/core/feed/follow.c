@@ -4,11 +4,14 @@
 #include "node/core/feed/follow.h"
 
 #include "node/core/runtime/owners.h"
+#include "node/core/types/api.h"
+#include "node/data/expiry/lifetime.h"
 
 enum {
     LOG_BYTES = 1 << 20,               // read for one question
     AHEAD_BYTES = 128 << 10,           // searched for more entries of the keys in a full answer
     AHEAD_RUNS = 4096,                 // which that search may add to a whole cursor
+    MEMBERS_PAGE = 128,                // scanned at a time
     DONE_RUNS_MAX = CLOCK_RUNS_MAX / 4 // a cursor must stay decodable
 };
 
@@ -66,6 +69,91 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     return is_unsure && giving->is_quiet ? DECLINED : DELIVERED;
 }
 
+// Delivers the members of a key that follow *after, and advances it.
+static enum delivery members_deliver(struct following *following, struct cursor_place *place,
+                                     const struct key *key, uint64_t *after)
+{
+    struct giving *giving = following->giving;
+    struct store_page page = {.more = true};
+    uint8_t from[TREE_KEY_SIZE];
+
+    while (page.more) {
+        struct store_scan scan = {key->shard, *after ? from : NULL, MEMBERS_PAGE,
+                                  giving->ask.bytes_max};
+        uint64_t ticket;
+
+        key_tree(&(struct key){.low = key->low, .high = *after}, from);
+        ticket = giving->only_fetches ? store_fetch_scan(giving->node->store, &scan, key) : 0;
+        giving->ticket = ticket_join(giving->ticket, ticket);
+        if (ticket)
+            return NO_ROOM;
+        if (range_scan(giving->node, key, &scan, &page)) {
+            place->is_damaged = true;
+            return WITHHELD;
+        }
+        for (const struct store_item *at = page.items; at < page.items + page.count; at++) {
+            const struct store_change change = {.bucket = at->bucket, .key = at->key};
+            enum delivery delivery = at->object.count && record_is_member(at->bucket, at->key)
+                                         ? key_deliver(following, place, &change, false)
+                                         : DELIVERED;
+
+            if (delivery != DELIVERED)
+                return delivery;
+            *after = bytes_u64_big(at->tree_key + TREE_KEY_SIZE / 2);
+        }
+    }
+    return DELIVERED;
+}
+
+// A key that does not fit into this answer takes the place of any other unfinished one.
+static void resent_begin(struct cursor_place *place, bool is_covered, uint64_t key, uint64_t after)
+{
+    struct cursor_resent *resent = &place->resent;
+
+    if (!is_covered) {
+        clock_copy(&resent->shown, &place->shown);
+        resent->count = 0;
+    } else if (resent->after || resent->count == RESENT_KEYS_MAX) {
+        resent->count -= 1;
+    }
+    resent->keys[resent->count++] = key;
+    resent->after = after;
+}
+
+// Consumers expire each member by the time in its last event, so a change of an expiry register is
+// delivered as all members of its key. One such pass serves all the changes that precede it.
+static enum delivery lifetime_deliver(struct following *following, struct cursor_place *place,
+                                      const struct store_change *change)
+{
+    struct cursor_resent *resent = &place->resent;
+    bool is_covered = resent->count && clock_covers(&resent->shown, &following->missing);
+    enum delivery delivery;
+    uint64_t after = 0;
+    struct key key;
+
+    if (!giving_wants(following->giving, change->bucket, change->key))
+        return DELIVERED;
+    if (key_locate(following->giving->node, change->bucket, change->key, &key))
+        return WITHHELD;
+    if (table_find(&following->given, key.high))
+        return DELIVERED;
+    for (uint32_t i = 0; is_covered && i < resent->count; i++) {
+        if (resent->keys[i] != key.high)
+            continue;
+        if (i + 1 < resent->count || !resent->after)
+            return DELIVERED;
+        delivery = members_deliver(following, place, &key, &resent->after);
+        resent->after = delivery == DELIVERED ? 0 : resent->after;
+        return delivery;
+    }
+    delivery = members_deliver(following, place, &key, &after);
+    if (delivery == DELIVERED)
+        table_set(&following->given, key.high, following);
+    else if (delivery == NO_ROOM && after)
+        resent_begin(place, is_covered, key.high, after);
+    return delivery;
+}
+
 // Dots of unknown keys are logged under the shard's last hash (repair/adopt.c). After a doubling,
 // those keys can be in either half.
 static bool is_anywhere(const struct store_change *change)
@@ -111,7 +199,9 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
         clock_intersect(&following->missing, &place->shown);
     if ((change->low & (following->giving->ask.shards - 1)) == shard->shard ||
         is_anywhere(change)) {
-        if (change->key.size)
+        if (record_is_lifetime(change->bucket, change->key))
+            delivery = lifetime_deliver(following, place, change);
+        else if (change->key.size)
             delivery = key_deliver(following, place, change, unsure);
         else if (change->kind == STORE_CHANGE_NAMELESS)
             delivery = WITHHELD;
@@ -164,6 +254,8 @@ static void due_clear(struct cursor_place *place)
     place->due.count = 0;
     place->due_end = 0;
     place->tried = 0;
+    if (clock_covers(&place->done, &place->resent.shown))
+        place->resent.count = 0;
     if (clock_covers(&place->done, &place->shown)) // else a corrupt record may withhold a later dot
         place->is_damaged = false;
 }

@@ -2,6 +2,7 @@
 #include "node/core/feed/giving.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/shard/copies.h"
 #include "node/data/placeholder.h"
 
@@ -27,13 +28,21 @@ bool giving_has_room(const struct giving *giving, uint32_t keys_max)
     return giving->keys < keys_max && giving->bytes < giving->ask.bytes_max;
 }
 
-void giving_add(struct giving *giving, const struct key *key, const struct object *stored)
+int giving_add(struct giving *giving, const struct key *key, const struct object *stored)
 {
     struct feed_record record = {{.kind = FEED_PUT, .bucket = key->bucket, .key = key->key},
                                  .object = object_seen(giving->node, key->shard, stored)};
     size_t before = giving->events.size;
     uint8_t tree_key[TREE_KEY_SIZE];
 
+    if (stored->count && record_is_member(key->bucket, key->key)) {
+        struct store_view lifetime;
+        int err = deadlines_read(giving->node, key, &lifetime);
+
+        if (err)
+            return err;
+        record.object = deadlines_apply(giving->node, &lifetime.object, &record.object);
+    }
     giving->is_quiet &= object_is_absent(key->bucket, stored);
     record.is_quiet = giving->is_quiet;
     key_tree(key, tree_key);
@@ -41,6 +50,7 @@ void giving_add(struct giving *giving, const struct key *key, const struct objec
     feed_record_encode(&record, &giving->events);
     giving->keys += 1;
     giving->bytes += giving->events.size - before + (size_t)stored->count * VERSION_BYTES;
+    return 0;
 }
 
 int giving_read(struct giving *giving, const struct key *key)
@@ -61,7 +71,5 @@ int giving_read(struct giving *giving, const struct key *key)
     // Only another replica can repair a broken block, so a sole replica would wait for ever.
     if (!err && view.object.count && !copy_is_alone(node, key->shard))
         err = store_verify(node->store, key);
-    if (!err)
-        giving_add(giving, key, &view.object);
-    return err;
+    return err ? err : giving_add(giving, key, &view.object);
 }

@@ -23,8 +23,8 @@ bool giving_wants(const struct giving *giving, struct slice bucket, struct slice
 // Whether another key fits, if `keys_max` may be added in all.
 bool giving_has_room(const struct giving *giving, uint32_t keys_max);
 
-// Adds a key with its stored object.
-void giving_add(struct giving *giving, const struct key *key, const struct object *stored);
+// Adds a key with its stored object. It fails if a member's expiry register cannot be read.
+int giving_add(struct giving *giving, const struct key *key, const struct object *stored);
 
 // Reads a key and adds it. Errors are those of store_read and store_verify.
 int giving_read(struct giving *giving, const struct key *key);

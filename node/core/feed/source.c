@@ -13,6 +13,7 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/topology/api.h"
+#include "node/data/expiry/lifetime.h"
 
 enum {
     SCAN_RECORDS = 4096, // examined for one question
@@ -102,6 +103,7 @@ static void place_start(struct node *node, struct feed_shard *shard, enum cursor
     place_claim(node, shard->shard, &shard->place);
     clock_copy(&shard->place.done, &shard->place.shown);
     shard->place.hint = store_end(node->store) + 1;
+    shard->place.resent.count = 0;
     shard->place.state = state;
 }
 
@@ -133,7 +135,7 @@ static bool is_damaged(const struct node *node, uint32_t shard)
     return state.unknown > 0;
 }
 
-// Returns false if the answer became full before the end of the page.
+// Returns false if the answer became full, or a read failed, before the end of the page.
 static bool page_give(struct giving *giving, struct cursor_place *place,
                       const struct store_page *page, struct effort *effort)
 {
@@ -144,11 +146,13 @@ static bool page_give(struct giving *giving, struct cursor_place *place,
         key.bucket = item->bucket;
         key.key = item->key;
         effort->bytes += versions_size(item->object.versions, item->object.count);
-        if (item->object.count && giving_wants(giving, key.bucket, key.key)) {
+        if (item->object.count && giving_wants(giving, key.bucket, key.key) &&
+            !record_is_lifetime(key.bucket, key.key)) {
             if (!giving_has_room(giving, giving->ask.keys_max))
                 return false;
             giving->is_quiet = true; // the sweep deletes it
-            giving_add(giving, &key, &item->object);
+            if (giving_add(giving, &key, &item->object))
+                return false;
         }
         place->has_after = true;
         memcpy(place->after, item->tree_key, TREE_KEY_SIZE);

@@ -27,6 +27,7 @@
 #include "node/core/runtime/park.h"
 #include "node/core/shard/copies.h"
 #include "node/core/types/api.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/message.h"
 
 #include <stdlib.h>
@@ -159,6 +160,11 @@ static uint64_t key_fetch(struct node *node, const struct key *key)
     size_t bytes;
     uint64_t ticket = store_fetch_key(node->store, key, &bytes);
 
+    if (record_is_member(key->bucket, key->key)) {
+        struct key lifetime = lifetime_key(&node->arena, key);
+
+        ticket = ticket_join(ticket, store_fetch_key(node->store, &lifetime, &(size_t){0}));
+    }
     return ticket || bytes || !bucket_class_of(key->bucket)->has_kinds
                ? ticket
                : store_fetch_glance(node->store, key);

@@ -56,6 +56,7 @@ struct internal_read {
     bool is_local;         // at `local` instead of `quorum`
     bool may_leave_region; // with is_local: at `quorum` after all if no local replica can answer
     bool has_last_resort;  // a possibly stale result is better than none: see poll.is_last_resort
+    const struct range *range; // if set, all owners send this page of the group; `merged` is NULL
 };
 
 // Begins one. It may end before this returns: the id of the operation is there before.
@@ -81,7 +82,8 @@ typedef void put_completed(struct node *node, struct reply *reply);
 struct derived_write {
     struct write_params params;
     bool deletes;
-    const struct object *renewed; // if set, the write keeps these versions and adds a renewal
+    const struct object *renewed;   // if set, the write keeps these versions and adds a renewal
+    const struct object *prolonged; // if set, the key is an expiry register; see prolong_version
     const struct bucket_properties *properties;
     struct slice trace;       // of the read before it
     put_completed *completed; // or NULL

@@ -4,6 +4,7 @@
 #include "node/core/kv/lock.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
@@ -108,7 +109,9 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
     object_encode(&object, out);
     *out_position = view.position;
     node->counts.replica_reads += 1;
-    return 0;
+    return record_is_member(poll->key.bucket, poll->key.key)
+               ? deadlines_attach(node, &poll->key, out, out_position)
+               : 0;
 }
 
 static void ask_self(struct node *node, struct poll *poll, uint32_t rank)

@@ -6,14 +6,16 @@
 #include "node/core/runtime/machine.h"
 
 struct at_hand {
-    struct object object;        // as stored, without what the shard's clock says
+    struct object object;        // without what the shard's clock says
     const struct clock *context; // the full one; good for the step
     struct slice token;          // of that, in the arena
+    struct object lifetime;      // the expiry register, which has been applied to `object`
 };
 
 // False when our copy cannot tell now: it does not count, it is damaged, or what it holds is not
 // durable yet.
-bool at_hand_view(struct node *node, const struct key *key, struct store_view *out);
+bool at_hand_view(struct node *node, const struct key *key, struct store_view *out,
+                  struct object *out_lifetime);
 bool at_hand_read(struct node *node, const struct key *key, struct at_hand *out);
 
 // Records the latency of a get that was answered without a poll.

@@ -100,8 +100,7 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
         table_remove(&node->kv->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
     uint32_t owners = poll->owner_count - (uint32_t)__builtin_popcount(poll->quorum.remote);
     bool has_majority = !err && quorum_count(&poll->quorum) > owners / 2;
-    int refusal =
-        !err && node_holds(node, poll->key.shard) ? own_repair(node, &poll->key, merged) : 0;
+    int refusal = !err && node_holds(node, poll->key.shard) ? own_repair(node, poll, merged) : 0;
 
     if (refusal == ERR_DAMAGED) // the write has it rebuilt by the others
         refusal = 0;

@@ -80,6 +80,13 @@ static bool names_next(const struct node *node, struct reader *question, struct 
     return out->count;
 }
 
+// Two replicas show the same member only if they also have the same expiry register.
+static uint64_t record_sum(const struct object *record, const struct object *lifetime)
+{
+    return versions_sum(record->versions, record->count) +
+           versions_sum(lifetime->versions, lifetime->count);
+}
+
 // ---- taking a get -------------------------------------------------------------------------------
 
 static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner)
@@ -186,7 +193,7 @@ bool confirm_start(struct node *node, const struct origin *origin, const struct 
 
     if (!peer || !at_hand_read(node, key, &found))
         return false;
-    confirm.versions = versions_sum(found.object.versions, found.object.count);
+    confirm.versions = record_sum(&found.object, &found.lifetime);
     confirm.context = clock_sum(found.context);
     get_add(node, gathering(node, peer), &get, &confirm, &found);
     hedge_earn(&node->get_hedge);
@@ -228,21 +235,21 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
     struct confirmed confirmed = {.state = CONFIRMED_NOT};
     size_t before = objects->size;
     struct store_view view;
-    struct object seen;
+    struct object seen, lifetime;
     bool same;
 
     if (node->tracks_flows)
         share_note_remote(node, key->bucket);
     if (owners_generation(node, key->shard) != confirm->generation ||
-        !owner_is_self(node, key->shard) || !at_hand_view(node, key, &view))
+        !owner_is_self(node, key->shard) || !at_hand_view(node, key, &view, &lifetime))
         return confirmed;
     seen = object_seen(node, key->shard, &view.object);
-    same = versions_sum(view.object.versions, view.object.count) == confirm->versions;
+    same = record_sum(&view.object, &lifetime) == confirm->versions;
     if (same && clock_sum(&seen.rest) == confirm->context) {
         confirmed.state = CONFIRMED_SAME;
         return confirmed;
     }
-    if (before >= ANSWER_BYTES)
+    if (before >= ANSWER_BYTES || (!same && lifetime.count))
         return confirmed;
     confirmed.state = same ? CONFIRMED_SEEN : CONFIRMED_DIFFERS;
     if (same)

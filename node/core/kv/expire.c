@@ -18,12 +18,14 @@
 // Too weak a read would bring back what was replaced or deleted long ago. That is why no stand-in
 // counts in it, and why a bucket can ask for more answers than a quorum but not for fewer.
 //
-// In a finalized cluster, a Redis record is not copied. It gets a renewal (node/data/renewal.h).
+// In a finalized cluster, a Redis key is not copied. A string gets a renewal, and a set or hash
+// a new period in its expiry register (node/data/expiry).
 #include "node/core/kv/expire.h"
 
 #include "node/core/kv/api.h"
 #include "node/core/kv/get.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
@@ -128,6 +130,7 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
     struct key key = poll->key;
     struct object latest = with_own(node, &key, merged);
 
+    latest = deadlines_of_read(node, poll, &latest);
     key.bucket = request->bucket; // these outlast the read
     key.key = request->key;
     if (bucket_is_typed(key.bucket)) {
@@ -151,25 +154,64 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
 
 // ---- renewals -----------------------------------------------------------------------------------
 
-// A record that a command has read is renewed as of that read. Returns false if it has no value.
+// Whether the key has expired since a command read it. Other clients may have seen it gone.
+static bool has_lapsed_since_read(const struct node *node, const struct request *request)
+{
+    return !deadline_outlasts(request->write.read_expires_ms, node->expiry_ms);
+}
+
+static struct write_params renewal_params(struct node *node, const struct request *request,
+                                          const struct key *key, const struct clock *context)
+{
+    return (struct write_params){.ttl_ms = request->write.ttl_ms,
+                                 .expires_ms = request->write.expires_ms,
+                                 .has_token = true,
+                                 .token = context_token(node, key->bucket, key->key, context)};
+}
+
+// Renews the set or hash of a member. The context of that member has the shard clocks of a quorum,
+// and so every acknowledged member. It is no context for the register, whose versions it may name
+// without any replica having sent them.
+static bool lifetime_write(struct node *node, const struct origin *origin,
+                           const struct request *request, const struct key *member,
+                           struct derived_write write)
+{
+    struct key key = lifetime_key(&node->arena, member);
+    struct object previous = with_own(node, &key, write.prolonged);
+
+    if (has_lapsed_since_read(node, request))
+        return false;
+    if (!node->expiry_ms && !clocks_wait(node) &&
+        !deadline_outlasts(request->write.read_expires_ms, node->wall_ms)) {
+        reply_error(node, origin, METHOD_EXPIRE, ERR_UNAVAILABLE,
+                    "the key may have expired, and its coordinator does not know the cluster's "
+                    "time yet: nothing was written; retry");
+        return true;
+    }
+    write.params = renewal_params(node, request, &key, &previous.rest);
+    clock_join(&previous.rest, &write.renewed->rest);
+    write.prolonged = &previous;
+    write.renewed = NULL;
+    put_start_derived(node, origin, request, &key, &write);
+    return true;
+}
+
+// Returns false if the key has no value.
 static bool renewal_write(struct node *node, const struct origin *origin,
                           const struct request *request, const struct key *key,
                           struct derived_write write)
 {
-    uint64_t read_ms = request->write.read_expires_ms;
-    struct object left = object_surviving(
-        node, write.renewed, read_ms && read_ms <= node->expiry_ms ? read_ms - 1 : node->expiry_ms);
+    struct object left = object_surviving(node, write.renewed, node->expiry_ms);
     struct typed_view view;
 
+    if (record_is_member(key->bucket, key->key))
+        return lifetime_write(node, origin, request, key, write);
     typed_view(left.versions, left.count, &view);
     if (view.kind == TYPED_NOTHING)
         return false;
+    write.prolonged = NULL;
     write.renewed = &left;
-    write.params =
-        (struct write_params){.ttl_ms = request->write.ttl_ms,
-                              .expires_ms = request->write.expires_ms,
-                              .has_token = true,
-                              .token = context_token(node, key->bucket, key->key, &left.rest)};
+    write.params = renewal_params(node, request, key, &left.rest);
     put_start_derived(node, origin, request, key, &write);
     return true;
 }
@@ -179,8 +221,11 @@ static void renew_merged(struct node *node, struct poll *poll, const struct requ
 {
     struct key key = poll->key;
     struct object latest = with_own(node, &key, merged), copy;
-    struct derived_write write = {
-        .renewed = &copy, .properties = &poll->properties, .trace = buffer_slice(&poll->trace)};
+    struct object lifetime = deadlines_merge(node, poll);
+    struct derived_write write = {.renewed = &copy,
+                                  .prolonged = &lifetime,
+                                  .properties = &poll->properties,
+                                  .trace = buffer_slice(&poll->trace)};
 
     key.bucket = request->bucket; // these outlast the read
     key.key = request->key;
@@ -199,17 +244,20 @@ static bool renew_own(struct node *node, const struct origin *origin, const stru
 {
     struct clock read = clock_in(&node->arena);
     struct store_view stored;
-    struct object own, copy;
+    struct object own, copy, none = {.rest = clock_in(&node->arena)};
 
     if (token_decode(request->write.token, key->bucket, key->key, &read) ||
         store_read(node->store, key, &node->arena, &stored))
         return false;
     own = object_seen(node, key->shard, &stored.object);
-    if (!clock_covers(&own.rest, &read))
+    if (!clock_covers(record_is_member(key->bucket, key->key) ? store_clock(node->store, key->shard)
+                                                              : &own.rest,
+                      &read))
         return false;
     object_copy(&node->arena, &own, &copy);
-    if (!renewal_write(node, origin, request, key,
-                       (struct derived_write){.renewed = &copy, .properties = properties}))
+    if (!renewal_write(
+            node, origin, request, key,
+            (struct derived_write){.renewed = &copy, .prolonged = &none, .properties = properties}))
         reply_send(node, origin, reply_new(node, METHOD_EXPIRE));
     return true;
 }
@@ -231,20 +279,22 @@ static int read_level(const struct node *node, const struct request *request,
     return level_resolve(properties->r, replicas) > quorum ? properties->r : LEVEL_QUORUM;
 }
 
-// Only a finalized node sends a request without the value, to continue a renewal that has begun.
+// A command on a finalized node sends one record without its value, which stands for the whole key.
+// Any other request for a member concerns only that member.
 void expire_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties)
 {
     const struct write_params *params = &request->write;
-    bool continues = params->follows_read && !params->value.size;
+    bool is_whole = params->follows_read && !params->value.size;
     bool renews =
-        bucket_class_of(key->bucket)->has_kinds && (continues || cluster_runs(node, RELEASE_0_4));
+        bucket_class_of(key->bucket)->has_kinds &&
+        (is_whole || (group_kind_of(key->key) == GROUP_TEXT && cluster_runs(node, RELEASE_0_4)));
     struct get_first first = {properties, renews ? renew_merged : write_again};
     struct request wish = *request;
     struct origin reader = *origin;
 
-    if (!continues && params->read_expires_ms && params->read_expires_ms <= node->expiry_ms) {
-        reply_send(node, origin, reply_new(node, METHOD_EXPIRE)); // others may have seen it gone
+    if (has_lapsed_since_read(node, request)) {
+        reply_send(node, origin, reply_new(node, METHOD_EXPIRE));
         return;
     }
     if (params->follows_read && !renews) {

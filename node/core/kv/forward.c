@@ -331,6 +331,7 @@ void kv_done(struct node *node)
 {
     buckets_done(node);
     behind_done(node);
+    table_done(&node->kv->reaping);
     locks_done(node);
     buffer_done(&node->kv->gathered);
     free(node->kv);

@@ -9,6 +9,7 @@
 #include "node/core/kv/ask.h"
 #include "node/core/kv/lock.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
@@ -118,10 +119,15 @@ static void group_reply(struct node *node, struct get *get)
     struct poll *poll = &get->poll;
     struct reply *reply = reply_new(node, METHOD_GROUP);
 
+    if (get->fetched) {
+        get->fetched(node, poll, 0, NULL);
+        poll_end(node, poll);
+        return;
+    }
     if (poll->counts) {
         tally_merge(node, poll, reply);
     } else if (!poll->range.question.size) {
-        range_merge(node, poll, reply);
+        range_merge(node, poll, node->expiry_ms, reply);
     } else if (!ordered_merge(node, poll, &get->write, reply)) {
         get_renewed(node, &poll->op);
         return;
@@ -136,7 +142,7 @@ static void get_reply(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
     struct reply *reply = reply_new(node, METHOD_GET);
-    struct object merged;
+    struct object merged, dated;
 
     check(quorum_verdict(&poll->quorum) == QUORUM_MET && !get->replied);
     if (poll->range.items_max || poll->counts) {
@@ -144,9 +150,10 @@ static void get_reply(struct node *node, struct get *get)
         return;
     }
     reply->kv.unanimous = answers_merge(node, poll, &merged);
-    if (!get->fetched && clocks_doubt(node, merged.versions, merged.count) && time_await(node, get))
-        return;
     object_to_arena(node, &merged);
+    dated = deadlines_of_read(node, poll, &merged);
+    if (!get->fetched && clocks_doubt(node, dated.versions, dated.count) && time_await(node, get))
+        return;
     reply->kv.replies = quorum_count(&poll->quorum);
     reply->kv.r = poll->quorum.needed;
     trace(poll, "quorum met: %" PRIu32 " of %u answered, %" PRIu32 " version(s) after the merge",
@@ -158,7 +165,7 @@ static void get_reply(struct node *node, struct get *get)
     } else if (get->follow) {
         follow(node, get, &merged);
     } else {
-        reply_versions(node, reply, &poll->key, &merged, poll->properties.conflict);
+        reply_versions(node, reply, &poll->key, &dated, poll->properties.conflict);
         trace_winner(poll, reply, &merged);
         reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged.rest);
         reply_explain(node, poll, reply);
@@ -218,7 +225,7 @@ static void internal_make_do(struct node *node, struct get *get)
     struct poll *poll = &get->poll;
     uint32_t left = 0;
 
-    if (!get->fetched || poll_verdict(node, poll) != QUORUM_IMPOSSIBLE)
+    if (!get->fetched || poll->range.items_max || poll_verdict(node, poll) != QUORUM_IMPOSSIBLE)
         return;
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         const struct answer *answer = &poll->answers[rank];
@@ -671,6 +678,11 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->may_leave_region = read.may_leave_region;
     get->has_last_resort = read.has_last_resort;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
+    if (read.range) {
+        get->poll.range = *read.range;
+        get->poll.levels[0] = LEVEL_ALL;
+        quorum = replicas_count(node);
+    }
     *out_id = get->poll.op.id;
     get_begin(node, get, quorum, 0);
 }

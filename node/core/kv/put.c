@@ -25,22 +25,25 @@
 #include "node/core/kv/relay.h"
 #include "node/core/observe/api.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
+#include "node/core/quorum/read_repair.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 
 #include <inttypes.h>
 
@@ -52,6 +55,9 @@ struct write {
     const struct write_params *params;
     bool deletes;
     const struct object *renewed;
+    const struct object *prolonged;
+    struct object lifetime; // of a member: the expiry register
+    struct object undated;  // and the member as it is stored
     struct slice trace;
     const struct key *key;
     const struct bucket_properties *properties;
@@ -205,6 +211,23 @@ static const char *siblings_refusal(struct node *node, const struct write *write
     return NULL;
 }
 
+// The versions that an increment of a field keeps must be written with their stored deadlines.
+static void field_delta_finish(struct node *node, struct write *write, const struct object *dated)
+{
+    const struct object live = object_unexpired(node, dated), *undated = &write->undated;
+
+    for (uint32_t i = 0; i < write->delta.count; i++) {
+        struct version *version = &write->delta.versions[i];
+
+        if (dot_compare(version->dot, write->version.dot) == 0 && cluster_runs(node, RELEASE_0_4))
+            version->stamp = addition_stamp(&live, &write->lifetime, version->stamp);
+        for (uint32_t k = 0; k < undated->count; k++) {
+            if (dot_compare(version->dot, undated->versions[k].dot) == 0)
+                *version = undated->versions[k];
+        }
+    }
+}
+
 static void delta_make(struct node *node, struct write *write, const struct object *stored)
 {
     struct dot dot = store_mint(node->store, write->key->shard);
@@ -249,6 +272,11 @@ static void delta_make(struct node *node, struct write *write, const struct obje
     }
     if (write->renewed || write->found.has_expired)
         lapsed_keep(node, write->key, stored, &write->delta);
+    if (write->prolonged)
+        prolong_version(node, write->key, write->prolonged, &write->version);
+    if (write->request->method == METHOD_ADD &&
+        record_is_member(write->key->bucket, write->key->key))
+        field_delta_finish(node, write, stored);
 }
 
 // We are no owner: we stand in for one of those that are away.
@@ -358,7 +386,7 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
     int err = ERR_OVERLOADED;
 
     delta_make(node, write, stored);
-    put->expires_ms = write->version.expires_ms;
+    put->expires_ms = write->version.expires_ms & ~EXPIRES_LIFETIME;
     delta_encode_once(node, put, &write->delta);
     if (!room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket))
         err = store_apply(node->store, write->key, &write->delta, &node->arena, &position);
@@ -420,18 +448,39 @@ static int write_refusal(struct node *node, struct write *write, const struct ob
     return err;
 }
 
+// Reads the record, with the deadlines that its expiry register gives it. After an error,
+// *out_failed is the one of the two that could not be read.
+static int stored_read(struct node *node, struct write *write, struct store_view *out,
+                       struct key *out_failed)
+{
+    const struct key *key = write->key;
+    struct store_view lifetime = {0};
+    int err = record_is_member(key->bucket, key->key) ? deadlines_read(node, key, &lifetime) : 0;
+
+    *out_failed = err ? lifetime_key(&node->arena, key) : *key;
+    if (!err)
+        err = store_read(node->store, key, &node->arena, out);
+    if (err || !lifetime.object.count)
+        return err;
+    write->lifetime = lifetime.object;
+    write->undated = out->object;
+    out->object = deadlines_apply(node, &write->lifetime, &write->undated);
+    return 0;
+}
+
 static void write_start(struct node *node, const struct origin *origin, struct write *write)
 {
     struct store_view stored;
     const char *crowded, *text;
     struct put *put;
-    int err = store_read(node->store, write->key, &node->arena, &stored);
+    struct key failed;
+    int err = stored_read(node, write, &stored, &failed);
     bool owner = owner_is_self(node, write->key->shard);
 
     if (!err && !owner)
         err = guest_refusal(node);
     if (err == ERR_DAMAGED) {
-        park_request(node, origin, write->request, rebuild_start(node, write->key));
+        park_request(node, origin, write->request, rebuild_start(node, &failed));
         return;
     }
     put = put_begin(node, origin, write);
@@ -491,6 +540,7 @@ void put_start_derived(struct node *node, const struct origin *origin,
                           .params = &derived->params,
                           .deletes = derived->deletes,
                           .renewed = derived->renewed,
+                          .prolonged = derived->prolonged,
                           .trace = derived->trace,
                           .key = key,
                           .properties = derived->properties,

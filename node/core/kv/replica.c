@@ -8,6 +8,7 @@
 #include "node/core/conditional/api.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
@@ -134,6 +135,19 @@ static void group_read(struct node *node, uint64_t from, const struct message *m
     answer_when_durable(node, from, &answer, position_entered(node, position));
 }
 
+static int member_answer(struct node *node, const struct key *key, struct message *answer,
+                         uint64_t *position)
+{
+    int err;
+
+    node->scratch.size = 0;
+    object_encode(&answer->object, &node->scratch);
+    err = deadlines_attach(node, key, &node->scratch, position);
+    if (!err)
+        answer->payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    return err;
+}
+
 static void key_read(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_OBJECT, .op = message->op};
@@ -164,6 +178,11 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
         answer.err = ERR_OVERLOADED;
     if (!answer.err)
         answer.object = object_seen(node, key.shard, &view.object);
+    if (!answer.err && record_is_member(key.bucket, key.key)) {
+        int err = member_answer(node, &key, &answer, &view.position);
+
+        answer.err = message->replica.guest ? 0 : err;
+    }
     answer_when_durable(node, from, &answer, view.position);
 }
 

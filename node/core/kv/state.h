@@ -15,6 +15,7 @@ struct kv_state {
     uint64_t chosen;          // the owner that confirms the get that was gathered last
     uint64_t chosen_among;    // the sum of the ids of the owners that it was chosen from
     struct table behind;      // key -> struct line: the writes that wait for its read (behind.c)
+    struct table reaping;     // the records whose groups are being read (reap.c)
     struct table locks;       // group -> struct key_lock (lock.c)
     struct table claims;      // command and group -> struct claim
     uint64_t handover_end_us; // see locks_hand_over

@@ -109,6 +109,18 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
     return state_write(node, key, &state, &own.object.rest);
 }
 
+int minted_delete(struct node *node, const struct key *key, const struct clock *seen)
+{
+    struct store_view own;
+    int err = store_read(node->store, key, &node->arena, &own);
+
+    for (uint32_t i = 0; !err && i < own.object.count; i++) {
+        if (clock_contains(seen, own.object.versions[i].dot))
+            return state_write(node, key, &(struct object){.rest = *seen}, &own.object.rest);
+    }
+    return err;
+}
+
 int minted_state(struct node *node, const struct key *key)
 {
     struct store_view own;

@@ -3,6 +3,7 @@
 #include "node/core/quorum/read_repair.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/quorum/poll.h"
@@ -22,12 +23,14 @@ struct object object_unexpired(struct node *node, const struct object *object)
 }
 
 // Compared without what has expired: replicas drop that at slightly different times.
-static bool answer_behind(struct node *node, const struct object *answer,
+static bool answer_behind(struct node *node, const struct poll *poll, const struct object *answer,
                           const struct object *merged)
 {
-    struct object left = object_unexpired(node, answer);
-    struct object right = object_unexpired(node, merged);
+    struct object left = deadlines_of_read(node, poll, answer);
+    struct object right = deadlines_of_read(node, poll, merged);
 
+    left = object_unexpired(node, &left);
+    right = object_unexpired(node, &right);
     return !object_same_versions(&left, &right);
 }
 
@@ -75,18 +78,32 @@ void answers_repair(struct node *node, struct poll *poll, const struct object *m
         if (object_is_absent(poll->key.bucket, &stored) &&
             object_is_absent(poll->key.bucket, merged))
             continue;
-        if (answer_behind(node, &stored, merged))
+        if (answer_behind(node, poll, &stored, merged))
             repair_send(node, poll, answer, merged);
     }
 }
 
-int own_repair(struct node *node, const struct key *key, const struct object *merged)
+static int own_lifetime_repair(struct node *node, const struct poll *poll)
+{
+    struct object lifetime = deadlines_merge(node, poll);
+    struct delta delta = repair_delta(node, &lifetime);
+    struct key key;
+
+    if (!lifetime.count)
+        return 0;
+    key = lifetime_key(&node->arena, &poll->key);
+    return minted_repair(node, &key, &delta);
+}
+
+int own_repair(struct node *node, const struct poll *poll, const struct object *merged)
 {
     struct delta delta = repair_delta(node, merged);
     struct store_view own;
-    int err = store_read(node->store, key, &node->arena, &own);
+    int err = own_lifetime_repair(node, poll);
 
-    if (err || !answer_behind(node, &own.object, merged))
+    if (!err || err == ERR_DAMAGED) // the write has the register rebuilt
+        err = store_read(node->store, &poll->key, &node->arena, &own);
+    if (err || !answer_behind(node, poll, &own.object, merged))
         return err;
-    return minted_repair(node, key, &delta);
+    return minted_repair(node, &poll->key, &delta);
 }

@@ -12,6 +12,6 @@ struct object object_unexpired(struct node *node, const struct object *object);
 void answers_repair(struct node *node, struct poll *poll, const struct object *merged);
 
 // The same for our own copy, whether it has answered or not. 0, or why the store does not take it.
-int own_repair(struct node *node, const struct key *key, const struct object *merged);
+int own_repair(struct node *node, const struct poll *poll, const struct object *merged);
 
 #endif

@@ -300,7 +300,7 @@ static void item_note(struct node *node, const struct page *page, struct page_it
 }
 
 // An expired version does not count: the other replica has removed it, and this one will.
-static bool ends_some(const struct node *node, const struct delta *delta,
+static bool ends_some(const struct node *node, const struct key *key, const struct delta *delta,
                       const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
@@ -310,7 +310,7 @@ static bool ends_some(const struct node *node, const struct delta *delta,
         for (uint32_t j = 0; j < delta->count; j++)
             there |= dot_compare(delta->versions[j].dot, dot) == 0;
         if (!there && clock_contains(&delta->context, dot) &&
-            !version_over(node, object, &object->versions[i]))
+            !version_over(node, key, object, &object->versions[i]))
             return true;
     }
     return false;
@@ -330,10 +330,10 @@ static void record_merge(struct node *node, const struct page *page, const struc
             theirs = &page->items[i];
     }
     page_item_delta(page, theirs, &node->arena, &delta);
-    if (!ends_some(node, &delta, &ours->object))
-        return;
     key.bucket = ours->bucket;
     key.key = ours->key;
+    if (!ends_some(node, &key, &delta, &ours->object))
+        return;
     if (minted_repair(node, &key, &delta) == 0)
         node->counts.rebuilt += 1;
 }

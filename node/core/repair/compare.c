@@ -14,8 +14,10 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/lifetime.h"
+#include "node/data/expiry/renewal.h"
 
 #include <inttypes.h>
 
@@ -47,16 +49,18 @@ static bool holds(const struct object *object, struct dot dot)
     return false;
 }
 
-bool version_over(const struct node *node, const struct object *object,
+bool version_over(const struct node *node, const struct key *key, const struct object *object,
                   const struct version *version)
 {
     uint64_t deadline_ms = version_deadline(object, version);
 
+    if (record_is_member(key->bucket, key->key) && cluster_runs(node, RELEASE_0_4))
+        return false; // only a delete removes it (kv/reap.c)
     return deadline_ms && deadline_ms <= node->expiry_ms;
 }
 
 // The versions of both, by dot; false when ours has all of theirs already.
-static bool versions_unite(struct node *node, const struct object *ours,
+static bool versions_unite(struct node *node, const struct key *key, const struct object *ours,
                            const struct object *theirs, struct object *out)
 {
     uint32_t at = 0;
@@ -68,7 +72,7 @@ static bool versions_unite(struct node *node, const struct object *ours,
     for (uint32_t i = 0; i < theirs->count; i++) {
         const struct version *version = &theirs->versions[i];
 
-        if (holds(ours, version->dot) || version_over(node, theirs, version))
+        if (holds(ours, version->dot) || version_over(node, key, theirs, version))
             continue;
         while (at < ours->count && dot_compare(ours->versions[at].dot, version->dot) < 0)
             out->versions[out->count++] = ours->versions[at++];
@@ -103,7 +107,7 @@ static int item_compare(struct node *node, const struct page *page, struct page_
         return 0;
     if (!still_equal(node, page))
         return err;
-    if (err || !versions_unite(node, &view.object, &item->object, &united))
+    if (err || !versions_unite(node, &key, &view.object, &item->object, &united))
         return err;
     node->counts.rebuilt += 1;
     err = store_rebuild(node->store, &key, &united, &position);

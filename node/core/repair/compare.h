@@ -8,7 +8,7 @@
 struct pull;
 
 // Whether the version has expired by this node's time.
-bool version_over(const struct node *node, const struct object *object,
+bool version_over(const struct node *node, const struct key *key, const struct object *object,
                   const struct version *version);
 
 void compare_ask(struct node *node, struct pull *pull);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A swept version looks deleted to the other replicas, so a replica that has missed a renewal
-// (node/data/renewal.h) must not sweep its value. Every renewal begins before the deadline that it
+// (expiry/renewal.h) must not sweep its value. Every renewal begins before the deadline that it
 // extends. A replica therefore sweeps only up to its horizon, the time before which it has all
 // acknowledged writes. Fallback nodes have no horizon.
 //

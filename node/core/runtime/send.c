@@ -37,7 +37,7 @@ void pending_store(struct node *node, uint64_t to, const struct message *message
     out->ballot = message->ballot;
     out->shard = message_has(message, BODY_SHARD) ? message->shard : 0;
     out->err = message->err;
-    if (message->kind == MESSAGE_OBJECT && !message->err)
+    if (message->kind == MESSAGE_OBJECT && !message->err && !message->payload.size)
         object_encode(&message->object, &out->bytes);
     else
         buffer_add_slice(&out->bytes, message->payload);

@@ -17,8 +17,8 @@
 #include "node/core/runtime/send.h"
 #include "node/core/time/api.h"
 #include "node/core/time/state.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/process.h"
-#include "node/data/renewal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -49,6 +49,13 @@ uint64_t ordered_fetch_request(struct node *node, const struct request *request,
 // Merges what has been answered. False: the question has changed, and all must be asked again.
 bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, struct reply *reply);
 
+// ---- prolong.c ----------------------------------------------------------------------------------
+
+// Turns a version with the new deadline into the next version of an expiry register. The context of
+// `previous` has the members that the deadline applies to.
+void prolong_version(struct node *node, const struct key *key, const struct object *previous,
+                     struct version *version);
+
 // ---- range.c ------------------------------------------------------------------------------------
 
 // The key of what is read: of the group, or without one a key without a name in the shard in which
@@ -65,8 +72,12 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
 // Loads what range_read will read; see store_fetch_key.
 uint64_t range_fetch(struct node *node, const struct key *key, const struct range *range);
 
-// Merges what has been answered.
-void range_merge(struct node *node, const struct poll *poll, struct reply *reply);
+// Reads on in the group or shard of a key, in tree order. ERR_DAMAGED: some of it may be hidden.
+int range_scan(struct node *node, const struct key *key, struct store_scan *scan,
+               struct store_page *out);
+
+// Merges what has been answered, without the versions that have expired by wall_ms.
+void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
 // ---- settled.c ----------------------------------------------------------------------------------
 
@@ -131,6 +142,9 @@ struct found {
 // Looks at what our replica holds. After an error nothing may be written.
 int found_look(struct node *node, const struct request *request, const struct key *key,
                const struct object *stored, struct found *out);
+
+// The timestamp for an increment of a field, given the present one and the key's expiry register.
+uint64_t addition_stamp(const struct object *field, const struct object *lifetime, uint64_t stamp);
 
 // The versions of the delta of an addition, the new one among them; sorted.
 void addition_join(struct node *node, const struct found *found, const struct version *version,

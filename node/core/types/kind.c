@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/types/kind.h"
 
+#include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/read_repair.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/first.h"
@@ -28,12 +29,14 @@ static bool kin_look(struct node *node, const struct key *key, const struct kin 
                      struct neighbour *out)
 {
     struct key seen = {.low = kin->low, .high = kin->high, .shard = key->shard};
-    struct store_view stored;
+    struct store_view stored, lifetime;
     struct typed_view view;
 
     if (kin->low != key->low || kin->high == key->high || kin->kind == GROUP_TEXT ||
-        store_read(node->store, &seen, &node->arena, &stored))
+        store_read(node->store, &seen, &node->arena, &stored) ||
+        deadlines_read(node, key, &lifetime))
         return false;
+    stored.object = deadlines_apply(node, &lifetime.object, &stored.object);
     record_view(node, &stored.object, &view);
     *out = (struct neighbour){true, kin->kind, view.expires_ms};
     return view.kind != TYPED_NOTHING;
@@ -49,9 +52,10 @@ static struct neighbour page_look(struct node *node, const struct key *key,
 {
     for (uint32_t i = 0; i < page->count; i++) {
         const struct store_item *item = &page->items[i];
+        struct object object = deadlines_of_item(node, item);
         struct typed_view view;
 
-        record_view(node, &item->object, &view);
+        record_view(node, &object, &view);
         if (view.kind == TYPED_NOTHING || !is_beside(key, item))
             continue;
         *kin_of(node, key) = (struct kin){

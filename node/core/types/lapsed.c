@@ -9,8 +9,8 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/region.h"
-#include "node/data/renewal.h"
 
 // Just after the deadline, a node whose time lags would add the kept sums to the new counter.
 enum { LAG_MS = 500 };

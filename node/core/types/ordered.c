@@ -8,6 +8,7 @@
 #include "node/core/types/ordered.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/data/typed.h"
@@ -113,6 +114,7 @@ struct merge {
     bool is_disputed; // a side lacks a key that has versions
     struct slice last;
     struct page names; // all that were merged
+    struct lifetime lifetime;
 };
 
 static void side_settle(struct merge *merge, struct side *side)
@@ -182,6 +184,8 @@ static void item_add(struct merge *merge, const struct side *first, struct reply
     merge->names.items[merge->names.count++] =
         (struct page_item){.bucket = item->bucket, .key = item->key};
     merged = name_merge(merge);
+    if (record_is_member(item->bucket, item->key))
+        merged = lifetime_apply(&node->arena, &merge->lifetime, &merged);
     object_expire(&merged, node->expiry_ms);
     typed_view(merged.versions, merged.count, &view);
     if (view.kind != TYPED_NOTHING && !merge->is_disputed)
@@ -218,7 +222,9 @@ bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, st
     struct span_question question = ordered_question(node, &poll->range);
     struct merge merge = {.node = node, .poll = poll, .span = question.span};
     bool is_clamped = ordered_clamp(node, &poll->key, &merge.span);
+    struct object lifetime = deadlines_merge(node, poll);
 
+    merge.lifetime = lifetime_decode(&node->arena, &lifetime);
     sides_merge(&merge, reply);
     if ((merge.is_disputed && question.page) || (merge.names.more && !merge.names.count)) {
         reply->err = ERR_INTERNAL;

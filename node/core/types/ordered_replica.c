@@ -7,6 +7,7 @@
 //     the tree       without an index, the group is read in parts. The answer to each part has
 //                    `has_upto` and the first keys so far. The coordinator sends it back, so that
 //                    the replica keeps no state.
+#include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/types/ordered.h"
 #include "node/core/types/range.h"
@@ -269,10 +270,12 @@ int ordered_read(struct node *node, const struct key *key, const struct range *r
     if (err)
         return err;
     page_encode(&reading.page, &bytes);
+    *out_position = store_end(node->store); // an absence depends on the log too
+    if (bucket_class_of(key->bucket)->has_kinds)
+        err = deadlines_attach(node, key, &bytes, out_position);
     *out = arena_copy(&node->arena, buffer_slice(&bytes));
     buffer_done(&bytes);
-    *out_position = store_end(node->store); // an absence depends on the log too
-    return 0;
+    return err;
 }
 
 // ---- uncached pages -----------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 #include "node/core/types/range.h"
 
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/types/api.h"
 #include "node/core/types/kind.h"
@@ -98,17 +99,47 @@ int range_scan(struct node *node, const struct key *key, struct store_scan *scan
 }
 
 static void page_of_group(struct node *node, const struct key *key, const struct store_page *from,
-                          struct page *page)
+                          uint32_t items_max, struct page *page)
 {
+    page->more = page->has_upto = from->more;
+    memcpy(page->upto, from->reached, TREE_KEY_SIZE);
     page->items = arena_new(&node->arena, (from->count + 1) * sizeof *page->items);
     for (uint32_t i = 0; i < from->count; i++) {
         const struct store_item *item = &from->items[i];
 
-        if (!range_includes(key, item->bucket, item->key))
+        if (!range_includes(key, item->bucket, item->key) ||
+            record_is_lifetime(item->bucket, item->key))
             continue; // of another group, too, whose hash begins the same
+        if (page->count == items_max) {
+            page->more = page->has_upto = true;
+            memcpy(page->upto, item[-1].tree_key, TREE_KEY_SIZE);
+            break;
+        }
         page->items[page->count++] =
             (struct page_item){.bucket = item->bucket, .key = item->key, .object = item->object};
     }
+}
+
+// Attaches the expiry register of each set or hash in a page of a walk.
+static int walk_attach(struct node *node, const struct key *key, const struct store_page *found,
+                       struct buffer *out)
+{
+    struct key group = {0};
+    uint64_t position = 0;
+    int err = 0;
+
+    for (uint32_t i = 0; !err && i < found->count; i++) {
+        const struct store_item *item = &found->items[i];
+
+        if (!slice_equal(item->bucket, key->bucket) || group_kind_of(item->key) == GROUP_TEXT ||
+            range_includes(&group, item->bucket, item->key))
+            continue;
+        group = key_locate_tree(node, item->tree_key);
+        group.bucket = item->bucket;
+        group.key = item->key;
+        err = deadlines_attach(node, &group, out, &position);
+    }
+    return err;
 }
 
 int range_read(struct node *node, const struct key *key, const struct range *range,
@@ -119,21 +150,28 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
                               .items_max = range->items_max,
                               .bytes_max = RANGE_BYTES};
     struct page page = {.shard = key->shard, .context = *store_clock(node->store, key->shard)};
-    struct buffer bytes = {0};
-    struct store_page found;
-    int err = range_scan(node, key, &scan, &found);
-
-    if (err)
-        return err;
-    page.more = page.has_upto = found.more;
-    memcpy(page.upto, found.reached, TREE_KEY_SIZE);
-    page_of_group(node, key, &found, &page);
-    page_encode(&page, &bytes);
-    *out = arena_copy(&node->arena, buffer_slice(&bytes));
-    buffer_done(&bytes);
+    bool has_kinds = bucket_class_of(key->bucket)->has_kinds;
+    struct buffer bytes = {0}, attached = {0};
     // What is not there any more depends on the log as much as what is.
-    *out_position = store_end(node->store);
-    return 0;
+    uint64_t position = store_end(node->store);
+    struct store_page found;
+    int err = has_kinds && !is_walk(key) ? deadlines_attach(node, key, &attached, &position) : 0;
+
+    scan.items_max += attached.size > 0; // the register takes no room in the page
+    if (!err)
+        err = range_scan(node, key, &scan, &found);
+    if (!err && has_kinds && is_walk(key))
+        err = walk_attach(node, key, &found, &attached);
+    if (!err) {
+        page_of_group(node, key, &found, range->items_max, &page);
+        page_encode(&page, &bytes);
+        buffer_add_slice(&bytes, buffer_slice(&attached));
+        *out = arena_copy(&node->arena, buffer_slice(&bytes));
+        *out_position = position;
+    }
+    buffer_done(&bytes);
+    buffer_done(&attached);
+    return err;
 }
 
 uint64_t range_fetch(struct node *node, const struct key *key, const struct range *range)
@@ -152,6 +190,7 @@ struct side {
     struct page page;
     uint32_t at;                     // the next item
     uint8_t tree_key[TREE_KEY_SIZE]; // its own
+    struct reader attached;          // expiry registers
 };
 
 struct merge {
@@ -160,6 +199,9 @@ struct merge {
     uint32_t count;
     bool more;
     uint8_t upto[TREE_KEY_SIZE]; // with more
+    uint64_t wall_ms;
+    struct key group;         // of the last member
+    struct lifetime lifetime; // of that group
 };
 
 // Moves on to the next item of the group that lies in front of the end, from the present one on.
@@ -189,7 +231,7 @@ static void sides_begin(struct node *node, struct merge *merge)
         if (answer->state != ANSWER_OK)
             continue;
         check(page_decode(&reader, &node->arena, page) == 0);
-        merge->count += 1;
+        merge->sides[merge->count++].attached = reader;
         if (page->has_upto && (!merge->more || memcmp(page->upto, merge->upto, TREE_KEY_SIZE) < 0))
             memcpy(merge->upto, page->upto, TREE_KEY_SIZE);
         merge->more |= page->has_upto;
@@ -232,6 +274,20 @@ static struct object side_take(struct node *node, const struct merge *merge, str
     return object;
 }
 
+static const struct lifetime *lifetime_of(struct node *node, struct merge *merge,
+                                          const struct page_item *member)
+{
+    struct object merged = {.rest = clock_in(&node->arena)};
+
+    if (range_includes(&merge->group, member->bucket, member->key))
+        return &merge->lifetime;
+    check(key_locate(node, member->bucket, member->key, &merge->group) == 0);
+    for (uint32_t i = 0; i < merge->count; i++)
+        deadlines_take(node, &merge->sides[i].attached, &merge->group, &merged);
+    merge->lifetime = lifetime_decode(&node->arena, &merged);
+    return &merge->lifetime;
+}
+
 static void item_merge(struct node *node, struct merge *merge, const struct side *first,
                        struct scan_item *out)
 {
@@ -246,7 +302,9 @@ static void item_merge(struct node *node, struct merge *merge, const struct side
 
         answer_merge_into(node, &merged, &other);
     }
-    object_expire(&merged, node->expiry_ms);
+    if (record_is_member(item->bucket, item->key))
+        merged = lifetime_apply(&node->arena, lifetime_of(node, merge, item), &merged);
+    object_expire(&merged, merge->wall_ms);
     *out = (struct scan_item){.bucket = item->bucket,
                               .key = item->key,
                               .versions = merged.versions,
@@ -266,9 +324,9 @@ static bool walk_goes_on(const struct node *node, const struct key *key,
     return true;
 }
 
-void range_merge(struct node *node, const struct poll *poll, struct reply *reply)
+void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply)
 {
-    struct merge merge = {.poll = poll};
+    struct merge merge = {.poll = poll, .wall_ms = wall_ms};
     uint8_t last[TREE_KEY_SIZE] = {0}; // of those merged
     const struct side *first;
 

@@ -15,8 +15,4 @@ bool group_hides_some(const struct node *node, const struct key *key);
 // Whether a record belongs to the group of a key, or to its bucket if the key has no name.
 bool range_includes(const struct key *key, struct slice bucket, struct slice name);
 
-// Reads on in the group or shard of a key, in tree order. ERR_DAMAGED: some of it may be hidden.
-int range_scan(struct node *node, const struct key *key, struct store_scan *scan,
-               struct store_page *out);
-
 #endif

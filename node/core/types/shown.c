@@ -4,7 +4,7 @@
 
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/read_repair.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 
 #include <inttypes.h>
 

@@ -11,7 +11,7 @@
 #include "node/core/runtime/release.h"
 #include "node/core/types/api.h"
 #include "node/core/types/state.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 
 #include <stdlib.h>
 
@@ -104,6 +104,7 @@ bool put_renews(const struct request *request)
     return request->lock.mode && request->method == METHOD_PUT &&
            request->write.condition == CONDITION_UNCHANGED &&
            bucket_class_of(request->bucket)->has_kinds &&
+           group_kind_of(request->key) == GROUP_TEXT &&
            slice_is(request->write.value, RENEWAL_REQUEST);
 }
 

@@ -20,7 +20,8 @@ enum {
     HAS_STALL = 8,
     HAS_GOAL = 16,
     DAMAGED = 32,
-    HAS_UNSURE = 64
+    HAS_UNSURE = 64,
+    HAS_RESENT = 128
 };
 static_assert(TREE_KEY_SIZE == 2 * sizeof(uint64_t), "an actor and a position replace `after`");
 
@@ -28,8 +29,12 @@ struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state
 {
     struct clock empty = clock_in(arena);
 
-    return (struct cursor_place){
-        .state = state, .done = empty, .shown = empty, .due = empty, .goal = empty};
+    return (struct cursor_place){.state = state,
+                                 .done = empty,
+                                 .shown = empty,
+                                 .due = empty,
+                                 .goal = empty,
+                                 .resent.shown = empty};
 }
 
 void cursor_place_copy(struct cursor_place *into, const struct cursor_place *from)
@@ -40,6 +45,8 @@ void cursor_place_copy(struct cursor_place *into, const struct cursor_place *fro
     copy.shown = into->shown;
     copy.due = into->due;
     copy.goal = into->goal;
+    copy.resent.shown = into->resent.shown;
+    clock_copy(&copy.resent.shown, &from->resent.shown);
     clock_copy(&copy.done, &from->done);
     clock_copy(&copy.shown, &from->shown);
     clock_copy(&copy.due, &from->due);
@@ -55,7 +62,16 @@ static unsigned flags_of(const struct cursor_place *place)
            (clock_equal(&place->shown, &place->done) ? 0U : HAS_SHOWN) |
            (place->due.count ? HAS_DUE : 0U) | (place->stalled_ms ? HAS_STALL : 0U) |
            (place->goal.count ? HAS_GOAL : 0U) | (place->is_damaged ? DAMAGED : 0U) |
-           (place->unsure ? HAS_UNSURE : 0U);
+           (place->unsure ? HAS_UNSURE : 0U) | (place->resent.count ? HAS_RESENT : 0U);
+}
+
+static void resent_write(const struct cursor_resent *resent, struct buffer *out)
+{
+    clock_encode(&resent->shown, out);
+    buffer_add_u64(out, resent->after);
+    buffer_add_u8(out, resent->count);
+    for (uint32_t i = 0; i < resent->count; i++)
+        buffer_add_u64(out, resent->keys[i]);
 }
 
 void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
@@ -92,6 +108,8 @@ void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
         buffer_add_varint(out, place->stalled_ms);
     if (flags & HAS_GOAL)
         clock_encode(&place->goal, out);
+    if (flags & HAS_RESENT)
+        resent_write(&place->resent, out);
     if (flags & HAS_UNSURE)
         buffer_add_u8(out, place->unsure);
 }
@@ -100,6 +118,16 @@ static void clock_read(struct reader *reader, struct clock *out)
 {
     if (clock_decode(reader, out))
         reader->failed = true;
+}
+
+static void resent_read(struct reader *reader, struct cursor_resent *out)
+{
+    clock_read(reader, &out->shown);
+    out->after = reader_u64(reader);
+    out->count = reader_u8(reader);
+    reader->failed |= !out->count || out->count > RESENT_KEYS_MAX;
+    for (uint32_t i = 0; !reader->failed && i < out->count; i++)
+        out->keys[i] = reader_u64(reader);
 }
 
 static void progress_read(struct reader *reader, struct cursor_place *out)
@@ -132,10 +160,10 @@ static void progress_read(struct reader *reader, struct cursor_place *out)
     out->stalled_ms = flags & HAS_STALL ? reader_varint(reader) : 0;
     if (flags & HAS_GOAL)
         clock_read(reader, &out->goal);
+    if (flags & HAS_RESENT)
+        resent_read(reader, &out->resent);
     out->is_damaged = flags & DAMAGED;
     out->unsure = flags & HAS_UNSURE ? reader_u8(reader) : 0;
-    if (flags >= 2 * HAS_UNSURE)
-        reader->failed = true;
 }
 
 int cursor_place_decode(struct reader *reader, struct arena *arena, struct cursor_place *out)
@@ -229,8 +257,8 @@ int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
 
         if (cursor_place_decode(&reader, arena, place) || place->state == CURSOR_NOW)
             return ERR_INVALID;
-        cursor.runs +=
-            place->done.count + place->shown.count + place->due.count + place->goal.count;
+        cursor.runs += place->done.count + place->shown.count + place->due.count +
+                       place->goal.count + place->resent.shown.count;
         if (cursor.runs > cursor_runs_max(cursor.shards))
             return ERR_INVALID;
     }

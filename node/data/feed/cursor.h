@@ -14,6 +14,16 @@ enum cursor_state {
     CURSOR_LOG   // it follows the change log
 };
 
+enum { RESENT_KEYS_MAX = 16 };
+
+// Sets and hashes whose members took several pages to send after a change of expiry.
+struct cursor_resent {
+    struct clock shown;             // each was sent with all its changes of expiry among these dots
+    uint64_t keys[RESENT_KEYS_MAX]; // the high halves of their registers' hashes
+    uint8_t count;
+    uint64_t after; // the last key is sent only up to the member with this high half; 0: entirely
+};
+
 // Where the feed stands in one shard.
 struct cursor_place {
     enum cursor_state state;
@@ -40,6 +50,7 @@ struct cursor_place {
 
     uint64_t stalled_ms; // since when no owner has continued; 0: one has
     struct clock goal;   // the pending mark is valid once `done` covers these dots
+    struct cursor_resent resent;
 };
 
 struct cursor {

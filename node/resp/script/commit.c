@@ -16,7 +16,7 @@
 // may write. It need not have called DEL: a script that releases a lock does not, if it finds none.
 // For a string, that delete is conditional too, because a lock may just have been renewed.
 #include "node/resp/script/commit.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 
 enum phase {
     PHASE_NONE,
@@ -62,6 +62,8 @@ static bool is_in_phase(const struct commit *commit, const struct draft_record *
         return record->is_gone && !record->is.bytes.size && may_delete(commit->draft->task, record);
     if (record->kind == GROUP_TEXT)
         return phase == (int)text_phase(record);
+    if (phase == PHASE_EXPIRY && commit->draft->renews)
+        return record == commit->renewed;
     if (!record->is.bytes.size)
         return phase == PHASE_DELETE && record->was.bytes.size;
     if (record->is_conditional && !commit->changes_kind)
@@ -78,7 +80,7 @@ static bool has_renewals(const struct commit *commit)
 
 static enum method method_of(const struct commit *commit, const struct draft_record *record)
 {
-    if (!record->is.bytes.size)
+    if (!record->is.bytes.size && commit->phase != PHASE_EXPIRY)
         return METHOD_DELETE;
     if (commit->phase == PHASE_EXPIRY)
         return METHOD_EXPIRE;
@@ -97,7 +99,8 @@ static enum method method_of(const struct commit *commit, const struct draft_rec
 static void expiry_make(const struct commit *commit, const struct draft_record *record,
                         struct request *out)
 {
-    const struct draft_expiry *expiry = &record->is.expiry;
+    const struct draft_expiry *expiry =
+        record->is.bytes.size ? &record->is.expiry : &commit->draft->expiry;
 
     if (expiry->ttl_ms) {
         out->write.ttl_ms = expiry->ttl_ms;
@@ -130,7 +133,7 @@ static void add_make(const struct commit *commit, const struct draft_record *rec
         expiry_make(commit, record, out);
     if (record->kind == GROUP_TEXT && was.size)
         out->write.value = slice_of(was.data + 1, was.size - 1);
-    if (record->kind != GROUP_TEXT && (has_renewals(commit) || !changes_expiry(record)))
+    if (record->kind != GROUP_TEXT && (commit->draft->renews || !changes_expiry(record)))
         out->write.value = base_encode(commit->draft->task, record);
 }
 
@@ -156,7 +159,7 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     if (method == METHOD_PUT && !record->is_replaced && !record->is_added && has_renewals(commit))
         out->write.value = slice_of_text(RENEWAL_REQUEST);
     if (method == METHOD_EXPIRE) {
-        out->write.value = record->was.bytes;
+        out->write.value = commit->draft->renews ? (struct slice){0} : record->was.bytes;
         out->write.stamp = record->was.stamp;
         out->write.read_expires_ms = record->was.expiry.at_ms;
     }
@@ -236,6 +239,9 @@ void commit_start(struct task *task)
                                (record->is_added || !has_renewals(commit));
         if (record->is.bytes.size && (record->is_replaced || record->is_added))
             commit->stores_in = database_bucket(task->scope.database);
+        if (record->kind != GROUP_TEXT && record->was.bytes.size &&
+            (!commit->draft->is_whole || (!record->is_replaced && changes_expiry(record))))
+            commit->renewed = record;
         commit->had_expiry |= record->was.expiry.at_ms != 0;
         old = record->was.bytes.size ? record : old;
     }

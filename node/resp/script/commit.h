@@ -15,8 +15,9 @@ struct commit {
     // Private.
     int phase;
     int last_phase;
-    struct draft_record **records; // of this phase
-    struct slice stores_in;        // the bucket, if any phase stores a value
+    struct draft_record **records;      // of this phase
+    struct slice stores_in;             // the bucket, if any phase stores a value
+    const struct draft_record *renewed; // the member that stands for all in PHASE_EXPIRY
     bool had_expiry;
     bool changes_kind;
     bool has_written;

@@ -208,6 +208,22 @@ static bool cannot_create(struct draft *draft, const struct draft_record *record
            *present_of(draft, record->kind) != present_all(draft);
 }
 
+// A request without the value is for the whole key, including the records that have not been read.
+static void record_expire(struct draft *draft, struct draft_record *record,
+                          const struct request *request)
+{
+    expiry_take(draft, request, &record->is.expiry);
+    draft->expiry = record->is.expiry;
+    if (!request->write.follows_read || request->write.value.size)
+        return;
+    draft->renews = true;
+    draft->budget->steps += draft->count;
+    for (record = draft->first; record; record = record->next) {
+        if (record->is.bytes.size)
+            record->is.expiry = draft->expiry;
+    }
+}
+
 // Nothing else writes to a draft, so a record is always unchanged since a command has read it.
 static void record_serve(struct draft *draft, const struct request *request, struct reply *reply)
 {
@@ -232,8 +248,7 @@ static void record_serve(struct draft *draft, const struct request *request, str
         reply->kv.versions = item_of(draft, record).versions;
         reply->kv.version_count = 1;
     } else if (request->method == METHOD_EXPIRE) {
-        expiry_take(draft, request, &record->is.expiry);
-        draft->expiry = record->is.expiry;
+        record_expire(draft, record, request);
     } else if (request->method == METHOD_DELETE) {
         record_remove(draft, record);
     }
@@ -397,7 +412,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     draft->stamp = STAMP_FIRST;
     draft->misses = draft->wants_count = 0;
     draft->refused = (struct slice){0};
-    draft->wants_whole = draft->has_other_key = false;
+    draft->wants_whole = draft->has_other_key = draft->renews = false;
     for (struct draft_record *record = draft->first; record; record = record->next) {
         record->is = record->was;
         record->is_replaced = record->is_added = record->is_conditional = false;
@@ -415,6 +430,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
                                    .self = draft->seed, // SPOP draws from it
                                    .shards = outer->shards,
                                    .seed = outer->seed,
+                                   .has_renewals = outer->has_renewals,
                                    .expiry_ms = outer->expiry_ms,
                                    .now_ms = outer->now_ms};
     session_init(&draft->session, &draft->all, draft);

@@ -6,7 +6,8 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/lifetime.h"
+#include "node/data/expiry/renewal.h"
 
 #include <stdlib.h>
 
@@ -282,7 +283,7 @@ static bool object_expires(const struct object *object)
 void replica_expect(struct replica *replica, const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = version_deadline(object, &object->versions[i]);
+        uint64_t expires_ms = version_deadline(object, &object->versions[i]) & ~EXPIRES_LIFETIME;
 
         if (expires_ms && expires_ms < replica->due_ms)
             replica->due_ms = expires_ms;

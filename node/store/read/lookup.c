@@ -199,6 +199,19 @@ int object_of_key(struct store *store, const struct key *key, struct lookup *fou
     return !err && is_collision(key, out) ? ERR_COLLISION : err;
 }
 
+int lifetime_load(struct store *store, const struct key *record, struct arena *arena,
+                  struct lifetime *out)
+{
+    struct key key = lifetime_key(arena, record);
+    struct store_item item;
+    struct lookup found;
+    int err = object_of_key(store, &key, &found, arena, &item);
+
+    if (!err)
+        *out = lifetime_decode(arena, &item.object);
+    return err;
+}
+
 void object_widen(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
                   struct object *object)
 {

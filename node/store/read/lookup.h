@@ -3,6 +3,7 @@
 #ifndef NODE_STORE_READ_LOOKUP_H
 #define NODE_STORE_READ_LOOKUP_H
 
+#include "node/data/expiry/lifetime.h"
 #include "node/store/memory/state.h"
 
 // A page of results without a limit in bytes ends after it has decompressed this much.
@@ -55,5 +56,9 @@ void lookup_forget(struct store *store);
 
 // What was found in this turn may go.
 void views_end(struct store *store);
+
+// Reads and decodes the expiry register of a record's group.
+int lifetime_load(struct store *store, const struct key *record, struct arena *arena,
+                  struct lifetime *out);
 
 #endif

@@ -29,6 +29,7 @@ void write_state_done(struct store *store)
     acceptors_done(store);
     tallies_done(&store->writes->tallies);
     key_set_done(&store->writes->provisional);
+    arena_done(&store->writes->lapsed_arena);
     free(store->writes);
 }
 

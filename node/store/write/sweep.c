@@ -3,8 +3,9 @@
 #include "node/store/write/sweep.h"
 
 #include "base/err.h"
+#include "node/data/expiry/lifetime.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
-#include "node/data/renewal.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
@@ -12,7 +13,7 @@
 #include "node/store/write/registry.h"
 #include "node/store/write/write_state.h"
 
-enum { RECHECK_MS = 60000, LOCKABLE_DELAY_MS = 2000, RENEWING_DELAY_MS = 600000 };
+enum { RECHECK_MS = 60000, LAPSED_BYTES_MAX = 2 << 20 };
 
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
@@ -47,26 +48,6 @@ static uint64_t time_before(uint64_t wall_ms, uint64_t delay_ms)
     return wall_ms > delay_ms ? wall_ms - delay_ms : 0;
 }
 
-// A hash or set is renewed in the order in which it is swept, and that can last beyond its old
-// deadline. The records that follow a renewed one therefore get more time.
-static uint64_t group_time(struct write_state *state, const struct store_item *item,
-                           uint64_t wall_ms)
-{
-    uint64_t since_ms = renewed_since(&item->object, wall_ms);
-    uint64_t limit_ms = time_before(wall_ms, RENEWING_DELAY_MS);
-
-    if (since_ms != UINT64_MAX) {
-        state->renewed_group = bytes_u64_big(item->tree_key);
-        state->renewed_since_ms = since_ms;
-        return wall_ms;
-    }
-    if (state->renewed_group != bytes_u64_big(item->tree_key) || state->renewed_since_ms > wall_ms)
-        return wall_ms;
-    return state->renewed_since_ms > limit_ms ? state->renewed_since_ms : limit_ms;
-}
-
-// The records of a Redis key must expire together. If the first owner's time lags behind ours, it
-// would take a record that we have dropped for deleted, and still find the others.
 static uint64_t sweep_time(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
     struct replica *replica = replica_of(store, item->tree_key);
@@ -76,7 +57,7 @@ static uint64_t sweep_time(struct store *store, const struct store_item *item, u
     replica->has_renewable |= item_is_due(item, wall_ms);
     if (replica->horizon_ms && replica->horizon_ms < wall_ms)
         wall_ms = replica->horizon_ms;
-    return group_time(store->writes, item, time_before(wall_ms, LOCKABLE_DELAY_MS));
+    return time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
 }
 
 bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms, uint64_t wall_ms)
@@ -97,6 +78,87 @@ static uint32_t sweep_item(struct store *store, const struct store_item *item, u
         return 0;
     return expire_apply(store, item->tree_key, wall_ms, position);
 }
+
+// ---- sets and hashes ----------------------------------------------------------------------------
+
+// When the last version of a member expires; 0: never.
+static uint64_t member_deadline(const struct lifetime *lifetime, const struct object *member)
+{
+    uint64_t last_ms = 0;
+
+    for (uint32_t i = 0; i < member->count; i++) {
+        uint64_t deadline_ms = lifetime_deadline(lifetime, &member->versions[i]);
+
+        if (!deadline_ms)
+            return 0;
+        last_ms = deadline_ms > last_ms ? deadline_ms : last_ms;
+    }
+    return last_ms;
+}
+
+static bool group_has_members(struct store *store, const struct store_item *item)
+{
+    const struct store_scan scan = {key_tree_shard(item->tree_key, store->shards), NULL,
+                                    STORE_GLANCE_ITEMS, SIZE_MAX};
+    struct store_page page;
+
+    if (store_scan_group(store, &scan, item->tree_key, &store->arena, &page))
+        return true;
+    for (uint32_t i = 0; i < page.count; i++)
+        page.more |= record_is_member(page.items[i].bucket, page.items[i].key);
+    return page.more;
+}
+
+static void lapsed_note(struct write_state *state, struct store_lapsed record, size_t bytes,
+                        bool is_due)
+{
+    bool continues = state->lapsed && state->lapsed->key.low == record.key.low;
+
+    if (state->lapsed_bytes > LAPSED_BYTES_MAX || !(continues || is_due))
+        return;
+    state->lapsed_bytes += bytes;
+    if (!continues) {
+        record.key.bucket = arena_copy(&state->lapsed_arena, record.key.bucket);
+        record.key.key = arena_copy(&state->lapsed_arena, record.key.key);
+        record.next = state->lapsed;
+        state->lapsed = arena_alloc(&state->lapsed_arena, sizeof record);
+        *state->lapsed = record;
+    }
+    state->lapsed->records += 1;
+}
+
+// Returns false for a record that this replica may drop by itself.
+static bool lapsed_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
+{
+    struct replica *replica = replica_of(store, item->tree_key);
+    struct store_lapsed record = {.key = key_of_tree(item->tree_key, store->shards)};
+    uint64_t due_ms = time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
+    struct lifetime lifetime;
+
+    record.key.bucket = item->bucket;
+    record.key.key = item->key;
+    if (record_is_lifetime(item->bucket, item->key)) {
+        record.deadline_ms = item->object.count && !group_has_members(store, item) ? due_ms : 0;
+    } else if (!record_is_member(item->bucket, item->key)) {
+        return false;
+    } else if (lifetime_load(store, &record.key, &store->arena, &lifetime) == 0) {
+        if (!replica->horizon_ms && !lifetime.count) // the cluster is not finalized
+            return false;
+        record.deadline_ms = member_deadline(&lifetime, &item->object);
+    }
+    if (record.deadline_ms && record.deadline_ms < replica->seen_due_ms)
+        replica->seen_due_ms = record.deadline_ms;
+    lapsed_note(store->writes, record, object_bytes(&item->object),
+                !deadline_outlasts(record.deadline_ms, due_ms));
+    return true;
+}
+
+const struct store_lapsed *store_lapsed(const struct store *store)
+{
+    return store->writes->lapsed;
+}
+
+// ---- the cursor ---------------------------------------------------------------------------------
 
 // Puts the cursor on the next shard in the order of tree keys. False behind the last one.
 static bool sweep_pass(struct store *store)
@@ -145,7 +207,6 @@ static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
         err = walk_step(store, &left, &walk);
         if (err == ERR_NOT_FOUND) {
             shard_seen(replica, wall_ms);
-            store->writes->renewed_group = 0;
             if (!sweep_pass(store))
                 return false;
             continue;
@@ -155,7 +216,8 @@ static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
         memcpy(store->writes->sweep_at, left.first, TREE_KEY_SIZE);
         arena_reset(&store->arena);
         if (!walk.damaged && walk.found.body.size &&
-            object_read(store, walk.tree_key, &walk.found, &store->arena, &item) == 0) {
+            object_read(store, walk.tree_key, &walk.found, &store->arena, &item) == 0 &&
+            !lapsed_check(store, &item, wall_ms)) {
             uint32_t gone = sweep_item(store, &item, sweep_time(store, &item, wall_ms));
 
             *dropped += gone;
@@ -194,6 +256,9 @@ uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max)
     uint32_t dropped = 0;
     uint32_t left = store->shards ? items_max : 0;
 
+    store->writes->lapsed = NULL;
+    store->writes->lapsed_bytes = 0;
+    arena_reset(&store->writes->lapsed_arena);
     for (; left && sweep_is_cached(store, wall_ms, left, &checked); left--) {
         if (!sweep_step(store, wall_ms, &dropped)) {
             memset(store->writes->sweep_at, 0, TREE_KEY_SIZE);

@@ -10,8 +10,9 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 #include "node/data/tally.h"
+#include "node/store/read/lookup.h"
 #include "node/store/write/change.h"
 #include "node/store/write/write_state.h"
 
@@ -32,6 +33,9 @@ struct followed {
     uint64_t judged_ms; // what expires up to then does not count
     uint64_t until_ms;  // and of the rest nothing before this
     uint64_t asked_ms;
+    uint64_t expired;         // versions that do not count
+    struct lifetime lifetime; // the expiry register
+    struct arena arena;       // for that
 };
 
 static uint64_t half_of(const uint8_t tree_key[TREE_KEY_SIZE])
@@ -56,6 +60,7 @@ static void drop(struct tallies *tallies, int at)
     tallies->items[at] = tallies->items[tallies->count];
     tallies->halves[at] = tallies->halves[tallies->count];
     buffer_done(&followed->name);
+    arena_done(&followed->arena);
     free(followed);
 }
 
@@ -102,17 +107,22 @@ static bool is_named(const struct followed *followed, const struct key *key)
 static void note(struct followed *followed, const struct key *key, const struct object *object,
                  struct arena *arena, int one)
 {
+    bool is_member = record_is_member(key->bucket, key->key);
     struct version *left;
     uint32_t count = 0;
 
-    if (!object->count || !is_named(followed, key))
+    if (!object->count || !is_named(followed, key) || record_is_lifetime(key->bucket, key->key))
         return;
     left = arena_alloc(arena, object->count * sizeof *left);
     for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = version_deadline(object, &object->versions[i]);
+        uint64_t expires_ms = is_member
+                                  ? lifetime_deadline(&followed->lifetime, &object->versions[i])
+                                  : version_deadline(object, &object->versions[i]);
 
-        if (expires_ms && expires_ms <= followed->judged_ms)
+        if (expires_ms && expires_ms <= followed->judged_ms) {
+            followed->expired += (uint64_t)one;
             continue;
+        }
         if (expires_ms && expires_ms < followed->until_ms)
             followed->until_ms = expires_ms;
         left[count++] = object->versions[i];
@@ -120,18 +130,42 @@ static void note(struct followed *followed, const struct key *key, const struct 
     tally_note(&followed->tally, key, left, count, one);
 }
 
+// Takes a new value of the expiry register. Returns false if it may change the count, which an
+// ordinary renewal does not.
+static bool lifetime_follow(struct followed *followed, const struct change *change,
+                            const struct object *next)
+{
+    struct lifetime old = lifetime_decode(change->arena, &change->old);
+
+    arena_reset(&followed->arena);
+    followed->lifetime = lifetime_decode(&followed->arena, next);
+    for (uint32_t i = 0; i < followed->lifetime.count; i++) {
+        const struct period *period = &followed->lifetime.periods[i];
+
+        if (i < old.count && old.periods[i].stamp == period->stamp &&
+            old.periods[i].deadline_ms == period->deadline_ms)
+            continue;
+        if (!deadline_outlasts(period->deadline_ms, followed->until_ms))
+            followed->until_ms = period->deadline_ms;
+    }
+    return next->count && !followed->expired && followed->until_ms > followed->judged_ms;
+}
+
 void tallies_follow(struct tallies *tallies, const struct change *change, const struct object *next)
 {
     int at = find(tallies, half_of(change->tree_key));
     struct followed *followed = at < 0 ? NULL : tallies->items[at];
 
-    if (!followed ||
-        (!followed->whole && memcmp(change->tree_key, followed->reached, TREE_KEY_SIZE) > 0))
+    if (!followed)
         return;
-    if (change->damaged) { // nobody knows what it counted for
+    if (change->damaged || // nobody knows what it counted for
+        (record_is_lifetime(change->key.bucket, change->key.key) &&
+         !(is_named(followed, &change->key) && lifetime_follow(followed, change, next)))) {
         drop(tallies, at);
         return;
     }
+    if (!followed->whole && memcmp(change->tree_key, followed->reached, TREE_KEY_SIZE) > 0)
+        return;
     note(followed, &change->key, &change->old, change->arena, -1);
     note(followed, &change->key, next, change->arena, 1);
 }
@@ -225,7 +259,9 @@ int store_tally(struct store *store, const struct key *key, uint64_t wall_ms, st
         return ERR_OVERLOADED;
     followed = tallies->items[at];
     followed->asked_ms = store->now_ms;
-    if (!followed->whole)
+    if (is_new)
+        err = lifetime_load(store, key, &followed->arena, &followed->lifetime);
+    if (!err && !followed->whole)
         err = go_on(store, tree_key, followed, arena);
     if (!err)
         *out = followed->tally;

@@ -15,8 +15,9 @@ struct write_state {
     bool strip_under_way;
     bool rests_empty; // TREE_RESTS was seen empty, and no checkpoint since
     uint8_t sweep_at[TREE_KEY_SIZE];
-    uint64_t renewed_group; // the last one in which the sweep has met an unexpired renewal
-    uint64_t renewed_since_ms;
+    struct store_lapsed *lapsed; // newest first
+    size_t lapsed_bytes;         // of their values
+    struct arena lapsed_arena;
     struct key_set provisional;
     bool has_placeholders; // so the cluster is finalized, and the change log may have new kinds
 };

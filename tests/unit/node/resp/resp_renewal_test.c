@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A hash of several pages is renewed while its old deadline passes, on a real node in virtual time.
+// The expiry of a hash of several pages, on a real node in virtual time.
 #include "tests/lib/fronts.h"
 
 #include <setjmp.h>
@@ -37,23 +37,47 @@ static int end(void **state)
     return 0;
 }
 
-static void the_deadline_passes_between_two_pages(void **state)
+static void wait_ms(struct fronts *fronts, uint64_t ms)
 {
-    fronts_delay_redis(*state, 1000);
-    expect(*state, "redis expire h 600|hlen h", ":1\r\n:2100\r\n");
+    fronts_delay_redis(fronts, ms * 1000);
+    expect(fronts, "redis exists other", ":0\r\n");
+    fronts_delay_redis(fronts, 0);
 }
 
-static void the_lock_is_lost_and_the_sweep_runs(void **state)
+static void a_renewal_keeps_all_fields(void **state)
 {
-    fronts_delay_redis(*state, 20000);
-    expect(*state, "redis persist h|hlen h|ttl h", ":1\r\n:2100\r\n:-1\r\n");
+    expect(*state, "redis hset h new v|hincrby h n 2|hlen h|expire h 600",
+           ":1\r\n:2\r\n:2102\r\n:1\r\n");
+    wait_ms(*state, 10000);
+    expect(*state, "redis hlen h|hincrby h n 1|hsetnx h new w|hget h 9|persist h|ttl h|dbsize",
+           ":2102\r\n:3\r\n:0\r\n$1\r\nv\r\n:1\r\n:-1\r\n:1\r\n");
+    expect(*state, "redis pexpire h 100", ":1\r\n");
+    wait_ms(*state, 200);
+    expect(*state, "redis hlen h|dbsize|hincrby h n 1|ttl h", ":0\r\n:0\r\n:1\r\n:-1\r\n");
+}
+
+static void a_block_renews_the_fields_that_it_has_not_read(void **state)
+{
+    expect(*state, "redis multi|hdel h 8|expire h 600|exec",
+           "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n:1\r\n");
+    wait_ms(*state, 10000);
+    expect(*state, "redis hlen h", ":2099\r\n");
+}
+
+// The register of the deleted key is still running while a second key comes and expires.
+static void a_key_of_the_same_name_starts_afresh(void **state)
+{
+    expect(*state, "redis sadd s a|expire s 600|srem s a|sadd s b|ttl s|del s",
+           ":1\r\n:1\r\n:1\r\n:1\r\n:-1\r\n:1\r\n");
+    expect(*state, "redis sadd t c|pexpire t 300|rename t s", ":1\r\n:1\r\n+OK\r\n");
+    wait_ms(*state, 400);
+    expect(*state, "redis sadd s d|expire s 500|expire s 600|smembers s",
+           ":1\r\n:1\r\n:1\r\n*1\r\n$1\r\nd\r\n");
 }
 
 static void a_late_renewal_keeps_nothing(void **state)
 {
-    fronts_delay_redis(*state, 1500000);
-    expect(*state, "redis exists h", ":1\r\n");
-    fronts_delay_redis(*state, 0);
+    wait_ms(*state, 1500);
     expect(*state, "redis expire h 600|hlen h", ":0\r\n:0\r\n");
     expect(*state, "redis hset h new v|expire h 500|expire h 600|hlen h",
            ":1\r\n:1\r\n:1\r\n:1\r\n");
@@ -62,8 +86,9 @@ static void a_late_renewal_keeps_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_deadline_passes_between_two_pages, begin, end),
-        cmocka_unit_test_setup_teardown(the_lock_is_lost_and_the_sweep_runs, begin, end),
+        cmocka_unit_test_setup_teardown(a_renewal_keeps_all_fields, begin, end),
+        cmocka_unit_test_setup_teardown(a_block_renews_the_fields_that_it_has_not_read, begin, end),
+        cmocka_unit_test_setup_teardown(a_key_of_the_same_name_starts_afresh, begin, end),
         cmocka_unit_test_setup_teardown(a_late_renewal_keeps_nothing, begin, end),
     };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/data/renewal.h"
+#include "node/data/expiry/renewal.h"
 
+#include "node/data/expiry/lifetime.h"
 #include "node/data/typed.h"
 
 #define DROPPED UINT64_MAX
@@ -41,11 +42,6 @@ static struct slice renewal_encode(struct arena *arena, const struct renewal *re
 
 // ---- deadlines ----------------------------------------------------------------------------------
 
-static bool outlasts(uint64_t deadline_ms, uint64_t wall_ms)
-{
-    return !deadline_ms || deadline_ms > wall_ms;
-}
-
 static bool belongs_to_text(const struct version *version, struct dot text)
 {
     struct typed_sum sum = {.text = version->dot};
@@ -79,7 +75,7 @@ static const struct version *renewal_after(const struct object *object, const st
 
 static uint64_t later_deadline(uint64_t a_ms, uint64_t b_ms)
 {
-    return a_ms && outlasts(b_ms, a_ms) ? b_ms : a_ms;
+    return a_ms && deadline_outlasts(b_ms, a_ms) ? b_ms : a_ms;
 }
 
 // A renewal is needed for as long as it links values to newer renewals.
@@ -90,7 +86,8 @@ static uint64_t chain_deadline(const struct object *object, const struct version
     for (const struct version *at = first; (at = renewal_after(object, at));) {
         struct renewal next = renewal_decode(at);
 
-        if (dot_compare(next.text, chain.text) == 0 && outlasts(chain.deadline_ms, next.since_ms))
+        if (dot_compare(next.text, chain.text) == 0 &&
+            deadline_outlasts(chain.deadline_ms, next.since_ms))
             chain.deadline_ms = later_deadline(chain.deadline_ms, next.deadline_ms);
     }
     return chain.deadline_ms;
@@ -118,11 +115,12 @@ uint64_t renewed_deadline(const struct object *object, const struct version *ver
     for (const struct version *at = NULL; (at = renewal_after(object, at));) {
         struct renewal renewal = renewal_decode(at);
 
-        if (!belongs_to_text(version, renewal.text) || !outlasts(reach_ms, renewal.since_ms))
+        if (!belongs_to_text(version, renewal.text) ||
+            !deadline_outlasts(reach_ms, renewal.since_ms))
             continue;
         // Only its timestamp shows that a sum without a text was created after the deadline.
         if (!renewal.text.counter && is_newer(version, at) &&
-            !outlasts(renewal.deadline_ms, version->stamp >> STAMP_LOGICAL_BITS))
+            !deadline_outlasts(renewal.deadline_ms, version->stamp >> STAMP_LOGICAL_BITS))
             continue;
         deadline_ms = renewal.deadline_ms;
         reach_ms = is_renewed ? later_deadline(reach_ms, deadline_ms) : deadline_ms;
@@ -141,7 +139,7 @@ static bool expired_mark(struct object *object, bool renewals, uint64_t wall_ms)
 
         if (version_is_renewal(version) != renewals)
             continue;
-        if (outlasts(version_deadline(object, version), wall_ms))
+        if (deadline_outlasts(version_deadline(object, version), wall_ms))
             any_remains = true;
         else
             version->expires_ms = DROPPED;
@@ -156,7 +154,7 @@ uint32_t object_drop_expired(struct object *object, uint64_t wall_ms)
     bool has_value;
 
     if (count == 1 && !version_is_renewal(object->versions)) {
-        object->count = outlasts(object->versions->expires_ms, wall_ms);
+        object->count = deadline_outlasts(object->versions->expires_ms, wall_ms);
         return !object->count;
     }
     has_value = expired_mark(object, false, wall_ms);
@@ -178,7 +176,7 @@ void renewals_resolve(struct object *object, uint64_t wall_ms)
         if (version_is_renewal(&versions[i]))
             continue;
         versions[i].expires_ms = renewed_deadline(object, &versions[i]);
-        has_value |= outlasts(versions[i].expires_ms, wall_ms);
+        has_value |= deadline_outlasts(versions[i].expires_ms, wall_ms);
     }
     if (!has_value)
         object->count = 0;
@@ -186,22 +184,6 @@ void renewals_resolve(struct object *object, uint64_t wall_ms)
         if (version_is_renewal(&versions[i]))
             versions[i].expires_ms = renewal_decode(&versions[i]).deadline_ms;
     }
-}
-
-uint64_t renewed_since(const struct object *object, uint64_t wall_ms)
-{
-    uint64_t since_ms = UINT64_MAX;
-
-    for (uint32_t i = 0; i < object->count; i++) {
-        struct renewal renewal;
-
-        if (!version_is_renewal(&object->versions[i]))
-            continue;
-        renewal = renewal_decode(&object->versions[i]);
-        if (outlasts(renewal.deadline_ms, wall_ms) && renewal.since_ms < since_ms)
-            since_ms = renewal.since_ms;
-    }
-    return since_ms;
 }
 
 // ---- writing ------------------------------------------------------------------------------------
@@ -214,15 +196,6 @@ static uint64_t since_needed(const struct version *version)
     return version->expires_ms ? version->expires_ms - 1 : UINT64_MAX;
 }
 
-// A script's increment can reach a replica before the text to which it adds.
-static bool awaits_text(const struct version *version, const struct clock *seen)
-{
-    struct typed_sum sum;
-
-    return typed_read_sum(version->value, &sum) == 0 && sum.text.counter &&
-           !clock_contains(seen, sum.text);
-}
-
 void delta_renew(struct arena *arena, struct delta *delta, struct version wanted, uint64_t wall_ms)
 {
     struct renewal renewal = {typed_base(delta->versions, delta->count), wall_ms,
@@ -233,7 +206,7 @@ void delta_renew(struct arena *arena, struct delta *delta, struct version wanted
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct version *version = &delta->versions[i];
 
-        if (!belongs_to_text(version, renewal.text) && !awaits_text(version, &delta->context))
+        if (!belongs_to_text(version, renewal.text))
             continue;
         if (since_needed(version) < renewal.since_ms)
             renewal.since_ms = since_needed(version);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A renewal changes the expiry of a Redis record without rewriting its value. It is one more
+// A renewal changes the expiry of a Redis string without rewriting its value. It is one more
 // version in the record, so it merges with concurrent increments, and it cannot undo a concurrent
 // write or delete:
 //
@@ -11,8 +11,8 @@
 // in which the newest one decides.
 //
 //     u8 2, u64 actor and varint counter of the text (0, 0: none), varint since, varint deadline
-#ifndef NODE_DATA_RENEWAL_H
-#define NODE_DATA_RENEWAL_H
+#ifndef NODE_DATA_EXPIRY_RENEWAL_H
+#define NODE_DATA_EXPIRY_RENEWAL_H
 
 #include "node/data/object.h"
 
@@ -45,9 +45,6 @@ uint32_t object_drop_expired(struct object *object, uint64_t wall_ms);
 // Sets `expires_ms` of each version to its deadline. If no value lasts beyond wall_ms, it removes
 // all versions. The result is only for readers.
 void renewals_resolve(struct object *object, uint64_t wall_ms);
-
-// The earliest `since` among the renewals that last beyond wall_ms; UINT64_MAX if there is none.
-uint64_t renewed_since(const struct object *object, uint64_t wall_ms);
 
 // The delta has all unexpired versions of a record, as they are stored. Keeps those that make up
 // its value, and adds a renewal with the dot, stamp and expiry of `wanted`.

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+// No replica drops a member by itself. It may have missed a renewal, and a renewal with an unknown
+// outcome may be on a single owner, from where it would later save only the remaining members.
+//
+// The first owner therefore reads the members and the register from all owners, and deletes what
+// had expired before that read. All must hold the same register, or a quorum that lacks the last
+// deadline would show the remaining members. The deletes have dots, so they reach every replica.
+// The register is deleted last, because expired members would return without it.
+#include "node/core/kv/reap.h"
+
+#include "node/core/kv/api.h"
+#include "node/core/kv/lock.h"
+#include "node/core/kv/state.h"
+#include "node/core/quorum/deadlines.h"
+#include "node/core/quorum/minted.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/shard/copies.h"
+#include "node/core/shard/first.h"
+#include "node/core/types/api.h"
+
+enum {
+    OVERDUE_MS =
+        60000,     // then any owner acts: the first may have swept a member before finalization
+    LOAD_SHARE = 4 // the reads may use this part of the node's operations and memory
+};
+
+// A member that this replica has never seen may still be on a fallback node.
+static void lifetime_delete(struct node *node, const struct poll *poll)
+{
+    struct object merged = deadlines_merge(node, poll);
+    struct lifetime lifetime = lifetime_decode(&node->arena, &merged);
+
+    for (uint32_t i = 0; i < lifetime.count; i++) {
+        if (!clock_covers(store_clock(node->store, poll->key.shard), &lifetime.periods[i].seen))
+            return;
+    }
+    (void)minted_delete(node, &poll->key, &merged.rest);
+}
+
+static void member_delete(struct node *node, const struct scan_item *item)
+{
+    struct clock seen = clock_in(&node->arena);
+    struct key key;
+
+    if (!key_locate(node, item->bucket, item->key, &key) &&
+        !token_decode(item->token, item->bucket, item->key, &seen))
+        (void)minted_delete(node, &key, &seen);
+}
+
+static void reap_fetched(struct node *node, const struct poll *poll, int err,
+                         const struct object *merged)
+{
+    uint64_t delay_ms = op_age_us(node, &poll->op) / 1000 + STORE_LOCKABLE_DELAY_MS;
+    uint64_t wall_ms = locks_expiry_ms(node);
+    struct reply page = {0};
+    bool has_members = false;
+
+    (void)merged;
+    table_remove(&node->kv->reaping, poll->key.high);
+    if (err || wall_ms <= delay_ms || !node_serves(node, poll->key.shard) ||
+        !deadlines_agree(node, poll))
+        return;
+    range_merge(node, poll, wall_ms - delay_ms, &page);
+    for (uint32_t i = 0; i < page.scan.item_count; i++) {
+        const struct scan_item *item = &page.scan.items[i];
+
+        if (!record_is_member(item->bucket, item->key))
+            continue;
+        has_members = true;
+        if (!item->version_count)
+            member_delete(node, item);
+    }
+    if (!has_members && !page.more && record_is_lifetime(poll->key.bucket, poll->key.key))
+        lifetime_delete(node, poll);
+}
+
+static bool may_reap(const struct node *node, const struct store_lapsed *lapsed)
+{
+    uint32_t shard = lapsed->key.shard;
+
+    return node->kv->reaping.count <= node->settings.operations_max / LOAD_SHARE &&
+           node->memory <= node->settings.memory_max / LOAD_SHARE &&
+           !table_find(&node->kv->reaping, lapsed->key.high) && node_serves(node, shard) &&
+           owners_reachable(node, shard) == replicas_count(node) &&
+           (lapsed->deadline_ms + OVERDUE_MS < node->expiry_ms ||
+            !first_owner_is_another(node, shard, RANKS_ALL));
+}
+
+uint32_t reap_start(struct node *node)
+{
+    uint32_t records = 0;
+
+    for (const struct store_lapsed *at = store_lapsed(node->store); at; at = at->next) {
+        struct range range = {.items_max = at->records + 1, .lists_gone = true};
+        struct key before = {.low = at->key.low, .high = at->key.high - 1};
+        uint64_t id;
+
+        if (!may_reap(node, at))
+            continue;
+        range.has_after = at->key.high && record_is_member(at->key.bucket, at->key.key);
+        key_tree(&before, range.after);
+        table_set(&node->kv->reaping, at->key.high, node);
+        get_start_internal(node, &at->key,
+                           (struct internal_read){.fetched = reap_fetched,
+                                                  .timeout_ms = TIMEOUT_MS_DEFAULT,
+                                                  .range = &range},
+                           &id);
+        records += at->records;
+    }
+    return records;
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+// Deletes the expired members of sets and hashes, and then their expiry registers.
+#ifndef NODE_CORE_KV_REAP_H
+#define NODE_CORE_KV_REAP_H
+
+#include "node/core/runtime/machine.h"
+
+// Starts on the records that the last store_sweep has left. Returns how many it has taken on.
+uint32_t reap_start(struct node *node);
+
+#endif

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/data/expiry/lifetime.h"
+
+#include "node/data/typed.h"
+
+enum { LIFETIME_TAG = 3, PERIOD_SIZE_MIN = 8 + 3 };
+
+struct key lifetime_key(struct arena *arena, const struct key *record)
+{
+    struct slice group, rest = {0};
+    struct key key = *record;
+    uint8_t *name = arena_alloc(arena, key.key.size + 1);
+
+    (void)group_decode(key.key, &group, &rest);
+    memcpy(name, key.key.data, key.key.size - rest.size);
+    name[key.key.size - rest.size] = GROUP_LIFETIME;
+    key.key = slice_of(name, key.key.size - rest.size + 1);
+    key.high = key_lifetime_high(key.low, key.key);
+    return key;
+}
+
+// ---- encoding -----------------------------------------------------------------------------------
+
+// Siblings share their older periods. Equal stamps keep the order of their versions' dots.
+static void period_insert(struct lifetime *lifetime, const struct period *period)
+{
+    struct period *at = lifetime->periods, *end = at + lifetime->count;
+
+    for (; at < end && at->stamp <= period->stamp; at++) {
+        if (at->stamp == period->stamp && at->since_ms == period->since_ms &&
+            at->deadline_ms == period->deadline_ms && clock_equal(&at->seen, &period->seen))
+            return;
+    }
+    memmove(at + 1, at, (size_t)(end - at) * sizeof *at);
+    *at = *period;
+    lifetime->count += 1;
+}
+
+struct lifetime lifetime_decode(struct arena *arena, const struct object *stored)
+{
+    size_t most = versions_size(stored->versions, stored->count) / PERIOD_SIZE_MIN;
+    struct lifetime lifetime = {0};
+
+    if (!most)
+        return lifetime;
+    lifetime.periods = arena_alloc(arena, most * sizeof *lifetime.periods);
+    for (uint32_t i = 0; i < stored->count; i++) {
+        struct reader reader = reader_of(stored->versions[i].value);
+        bool is_valid = reader_u8(&reader) == LIFETIME_TAG;
+
+        while (is_valid && reader_left(&reader)) {
+            struct period period = {.stamp = reader_u64(&reader), .seen = clock_in(arena)};
+
+            period.since_ms = reader_varint(&reader);
+            period.deadline_ms = reader_varint(&reader);
+            is_valid = !reader.failed && period.deadline_ms < EXPIRES_LIFETIME &&
+                       clock_decode(&reader, &period.seen) == 0;
+            if (is_valid)
+                period_insert(&lifetime, &period);
+        }
+    }
+    return lifetime;
+}
+
+struct slice lifetime_encode(struct arena *arena, const struct lifetime *lifetime)
+{
+    struct buffer bytes = {0};
+    struct slice value;
+
+    buffer_add_u8(&bytes, LIFETIME_TAG);
+    for (uint32_t i = 0; i < lifetime->count; i++) {
+        buffer_add_u64(&bytes, lifetime->periods[i].stamp);
+        buffer_add_varint(&bytes, lifetime->periods[i].since_ms);
+        buffer_add_varint(&bytes, lifetime->periods[i].deadline_ms);
+        clock_encode(&lifetime->periods[i].seen, &bytes);
+    }
+    value = arena_copy(arena, buffer_slice(&bytes));
+    buffer_done(&bytes);
+    return value;
+}
+
+bool lifetime_attachment_next(struct reader *reader, struct arena *arena, struct object *out)
+{
+    if (!reader_left(reader))
+        return false;
+    (void)reader_slice(reader, TREE_KEY_SIZE);
+    if (object_decode(reader, arena, out))
+        reader->failed = true;
+    return !reader->failed;
+}
+
+// ---- deadlines ----------------------------------------------------------------------------------
+
+// A concurrent increment replaces a sum that the period has seen. The new sum therefore follows its
+// text, or else its timestamp, which is that of the counter's first increment.
+bool period_has_seen(const struct period *period, const struct version *version)
+{
+    struct typed_sum sum;
+
+    if (clock_contains(&period->seen, version->dot))
+        return true;
+    if (typed_read_sum(version->value, &sum))
+        return false;
+    return sum.text.counter ? clock_contains(&period->seen, sum.text)
+                            : version->stamp < period->stamp;
+}
+
+uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version *version)
+{
+    uint64_t deadline_ms = version->expires_ms;
+
+    for (uint32_t i = 0; i < lifetime->count; i++) {
+        const struct period *period = &lifetime->periods[i];
+
+        if (deadline_outlasts(deadline_ms, period->since_ms) && period_has_seen(period, version))
+            deadline_ms = period->deadline_ms;
+    }
+    return deadline_ms;
+}
+
+struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetime,
+                             const struct object *member)
+{
+    struct object dated = *member;
+
+    if (!lifetime->count || !member->count)
+        return dated;
+    dated.versions = arena_alloc(arena, dated.count * sizeof *dated.versions);
+    for (uint32_t i = 0; i < dated.count; i++) {
+        dated.versions[i] = member->versions[i];
+        dated.versions[i].expires_ms = lifetime_deadline(lifetime, &member->versions[i]);
+    }
+    return dated;
+}
+
+// ---- writing ------------------------------------------------------------------------------------
+
+void lifetime_append(struct arena *arena, struct lifetime *lifetime, struct period period)
+{
+    struct period *periods = arena_alloc(arena, (lifetime->count + 1) * sizeof *periods);
+    struct clock seen = clock_in(arena);
+
+    clock_copy(&seen, &period.seen);
+    for (uint32_t i = 0; i < lifetime->count; i++) {
+        periods[i] = lifetime->periods[i];
+        clock_join(&seen, &periods[i].seen);
+        if (period.stamp <= periods[i].stamp)
+            period.stamp = periods[i].stamp + 1;
+    }
+    period.seen = seen;
+    periods[lifetime->count++] = period;
+    lifetime->periods = periods;
+}
+
+bool lifetime_coalesce(struct arena *arena, const struct lifetime *lifetime, struct lifetime *out)
+{
+    uint32_t count = lifetime->count - 1;
+    struct period last = lifetime->periods[count];
+
+    if (!count || !deadline_outlasts(lifetime->periods[count - 1].deadline_ms, last.since_ms))
+        return false;
+    if (lifetime->periods[count - 1].since_ms < last.since_ms)
+        last.since_ms = lifetime->periods[count - 1].since_ms;
+    *out = (struct lifetime){arena_alloc(arena, count * sizeof last), count};
+    memcpy(out->periods, lifetime->periods, count * sizeof last);
+    out->periods[count - 1] = last;
+    return true;
+}
+
+void lifetime_prune(struct lifetime *lifetime)
+{
+    struct period *periods = lifetime->periods;
+    uint32_t ended = lifetime->count - 1, kept = 0;
+    uint64_t since_ms = UINT64_MAX;
+
+    while (ended > 0) {
+        since_ms = periods[ended].since_ms < since_ms ? periods[ended].since_ms : since_ms;
+        if (!deadline_outlasts(periods[--ended].deadline_ms, since_ms))
+            break;
+    }
+    for (uint32_t i = 0; i < lifetime->count; i++) {
+        if (i >= ended || !clock_covers(&periods[ended].seen, &periods[i].seen))
+            periods[kept++] = periods[i];
+    }
+    lifetime->count = kept;
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// The expiry register of a Redis set or hash: one more record in its group, with the suffix "e".
+// EXPIRE writes only this record, so it applies to all members or to none. Fields count as members.
+//
+// A member is stored with the deadline that its key had when it was written. The register is a list
+// of periods, each of which states: the members that I have seen, and that had not expired by
+// `since`, get this deadline. They apply in order:
+//
+//     SADD a, EXPIRE until 10          a:never           {a} since 0 until 10
+//     at 12: SADD b                    a:never b:never   the same; b is unseen and has no expiry
+//     at 13: EXPIRE until 20           the same          and {a b} since 13 until 20; a has ended
+//
+// Each version has the whole list, so concurrent versions merge by union, and an outdated version
+// in that union changes nothing.
+//
+//     u8 3, then for each period: u64 stamp, varint since, varint deadline, clock
+#ifndef NODE_DATA_EXPIRY_LIFETIME_H
+#define NODE_DATA_EXPIRY_LIFETIME_H
+
+#include "node/data/group.h"
+#include "node/data/object.h"
+
+// A register's `expires_ms` is this bit plus its last deadline, so it never expires by itself.
+#define EXPIRES_LIFETIME (UINT64_C(1) << 61)
+
+struct period {
+    uint64_t stamp;
+    uint64_t since_ms;
+    uint64_t deadline_ms; // 0: never
+    struct clock seen;
+};
+
+struct lifetime {
+    struct period *periods; // oldest first
+    uint32_t count;
+};
+
+static inline bool deadline_outlasts(uint64_t deadline_ms, uint64_t wall_ms)
+{
+    return !deadline_ms || deadline_ms > wall_ms;
+}
+
+static inline bool record_is_lifetime(struct slice bucket, struct slice name)
+{
+    return bucket_class_of(bucket)->has_kinds && (int)group_kind_of(name) == GROUP_LIFETIME;
+}
+
+static inline bool record_is_member(struct slice bucket, struct slice name)
+{
+    enum group_kind kind = bucket_class_of(bucket)->has_kinds ? group_kind_of(name) : GROUP_TEXT;
+
+    return kind == GROUP_HASH || kind == GROUP_SET;
+}
+
+// The key of the register in the group of any record. All results live in the arena.
+struct key lifetime_key(struct arena *arena, const struct key *record);
+
+// The periods of all versions of a register. Malformed ones are left out.
+struct lifetime lifetime_decode(struct arena *arena, const struct object *stored);
+struct slice lifetime_encode(struct arena *arena, const struct lifetime *lifetime);
+
+bool period_has_seen(const struct period *period, const struct version *version);
+
+// When a version of a member expires; 0: never.
+uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version *version);
+
+// The member with those deadlines in `expires_ms`. Never store the result.
+struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetime,
+                             const struct object *member);
+
+// Appends a period, which becomes the newest and has seen all that the others have.
+void lifetime_append(struct arena *arena, struct lifetime *lifetime, struct period period);
+
+// Merges the last two periods, or returns false if there is a gap between them. The result revives
+// any member that was written and has expired between the two, so the caller must check for one.
+bool lifetime_coalesce(struct arena *arena, const struct lifetime *lifetime, struct lifetime *out);
+
+// Drops the periods whose members have all ended with a later period.
+void lifetime_prune(struct lifetime *lifetime);
+
+// A replica attaches registers to its answer to a read, in tree order. The layout of each is the
+// tree key and the object with its full context. Returns false at the end or if it is malformed.
+bool lifetime_attachment_next(struct reader *reader, struct arena *arena, struct object *out);
+
+#endif
