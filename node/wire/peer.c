@@ -67,8 +67,7 @@ enum {
     ROLE_TERM = 4,
     ROLE_RELAY = 8,
     ROLE_RELAYED = 16,
-    ROLE_LAST_RESORT = 32,
-    ROLES = 63
+    ROLES = 31
 };
 
 static void role_encode(const struct replica_params *role, struct buffer *out)
@@ -79,8 +78,7 @@ static void role_encode(const struct replica_params *role, struct buffer *out)
     bool relayed = role->coordinator;
 
     buffer_add_u8(out, (uint8_t)(role->guest * ROLE_GUEST | generation * ROLE_GENERATION |
-                                 term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED |
-                                 role->is_last_resort * ROLE_LAST_RESORT));
+                                 term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED));
     if (generation)
         buffer_add_varint(out, role->generation);
     if (term) {
@@ -122,7 +120,6 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     uint8_t role = reader_u8(reader);
 
     out->replica.guest = role & ROLE_GUEST;
-    out->replica.is_last_resort = role & ROLE_LAST_RESORT;
     out->replica.generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
     if (role & ROLE_TERM) {
         out->replica.term.number = reader_varint(reader);
@@ -135,7 +132,6 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     if (role > ROLES || (role & ROLE_GENERATION && out->replica.generation < 2) ||
         (role & ROLE_TERM && (!out->replica.term.number || out->kind != MESSAGE_READ)) ||
         (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY) ||
-        (role & ROLE_LAST_RESORT && out->kind != MESSAGE_READ) ||
         (role & ROLE_RELAYED && (role & ROLE_RELAY || !out->replica.coordinator)))
         reader->failed = true;
 }

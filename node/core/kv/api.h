@@ -55,7 +55,6 @@ struct internal_read {
     uint32_t timeout_ms;
     bool is_local;         // at `local` instead of `quorum`
     bool may_leave_region; // with is_local: at `quorum` after all if no local replica can answer
-    bool has_last_resort;  // a possibly stale result is better than none: see poll.is_last_resort
     const struct range *range; // if set, all owners send this page of the group; `merged` is NULL
 };
 

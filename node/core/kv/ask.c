@@ -117,7 +117,7 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
 static void ask_self(struct node *node, struct poll *poll, uint32_t rank)
 {
     bool guest = answer_is_guest(poll, rank);
-    int err = guest ? 0 : takeover_read_refusal(node, poll->key.shard, poll->is_last_resort);
+    int err = guest ? 0 : takeover_refusal(node, poll->key.shard);
     uint64_t position;
 
     poll->answers[rank].asked_us = node->now_us;
@@ -164,8 +164,6 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
     }
     if (poll->range.question.size)
         message.payload = ordered_ask(node, poll, answer);
-    message.replica.is_last_resort =
-        poll->is_last_resort && peer_has(node, answer->node, FEATURE_0_4);
     message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);
     message.replica.key = arena_copy(&node->arena, poll->key.key);
     if (poll->counts) {

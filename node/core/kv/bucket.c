@@ -173,12 +173,7 @@ static void bucket_fetched(struct node *node, const struct poll *poll, int err,
     if (is_far || (bucket && bucket->fetching == poll->op.id)) {
         *(is_far ? &bucket->fetching_far : &bucket->fetching) = 0;
         bucket->retry_us = err && bucket->stale ? node->now_us + BUCKET_RETRY_US : 0;
-        if (!err && poll->is_last_resort) { // as if these were cached, and the read had failed
-            bucket->stale |= !bucket->known;
-            bucket->retry_us = bucket->stale ? node->now_us + BUCKET_RETRY_US : 0;
-            if (!bucket->known)
-                bucket_learn(node, bucket, merged);
-        } else if (!err) {
+        if (!err) {
             if (!read_is_behind(node, bucket, poll, merged))
                 bucket_learn(node, bucket, merged);
             bucket->stale = bucket->outdated;
@@ -205,8 +200,7 @@ static void bucket_fetch(struct node *node, struct bucket *bucket, const struct 
                        (struct internal_read){.fetched = bucket_fetched,
                                               .timeout_ms = FETCH_TIMEOUT_MS,
                                               .is_local = true,
-                                              .may_leave_region = true,
-                                              .has_last_resort = true},
+                                              .may_leave_region = true},
                        &bucket->fetching);
 }
 

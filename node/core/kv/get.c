@@ -38,7 +38,6 @@ struct get {
     struct poll poll;
     bool replied;          // it stays for late answers
     bool may_leave_region; // if no replica in it can answer
-    bool has_last_resort;  // see struct internal_read
     bool awaits_time;      // see time_await
     struct buffer merged;  // what was replied, for those
     get_fetched *fetched;  // of the node itself: who wants it
@@ -249,21 +248,6 @@ static bool region_leave(struct node *node, struct get *get)
     return true;
 }
 
-static bool last_resort_begin(struct node *node, struct poll *poll)
-{
-    bool may_help = false;
-
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
-        may_help |= poll->answers[rank].err == ERR_NOT_SERVING;
-    if (!may_help || poll->is_last_resort || poll_verdict(node, poll) != QUORUM_IMPOSSIBLE)
-        return false;
-    poll->is_last_resort = true;
-    poll->quorum.needed = (uint8_t)(replicas_count(node) / 2 + 1);
-    poll_renew(node, poll);
-    op_look_at(node, &poll->op, node->now_us + node->get_hedge.delay_us);
-    return true;
-}
-
 static void settle(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
@@ -279,8 +263,7 @@ static void settle(struct node *node, struct get *get)
         if (poll_verdict(node, poll) == QUORUM_WAIT)
             ask_enough(node, poll);
         internal_make_do(node, get);
-    } while ((get->may_leave_region && region_leave(node, get)) ||
-             (get->has_last_resort && last_resort_begin(node, poll)));
+    } while (get->may_leave_region && region_leave(node, get));
     switch (poll_verdict(node, poll)) {
     case QUORUM_MET:
         if (!lock_awaits_local(node, poll))
@@ -453,25 +436,6 @@ static uint64_t far_late_us(const struct node *node, const struct poll *poll)
     return first_us;
 }
 
-// A handoff takes milliseconds, unless a corrupt key holds it up. Requests for other shards must
-// not fail for that. Returns whether the read has stopped waiting for some owner.
-static bool handoffs_abandon(struct node *node, struct get *get)
-{
-    struct poll *poll = &get->poll;
-    bool any = false;
-
-    if (!get->has_last_resort || op_age_us(node, &poll->op) < op_time_us(&poll->op) / 2)
-        return false;
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        if (poll->answers[rank].busy &&
-            owner_takes_over(node, poll->key.shard, poll->answers[rank].node)) {
-            answer_fail(poll, rank, ERR_NOT_SERVING);
-            any = true;
-        }
-    }
-    return any;
-}
-
 static void get_look(struct node *node, struct op *op)
 {
     struct poll *poll = (struct poll *)op;
@@ -488,11 +452,6 @@ static void get_look(struct node *node, struct op *op)
     }
     if (node->now_us < late_us) {
         op_look_at(node, op, late_us);
-        return;
-    }
-    if (handoffs_abandon(node, (struct get *)op)) {
-        op_look_at(node, op, node->now_us + node->get_hedge.delay_us);
-        get_settle(node, op);
         return;
     }
     // Those may go on saying "soon" while another one that was asked is silent.
@@ -676,7 +635,6 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
         read.is_local = false;
     get->fetched = read.fetched;
     get->may_leave_region = read.may_leave_region;
-    get->has_last_resort = read.has_last_resort;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;

@@ -158,7 +158,7 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
     answer.err = key_accept(node, from, message, &key, &guest);
     // Whoever rebuilds a record takes what there is, complete or not.
     if (!answer.err && !message->replica.guest)
-        answer.err = takeover_read_refusal(node, key.shard, message->replica.is_last_resort);
+        answer.err = takeover_refusal(node, key.shard);
     if (!answer.err && message->replica.term.number) {
         answer.err = acceptor_refusal(node, key.shard, message->replica.term);
         answer.ballot = answer.err ? acceptor_promised(node, key.shard) : 0;

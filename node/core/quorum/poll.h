@@ -44,7 +44,6 @@ struct poll {
     uint32_t answer_count;
     uint32_t owner_count; // the ranks below are owners
     bool sloppy;          // others may stand in for owners
-    bool is_last_resort;  // no owner serves reads, so those that await a handoff answer
     struct range range;
     bool counts; // the records of a group (tally.c)
     bool explain;

@@ -257,13 +257,6 @@ int takeover_refusal(const struct node *node, uint32_t shard)
     return ERR_AGAIN;
 }
 
-int takeover_read_refusal(const struct node *node, uint32_t shard, bool is_last_resort)
-{
-    if (is_last_resort && node_holds(node, shard))
-        return node->shards->listens ? ERR_AGAIN : 0;
-    return takeover_refusal(node, shard);
-}
-
 // The nodes whose word is lacking though all else is there; those that are away, if any is.
 static void names_add(struct node *node, struct takeover *takeover, uint64_t id)
 {

@@ -37,9 +37,6 @@ bool takeover_acknowledges(const struct node *node, uint32_t shard);
 // 0 when our copy may answer reads; ERR_AGAIN: it will in a moment; ERR_NOT_SERVING.
 int takeover_refusal(const struct node *node, uint32_t shard);
 
-// The same, but a read of last resort needs only a complete replica, which may be stale.
-int takeover_read_refusal(const struct node *node, uint32_t shard, bool is_last_resort);
-
 void takeover_look(struct node *node, struct takeover *out);
 const char *takeover_names(struct node *node, const struct takeover *takeover); // in the arena
 
