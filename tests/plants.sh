@@ -98,7 +98,7 @@ rollback=0,empty=0,hide=0"
     redis-expire-loses | redis-expire-revives) # after a fault, redis-unfinalized exempts the key
         echo "redis=8,$small,$healthy,seconds=10"
         ;;
-    redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,$small,$healthy,seconds=10" ;;
+    redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,old=0,nodes=3,native=0,$healthy" ;;
     redis-*) echo redis=4 ;;
     regions-*) # short runs on machines that keep up, so that the WAN is watched
         echo copies=32,nodes=7,moves-ms=0,fold-ms=0,seconds=3,tail-us=0,memtable-kib=256,\

@@ -70,7 +70,7 @@ static bool all_know_time(const struct sim *sim)
     return true;
 }
 
-static const char *read_fault(const struct renewer *self, uint32_t found)
+static const char *read_fault(const struct renewer *self, uint32_t found, bool lacks_late)
 {
     const struct redis_run *run = self->all->run;
     uint64_t now_us = redis_now_us(run);
@@ -79,8 +79,8 @@ static const char *read_fault(const struct renewer *self, uint32_t found)
         return NULL;
     if (found && found != MEMBERS)
         return "shows only some of the members";
-    if (!found && now_us < self->earliest_us && now_us < self->doubt_us)
-        return "misses the members before their deadline";
+    if ((!found || lacks_late) && now_us < self->earliest_us && now_us < self->doubt_us)
+        return "misses members before their deadline";
     if (found && self->sent_us > self->latest_us && self->doubt_us == UINT64_MAX)
         return "shows the members after their deadline";
     return NULL;
@@ -99,7 +99,7 @@ static void read_check(const struct renewer *self, const struct redis_reply *rep
     snprintf(name, sizeof name, "e%" PRIu32, self->key);
     hash = incidents_key(verdict->incidents, "$redis.1", name, "").low;
     verdict->reads_judged += 1;
-    why = read_fault(self, found);
+    why = read_fault(self, found, reply->type == TYPE_LIST && reply->count == found);
     if (!why || (incidents_on_key(verdict->incidents, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD,
                                   hash, 0, UINT64_MAX) &&
                  verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)))
@@ -139,11 +139,11 @@ static void chore_answered(void *data, uint32_t at, const struct redis_reply *re
 static void chore_draw(struct renewer *self, char *words, size_t size)
 {
     static const char *const verbs[][2] = {{"sadd", "hset"},
-                                           {"sadd", "hincrby"},
+                                           {"sadd", "hset"},
                                            {"pexpire", "pexpire"},
                                            {"smembers", "hkeys"},
                                            {"sismember", "hexists"}};
-    static const char *const tails[][2] = {{" a b c d e f", " a 1 b 1 c 1 d 1 e 1 f 1"},
+    static const char *const tails[][2] = {{" a b c d e f late", " a 1 b 1 c 1 d 1 e 1 f 1 late 1"},
                                            {" late", " late 1"},
                                            {" ", " "},
                                            {"", ""},
@@ -184,7 +184,10 @@ static void chore_send(void *data, uint64_t number)
     chore_draw(self, words, sizeof words);
     redis_client_roam(&self->client);
     (void)redis_client_add(&self->client,
-                           slice_of_text("quorate level quorum quorum quorum quorum"));
+                           slice_of_text(self->chore != CHORE_ADD
+                                             ? "quorate level quorum quorum quorum quorum"
+                                         : run->rules.spans_regions ? "quorate level local local"
+                                                                    : "quorate level one one"));
     (void)redis_client_add(&self->client, slice_of_text(words));
     redis_client_send(&self->client, redis_patience_us(run));
 }

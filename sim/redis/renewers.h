@@ -5,6 +5,7 @@
 //
 //   - A read shows all of the first members or none, even after a renewal with an unknown outcome.
 //   - It shows them until the deadline of the last acknowledged renewal.
+//   - That includes a member which is rewritten at a weak level, and so may miss a renewal.
 //   - They do not return after that deadline, even if the key is created and renewed again.
 #ifndef SIM_REDIS_RENEWERS_H
 #define SIM_REDIS_RENEWERS_H

@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/status.h"
+#include "sim/world/host.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -338,6 +339,8 @@ void request_make(struct stage *stage, struct phrase *words, enum method method,
     if (method == METHOD_EXPIRE) {
         out->r = level(stage, words, "r");
         out->set = EXPIRE_SET_TTL;
+        out->write.follows_read = phrase_flag(words, "whole");
+        out->lock.mode = out->write.follows_read ? LOCK_EXCLUSIVE : 0;
     }
     if (method == METHOD_PUT)
         out->write.value = stage_value(stage, words);
@@ -366,7 +369,12 @@ static struct asked *ask(struct stage *stage, struct phrase *words, const struct
     asked->words = *words;
     for (uint32_t i = 0; i < words->count; i++)
         asked->words.items[i] = asked->words.text + (words->items[i] - words->text);
-    sim_ask(stage->sim, node, asked->ticket, request);
+    if (request->lock.mode && host_node(stage->sim, node)) // the client protocol has no locks
+        host_step(
+            stage->sim, node,
+            &(struct event){.kind = EVENT_REQUEST, .ticket = asked->ticket, .request = request});
+    else
+        sim_ask(stage->sim, node, asked->ticket, request);
     return asked;
 }
 

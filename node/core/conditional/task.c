@@ -15,6 +15,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/era.h"
 #include "node/core/types/api.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/typed.h"
 
@@ -217,7 +218,8 @@ bool tasks_have_old_write(struct node *node)
 
 // ---- its write ----------------------------------------------------------------------------------
 
-void task_write(struct node *node, struct task *task, const struct object *merged)
+// All of the new version but its dot.
+static struct version task_version(struct node *node, const struct task *task)
 {
     struct request request = task_wish(task);
     uint64_t ttl_ms = request.write.ttl_ms ? request.write.ttl_ms : task->poll.properties.ttl_ms;
@@ -225,15 +227,24 @@ void task_write(struct node *node, struct task *task, const struct object *merge
     struct version version = {.stamp = stamp_next(&node->stamp, node->stamp_us),
                               .expires_ms = ttl_ms && puts ? node->begin_ms + ttl_ms : 0,
                               .value = request.write.value};
-    struct delta delta = {.versions = &version,
-                          .count = puts,
-                          .context = clock_in(&node->arena),
-                          .dots = clock_in(&node->arena)};
 
     if (puts && !request.write.ttl_ms && task->inherits_ms)
         version.expires_ms = task->inherits_ms;
     if (request.set & PUT_SET_EXPIRES)
         version.expires_ms = request.write.expires_ms;
+    return version;
+}
+
+void task_write(struct node *node, struct task *task, const struct object *merged)
+{
+    struct request request = task_wish(task);
+    bool puts = request.method == METHOD_PUT;
+    struct version version = task_version(node, task);
+    struct delta delta = {.versions = &version,
+                          .count = puts,
+                          .context = clock_in(&node->arena),
+                          .dots = clock_in(&node->arena)};
+
     // What is void in the end leaves a hole in clocks.
     task->dot = version.dot = store_mint(node->store, task->poll.key.shard);
     store_skip(node->store, task->poll.key.shard, task->dot.counter);
@@ -314,6 +325,10 @@ bool task_suits(struct node *node, struct task *task, const struct object *merge
         err = found_look(node, &request, &task->poll.key, merged, &found);
     task->replaces = found.replaced;
     task->inherits_ms = found.expires_ms;
+    if (!err && request.method == METHOD_PUT && record_is_member(request.bucket, request.key)) {
+        err = prolong_admit(node, &task->poll.key, task_version(node, task));
+        found.refusal = "the key's expiry cannot be updated now: nothing was written; retry";
+    }
     if (err)
         reply_send(node, &task->poll.op.origin,
                    reply_failure(node, &task->poll, err, found.refusal));

@@ -30,14 +30,12 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
-#include "node/core/quorum/read_repair.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/takeover.h"
@@ -212,15 +210,13 @@ static const char *siblings_refusal(struct node *node, const struct write *write
 }
 
 // The versions that an increment of a field keeps must be written with their stored deadlines.
-static void field_delta_finish(struct node *node, struct write *write, const struct object *dated)
+static void field_delta_finish(struct write *write)
 {
-    const struct object live = object_unexpired(node, dated), *undated = &write->undated;
+    const struct object *undated = &write->undated;
 
     for (uint32_t i = 0; i < write->delta.count; i++) {
         struct version *version = &write->delta.versions[i];
 
-        if (dot_compare(version->dot, write->version.dot) == 0 && cluster_runs(node, RELEASE_0_4))
-            version->stamp = addition_stamp(&live, &write->lifetime, version->stamp);
         for (uint32_t k = 0; k < undated->count; k++) {
             if (dot_compare(version->dot, undated->versions[k].dot) == 0)
                 *version = undated->versions[k];
@@ -228,15 +224,14 @@ static void field_delta_finish(struct node *node, struct write *write, const str
     }
 }
 
-static void delta_make(struct node *node, struct write *write, const struct object *stored)
+// All of the new version but its dot.
+static void version_make(struct node *node, struct write *write)
 {
-    struct dot dot = store_mint(node->store, write->key->shard);
     uint64_t ttl_ms = write->params->ttl_ms;
 
     if (!ttl_ms && write->request->method == METHOD_PUT)
         ttl_ms = write->properties->ttl_ms;
-    write->version = (struct version){.dot = dot,
-                                      .stamp = write->params->stamp,
+    write->version = (struct version){.stamp = write->params->stamp,
                                       .expires_ms = ttl_ms ? node->begin_ms + ttl_ms : 0,
                                       .value = write->params->value};
     if (write->request->method == METHOD_ADD)
@@ -250,6 +245,13 @@ static void delta_make(struct node *node, struct write *write, const struct obje
         write->version.expires_ms = write->found.expires_ms;
     if (!write->version.stamp)
         write->version.stamp = stamp_next(&node->stamp, node->stamp_us);
+}
+
+static void delta_make(struct node *node, struct write *write, const struct object *stored)
+{
+    struct dot dot = store_mint(node->store, write->key->shard);
+
+    write->version.dot = dot;
     // The context says what the write replaces, and its dot is beside that: so no sibling is taken
     // for an older version (dotted version vectors: Preguica et al., PODC 2012).
     clock_add(&write->delta.context, dot);
@@ -274,9 +276,7 @@ static void delta_make(struct node *node, struct write *write, const struct obje
         lapsed_keep(node, write->key, stored, &write->delta);
     if (write->prolonged)
         prolong_version(node, write->key, write->prolonged, &write->version);
-    if (write->request->method == METHOD_ADD &&
-        record_is_member(write->key->bucket, write->key->key))
-        field_delta_finish(node, write, stored);
+    field_delta_finish(write);
 }
 
 // We are no owner: we stand in for one of those that are away.
@@ -383,12 +383,17 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
                            const struct object *stored)
 {
     uint64_t position;
-    int err = ERR_OVERLOADED;
+    bool has_turn =
+        !room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket);
+    int err = has_turn ? 0 : ERR_OVERLOADED;
 
+    version_make(node, write);
+    if (!err && write->lifetime.count && !write->deletes)
+        err = prolong_admit(node, write->key, write->version);
     delta_make(node, write, stored);
     put->expires_ms = write->version.expires_ms & ~EXPIRES_LIFETIME;
     delta_encode_once(node, put, &write->delta);
-    if (!room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket))
+    if (!err)
         err = store_apply(node->store, write->key, &write->delta, &node->arena, &position);
     node->counts.replica_writes += !err;
     if (err == ERR_OVERLOADED) {

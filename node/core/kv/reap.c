@@ -26,12 +26,17 @@ enum {
     LOAD_SHARE = 4 // the reads may use this part of the node's operations and memory
 };
 
-// A member that this replica has never seen may still be on a fallback node.
+// A member that this replica has never seen may still be on a fallback node. The register must
+// be closed on all owners, or one that misses the delete would apply it to the key's next members.
 static void lifetime_delete(struct node *node, const struct poll *poll)
 {
     struct object merged = deadlines_merge(node, poll);
     struct lifetime lifetime = lifetime_decode(&node->arena, &merged);
+    struct store_view own;
 
+    if (deadlines_read(node, &poll->key, &own) || !object_same_versions(&own.object, &merged) ||
+        prolong_close(node, &poll->key, stamp_next(&node->stamp, node->stamp_us)))
+        return;
     for (uint32_t i = 0; i < lifetime.count; i++) {
         if (!clock_covers(store_clock(node->store, poll->key.shard), &lifetime.periods[i].seen))
             return;

@@ -17,6 +17,10 @@ int minted_state(struct node *node, const struct key *key);
 // store_rebuild, followed by minted_state if the object may differ from the corrupt record.
 int minted_rebuild(struct node *node, const struct key *key, const struct object *object);
 
+// Replaces what this replica stores by a version, which gets a new dot. No answer is awaited.
+int minted_put(struct node *node, const struct key *key, const struct object *stored,
+               struct version version);
+
 // Deletes the versions that a context has seen, with a new dot, if this replica stores any of them.
 int minted_delete(struct node *node, const struct key *key, const struct clock *seen);
 

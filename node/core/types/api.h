@@ -56,6 +56,14 @@ bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, st
 void prolong_version(struct node *node, const struct key *key, const struct object *previous,
                      struct version *version);
 
+// Closes the register of a record's group for writes from `stamp` on. Returns 1 if that took a
+// write, otherwise 0 or an error of the store.
+int prolong_close(struct node *node, const struct key *record, uint64_t stamp);
+
+// Call it before a version of a member gets its dot. Closes the register if that would give the
+// version another deadline. After an error, the version must not be written.
+int prolong_admit(struct node *node, const struct key *member, struct version version);
+
 // ---- range.c ------------------------------------------------------------------------------------
 
 // The key of what is read: of the group, or without one a key without a name in the shard in which
@@ -142,9 +150,6 @@ struct found {
 // Looks at what our replica holds. After an error nothing may be written.
 int found_look(struct node *node, const struct request *request, const struct key *key,
                const struct object *stored, struct found *out);
-
-// The timestamp for an increment of a field, given the present one and the key's expiry register.
-uint64_t addition_stamp(const struct object *field, const struct object *lifetime, uint64_t stamp);
 
 // The versions of the delta of an addition, the new one among them; sorted.
 void addition_join(struct node *node, const struct found *found, const struct version *version,

@@ -48,13 +48,15 @@ static struct kin *kin_of(struct node *node, const struct key *key)
 }
 
 static struct neighbour page_look(struct node *node, const struct key *key,
-                                  const struct store_page *page)
+                                  const struct lifetime *lifetime, const struct store_page *page)
 {
     for (uint32_t i = 0; i < page->count; i++) {
         const struct store_item *item = &page->items[i];
-        struct object object = deadlines_of_item(node, item);
+        struct object object = item->object;
         struct typed_view view;
 
+        if (record_is_member(item->bucket, item->key))
+            object = lifetime_apply(&node->arena, lifetime, &object);
         record_view(node, &object, &view);
         if (view.kind == TYPED_NOTHING || !is_beside(key, item))
             continue;
@@ -74,6 +76,8 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
     const struct store_scan scan = {key->shard, after, PAGE_ITEMS, PAGE_BYTES};
     struct neighbour neighbour;
     struct store_page page;
+    struct lifetime lifetime = {0};
+    struct store_view stored;
 
     if (kin_look(node, key, kin_of(node, key), &neighbour))
         return neighbour;
@@ -81,9 +85,11 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
     if (!bucket_class_of(key->bucket)->has_kinds ||
         store_glance(node->store, tree_key, &node->arena, &page))
         return (struct neighbour){0};
+    if ((page.count > 1 || page.more) && !deadlines_read(node, key, &stored))
+        lifetime = lifetime_decode(&node->arena, &stored.object);
     // Expired records may precede the live ones until the sweep removes them.
     for (;;) {
-        neighbour = page_look(node, key, &page);
+        neighbour = page_look(node, key, &lifetime, &page);
         if (neighbour.found || !page.more || !is_thorough)
             return neighbour;
         memcpy(after, page.reached, sizeof after);

@@ -1,77 +1,114 @@
 // SPDX-License-Identifier: Apache-2.0
-// The next value of an expiry register (node/data/expiry/lifetime.h). Appending a period is always
-// right, and merging it with the previous one keeps the register small. They must stay apart if,
-// between the two, the key was deleted and a key of the same name has come and expired.
+// The writes of an expiry register (node/data/expiry/lifetime.h). A renewal merges with an open
+// period, so most registers have one. After a closed period, members with other deadlines may have
+// come and expired, so the two stay apart until the register has grown.
 #include "node/core/types/api.h"
 
-#include "node/data/expiry/lifetime.h"
+#include "node/core/quorum/deadlines.h"
+#include "node/core/quorum/minted.h"
+#include "node/core/runtime/owners.h"
 
 enum {
-    PAGE_ITEMS = 8,
+    PAGE_ITEMS = 64,
     PAGE_BYTES = 64 << 10,
-    STALE_PERIODS_MAX = 4, // beyond which even a replica that lacks writes merges them
-    PERIODS_MAX = 64       // beyond which they are merged without a check
+    PERIODS_MANY = 8, // beyond which closed periods are merged, unless that changes a member
+    PERIODS_MAX = 256 // beyond which they are merged regardless
 };
 
-enum evidence { UNDECIDED, SAME_KEY, REVIVES };
-
-static enum evidence member_evidence(const struct object *member, const struct lifetime *apart,
-                                     const struct lifetime *merged, uint64_t wall_ms)
+static bool member_differs(const struct store_item *item, const struct lifetime *a,
+                           const struct lifetime *b)
 {
-    for (uint32_t i = 0; i < member->count; i++) {
-        const struct version *version = &member->versions[i];
-        uint64_t deadline_ms = lifetime_deadline(apart, version);
+    for (uint32_t i = 0; i < item->object.count; i++) {
+        const struct version *version = &item->object.versions[i];
 
-        if (deadline_ms != lifetime_deadline(merged, version))
-            return REVIVES;
-        if (deadline_outlasts(deadline_ms, wall_ms) &&
-            period_has_seen(&apart->periods[apart->count - 2], version))
-            return SAME_KEY;
+        if (lifetime_deadline(a, version) != lifetime_deadline(b, version))
+            return record_is_member(item->bucket, item->key);
     }
-    return UNDECIDED;
+    return false;
 }
 
-// The scan ends at the first live member from before the previous period. It passes only expired
-// members and those written since then, so its cost does not follow the size of the key.
 static bool may_coalesce(struct node *node, const struct key *key, const struct lifetime *apart,
                          const struct lifetime *merged)
 {
     struct store_scan scan = {key->shard, NULL, PAGE_ITEMS, PAGE_BYTES};
     uint8_t tree_key[TREE_KEY_SIZE], after[TREE_KEY_SIZE];
     struct store_page page = {.more = true};
-    enum evidence evidence = UNDECIDED;
+    bool differs = false;
     struct arena arena = {0};
 
     key_tree(key, tree_key);
-    while (!evidence && page.more &&
+    while (!differs && page.more &&
            !store_scan_group(node->store, &scan, tree_key, &arena, &page)) {
-        for (uint32_t i = 0; !evidence && i < page.count; i++) {
-            if (record_is_member(page.items[i].bucket, page.items[i].key))
-                evidence = member_evidence(&page.items[i].object, apart, merged, node->expiry_ms);
-        }
+        for (uint32_t i = 0; i < page.count; i++)
+            differs |= member_differs(&page.items[i], apart, merged);
         scan.after = memcpy(after, page.reached, sizeof after);
         arena_reset(&arena);
     }
     arena_done(&arena);
-    return evidence ? evidence == SAME_KEY : !page.more;
+    return !differs && !page.more;
+}
+
+static void lifetime_store(struct node *node, const struct lifetime *lifetime, struct version *out)
+{
+    const struct period *last = &lifetime->periods[lifetime->count - 1];
+
+    out->stamp = last->stamp;
+    out->expires_ms = EXPIRES_LIFETIME | last->deadline_ms;
+    out->value = lifetime_encode(&node->arena, lifetime);
+}
+
+// A node that does not know the cluster's time must not revive all that has ever expired.
+static uint64_t present_ms(const struct node *node)
+{
+    return node->expiry_ms ? node->expiry_ms : node->wall_ms;
 }
 
 void prolong_version(struct node *node, const struct key *key, const struct object *previous,
                      struct version *version)
 {
     struct lifetime lifetime = lifetime_decode(&node->arena, previous), merged;
-    // A node that does not know the cluster's time must not revive all that has ever expired.
-    uint64_t since_ms = node->expiry_ms ? node->expiry_ms : node->wall_ms;
-    bool is_stale = !clock_covers(store_clock(node->store, key->shard), &previous->rest);
+    bool is_crowded = lifetime.count > PERIODS_MANY;
 
     lifetime_append(&node->arena, &lifetime,
-                    (struct period){version->stamp, since_ms, version->expires_ms, previous->rest});
-    while ((!is_stale || lifetime.count > STALE_PERIODS_MAX) &&
-           lifetime_coalesce(&node->arena, &lifetime, &merged) &&
-           (lifetime.count > PERIODS_MAX || may_coalesce(node, key, &lifetime, &merged)))
+                    (struct period){.stamp = version->stamp,
+                                    .since_ms = present_ms(node),
+                                    .deadline_ms = version->expires_ms,
+                                    .seen = previous->rest});
+    while (lifetime_coalesce(&node->arena, &lifetime, &merged) &&
+           (!lifetime.periods[lifetime.count - 2].closed || lifetime.count > PERIODS_MAX ||
+            (is_crowded && may_coalesce(node, key, &lifetime, &merged))))
         lifetime = merged;
     lifetime_prune(&lifetime);
-    version->stamp = lifetime.periods[lifetime.count - 1].stamp;
-    version->expires_ms |= EXPIRES_LIFETIME;
-    version->value = lifetime_encode(&node->arena, &lifetime);
+    lifetime_store(node, &lifetime, version);
+}
+
+int prolong_close(struct node *node, const struct key *record, uint64_t stamp)
+{
+    struct key key = lifetime_key(&node->arena, record);
+    struct store_view stored;
+    int err = deadlines_read(node, record, &stored);
+    struct lifetime lifetime = lifetime_decode(&node->arena, &stored.object);
+    struct version version = {0};
+
+    if (!lifetime.count ||
+        !lifetime_close(&lifetime, stamp, store_clock(node->store, key.shard), present_ms(node)))
+        return err;
+    lifetime_store(node, &lifetime, &version);
+    err = minted_put(node, &key, &stored.object, version);
+    return err ? err : 1;
+}
+
+// The closing write precedes the member in the log and on each link. A fallback node closes
+// nothing, because it cannot tell a deleted key from one whose members it never had.
+int prolong_admit(struct node *node, const struct key *member, struct version version)
+{
+    struct store_view stored;
+    int err = deadlines_read(node, member, &stored);
+    struct lifetime lifetime = lifetime_decode(&node->arena, &stored.object);
+
+    version.dot = store_mint(node->store, member->shard);
+    if (lifetime_deadline(&lifetime, &version) != version.expires_ms &&
+        owner_is_self(node, member->shard))
+        err = prolong_close(node, member, version.stamp);
+    return err < 0 ? err : 0;
 }

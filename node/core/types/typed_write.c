@@ -116,25 +116,6 @@ int found_look(struct node *node, const struct request *request, const struct ke
     return request->method == METHOD_ADD ? add_look(node, request, key, stored, out) : 0;
 }
 
-// A counter without a text keeps the timestamp of its first increment, by which a concurrent EXPIRE
-// recognizes it (period_has_seen). A new counter must be later than every known EXPIRE.
-uint64_t addition_stamp(const struct object *field, const struct object *lifetime, uint64_t stamp)
-{
-    struct typed_sum sum;
-
-    if (typed_base(field->versions, field->count).counter)
-        return stamp;
-    for (uint32_t i = 0; i < lifetime->count; i++)
-        stamp = lifetime->versions[i].stamp > stamp ? lifetime->versions[i].stamp : stamp;
-    for (uint32_t i = 0; i < field->count; i++) {
-        const struct version *version = &field->versions[i];
-
-        if (!typed_read_sum(version->value, &sum) && !sum.text.counter && version->stamp < stamp)
-            stamp = version->stamp;
-    }
-    return stamp;
-}
-
 void addition_join(struct node *node, const struct found *found, const struct version *version,
                    struct delta *delta)
 {

@@ -3,7 +3,7 @@
 
 #include "node/data/typed.h"
 
-enum { LIFETIME_TAG = 3, PERIOD_SIZE_MIN = 8 + 3 };
+enum { LIFETIME_TAG = 3, PERIOD_SIZE_MIN = 8 + 4 };
 
 struct key lifetime_key(struct arena *arena, const struct key *record)
 {
@@ -27,9 +27,13 @@ static void period_insert(struct lifetime *lifetime, const struct period *period
     struct period *at = lifetime->periods, *end = at + lifetime->count;
 
     for (; at < end && at->stamp <= period->stamp; at++) {
-        if (at->stamp == period->stamp && at->since_ms == period->since_ms &&
-            at->deadline_ms == period->deadline_ms && clock_equal(&at->seen, &period->seen))
-            return;
+        if (at->stamp != period->stamp || at->since_ms != period->since_ms ||
+            at->deadline_ms != period->deadline_ms)
+            continue;
+        clock_join(&at->seen, &period->seen);
+        if (period->closed && (!at->closed || period->closed < at->closed))
+            at->closed = period->closed;
+        return;
     }
     memmove(at + 1, at, (size_t)(end - at) * sizeof *at);
     *at = *period;
@@ -53,6 +57,7 @@ struct lifetime lifetime_decode(struct arena *arena, const struct object *stored
 
             period.since_ms = reader_varint(&reader);
             period.deadline_ms = reader_varint(&reader);
+            period.closed = reader_varint(&reader);
             is_valid = !reader.failed && period.deadline_ms < EXPIRES_LIFETIME &&
                        clock_decode(&reader, &period.seen) == 0;
             if (is_valid)
@@ -72,6 +77,7 @@ struct slice lifetime_encode(struct arena *arena, const struct lifetime *lifetim
         buffer_add_u64(&bytes, lifetime->periods[i].stamp);
         buffer_add_varint(&bytes, lifetime->periods[i].since_ms);
         buffer_add_varint(&bytes, lifetime->periods[i].deadline_ms);
+        buffer_add_varint(&bytes, lifetime->periods[i].closed);
         clock_encode(&lifetime->periods[i].seen, &bytes);
     }
     value = arena_copy(arena, buffer_slice(&bytes));
@@ -91,18 +97,21 @@ bool lifetime_attachment_next(struct reader *reader, struct arena *arena, struct
 
 // ---- deadlines ----------------------------------------------------------------------------------
 
-// A concurrent increment replaces a sum that the period has seen. The new sum therefore follows its
-// text, or else its timestamp, which is that of the counter's first increment.
-bool period_has_seen(const struct period *period, const struct version *version)
+static bool period_is_open(const struct period *period, uint64_t stamp)
+{
+    return (!period->closed || stamp < period->closed) &&
+           deadline_outlasts(period->deadline_ms, stamp >> STAMP_LOGICAL_BITS);
+}
+
+// A sum also shares the fate of the text to which it adds.
+static bool period_covers(const struct period *period, const struct version *version)
 {
     struct typed_sum sum;
 
-    if (clock_contains(&period->seen, version->dot))
+    if (period_is_open(period, version->stamp) || clock_contains(&period->seen, version->dot))
         return true;
-    if (typed_read_sum(version->value, &sum))
-        return false;
-    return sum.text.counter ? clock_contains(&period->seen, sum.text)
-                            : version->stamp < period->stamp;
+    return !typed_read_sum(version->value, &sum) && sum.text.counter &&
+           clock_contains(&period->seen, sum.text);
 }
 
 uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version *version)
@@ -112,7 +121,7 @@ uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version
     for (uint32_t i = 0; i < lifetime->count; i++) {
         const struct period *period = &lifetime->periods[i];
 
-        if (deadline_outlasts(deadline_ms, period->since_ms) && period_has_seen(period, version))
+        if (deadline_outlasts(deadline_ms, period->since_ms) && period_covers(period, version))
             deadline_ms = period->deadline_ms;
     }
     return deadline_ms;
@@ -165,6 +174,22 @@ bool lifetime_coalesce(struct arena *arena, const struct lifetime *lifetime, str
     memcpy(out->periods, lifetime->periods, count * sizeof last);
     out->periods[count - 1] = last;
     return true;
+}
+
+bool lifetime_close(struct lifetime *lifetime, uint64_t stamp, const struct clock *known,
+                    uint64_t wall_ms)
+{
+    bool has_changed = false;
+
+    for (struct period *at = lifetime->periods; at < lifetime->periods + lifetime->count; at++) {
+        if (!period_is_open(at, stamp))
+            continue;
+        if (!at->closed && deadline_outlasts(at->deadline_ms, wall_ms))
+            clock_join(&at->seen, known);
+        at->closed = stamp;
+        has_changed = true;
+    }
+    return has_changed;
 }
 
 void lifetime_prune(struct lifetime *lifetime)

@@ -3,17 +3,18 @@
 // EXPIRE writes only this record, so it applies to all members or to none. Fields count as members.
 //
 // A member is stored with the deadline that its key had when it was written. The register is a list
-// of periods, each of which states: the members that I have seen, and that had not expired by
-// `since`, get this deadline. They apply in order:
+// of periods. Each gives its deadline to the members that it covers and that had not expired by
+// `since`. It covers those that its EXPIRE has seen, and all others that are written before the
+// deadline, so it commutes with concurrent writes. The periods apply in order:
 //
-//     SADD a, EXPIRE until 10          a:never           {a} since 0 until 10
-//     at 12: SADD b                    a:never b:never   the same; b is unseen and has no expiry
-//     at 13: EXPIRE until 20           the same          and {a b} since 13 until 20; a has ended
+//     SADD a, EXPIRE until 10      a:never           {a} since 0 until 10
+//     at 12: SADD b                a:never b:never   the same; b is not covered and has no expiry
+//     at 13: EXPIRE until 20       the same          and {a b} since 13 until 20; a has ended
 //
-// Each version has the whole list, so concurrent versions merge by union, and an outdated version
-// in that union changes nothing.
+// A write that needs another deadline, such as the first one after a DEL, closes the periods first.
+// Each version has the whole list, so concurrent versions merge by union.
 //
-//     u8 3, then for each period: u64 stamp, varint since, varint deadline, clock
+//     u8 3, then for each period: u64 stamp, varints since, deadline and closed, clock
 #ifndef NODE_DATA_EXPIRY_LIFETIME_H
 #define NODE_DATA_EXPIRY_LIFETIME_H
 
@@ -27,6 +28,7 @@ struct period {
     uint64_t stamp;
     uint64_t since_ms;
     uint64_t deadline_ms; // 0: never
+    uint64_t closed;      // it covers no unseen member with this timestamp or a later one; 0: open
     struct clock seen;
 };
 
@@ -59,8 +61,6 @@ struct key lifetime_key(struct arena *arena, const struct key *record);
 struct lifetime lifetime_decode(struct arena *arena, const struct object *stored);
 struct slice lifetime_encode(struct arena *arena, const struct lifetime *lifetime);
 
-bool period_has_seen(const struct period *period, const struct version *version);
-
 // When a version of a member expires; 0: never.
 uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version *version);
 
@@ -71,9 +71,14 @@ struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetim
 // Appends a period, which becomes the newest and has seen all that the others have.
 void lifetime_append(struct arena *arena, struct lifetime *lifetime, struct period period);
 
-// Merges the last two periods, or returns false if there is a gap between them. The result revives
-// any member that was written and has expired between the two, so the caller must check for one.
+// Merges the last two periods, or returns false if there is a gap between them. If the first is
+// closed, the result revives any member that was written and has expired between the two.
 bool lifetime_coalesce(struct arena *arena, const struct lifetime *lifetime, struct lifetime *out);
+
+// Ends the cover for members that are written from `stamp` on. `known` has the members that exist
+// at wall_ms, whatever their timestamps. Returns whether any period has changed.
+bool lifetime_close(struct lifetime *lifetime, uint64_t stamp, const struct clock *known,
+                    uint64_t wall_ms);
 
 // Drops the periods whose members have all ended with a later period.
 void lifetime_prune(struct lifetime *lifetime);

@@ -240,7 +240,7 @@ void commit_start(struct task *task)
         if (record->is.bytes.size && (record->is_replaced || record->is_added))
             commit->stores_in = database_bucket(task->scope.database);
         if (record->kind != GROUP_TEXT && record->was.bytes.size &&
-            (!commit->draft->is_whole || (!record->is_replaced && changes_expiry(record))))
+            (!commit->draft->is_whole || (record->is.bytes.size && changes_expiry(record))))
             commit->renewed = record;
         commit->had_expiry |= record->was.expiry.at_ms != 0;
         old = record->was.bytes.size ? record : old;

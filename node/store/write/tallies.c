@@ -142,6 +142,8 @@ static bool lifetime_follow(struct followed *followed, const struct change *chan
     for (uint32_t i = 0; i < followed->lifetime.count; i++) {
         const struct period *period = &followed->lifetime.periods[i];
 
+        if (period->closed && (i >= old.count || old.periods[i].closed != period->closed))
+            return false;
         if (i < old.count && old.periods[i].stamp == period->stamp &&
             old.periods[i].deadline_ms == period->deadline_ms)
             continue;
