@@ -13,7 +13,7 @@
 #include "node/store/write/registry.h"
 #include "node/store/write/write_state.h"
 
-enum { RECHECK_MS = 60000, LAPSED_BYTES_MAX = 2 << 20 };
+enum { RECHECK_MS = 60000, MISSES_MAX = 25, LAPSED_BYTES_MAX = 2 << 20 };
 
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
@@ -246,7 +246,11 @@ static bool sweep_is_cached(struct store *store, uint64_t wall_ms, uint32_t item
     *checked = key_tree_shard(at, store->shards);
     left = shard_range(*checked, store->shards);
     memcpy(left.first, at, TREE_KEY_SIZE);
-    return range_is_cached(store, &left, items_max);
+    // A small cache can evict the pages before each next call, which must not stop the sweep.
+    if (!range_is_cached(store, &left, items_max) && ++store->writes->sweep_misses < MISSES_MAX)
+        return false;
+    store->writes->sweep_misses = 0;
+    return true;
 }
 
 // Goes round: behind the last key it begins again with the first.

@@ -15,6 +15,7 @@ struct write_state {
     bool strip_under_way;
     bool rests_empty; // TREE_RESTS was seen empty, and no checkpoint since
     uint8_t sweep_at[TREE_KEY_SIZE];
+    uint32_t sweep_misses;       // consecutive calls that found the next records uncached
     struct store_lapsed *lapsed; // newest first
     size_t lapsed_bytes;         // of their values
     struct arena lapsed_arena;
