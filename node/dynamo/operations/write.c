@@ -306,8 +306,9 @@ static void item_write(struct operation *op, struct write *write)
     question.token = write->token;
     question.is_follow_up = write->reads || write->parent;
     question.may_overfill = write->kind == WRITE_RENEW || (write->fresh && !write->attempts);
-    // A slow write keeps its lock to the end, because a renewal would have no time to queue again.
-    write->lock.releases = write->reads && !deadline_is_near(op);
+    // A renewal might have no time to queue again, so a slow write keeps its lock to the end. So
+    // does one with new entries, which the next writer would otherwise force into a renewal.
+    write->lock.releases = write->reads && !write->fresh && !deadline_is_near(op);
     question.lock = write->lock;
     ask(op, write, &question, item_written, write);
     buffer_done(&text);
