@@ -274,8 +274,6 @@ static void delta_make(struct node *node, struct write *write, const struct obje
     }
     if (write->renewed || write->found.has_expired)
         lapsed_keep(node, write->key, stored, &write->delta);
-    if (write->prolonged)
-        prolong_version(node, write->key, write->prolonged, &write->version);
     field_delta_finish(write);
 }
 
@@ -388,6 +386,12 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
     int err = has_turn ? 0 : ERR_OVERLOADED;
 
     version_make(node, write);
+    if (write->prolonged && !prolong_version(node, write->key, write->prolonged, &write->version)) {
+        put_fail(node, put, ERR_UNAVAILABLE,
+                 "the key's expired members must be removed first, which requires all of its "
+                 "replicas: the expiry was not changed; retry");
+        return;
+    }
     if (!err && write->lifetime.count && !write->deletes)
         err = prolong_admit(node, write->key, write->version);
     delta_make(node, write, stored);

@@ -52,8 +52,8 @@ bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, st
 // ---- prolong.c ----------------------------------------------------------------------------------
 
 // Turns a version with the new deadline into the next version of an expiry register. The context of
-// `previous` has the members that the deadline applies to.
-void prolong_version(struct node *node, const struct key *key, const struct object *previous,
+// `previous` has the members that the deadline applies to. Returns false if the register is full.
+bool prolong_version(struct node *node, const struct key *key, const struct object *previous,
                      struct version *version);
 
 // Closes the register of a record's group for writes from `stamp` on. Returns 1 if that took a

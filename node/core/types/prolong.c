@@ -12,7 +12,7 @@ enum {
     PAGE_ITEMS = 64,
     PAGE_BYTES = 64 << 10,
     PERIODS_MANY = 8, // beyond which closed periods are merged, unless that changes a member
-    PERIODS_MAX = 256 // beyond which they are merged regardless
+    PERIODS_MAX = 256 // beyond which a renewal that adds a period is refused
 };
 
 static bool member_differs(const struct store_item *item, const struct lifetime *a,
@@ -27,6 +27,7 @@ static bool member_differs(const struct store_item *item, const struct lifetime 
     return false;
 }
 
+// A replica that lacks some of the writes cannot tell whether one of them would be revived.
 static bool may_coalesce(struct node *node, const struct key *key, const struct lifetime *apart,
                          const struct lifetime *merged)
 {
@@ -36,6 +37,8 @@ static bool may_coalesce(struct node *node, const struct key *key, const struct 
     bool differs = false;
     struct arena arena = {0};
 
+    if (!clock_covers(store_clock(node->store, key->shard), &apart->periods[apart->count - 1].seen))
+        return false;
     key_tree(key, tree_key);
     while (!differs && page.more &&
            !store_scan_group(node->store, &scan, tree_key, &arena, &page)) {
@@ -63,11 +66,11 @@ static uint64_t present_ms(const struct node *node)
     return node->expiry_ms ? node->expiry_ms : node->wall_ms;
 }
 
-void prolong_version(struct node *node, const struct key *key, const struct object *previous,
+bool prolong_version(struct node *node, const struct key *key, const struct object *previous,
                      struct version *version)
 {
     struct lifetime lifetime = lifetime_decode(&node->arena, previous), merged;
-    bool is_crowded = lifetime.count > PERIODS_MANY;
+    uint32_t stored_count = lifetime.count;
 
     lifetime_append(&node->arena, &lifetime,
                     (struct period){.stamp = version->stamp,
@@ -75,11 +78,14 @@ void prolong_version(struct node *node, const struct key *key, const struct obje
                                     .deadline_ms = version->expires_ms,
                                     .seen = previous->rest});
     while (lifetime_coalesce(&node->arena, &lifetime, &merged) &&
-           (!lifetime.periods[lifetime.count - 2].closed || lifetime.count > PERIODS_MAX ||
-            (is_crowded && may_coalesce(node, key, &lifetime, &merged))))
+           (!lifetime.periods[lifetime.count - 2].closed ||
+            (stored_count > PERIODS_MANY && may_coalesce(node, key, &lifetime, &merged))))
         lifetime = merged;
     lifetime_prune(&lifetime);
+    if (lifetime.count > PERIODS_MAX && lifetime.count > stored_count)
+        return false;
     lifetime_store(node, &lifetime, version);
+    return true;
 }
 
 int prolong_close(struct node *node, const struct key *record, uint64_t stamp)

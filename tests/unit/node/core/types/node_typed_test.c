@@ -179,6 +179,79 @@ static void expiry(void **state)
     world_free(world);
 }
 
+static int hash_renew(struct world *world)
+{
+    struct request expire = typed_request(METHOD_EXPIRE, "h", "hkept");
+
+    expire.set = EXPIRE_SET_TTL;
+    expire.write.ttl_ms = HOUR_MS;
+    expire.write.follows_read = true;
+    expire.lock.mode = LOCK_EXCLUSIVE;
+    return query(world, 0, &expire).err;
+}
+
+static void field_lapse(struct world *world, uint32_t node, int number)
+{
+    struct request put;
+    char field[16];
+
+    snprintf(field, sizeof field, "h%d", number);
+    put = typed_put("h", field, "1");
+    put.write.ttl_ms = 10;
+    ask_ok(world, node, &put);
+    world_run(world, 20000);
+}
+
+// A field expires after each renewal, and stays on disk because node 2 is down.
+static struct world *world_with_periods(int count)
+{
+    struct world *world = world_new(&(struct world_settings){
+        .nodes = 3, .seed = 1, .delay_us_max = 500, .calm_us = 1000000, .finalizes = true});
+    struct request put = typed_put("h", "hkept", "1");
+
+    assert_int_equal(world_init(world, 1, 3), 0);
+    ask_ok(world, 0, &put);
+    world_crash(world, 2);
+    world_tell_members(world, 2);
+    for (int i = 0; i < count; i++) {
+        assert_int_equal(hash_renew(world), 0);
+        field_lapse(world, 0, i);
+    }
+    return world;
+}
+
+static void a_full_expiry_register_refuses_renewals(void **state)
+{
+    struct world *world = world_with_periods(256);
+
+    (void)state;
+    assert_int_equal(hash_renew(world), ERR_UNAVAILABLE);
+    world_restart(world, 2);
+    world_run(world, 30000000);
+    assert_int_equal(hash_renew(world), 0);
+    assert_string_equal(typed_shown(world, 1, "h", "h255"), "");
+    assert_string_equal(typed_shown(world, 1, "h", "hkept"), "1");
+    world_free(world);
+}
+
+static void a_renewal_revives_no_field_that_its_coordinator_missed(void **state)
+{
+    struct world *world = world_with_periods(9);
+
+    (void)state;
+    world_restart(world, 2);
+    world_run(world, 30000000);
+    world_crash(world, 0);
+    world_tell_members(world, 0);
+    field_lapse(world, 1, 9);
+    world_set_mute(world, MESSAGE_SYNCED, true);
+    world_restart(world, 0);
+    world_run(world, 1000000);
+    assert_int_equal(hash_renew(world), 0);
+    assert_string_equal(typed_shown(world, 1, "h", "h9"), "");
+    world_free(world);
+}
+
 // What was seen of a group is not believed for longer than it is so.
 static void a_group_that_becomes_another(void **state)
 {
@@ -475,6 +548,8 @@ int main(void)
         cmocka_unit_test(records_are_checked),
         cmocka_unit_test(another_kind),
         cmocka_unit_test(expiry),
+        cmocka_unit_test(a_full_expiry_register_refuses_renewals),
+        cmocka_unit_test(a_renewal_revives_no_field_that_its_coordinator_missed),
         cmocka_unit_test(a_group_that_becomes_another),
         cmocka_unit_test(groups),
         cmocka_unit_test(owners_count_by_themselves),
