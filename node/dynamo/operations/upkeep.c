@@ -93,10 +93,15 @@ static void pass_step(struct dynamo *dynamo, struct pass *pass)
 void upkeep_tick(struct dynamo *dynamo)
 {
     const struct dynamo_duty *duty = &dynamo->duty;
+    struct pass *checks = &dynamo->upkeep.checks;
 
+    // A pass that waits for leadership or for a retry does no work, so its pause must not grow.
+    if (!duty->is_keeper || dynamo->stalled || duty->monotonic_ms <= checks->due_ms)
+        checks->began_ms += duty->monotonic_ms - dynamo->upkeep.tick_ms;
+    dynamo->upkeep.tick_ms = duty->monotonic_ms;
     sweeps_resume(dynamo);
     if (duty->is_keeper)
         pass_step(dynamo, &dynamo->upkeep.jobs);
     if (duty->is_keeper && !dynamo->is_checking)
-        pass_step(dynamo, &dynamo->upkeep.checks);
+        pass_step(dynamo, checks);
 }

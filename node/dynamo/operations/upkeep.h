@@ -12,14 +12,15 @@
 struct pass {
     struct buffer after; // the name of the last table seen; empty at the beginning
     bool is_reading;
-    uint64_t began_ms; // these two by the monotonic clock
-    uint64_t due_ms;
+    uint64_t began_ms; // moves forward while a check is interrupted
+    uint64_t due_ms;   // both by the monotonic clock
 };
 
 // Zeroed, it is ready for use.
 struct upkeep {
     struct pass jobs;
     struct pass checks;
+    uint64_t tick_ms; // the monotonic time of the last tick
 };
 
 void upkeep_done(struct upkeep *upkeep);

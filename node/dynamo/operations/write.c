@@ -17,6 +17,7 @@ struct entry {
     const struct table_index *index;
     struct place place;
     struct slice token; // empty until it is known
+    bool stays;         // the old item needs it too
     struct write *write;
     struct entry *next;
 };
@@ -196,22 +197,34 @@ void write_entry(struct arena *arena, const struct table *table, const struct ta
     attribute_write_members(&entry, out);
 }
 
+// Whether the new item gives an entry of the old one an earlier expiry.
+static bool is_shortened(const struct operation *op, const struct entry *entry)
+{
+    const struct write *write = entry->write;
+    uint64_t old_ms = table_expires_ms(write->table, &write->old, operation_time_ms(op));
+    uint64_t new_ms = table_expires_ms(write->table, &write->new, operation_time_ms(op));
+
+    return entry->stays && new_ms && (!old_ms || old_ms > new_ms);
+}
+
 // If the entry's token is known, it is written only if it is unchanged.
 static void entry_write(struct operation *op, struct entry *entry, operation_then *then)
 {
     struct write *write = entry->write;
     struct dynamo_question question = operation_question(DYNAMO_PUT, &entry->place);
+    const struct attribute *lasting =
+        !write->is_stored && is_shortened(op, entry) ? &write->old : &write->new;
     struct buffer text = {0};
 
     write_entry(&write->arena, write->table, entry->index, &write->new, &text);
     question.value = buffer_slice(&text);
-    question.expires_ms = table_expires_ms(write->table, &write->new, operation_time_ms(op));
+    question.expires_ms = table_expires_ms(write->table, lasting, operation_time_ms(op));
     question.condition = entry->token.size ? DYNAMO_UNCHANGED : DYNAMO_ALWAYS;
     question.token = entry->token;
     question.is_follow_up = true;
     if (!write->is_stored && !write->attempts && write->kind != WRITE_RENEW)
         question.prepares = write->place.bucket; // or refused items would leave their entries
-    write->entries++;
+    write->entries += then != operation_ignore;
     ask(op, write, &question, then, entry);
     buffer_done(&text);
 }
@@ -228,6 +241,10 @@ static void entry_rewritten(struct operation *op, void *what, const struct dynam
 static void item_stored(struct operation *op, struct write *write)
 {
     write->is_stored = true;
+    for (struct entry *one = write->fresh; one; one = one->next) {
+        if (is_shortened(op, one))
+            entry_write(op, one, operation_ignore);
+    }
     for (const struct entry *one = write->stale; one; one = one->next) {
         struct dynamo_question question = operation_question(DYNAMO_DELETE, &one->place);
 
@@ -393,8 +410,12 @@ static void index_update(struct operation *op, struct write *write, const struct
 
     if (move.had && !move.stays)
         stale_read(op, entry_add(write, index, &move.old, &write->stale));
-    if (move.has && (!move.stays || is_due(op, write)))
-        entry_write(op, entry_add(write, index, &move.new, &write->fresh), entry_put);
+    if (move.has && (!move.stays || is_due(op, write))) {
+        struct entry *entry = entry_add(write, index, &move.new, &write->fresh);
+
+        entry->stays = move.stays;
+        entry_write(op, entry, entry_put);
+    }
 }
 
 static void indexes_update(struct operation *op, struct write *write)

@@ -12,7 +12,8 @@
 // after the item. If it dies in between, the background check (job.h) adds what is missing.
 //
 // An entry expires with its item. A writer that lost a race may have given it another expiry, so
-// from the second attempt on entries are rewritten, even if the write is refused in the end.
+// from the second attempt on entries are rewritten, even if the write is refused in the end. The
+// write of the item may fail, so an entry of the old item gets an earlier expiry only afterwards.
 //
 // The table. Before it reports any result, a write reads the description again. If the table has
 // been deleted, the write is not acknowledged. If an index or the TTL setting has changed, the job

@@ -564,6 +564,61 @@ static void items_outlive_a_disabled_ttl_after_its_node_dies(void **state)
     assert_has_item(c);
 }
 
+static void assert_checks_after_a_minute(struct dynamo_client *c)
+{
+    keep(c, 4);
+    set(c, &(struct trap){DYNAMO_WALK, "$table.ranged", .meanwhile = put_ranged_again});
+    keep(c, 50);
+    assert_non_null(c->memory.before);
+    keep(c, 12);
+    assert_null(c->memory.before);
+}
+
+static void a_loss_of_leadership_does_not_postpone_the_next_check(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    for (int i = 0; i < 400; i++) {
+        c->memory.now_ms += 250;
+        dynamo_tick(c->dynamo,
+                    &(struct dynamo_duty){.monotonic_ms = c->memory.now_ms, .is_keeper = i == 0});
+        dynamo_client_drain(c);
+    }
+    assert_checks_after_a_minute(c);
+}
+
+static void an_outage_does_not_postpone_the_next_check(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    set(c, &(struct trap){DYNAMO_WALK, "$table.ranged", .err = ERR_UNAVAILABLE});
+    keep(c, 100);
+    set(c, &(struct trap){DYNAMO_RANGE, "$tables", .err = ERR_UNAVAILABLE});
+    keep(c, 100);
+    set(c, NULL);
+    assert_checks_after_a_minute(c);
+}
+
+static void only_a_stored_item_shortens_the_life_of_its_entry(void **state)
+{
+    static const char expire[] =
+        RANGED_KEY ",'UpdateExpression':'SET e = :e',"
+                   "'ExpressionAttributeValues':{':e':{'N':'1700000010'}}}";
+    struct dynamo_client *c = *state;
+
+    dynamo_client_ask(
+        c, "UpdateTimeToLive",
+        "{'TableName':'ranged','TimeToLiveSpecification':{'Enabled':true,'AttributeName':'e'}}");
+    dynamo_client_assert(c, "PutItem", put_ranged, "{}");
+    set(c, &(struct trap){DYNAMO_PUT, "$table.ranged", .err = ERR_UNAVAILABLE});
+    dynamo_client_assert(c, "UpdateItem", expire, "UNAVAILABLE");
+    set(c, NULL);
+    c->memory.now_ms += 20000;
+    dynamo_client_assert(c, "Scan", scan_by_o, "'Count':1");
+    dynamo_client_assert(c, "UpdateItem", expire, "{}");
+    assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 0);
+}
+
 #define TEST(name)                                                                                 \
     cmocka_unit_test_setup_teardown(name, dynamo_client_setup, dynamo_client_teardown)
 
@@ -591,6 +646,9 @@ int main(void)
         TEST(a_job_expires_no_item_after_an_older_node_disables_ttl),
         TEST(the_search_for_jobs_pauses_only_between_passes_and_after_errors),
         TEST(items_outlive_a_disabled_ttl_after_its_node_dies),
+        TEST(a_loss_of_leadership_does_not_postpone_the_next_check),
+        TEST(an_outage_does_not_postpone_the_next_check),
+        TEST(only_a_stored_item_shortens_the_life_of_its_entry),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
