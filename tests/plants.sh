@@ -71,6 +71,9 @@ seconds=60,nodes=3
         ;;
     dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,old=0,fault-ms=3600000,loss=0,nodes=3 ;;
     dynamo-deleted-table) echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20" ;;
+    dynamo-txn-overwrite)
+        echo "dynamo=2,dynamo-blind=1,$small,$healthy,delay-us=200,disk-us=1000,seconds=20"
+        ;;
     dynamo-txn-unknown) # lost messages leave the outcome of a mark unknown
         echo "dynamo=4,$small,fault-ms=3600000,loss=30000,delay-us=200,disk-us=1000,seconds=60"
         ;;

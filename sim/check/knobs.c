@@ -154,6 +154,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_TENANTS:
     case KNOB_QUOTAS:
     case KNOB_BOOTSTRAP: // only on request
+    case KNOB_DYNAMO_BLIND:
         return 0;
     case KNOB_THIN_KIB: // it costs as much as two runs
         return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);

@@ -38,6 +38,7 @@
     X(COUNTING, "counting", 0, 64, "clients that update counters and a set")                       \
     X(REDIS, "redis", 0, 16, "Redis clients")                                                      \
     X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients")                                                 \
+    X(DYNAMO_BLIND, "dynamo-blind", 0, 1, "1: with dynamo, blind puts race transactions")          \
     X(TENANTS, "tenants", 0, 1, "1: checks fair shares and quotas, instead of other clients")      \
     X(QUOTAS, "quotas", 0, 1, "1: the default quotas keep changing during the faults")             \
     X(BOOTSTRAP, "bootstrap", 0, 5, "founders of an unattended bootstrap, instead of clients")     \

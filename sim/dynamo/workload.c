@@ -198,6 +198,22 @@ static void shuttle_draw(const struct burst *burst, struct call *call)
                           .action_count = 2};
 }
 
+// One client writes two items in a transaction and reads them, while the others put them in turn.
+// Without a condition, return values or an index, a put does not read its item first.
+static void blind_race_draw(const struct burst *burst, struct call *call)
+{
+    const char *mover = burst->left == BURST - 1 ? "TransactWriteItems" : "TransactGetItems";
+    uint32_t table = !MODEL_STABLE;
+
+    *call = (struct call){.kind = call_kind_find(burst->moves ? mover : "PutItem"),
+                          .node = call->node,
+                          .table = table,
+                          .key = burst->left % 2,
+                          .actions = {{CALL_PUT, table * MODEL_KEYS, CALL_ALWAYS, 0},
+                                      {CALL_PUT, table * MODEL_KEYS + 1, CALL_ALWAYS, 0}},
+                          .action_count = burst->moves ? 2 : 0};
+}
+
 // ---- choosing any call --------------------------------------------------------------------------
 
 // One statement for each draw, since the order within an initializer is unspecified.
@@ -290,6 +306,8 @@ static void burst_next(void *data, const struct call *before)
     call = call_draw(play);
     if (burst->shuttle)
         shuttle_draw(burst, &call);
+    else if (setup->has_blind_puts)
+        blind_race_draw(burst, &call);
     else if (before && before->token && before->kind->record == result_transact_write)
         transaction_follow(play, before, &call);
     caller_send(&play->caller, &call, burst_next, burst);

@@ -50,6 +50,7 @@ struct frontend_setup {
     bool is_local;         // the default levels are `local`
     bool is_everywhere;    // Redis clients use `local` in several regions
     bool has_watch;        // further Redis clients use WATCH
+    bool has_blind_puts;   // DynamoDB clients race transactions with blind puts
     bool is_shared;        // native clients use the cluster too
 };
 
