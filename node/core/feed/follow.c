@@ -37,7 +37,7 @@ static uint8_t unsure_bit(const struct giving *giving, const struct feed_shard *
 
     if (change->kind == STORE_CHANGE_AMBIGUOUS && giving->ask.bucket.size)
         rank = owner_rank(giving->node, shard->shard, giving->node->settings.self.id);
-    return rank < 0 ? 0 : (uint8_t)(1U << rank & ~(unsigned)shard->place.unsure);
+    return (uint8_t)(rank < 0 ? 0 : 1U << rank & ~(unsigned)shard->place.unsure);
 }
 
 // Rule 1: a dot is delivered only with the current state of its key. A read that fails, also for
