@@ -5,7 +5,7 @@
 
 #include <malloc.h>
 
-enum { MAPPED_MIN = 2 << 20, HEAP_SLACK = 8 << 20 };
+enum { MAPPED_MIN = 256 << 10, HEAP_SLACK = 8 << 20 };
 
 // By default, glibc keeps freed blocks of up to 32 MiB in its heaps, where no account sees them.
 // Mapping each large block costs page faults, so only a node with little to spare does that.

@@ -5,6 +5,8 @@
 
 #include <signal.h>
 
+enum { STACK_BYTES = 1 << 20 }; // an rlimit counts whole stacks, which have 8 MiB by default
+
 static struct work *list_take(struct work_list *list)
 {
     struct work *work = STAILQ_FIRST(list);
@@ -52,6 +54,7 @@ static void *worker_run(void *data)
 void workers_start(struct workers *workers, uint32_t count, void (*wake)(void *data),
                    void *wake_data)
 {
+    pthread_attr_t attributes;
     sigset_t all;
     sigset_t old;
 
@@ -67,6 +70,8 @@ void workers_start(struct workers *workers, uint32_t count, void (*wake)(void *d
     sigdelset(&all, SIGILL);
     sigdelset(&all, SIGFPE);
     pthread_sigmask(SIG_SETMASK, &all, &old);
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, STACK_BYTES);
     for (uint32_t i = 0; i < count; i++) {
         struct worker *worker = &workers->each[i];
         int failed;
@@ -74,9 +79,10 @@ void workers_start(struct workers *workers, uint32_t count, void (*wake)(void *d
         worker->all = workers;
         pthread_cond_init(&worker->wanted, NULL);
         STAILQ_INIT(&worker->queue);
-        failed = pthread_create(&worker->thread, NULL, worker_run, worker);
+        failed = pthread_create(&worker->thread, &attributes, worker_run, worker);
         check(!failed);
     }
+    pthread_attr_destroy(&attributes);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
 }
 
