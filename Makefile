@@ -81,7 +81,7 @@ endef
 .PHONY: all asan clang tsan demo test test-unit test-system test-s3 check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak soak-cluster plants sim-reference install dist deb clean \
         bench-balance bench-members bench-uncached bench-regions bench-grow bench-processes bench-large bench-size \
-        deps deps-extra help
+        bench-release deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -131,6 +131,12 @@ other-system: ## run make test in a Debian 13 root directory; COMMAND='make chec
 bench: deps ## benchmark clusters against baseline servers; BENCH=full runs all
 	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/disk_main
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/nodes.sh
+
+bench-release: deps ## measure the release, and write the figures of the manual and the README; needs root
+	@tests/deps.sh --peers || true
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers \
+	    $(addprefix build/release/tests/bench/,etcd_main disk_main shake_main cache_limit.so)
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/release.sh
 
 bench-peers: deps ## benchmark against Redis and etcd (installs both); WRITE=1 updates the manual
 	@tests/deps.sh --peers || true

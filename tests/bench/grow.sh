@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A cluster that grows, and what requests notice of it.
-#   make bench-grow             PARTS='join switch double nine'; WRITE=1 puts each into the page
+#   make bench-grow             PARTS='join switch double nine'; WRITE=1 puts join and double into the page
 #
 #   join     KEYS=1000000 on three nodes: a fourth joins while nobody asks, a fifth beside requests
 #   switch   places change hands SWITCHES=21 times, while all requests want all copies
@@ -161,7 +161,7 @@ part_join() {
     node_add
     change join n4
     joined
-    row 'n4 joins, nobody asks' "${cells[@]}" '' '' '' '' ''
+    row 'n4 joins, without requests' "${cells[@]}" '' '' '' '' ''
     bench_await tree_is_calm
 
     asked_alone
@@ -311,6 +311,6 @@ for part in ${PARTS:-join switch double nine}; do
     cluster_stop
     say
     say "CPU steal time: $(bench_stolen "$times") %."
-    [ "${1:-}" != --write ] || bench_page "make bench-grow PARTS=$part"
+    [[ ${1:-} != --write || $part =~ switch|nine ]] || bench_page "make bench-grow PARTS=$part"
     echo
 done

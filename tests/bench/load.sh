@@ -48,6 +48,7 @@ measure() {
 
 say "$(bench_machine)"
 say "$keys keys of 100 bytes, 3 nodes with --memory $memory"
+say
 head_row command seconds 'client CPU s' 'nodes CPU s' 'client MiB' 'MiB written to disk'
 records "$keys" 1 1 >"$bench_dir/all.json"
 cluster_start first 3 --memory "$memory"

@@ -9,6 +9,7 @@
 # PARTS (size memory shards nodes cores values beside overload checkpoint sustained) chooses; the last one is
 # run when SUSTAINED, its seconds, is given. KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
+# IDLE, AFTER and CHECKPOINT are the seconds of those phases, and MEMORY sets --memory.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -558,11 +559,6 @@ times=$(bench_times)
 say "$(bench_machine)"
 say
 say "Client and nodes share the processors; durability sync; ${duration} s for each measurement."
-read -r load _ </proc/loadavg
-say "$(awk -v l="$load" -v n="$(nproc)" 'BEGIN {
-    if (l < n / 4) print "The machine had nothing else to do before (load " l ")."
-    else print "The machine was busy with other things when this began (load " l "): rates are too low" \
-        " and p99 too high by an unknown factor; CPU, memory and bytes of the disk are good." }')"
 say
 for part in size memory shards nodes cores values beside overload checkpoint sustained; do
     wanted "$part" || continue

@@ -55,7 +55,7 @@ done
 # A cluster that grows, with few keys: the share of a fourth node is three quarters of them.
 PARTS='join double' KEYS=2000 DOUBLE_KEYS=2000 RATE=200 QUIET=0.5 AFTER=0.5 tests/bench/grow.sh \
     >"$TMPDIR/out" 2>&1 || fail "$(cat "$TMPDIR/out")"
-for row in 'n4 joins, nobody asks | [0-9.]* | 1[456].. ' '256 shards become 512 |'; do
+for row in 'n4 joins, without requests | [0-9.]* | 1[456].. ' '256 shards become 512 |'; do
     grep -q "^| $row" "$TMPDIR/out" || fail "$row is missing: $(cat "$TMPDIR/out")"
 done
 rm "$TMPDIR/table" "$TMPDIR/out"
