@@ -128,6 +128,9 @@ int store_broken_whole(struct store *store, const struct store_broken *broken)
         return 0;
     if (store->frozen || key_set_next(&store->damaged_keys, &block.keys))
         return ERR_AGAIN;
+    // Until borders_cut has run after a doubling, a block can hide keys of other shards too.
+    if (key_tree_shard(block.keys.last, store->shards) != broken->shard)
+        return ERR_STALE;
     cutting = cutting_of(&block.keys);
     err = cutting_step(store->tree, &cutting, UINT32_MAX, &blocks);
     hidden = block.sum - cutting.sum;
