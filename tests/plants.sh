@@ -61,6 +61,10 @@ knobs() {
         echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,w=2,sloppy=0,keys=30,fault-ms=200,\
 fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
         ;;
+    fill-forgets) # isolation interrupts slow full transfers
+        echo moves-ms=0,fold-ms=0,old=0,shards=1,seconds=5,keys=600,think-us=5000,dot-log-kib=1,fighters=0,\
+counting=0,nodes=3,replicas=3,empty=0,isolate=50,kill=20,fault-ms=400,fault-length-ms=600,repair-keys=300
+        ;;
     hosts-*) echo moves-ms=0,fold-ms=0,nodes=6,replicas=3,sloppy=100 ;;
     erase-memory-only) echo "$moving,memtable-keys=4" ;;
     moves-owners-feed) echo "$moving,replicas=2,dot-log-kib=1,keys=300,sloppy=100" ;;
