@@ -278,7 +278,7 @@ append_rate() {
 mb_per_s() { calc "$(got "$1" rate) * $2 / 1e6" %.0f; }
 
 part_values() {
-    local size count connections
+    local size count connections seconds
     progress 'memory and disk alone'
     say "**Value size** (3 nodes, r=1, w=2). This machine copies $(copy_rate) MB/s in"
     say "memory, and appends $(append_rate) MB/s to its disk durably, 1 MiB at a time. MB/s counts"
@@ -288,13 +288,14 @@ part_values() {
     for size in ${VALUES:-1024 65536 1048576 8388608}; do
         count=$(calc "($size < 4096 ? 20000 : 200000000 / $size)" %.0f)
         connections=$((size > 1000000 ? 8 : 32))
+        seconds=$(calc "($size > 1000000 && $duration < 5 ? 5 : $duration)" %g) # one large write can take a second
         begin 3 256
         fill "$count" "$size" --connections "$((size > 4000000 ? 1 : connections))"
         progress "values of $size bytes"
         bench get --workload read --r 1 --keys "$count" --connections "$connections" \
-            --value-size "$size" --duration "$duration"
+            --value-size "$size" --duration "$seconds"
         bench put --workload write --w 2 --keys "$count" --connections "$connections" \
-            --value-size "$size" --duration "$duration"
+            --value-size "$size" --duration "$seconds"
         row "$size" "$(got get rate | cut -d. -f1)" "$(mb_per_s get "$size")" \
             "$(got get watched_together.us_each)" \
             "$(calc "$(got get latency.all.p99_us) / 1000")" \
