@@ -18,8 +18,8 @@
 // Too weak a read would bring back what was replaced or deleted long ago. That is why no stand-in
 // counts in it, and why a bucket can ask for more answers than a quorum but not for fewer.
 //
-// In a finalized cluster, a Redis key is not copied. A string gets a renewal, and a set or hash
-// a new period in its expiry register (node/data/expiry).
+// In a finalized cluster, a Redis key is not copied. A string or a single member gets a renewal, and
+// a whole set or hash a new period in its expiry register (node/data/expiry).
 #include "node/core/kv/expire.h"
 
 #include "node/core/kv/api.h"
@@ -154,6 +154,13 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
 
 // ---- renewals -----------------------------------------------------------------------------------
 
+// A command on a finalized node sends one record without its value, which stands for the whole key.
+// Any other request for a member concerns only that member.
+static bool expires_whole_key(const struct request *request)
+{
+    return request->write.follows_read && !request->write.value.size;
+}
+
 // Whether the key has expired since a command read it. Other clients may have seen it gone.
 static bool has_lapsed_since_read(const struct node *node, const struct request *request)
 {
@@ -201,11 +208,14 @@ static bool renewal_write(struct node *node, const struct origin *origin,
                           const struct request *request, const struct key *key,
                           struct derived_write write)
 {
-    struct object left = object_surviving(node, write.renewed, node->expiry_ms);
+    struct lifetime lifetime;
     struct typed_view view;
+    struct object left;
 
-    if (record_is_member(key->bucket, key->key))
+    if (record_is_member(key->bucket, key->key) && expires_whole_key(request))
         return lifetime_write(node, origin, request, key, write);
+    lifetime = lifetime_decode(&node->arena, write.prolonged);
+    left = lifetime_surviving(&node->arena, &lifetime, write.renewed, node->expiry_ms);
     typed_view(left.versions, left.count, &view);
     if (view.kind == TYPED_NOTHING)
         return false;
@@ -279,16 +289,13 @@ static int read_level(const struct node *node, const struct request *request,
     return level_resolve(properties->r, replicas) > quorum ? properties->r : LEVEL_QUORUM;
 }
 
-// A command on a finalized node sends one record without its value, which stands for the whole key.
-// Any other request for a member concerns only that member.
 void expire_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties)
 {
     const struct write_params *params = &request->write;
-    bool is_whole = params->follows_read && !params->value.size;
-    bool renews =
-        bucket_class_of(key->bucket)->has_kinds &&
-        (is_whole || (group_kind_of(key->key) == GROUP_TEXT && cluster_runs(node, RELEASE_0_4)));
+    bool is_copy = params->follows_read && record_is_member(key->bucket, key->key);
+    bool renews = bucket_class_of(key->bucket)->has_kinds &&
+                  (expires_whole_key(request) || (!is_copy && cluster_runs(node, RELEASE_0_4)));
     struct get_first first = {properties, renews ? renew_merged : write_again};
     struct request wish = *request;
     struct origin reader = *origin;

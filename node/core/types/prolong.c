@@ -21,7 +21,7 @@ static bool member_differs(const struct store_item *item, const struct lifetime 
     for (uint32_t i = 0; i < item->object.count; i++) {
         const struct version *version = &item->object.versions[i];
 
-        if (lifetime_deadline(a, version) != lifetime_deadline(b, version))
+        if (lifetime_deadline(a, &item->object, version) != lifetime_deadline(b, &item->object, version))
             return record_is_member(item->bucket, item->key);
     }
     return false;
@@ -111,9 +111,10 @@ int prolong_admit(struct node *node, const struct key *member, struct version ve
     struct store_view stored;
     int err = deadlines_read(node, member, &stored);
     struct lifetime lifetime = lifetime_decode(&node->arena, &stored.object);
+    const struct object alone = {.versions = &version, .count = 1};
 
     version.dot = store_mint(node->store, member->shard);
-    if (lifetime_deadline(&lifetime, &version) != version.expires_ms &&
+    if (lifetime_deadline(&lifetime, &alone, &version) != version.expires_ms &&
         owner_is_self(node, member->shard))
         err = prolong_close(node, member, version.stamp);
     return err < 0 ? err : 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/data/expiry/lifetime.h"
 
+#include "node/data/expiry/renewal.h"
 #include "node/data/typed.h"
 
 enum { LIFETIME_TAG = 3, PERIOD_SIZE_MIN = 8 + 4 };
@@ -114,17 +115,36 @@ static bool period_covers(const struct period *period, const struct version *ver
            clock_contains(&period->seen, sum.text);
 }
 
-uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version *version)
+static uint64_t periods_apply(const struct lifetime *lifetime, uint32_t from, uint32_t to,
+                              const struct version *version, uint64_t deadline_ms)
 {
-    uint64_t deadline_ms = version->expires_ms;
-
-    for (uint32_t i = 0; i < lifetime->count; i++) {
+    for (uint32_t i = from; i < to; i++) {
         const struct period *period = &lifetime->periods[i];
 
         if (deadline_outlasts(deadline_ms, period->since_ms) && period_covers(period, version))
             deadline_ms = period->deadline_ms;
     }
     return deadline_ms;
+}
+
+uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member,
+                           const struct version *version)
+{
+    uint32_t count = lifetime->count, next = 0;
+    struct renewed renewed;
+    uint64_t deadline_ms;
+
+    if (member->count == 1 || version_is_renewal(version))
+        return periods_apply(lifetime, 0, count, version, version_deadline(member, version));
+    renewed = renewals_apply(member, version);
+    while (renewed.by && next < count && !period_covers(&lifetime->periods[next], renewed.by))
+        next += 1;
+    deadline_ms = periods_apply(lifetime, 0, next, version, version->expires_ms);
+    // A sum that the next period does not cover was written after that had replaced the renewal.
+    if (renewed.by && deadline_outlasts(deadline_ms, renewed.since_ms) &&
+        (next == count || period_covers(&lifetime->periods[next], version)))
+        deadline_ms = renewed.deadline_ms;
+    return periods_apply(lifetime, next, count, version, deadline_ms);
 }
 
 struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetime,
@@ -137,9 +157,21 @@ struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetim
     dated.versions = arena_alloc(arena, dated.count * sizeof *dated.versions);
     for (uint32_t i = 0; i < dated.count; i++) {
         dated.versions[i] = member->versions[i];
-        dated.versions[i].expires_ms = lifetime_deadline(lifetime, &member->versions[i]);
+        dated.versions[i].expires_ms = lifetime_deadline(lifetime, member, &member->versions[i]);
     }
     return dated;
+}
+
+struct object lifetime_surviving(struct arena *arena, const struct lifetime *lifetime,
+                                 const struct object *member, uint64_t wall_ms)
+{
+    struct object left = {arena_alloc(arena, member->count * sizeof *left.versions), 0, member->rest};
+
+    for (uint32_t i = 0; i < member->count; i++) {
+        if (deadline_outlasts(lifetime_deadline(lifetime, member, &member->versions[i]), wall_ms))
+            left.versions[left.count++] = member->versions[i];
+    }
+    return left;
 }
 
 // ---- writing ------------------------------------------------------------------------------------

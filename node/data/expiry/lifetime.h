@@ -12,7 +12,8 @@
 //     at 13: EXPIRE until 20       the same          and {a b} since 13 until 20; a has ended
 //
 // A write that needs another deadline, such as the first one after a DEL, closes the periods first.
-// Each version has the whole list, so concurrent versions merge by union.
+// So does the renewal of a single member (renewal.h), which applies before the first period
+// that covers it. Each version has the whole list, so concurrent versions merge by union.
 //
 //     u8 3, then for each period: u64 stamp, varints since, deadline and closed, clock
 #ifndef NODE_DATA_EXPIRY_LIFETIME_H
@@ -62,11 +63,15 @@ struct lifetime lifetime_decode(struct arena *arena, const struct object *stored
 struct slice lifetime_encode(struct arena *arena, const struct lifetime *lifetime);
 
 // When a version of a member expires; 0: never.
-uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct version *version);
+uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member, const struct version *version);
 
 // The member with those deadlines in `expires_ms`. Never store the result.
 struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetime,
                              const struct object *member);
+
+// The stored versions of a member that have not expired by wall_ms.
+struct object lifetime_surviving(struct arena *arena, const struct lifetime *lifetime,
+                                 const struct object *member, uint64_t wall_ms);
 
 // Appends a period, which becomes the newest and has seen all that the others have.
 void lifetime_append(struct arena *arena, struct lifetime *lifetime, struct period period);

@@ -105,13 +105,11 @@ static uint64_t own_deadline(const struct object *object, const struct version *
     return (renewal->stamp >> STAMP_LOGICAL_BITS) + 1;
 }
 
-uint64_t renewed_deadline(const struct object *object, const struct version *version)
+struct renewed renewals_apply(const struct object *object, const struct version *version)
 {
-    uint64_t deadline_ms = version->expires_ms, reach_ms = deadline_ms;
-    bool is_renewed = false;
+    struct renewed renewed = {.deadline_ms = version->expires_ms};
+    uint64_t reach_ms = version->expires_ms;
 
-    if (version_is_renewal(version))
-        return own_deadline(object, version);
     for (const struct version *at = NULL; (at = renewal_after(object, at));) {
         struct renewal renewal = renewal_decode(at);
 
@@ -122,11 +120,18 @@ uint64_t renewed_deadline(const struct object *object, const struct version *ver
         if (!renewal.text.counter && is_newer(version, at) &&
             !deadline_outlasts(renewal.deadline_ms, version->stamp >> STAMP_LOGICAL_BITS))
             continue;
-        deadline_ms = renewal.deadline_ms;
-        reach_ms = is_renewed ? later_deadline(reach_ms, deadline_ms) : deadline_ms;
-        is_renewed = true;
+        reach_ms = renewed.by ? later_deadline(reach_ms, renewal.deadline_ms) : renewal.deadline_ms;
+        renewed.since_ms = renewed.by ? renewed.since_ms : renewal.since_ms;
+        renewed.deadline_ms = renewal.deadline_ms;
+        renewed.by = at;
     }
-    return deadline_ms;
+    return renewed;
+}
+
+uint64_t renewed_deadline(const struct object *object, const struct version *version)
+{
+    return version_is_renewal(version) ? own_deadline(object, version)
+                                       : renewals_apply(object, version).deadline_ms;
 }
 
 // Gives the expired renewals, or values, the expiry DROPPED. Returns whether any of them remains.

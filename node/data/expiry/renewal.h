@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A renewal changes the expiry of a Redis string without rewriting its value. It is one more
+// A renewal changes the expiry of one Redis record without rewriting its value. It is one more
 // version in the record, so it merges with concurrent increments, and it cannot undo a concurrent
 // write or delete:
 //
@@ -28,6 +28,14 @@ static inline bool version_is_renewal(const struct version *version)
 {
     return version->expires_ms == EXPIRES_RENEWAL;
 }
+
+// The effect of a record's renewals on one of its values.
+struct renewed {
+    const struct version *by; // the newest renewal that applies, or NULL
+    uint64_t since_ms;        // of the oldest one that applies
+    uint64_t deadline_ms;
+};
+struct renewed renewals_apply(const struct object *object, const struct version *version);
 
 uint64_t renewed_deadline(const struct object *object, const struct version *version);
 

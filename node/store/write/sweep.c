@@ -87,7 +87,7 @@ static uint64_t member_deadline(const struct lifetime *lifetime, const struct ob
     uint64_t last_ms = 0;
 
     for (uint32_t i = 0; i < member->count; i++) {
-        uint64_t deadline_ms = lifetime_deadline(lifetime, &member->versions[i]);
+        uint64_t deadline_ms = lifetime_deadline(lifetime, member, &member->versions[i]);
 
         if (!deadline_ms)
             return 0;
