@@ -27,6 +27,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/greeted.h"
 #include "node/core/shard/state.h"
 #include "node/core/shard/table.h"
 #include "node/data/confirm.h"
@@ -290,8 +291,29 @@ static int copy_fold(struct node *node, uint32_t shard, uint32_t era)
     return store_fold(node->store, shard, fold, &position);
 }
 
-// Every member of the old topology was restored while newer members kept their disks, or this node
-// was declared dead and continued alone.
+// If every member was restored, they agree on an era that a node which joined later has compacted.
+// After another restart nobody knows which dots are new, so such a record counts only if it comes
+// from a member, which shows that not all of them were restored.
+bool era_rejects(struct node *node, uint64_t from, const struct topology *record)
+{
+    enum { LOG_EVERY_US = 60000000 };
+    struct era *era = &node->shards->era;
+    bool is_removed = topology_member(record, node->settings.self.id) < 0;
+
+    if (!node->topology || node->self < 0 || record->fold <= node->topology->era ||
+        (member_is(node, from) && (!era->is_known || is_removed)))
+        return false;
+    greeted_suspend(node, from, record->epoch);
+    if (node_once_in(node, &era->rejected_us, LOG_EVERY_US))
+        node_log(node, era->is_known ? LOG_ALARM : LOG_WARNING,
+                 "this disk predates a clock compaction on %s, which could discard its new writes, so "
+                 "it serves no requests; if all of its members were restored or have left, stop and wipe "
+                 "either the restored nodes or those that joined later",
+                 node_name_of(node, from));
+    return true;
+}
+
+// This node was declared dead and continued alone.
 static void losses_alarm(struct node *node)
 {
     uint64_t actor = store_mint(node->store, 0).actor;
@@ -301,8 +323,8 @@ static void losses_alarm(struct node *node)
         any |= clock_last(store_clock(node->store, shard), actor) > 0;
     if (any)
         node_log(node, LOG_ALARM,
-                 "data loss: this node missed a clock compaction (it was restored from an older "
-                 "backup, or declared dead) and accepted writes before it found out; the other "
+                 "data loss: this node missed a clock compaction (it was "
+                 "declared dead) and accepted writes before it found out; the other "
                  "members treat those writes as deleted; write them again");
 }
 

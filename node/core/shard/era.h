@@ -47,6 +47,10 @@ bool era_is_late(struct node *node, uint32_t shard, const struct delta *delta);
 
 // ---- folding
 
+// Whether adopting this newer record could discard writes that a restored cluster has acknowledged.
+// The node must then keep its own topology. Raises an alarm if that needs an operator.
+bool era_rejects(struct node *node, uint64_t from, const struct topology *record);
+
 // Before the record becomes ours: folds the clocks, if it says so and they are as we had told.
 // Errors of the store.
 int era_fold(struct node *node, const struct topology *record);

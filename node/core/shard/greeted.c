@@ -96,6 +96,12 @@ void greeted_epoch(struct node *node, uint64_t from, uint64_t epoch)
     greeted_by(node, from);
 }
 
+void greeted_suspend(struct node *node, uint64_t from, uint64_t epoch)
+{
+    node->shards->listens = true;
+    greeted_epoch(node, from, epoch);
+}
+
 static void waiting_warn(struct node *node)
 {
     if (node->now_us > node->shards->listens_until_us + WARN_US &&

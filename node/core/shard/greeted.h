@@ -11,6 +11,9 @@ void greeted_record(struct node *node, uint64_t from);   // it has told us
 void greeted_epoch(struct node *node, uint64_t from, uint64_t epoch); // it follows this one
 void greeted_upkeep(struct node *node);                               // time has passed
 
+// Stops serving until the node that announced this epoch has gone down.
+void greeted_suspend(struct node *node, uint64_t from, uint64_t epoch);
+
 // Whether this node still waits for the other members to report their topologies.
 bool greeted_listens(const struct node *node);
 

@@ -21,6 +21,7 @@ struct era {
     struct era_word word; // as things were at the last look
     uint64_t word_us;     // when that will have been true for long enough ..
     bool is_steady;       // .. and it has
+    uint64_t rejected_us; // when a rejected topology was last logged
 };
 
 struct shard_state {

@@ -428,8 +428,8 @@ void cluster_differs(struct node *node, uint64_t id, bool older)
         node_send(node, id, &message);
 }
 
-// False: the record cannot be read, or is a newer one and cannot be stored.
-static bool on_topology(struct node *node, const struct message *message)
+// False: the record cannot be read, or is a newer one that is rejected or cannot be stored.
+static bool on_topology(struct node *node, uint64_t from, const struct message *message)
 {
     struct topology *topology = NULL;
     uint64_t digest;
@@ -439,10 +439,14 @@ static bool on_topology(struct node *node, const struct message *message)
         return !message->payload.size;
     digest = topology_digest(topology);
     if (node->topology &&
-        (topology->cluster != node->topology->cluster || topology->epoch <= node->topology->epoch))
+        (topology->cluster != node->topology->cluster || topology->epoch <= node->topology->epoch)) {
         topology_free(topology);
-    else
+    } else if (era_rejects(node, from, topology)) {
+        topology_free(topology);
+        return false;
+    } else {
         err = cluster_adopt(node, topology, message->payload);
+    }
     // OVERLOADED passes with the next checkpoint, and cluster_upkeep asks for the record again.
     if (err && err != ERR_OVERLOADED)
         node_log(node, LOG_ALARM, "a newer topology cannot be stored: %s", err_text(err));
@@ -472,7 +476,7 @@ void cluster_message(struct node *node, uint64_t from, const struct message *mes
         on_topology_get(node, from, message);
         break;
     default:
-        if (on_topology(node, message))
+        if (on_topology(node, from, message))
             greeted_record(node, from);
         break;
     }
