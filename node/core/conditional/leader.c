@@ -41,89 +41,14 @@
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
+#include "node/core/conditional/moved.h"
 
 #include <inttypes.h>
 
-enum {
-    CLIENTLESS_US = 5000000, // between looks at a write whose client has gone
-    SUCCESSOR_US = 250000    // between the reads that a stopping leader sends to its successor
-};
+enum { CLIENTLESS_US = 5000000 }; // between looks at a write whose client has gone
 
 static const struct op_form task_form; // at the end of this file
 static void task_settle(struct node *node, struct op *op);
-
-// ---- after the shard has moved ------------------------------------------------------------------
-
-// A leader whose replica moves to another node cannot begin the term that would settle its open
-// writes. It sends a read of the latest to the new owners instead. Any leader that answers has a
-// newer term, which has applied each open write or made it void for good (term.c). The write is
-// therefore done exactly if the causal context of the answer contains its dot.
-//
-// A stopping leader does the same, because a new term of its own would preempt its successor.
-
-// The owner that leads in place of this stopping node, or 0.
-static uint64_t successor_of(const struct node *node, const struct task *task)
-{
-    return node->draining ? first_owner(node, task->poll.key.shard, UINT32_MAX) : 0;
-}
-
-static void moved_ask(struct node *node, struct task *task)
-{
-    struct request wish = task_wish(task);
-    struct request *read = arena_alloc(&node->arena, sizeof *read);
-    struct message message = {.kind = MESSAGE_FORWARD, .request = read};
-    uint64_t successor = successor_of(node, task);
-
-    request_init(read, METHOD_GET);
-    read->latest = true;
-    read->bucket = wish.bucket;
-    read->key = wish.key;
-    *read = request_again(node, &task->poll.op, read);
-    if (successor) {
-        message.op = op_asking(&task->poll.op);
-        node_send(node, successor, &message);
-        op_look_at(node, &task->poll.op, node->now_us + SUCCESSOR_US);
-    } else {
-        round_ask(node, &task->poll, &message, 1); // two owners would compete for the lead
-    }
-}
-
-// The task's term has ended, and owners may have accepted its write. Asks the present owners.
-static void moved_begin(struct node *node, struct task *task)
-{
-    task->state = TASK_MOVED;
-    round_begin(node, &task->poll);
-    moved_ask(node, task);
-}
-
-// True when the outcome is known. Then either the client has been told that the write is done, or
-// the write is void and the task has no dot any more.
-static bool moved_answered(struct node *node, struct task *task, uint64_t from,
-                           const struct message *message)
-{
-    const struct key *key = &task->poll.key;
-    struct op *op = &task->poll.op;
-    struct clock seen = clock_in(&node->arena);
-
-    // After the deadline, repair may have added the dot of a void write to the clocks (adopt.c).
-    if (message->kind != MESSAGE_FORWARDED || !message->reply ||
-        node->now_us >= op->deadline.item.key)
-        return false;
-    if (message->reply->err ||
-        token_decode(reply_kv(message->reply)->token, key->bucket, key->key, &seen)) {
-        if (round_answered(node, &task->poll, from, ERR_NOT_SERVING) && !successor_of(node, task))
-            moved_ask(node, task);
-        return false;
-    }
-    if (task->dot.actor <= clock_folded(&seen))
-        return false; // a compacted clock contains every old dot, so the request times out
-    if (clock_contains(&seen, task->dot)) {
-        task_reply_written(node, task);
-        op_origin_done(node, op);
-    }
-    task->dot = (struct dot){0};
-    return true;
-}
 
 // ---- the end of a task --------------------------------------------------------------------------
 
@@ -660,7 +585,7 @@ static bool is_due_elsewhere(const struct node *node, const struct task *task,
     if (!node_serves(node, task->poll.key.shard))
         return true;
     return leading && leading->phase == TERM_YIELDS &&
-           (!task->dot.counter || successor_of(node, task)) &&
+           (!task->dot.counter || moved_successor(node, task)) &&
            (origin->kind != ORIGIN_PEER || peer_knows_shutdown(node, origin->peer)) &&
            !leader_is_self(node, task->poll.key.shard);
 }

@@ -305,11 +305,13 @@ bool era_rejects(struct node *node, uint64_t from, const struct topology *record
         return false;
     greeted_suspend(node, from, record->epoch);
     if (node_once_in(node, &era->rejected_us, LOG_EVERY_US))
-        node_log(node, era->is_known ? LOG_ALARM : LOG_WARNING,
-                 "this disk predates a clock compaction on %s, which could discard its new writes, so "
-                 "it serves no requests; if all of its members were restored or have left, stop and wipe "
-                 "either the restored nodes or those that joined later",
-                 node_name_of(node, from));
+        node_log(
+            node, era->is_known ? LOG_ALARM : LOG_WARNING,
+            "this disk predates a clock compaction on %s, which could discard its new writes, so "
+            "it serves no requests; if all of its members were restored or have left, stop and "
+            "wipe "
+            "either the restored nodes or those that joined later",
+            node_name_of(node, from));
     return true;
 }
 

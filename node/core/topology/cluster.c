@@ -438,8 +438,8 @@ static bool on_topology(struct node *node, uint64_t from, const struct message *
     if (!message->payload.size || topology_decode(message->payload, &topology))
         return !message->payload.size;
     digest = topology_digest(topology);
-    if (node->topology &&
-        (topology->cluster != node->topology->cluster || topology->epoch <= node->topology->epoch)) {
+    if (node->topology && (topology->cluster != node->topology->cluster ||
+                           topology->epoch <= node->topology->epoch)) {
         topology_free(topology);
     } else if (era_rejects(node, from, topology)) {
         topology_free(topology);

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// A leader whose replica moves to another node cannot begin the term that would settle its open
+// writes. It sends a read of the latest to the new owners instead. Any leader that answers has a
+// newer term, which has applied each open write or made it void for good (term.c). The write is
+// therefore done exactly if the causal context of the answer contains its dot.
+//
+// A stopping leader does the same, because a new term of its own would preempt its successor.
+#ifndef NODE_CORE_CONDITIONAL_MOVED_H
+#define NODE_CORE_CONDITIONAL_MOVED_H
+
+#include "node/core/conditional/task.h"
+
+// The owner that leads in place of this stopping node, or 0.
+uint64_t moved_successor(const struct node *node, const struct task *task);
+
+void moved_ask(struct node *node, struct task *task);
+
+// The task's term has ended, and owners may have accepted its write. Asks the present owners.
+void moved_begin(struct node *node, struct task *task);
+
+// True when the outcome is known. Then either the client has been told that the write is done, or
+// the write is void and the task has no dot any more.
+bool moved_answered(struct node *node, struct task *task, uint64_t from,
+                           const struct message *message);
+
+#endif
