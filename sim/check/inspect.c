@@ -187,7 +187,8 @@ static bool record_awaits_reaping(struct store *store, struct arena *arena,
         return false;
     lifetime = lifetime_decode(arena, &view.object);
     for (uint32_t i = 0; i < item->object.count; i++) {
-        if (deadline_outlasts(lifetime_deadline(&lifetime, &item->object, &item->object.versions[i]), wall_ms))
+        if (deadline_outlasts(
+                lifetime_deadline(&lifetime, &item->object, &item->object.versions[i]), wall_ms))
             return false;
     }
     return true;

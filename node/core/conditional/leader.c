@@ -18,6 +18,7 @@
 #include "node/core/conditional/leader.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/conditional/moved.h"
 #include "node/core/conditional/recall.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
@@ -41,7 +42,6 @@
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
-#include "node/core/conditional/moved.h"
 
 #include <inttypes.h>
 

@@ -44,7 +44,7 @@ void moved_begin(struct node *node, struct task *task)
 }
 
 bool moved_answered(struct node *node, struct task *task, uint64_t from,
-                           const struct message *message)
+                    const struct message *message)
 {
     const struct key *key = &task->poll.key;
     struct op *op = &task->poll.op;
@@ -56,7 +56,8 @@ bool moved_answered(struct node *node, struct task *task, uint64_t from,
         return false;
     if (message->reply->err ||
         token_decode(reply_kv(message->reply)->token, key->bucket, key->key, &seen)) {
-        if (round_answered(node, &task->poll, from, ERR_NOT_SERVING) && !moved_successor(node, task))
+        if (round_answered(node, &task->poll, from, ERR_NOT_SERVING) &&
+            !moved_successor(node, task))
             moved_ask(node, task);
         return false;
     }

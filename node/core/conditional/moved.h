@@ -21,6 +21,6 @@ void moved_begin(struct node *node, struct task *task);
 // True when the outcome is known. Then either the client has been told that the write is done, or
 // the write is void and the task has no dot any more.
 bool moved_answered(struct node *node, struct task *task, uint64_t from,
-                           const struct message *message);
+                    const struct message *message);
 
 #endif

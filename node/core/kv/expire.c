@@ -18,8 +18,8 @@
 // Too weak a read would bring back what was replaced or deleted long ago. That is why no stand-in
 // counts in it, and why a bucket can ask for more answers than a quorum but not for fewer.
 //
-// In a finalized cluster, a Redis key is not copied. A string or a single member gets a renewal, and
-// a whole set or hash a new period in its expiry register (node/data/expiry).
+// In a finalized cluster, a Redis key is not copied. A string or a single member gets a renewal,
+// and a whole set or hash a new period in its expiry register (node/data/expiry).
 #include "node/core/kv/expire.h"
 
 #include "node/core/kv/api.h"
@@ -35,6 +35,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
+#include "node/core/shard/copies.h"
 
 #include <inttypes.h>
 
@@ -236,10 +237,20 @@ static void renew_merged(struct node *node, struct poll *poll, const struct requ
                                   .prolonged = &lifetime,
                                   .properties = &poll->properties,
                                   .trace = buffer_slice(&poll->trace)};
+    int err = 0;
 
     key.bucket = request->bucket; // these outlast the read
     key.key = request->key;
     object_copy(&node->arena, &latest, &copy);
+    // The renewal of one member must close the periods that only other replicas have.
+    if (lifetime.count && !expires_whole_key(request) && node_holds(node, key.shard))
+        err = own_repair(node, poll, &copy);
+    if (err) {
+        reply_error(
+            node, &poll->op.origin, METHOD_EXPIRE, ERR_UNAVAILABLE,
+            "the coordinator cannot store the key's present expiry: nothing was written; retry");
+        return;
+    }
     if (renewal_write(node, &poll->op.origin, request, &key, write))
         return;
     if (request->write.follows_read)

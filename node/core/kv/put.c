@@ -224,6 +224,16 @@ static void field_delta_finish(struct write *write)
     }
 }
 
+// An expired renewal of a field must not be kept: it would join a later one and revive its sums.
+static bool field_has_renewal(const struct write *write)
+{
+    for (uint32_t i = 0; i < write->undated.count; i++) {
+        if (version_is_renewal(&write->undated.versions[i]))
+            return true;
+    }
+    return false;
+}
+
 // All of the new version but its dot.
 static void version_make(struct node *node, struct write *write)
 {
@@ -272,7 +282,7 @@ static void delta_make(struct node *node, struct write *write, const struct obje
         renewal.dot.counter += write->found.renews; // the sum has the first dot
         delta_renew(&node->arena, &write->delta, renewal, node->expiry_ms);
     }
-    if (write->renewed || write->found.has_expired)
+    if ((write->renewed || write->found.has_expired) && !field_has_renewal(write))
         lapsed_keep(node, write->key, stored, &write->delta);
     field_delta_finish(write);
 }

@@ -291,6 +291,27 @@ static int copy_fold(struct node *node, uint32_t shard, uint32_t era)
     return store_fold(node->store, shard, fold, &position);
 }
 
+// Whether the record's last compaction is one in which this disk took part.
+static bool fold_is_shared(const struct node *node, const struct topology *record)
+{
+    const struct topology *own = node->topology;
+    int self = topology_member(record, node->settings.self.id);
+    bool has_match = false;
+
+    if (record->fold != own->fold)
+        return record->fold == own->era && self >= 0 &&
+               record->members[self].folded == disk_sum(node, record->fold);
+    for (uint32_t i = 0; i < own->member_count; i++) {
+        int at = topology_member(record, own->members[i].id);
+        uint64_t sum = at < 0 ? 0 : record->members[at].folded;
+
+        if (sum && own->members[i].folded && sum != own->members[i].folded)
+            return false;
+        has_match |= sum && own->members[i].folded;
+    }
+    return has_match || !own->fold || (self >= 0 && !own->members[node->self].folded);
+}
+
 // If every member was restored, they agree on an era that a node which joined later has compacted.
 // After another restart nobody knows which dots are new, so such a record counts only if it comes
 // from a member, which shows that not all of them were restored.
@@ -300,13 +321,17 @@ bool era_rejects(struct node *node, uint64_t from, const struct topology *record
     struct era *era = &node->shards->era;
     bool is_removed = topology_member(record, node->settings.self.id) < 0;
 
-    if (!node->topology || node->self < 0 || record->fold <= node->topology->era ||
-        (member_is(node, from) && (!era->is_known || is_removed)))
+    if (!node->topology || node->self < 0)
         return false;
+    if (member_is(node, from) ? !era->is_known || is_removed || record->fold <= node->topology->era
+                              : fold_is_shared(node, record))
+        return false;
+    if (topology_member(record, from) < 0) // a spare node is no reason to stop serving
+        return true;
     greeted_suspend(node, from, record->epoch);
     if (node_once_in(node, &era->rejected_us, LOG_EVERY_US))
         node_log(
-            node, era->is_known ? LOG_ALARM : LOG_WARNING,
+            node, era->is_known && !is_removed ? LOG_ALARM : LOG_WARNING,
             "this disk predates a clock compaction on %s, which could discard its new writes, so "
             "it serves no requests; if all of its members were restored or have left, stop and "
             "wipe "

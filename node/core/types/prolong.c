@@ -21,7 +21,8 @@ static bool member_differs(const struct store_item *item, const struct lifetime 
     for (uint32_t i = 0; i < item->object.count; i++) {
         const struct version *version = &item->object.versions[i];
 
-        if (lifetime_deadline(a, &item->object, version) != lifetime_deadline(b, &item->object, version))
+        if (lifetime_deadline(a, &item->object, version) !=
+            lifetime_deadline(b, &item->object, version))
             return record_is_member(item->bucket, item->key);
     }
     return false;

@@ -127,16 +127,13 @@ static uint64_t periods_apply(const struct lifetime *lifetime, uint32_t from, ui
     return deadline_ms;
 }
 
-uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member,
-                           const struct version *version)
+static uint64_t value_deadline(const struct lifetime *lifetime, const struct object *member,
+                               const struct version *version)
 {
     uint32_t count = lifetime->count, next = 0;
-    struct renewed renewed;
+    struct renewed renewed = renewals_apply(member, version);
     uint64_t deadline_ms;
 
-    if (member->count == 1 || version_is_renewal(version))
-        return periods_apply(lifetime, 0, count, version, version_deadline(member, version));
-    renewed = renewals_apply(member, version);
     while (renewed.by && next < count && !period_covers(&lifetime->periods[next], renewed.by))
         next += 1;
     deadline_ms = periods_apply(lifetime, 0, next, version, version->expires_ms);
@@ -145,6 +142,31 @@ uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object 
         (next == count || period_covers(&lifetime->periods[next], version)))
         deadline_ms = renewed.deadline_ms;
     return periods_apply(lifetime, next, count, version, deadline_ms);
+}
+
+// A renewal ends with the last value of its record. Without any value, it has already expired.
+static uint64_t renewal_deadline(const struct lifetime *lifetime, const struct object *member,
+                                 const struct version *renewal)
+{
+    uint64_t own_ms =
+        periods_apply(lifetime, 0, lifetime->count, renewal, renewed_deadline(member, renewal));
+    uint64_t last_ms = 1;
+
+    for (uint32_t i = 0; i < member->count && last_ms; i++) {
+        const struct version *version = &member->versions[i];
+        uint64_t deadline_ms =
+            version_is_renewal(version) ? 1 : value_deadline(lifetime, member, version);
+
+        last_ms = deadline_outlasts(deadline_ms, last_ms) ? deadline_ms : last_ms;
+    }
+    return last_ms && deadline_outlasts(own_ms, last_ms) ? last_ms : own_ms;
+}
+
+uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member,
+                           const struct version *version)
+{
+    return version_is_renewal(version) ? renewal_deadline(lifetime, member, version)
+                                       : value_deadline(lifetime, member, version);
 }
 
 struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetime,
@@ -165,7 +187,8 @@ struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetim
 struct object lifetime_surviving(struct arena *arena, const struct lifetime *lifetime,
                                  const struct object *member, uint64_t wall_ms)
 {
-    struct object left = {arena_alloc(arena, member->count * sizeof *left.versions), 0, member->rest};
+    struct object left = {arena_alloc(arena, member->count * sizeof *left.versions), 0,
+                          member->rest};
 
     for (uint32_t i = 0; i < member->count; i++) {
         if (deadline_outlasts(lifetime_deadline(lifetime, member, &member->versions[i]), wall_ms))

@@ -63,7 +63,8 @@ struct lifetime lifetime_decode(struct arena *arena, const struct object *stored
 struct slice lifetime_encode(struct arena *arena, const struct lifetime *lifetime);
 
 // When a version of a member expires; 0: never.
-uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member, const struct version *version);
+uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member,
+                           const struct version *version);
 
 // The member with those deadlines in `expires_ms`. Never store the result.
 struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetime,

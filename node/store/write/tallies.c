@@ -115,9 +115,9 @@ static void note(struct followed *followed, const struct key *key, const struct 
         return;
     left = arena_alloc(arena, object->count * sizeof *left);
     for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = is_member
-                                  ? lifetime_deadline(&followed->lifetime, object, &object->versions[i])
-                                  : version_deadline(object, &object->versions[i]);
+        uint64_t expires_ms =
+            is_member ? lifetime_deadline(&followed->lifetime, object, &object->versions[i])
+                      : version_deadline(object, &object->versions[i]);
 
         if (expires_ms && expires_ms <= followed->judged_ms) {
             followed->expired += (uint64_t)one;
