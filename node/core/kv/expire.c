@@ -33,9 +33,9 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/shard/copies.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
-#include "node/core/shard/copies.h"
 
 #include <inttypes.h>
 
