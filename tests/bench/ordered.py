@@ -141,7 +141,8 @@ def others_load():
     record = json.loads(dump.stdout)
     name = record["key"]
     table_id = (base64.b64decode(name) if "key_encoding" in record else name.encode())[1:9]
-    with subprocess.Popen([QUORATE, "load", "-"], stdin=subprocess.PIPE, text=True) as load:
+    with subprocess.Popen([QUORATE, "load", "-"], stdin=subprocess.PIPE, stdout=sys.stderr,
+                          text=True) as load:
         for number in range(1, OTHERS):
             group = table_id + b"S%d" % (number // 10)
             name = bytes([len(group)]) + group + b"S%08d" % number
