@@ -6,8 +6,8 @@
 # right result, and a user without the permission is told so.
 set -u
 if [ -z "${ONE_ENDPOINT_INSIDE:-}" ]; then
-    unshare -n true 2>/dev/null || {
-        echo 'no network namespace can be made here'
+    unshare -n ip link set lo up 2>/dev/null || {
+        echo 'ip is not installed, or no network namespace can be made here'
         exit 77
     }
     ONE_ENDPOINT_INSIDE=1 exec unshare -n "$0"
