@@ -35,8 +35,7 @@ fail() {
 start() {
     node_start "$1" "${2:-$QUORATE_BIN}/quorate-node" "${apis[@]}" --gossip-profile lan \
         --memory 16M --log-segment 256K --feed-max 1M
-    echo "${node_pids[$1]}" >"pid$1"
-    node_ready "$1"
+    node_ready "$1" && echo "${node_pids[$1]}" >"pid$1" # the brief peak during startup would hide a leak
 }
 
 # job NAME COMMAND...
