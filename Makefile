@@ -235,7 +235,7 @@ clean: ## remove build/
 # have them; without them those tests are skipped, with the reason.
 deps: ## install missing build dependencies
 	@tests/deps.sh
-	@if [ "$(CI)" = true ]; then timeout 300 tests/deps.sh --extra || true; fi
+	@if [ "$(CI)" = true ]; then tests/deps.sh --extra || true; fi
 
 deps-extra: ## install optional tools for developers and some tests
 	@tests/deps.sh --extra

@@ -71,7 +71,8 @@ apt() {
     hurry=
     [ "${CI:-}" != true ] || hurry='-o Dpkg::Options::=--force-unsafe-io'
     # shellcheck disable=SC2086
-    $as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Dpkg::Use-Pty=0 $hurry "$@"
+    $as_root timeout --foreground "${apt_seconds:-0}" env DEBIAN_FRONTEND=noninteractive \
+        apt-get -qq -y -o Dpkg::Use-Pty=0 $hurry "$@"
 }
 
 lists_empty() {
@@ -159,7 +160,16 @@ install_extra() {
     fi
     echo "deps-extra: installing$wanted"
     keep_services_down
+    # CI limits only the downloads, because an interrupted dpkg leaves programs that do not work.
+    [ "${CI:-}" != true ] || apt_seconds=150
     apt update || echo 'deps-extra: apt-get update failed; using the existing package lists'
+    # shellcheck disable=SC2086
+    apt install --download-only --no-install-recommends $wanted >build/deps-extra.log 2>&1
+    if [ $? = 124 ]; then
+        echo 'deps-extra: the download took too long, so nothing was installed'
+        return 0
+    fi
+    apt_seconds=0
     # shellcheck disable=SC2086
     if apt install --no-install-recommends $wanted >build/deps-extra.log 2>&1; then
         return 0
