@@ -4,6 +4,7 @@
 #include "sim/dynamo/workload.h"
 
 #include "base/check.h"
+#include "node/data/region.h"
 #include "sim/dynamo/audit.h"
 #include "sim/dynamo/mirror.h"
 #include "sim/world/host.h"
@@ -271,6 +272,18 @@ static bool must_succeed_locally(const struct play *play, const struct call *cal
            (reads ? !call->is_consistent : call->kind->record == result_describe_table);
 }
 
+// A node must refuse a `local` read if no committed plan gives its region a replica.
+static bool is_refused_for_region(const struct play *play, const struct call *call)
+{
+    struct sim *sim = play->frontend->setup.sim;
+    const struct node *node = host_node(sim, call->node);
+    const struct topology *topology = node ? node_topology(node) : NULL;
+
+    return topology && call->is_local && !call->is_consistent &&
+           call_failed_with(call, "", "has no replicas") &&
+           regions_find(&topology->regions, host_member(sim, call->node)->region) < 0;
+}
+
 // L4. NULL if the call was answered as well as it had to be.
 static const char *availability_problem(const struct play *play, const struct call *call)
 {
@@ -278,7 +291,7 @@ static const char *availability_problem(const struct play *play, const struct ca
         return "took over ten seconds on a healthy cluster";
     // A write that races DeleteTable may end with an unknown outcome even without faults.
     if (!call_failed_with(call, "InternalServerError", "") ||
-        call_failed_with(call, "", "was deleted"))
+        call_failed_with(call, "", "was deleted") || is_refused_for_region(play, call))
         return NULL;
     if (must_succeed(play))
         return "failed on a healthy cluster";
