@@ -313,8 +313,8 @@ static bool fold_is_shared(const struct node *node, const struct topology *recor
 }
 
 // If every member was restored, they agree on an era that a node which joined later has compacted.
-// After another restart nobody knows which dots are new, so such a record counts only if it comes
-// from a member, which shows that not all of them were restored.
+// After another restart, a node cannot tell which of its dots are new. It therefore accepts such a
+// record only from a member, which shows that not all members were restored.
 bool era_rejects(struct node *node, uint64_t from, const struct topology *record)
 {
     enum { LOG_EVERY_US = 60000000 };
