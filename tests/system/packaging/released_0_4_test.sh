@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# The data directories, backups, dump, feed cursor, setting and metric names, and client programs of
+# release 0.4 (4ef94abf) still work. tests/released/write.sh wrote the data.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+release=$PWD/tests/released/4ef94abf
+# shellcheck source=tests/lib/released_data.sh
+. tests/lib/released_data.sh
+tar xJf "$release/saved.tar.xz" -C "$TMPDIR" && tar xJf "$release/headers.tar.xz" -C "$TMPDIR" || exit 1
+
+new_values_are_there() {
+    local n deadline=$((SECONDS + 60))
+    says 0 get -b documents {0001..1000} --r all --timeout 30s
+    [ "$(grep -cFf <(documents | cut -f 2) <<<"$out")" = 1000 ] || fail "$state: compressed values"
+    says 0 bucket show limited --format json
+    has '"max_rate":5000,"max_bytes":1073741824'
+    if [ "$state" = dump ]; then # load sends the remaining TTL, which shifts the deadline slightly
+        redis_says "$redis" 'persist ada' 1
+    else
+        redis_says "$redis" 'expiretime ada' 4102444800
+        redis_says "$redis" 'expiretime tags' 4102444800
+    fi
+    # An interrupted transaction blocks its items until it is resolved.
+    for n in {1..8}; do
+        until transfer "$n"; do
+            ((SECONDS < deadline)) || { fail "$state: transfer $n" && return; }
+            sleep 0.2
+        done
+    done
+    # Each account has had at least one transfer from the release and one from this test.
+    out=$(dynamo Scan '{"TableName":"accounts","ConsistentRead":true}')
+    grep -oP '"N":"\K[^"]*' <<<"$out" |
+        awk '$1 >= 14 || $1 <= -14 { count++; sum += $1 } END { exit count != 16 || sum }' ||
+        fail "$state: accounts: $out"
+}
+
+for state in clean killed; do
+    directories_open
+    new_values_are_there
+    soon 0 cluster status --format json
+    has '"finalized":true'
+    says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
+    says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
+    grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"
+    has '"fresh"'
+    if [ "$state" = clean ]; then
+        says 0 backup "$TMPDIR/backup" # continues the release's backup
+        says 0 backup verify "$TMPDIR/backup"
+        programs_run "$TMPDIR/headers"
+    fi
+    cluster_delete 1 2 3 4
+done
+
+for state in backup dump; do
+    cluster_create 4
+    case $state in
+    backup) says 0 restore "$TMPDIR/encrypted" --key-file "$TMPDIR/backup.key" ;;
+    dump) says 0 load "$TMPDIR/dump.jsonl" ;;
+    esac
+    says 0 verify --wait 50s
+    values_are_there
+    new_values_are_there
+    cluster_delete 1 2 3
+done
+[ "$failures" = 0 ]
