@@ -405,8 +405,8 @@ key's causal context. Colour and progress appear only on terminals.
 
 *user list*, *user add* NAME, *user password* NAME, *user remove* NAME
 	Lists and changes users. A new password is read from a prompt or from the first line of standard
-	input. With *--no-password*, the user authenticates only with certificates. Every user may change
-	their own password.
+	input. With *--no-password*, the user authenticates only with a certificate or an API key. Every user may
+	change their own password.
 
 *user grant* NAME RIGHTS BUCKET, *user revoke* NAME RIGHTS BUCKET
 	Grants or revokes permissions. RIGHTS is _read_, _write_ or _admin_, or several separated by commas.
