@@ -29,7 +29,7 @@ for section in ${SECTIONS:-peers uncached scale grow regions tls processes load 
         ;;
     grow) PARTS='join double' KEYS=200000 DOUBLE_KEYS=200000 QUIET=3 AFTER=3 tests/bench/grow.sh --write ;;
     regions) DURATION=3 capture ;;
-    tls) PARTS='read write' ROUNDS=3 DURATION=1 capture ;;
+    tls) PARTS='read write' ROUNDS=7 DURATION=1 capture ;;
     processes) ROUNDS=3 DURATION=1 capture ;;
     load) KEYS=200000 capture ;;
     ordered) LARGE=20000 OTHERS=50000 DELETED=5000 capture ;;
