@@ -228,7 +228,7 @@ bench_machine() {
     disk=$(df --output=fstype "$bench_dir" | tail -n 1)
     echo "$(nproc) cores (${processor:-unknown}), $memory, $disk, $(uname -sr), $(date -u +%F);" \
         "quorate $(git rev-parse --short HEAD 2>/dev/null || echo without git)$(
-            git diff --quiet HEAD 2>/dev/null || echo ' with changes')"
+            git diff --quiet HEAD -- ':!docs' ':!README.md' 2>/dev/null || echo ' with changes')"
 }
 
 # Processor time of the machine so far: all of it, and what its host took.
