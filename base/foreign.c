@@ -3,7 +3,6 @@
 
 static const struct foreign foreigns[] = {
     {"\x1f\x8b\x08", 3, "this is compressed with gzip", "gzip -dc"},
-    {"\x28\xb5\x2f\xfd", 4, "this is compressed with zstd", "zstd -dc"},
     {"\xfd"
      "7zXZ\0",
      6, "this is compressed with xz", "xz -dc"},
@@ -45,8 +44,16 @@ static bool is_rdb(struct slice start)
            (memcmp(start.data, "REDIS0", 6) == 0 || memcmp(start.data, "VALKEY", 6) == 0);
 }
 
+bool foreign_is_zstd(struct slice start)
+{
+    return start.size >= 4 &&
+           (memcmp(start.data, "\x28\xb5\x2f\xfd", 4) == 0 ||
+            ((start.data[0] & 0xf0) == 0x50 && memcmp(start.data + 1, "\x2a\x4d\x18", 3) == 0));
+}
+
 const struct foreign *foreign_find(struct slice start)
 {
+    static const struct foreign zstd = {NULL, 0, "this is compressed with zstd", "zstd -dc"};
     static const struct foreign rdb = {
         NULL, 0,
         "this is a Redis RDB file, which quorate cannot read: start redis-server on it, and use "
@@ -55,6 +62,8 @@ const struct foreign *foreign_find(struct slice start)
 
     if (is_rdb(start))
         return &rdb;
+    if (foreign_is_zstd(start))
+        return &zstd;
     for (size_t i = 0; i < sizeof foreigns / sizeof foreigns[0]; i++) {
         if (start.size >= foreigns[i].size &&
             memcmp(start.data, foreigns[i].start, foreigns[i].size) == 0)

@@ -12,6 +12,10 @@ struct foreign {
     const char *program; // makes lines of it: "gzip -dc"; NULL: none does
 };
 
+// A zstd file begins with a frame of data, or with a skippable frame as pzstd writes it (RFC 8878,
+// section 3.1.2).
+bool foreign_is_zstd(struct slice start);
+
 // NULL when the start of a file, its first 64 bytes or all, does not look like any of them.
 const struct foreign *foreign_find(struct slice start);
 

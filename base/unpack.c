@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/foreign.h"
 
 #include <stdlib.h>
 #include <zlib.h>
@@ -27,7 +28,7 @@ static bool begins(struct slice start, const char *bytes, size_t size)
 
 struct unpack *unpack_new(struct slice start)
 {
-    bool zstd = begins(start, "\x28\xb5\x2f\xfd", 4);
+    bool zstd = foreign_is_zstd(start);
     struct unpack *unpack;
 
     if (!zstd && !begins(start, "\x1f\x8b\x08", 3))

@@ -131,6 +131,9 @@ void portrait_add(const struct traces *traces, const char *path, struct buffer *
                           "select the key column "
                           "with --columns\n",
                           traces->layout.seen);
+    if (traces->layout.preamble > 0)
+        buffer_add_format(out, "skipped %u line%s of comments or titles at the start\n",
+                          traces->layout.preamble, traces->layout.preamble > 1 ? "s" : "");
     if (traces->passed_over > 0)
         buffer_add_format(out, "%s lines were skipped because the key is empty or too long\n",
                           count_text(&arena, traces->passed_over));

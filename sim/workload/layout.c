@@ -10,6 +10,8 @@
 
 #define WHOLE_LINES "lines"
 
+enum { SAMPLE_LINES = 16 }; // that must agree on a layout
+
 // ---- what is known ------------------------------------------------------------------------------
 
 // Layouts in which traces are published. `form` has a letter for each column of a line: n a number,
@@ -406,21 +408,78 @@ static int name_find(const char *name, const struct sample *sample, struct layou
     return option_refuse(why, "the first lines do not match --layout %s: use --columns", name);
 }
 
-int layout_find(const char *columns, const char *name, const struct sample *sample,
+static int sample_find(const char *columns, const char *name, struct sample sample,
+                       struct layout *out, struct buffer *why)
+{
+    sample.count = sample.count < SAMPLE_LINES ? sample.count : SAMPLE_LINES;
+    if (columns && strchr(columns, '='))
+        return columns_name(columns, &sample, out, why);
+    if (!columns)
+        return name_find(name, &sample, out, why);
+    columns_place(columns, &sample, out);
+    return 0;
+}
+
+// ---- comments and titles ------------------------------------------------------------------------
+
+// The last lines of the head, which are below any comment, title or header.
+static struct sample body_of(const struct sample *head)
+{
+    unsigned count = head->count > SAMPLE_LINES ? head->count / 2 : head->count * 3 / 4;
+
+    count = count < SAMPLE_LINES ? count : SAMPLE_LINES;
+    return (struct sample){head->lines + head->count - count, count};
+}
+
+static bool begins_with(struct slice line, const char *text)
+{
+    return line.size >= strlen(text) && memcmp(line.data, text, strlen(text)) == 0;
+}
+
+// A key such as #music is no comment, so such a line counts only if it does not fit the table.
+static bool is_preamble(struct slice line, char separator, unsigned columns)
+{
+    unsigned own = separator ? columns_of(&(struct sample){&line, 1}, separator) : 0;
+
+    if (begins_with(line, "# ") || slice_is(line, "#"))
+        return true;
+    return separator && (begins_with(line, "sep=") || (line.data[0] == '#' && own != columns) ||
+                         (own == 1 && separator != ' '));
+}
+
+// With an empty body, this counts only the lines that are comments in any file.
+static unsigned preamble_of(const struct sample *head, const struct sample *body)
+{
+    char separator = separator_of(body, 2);
+    unsigned columns = separator ? columns_of(body, separator) : 0;
+    unsigned count = 0;
+
+    while (count < head->count && is_preamble(head->lines[count], separator, columns))
+        count += 1;
+    return count;
+}
+
+int layout_find(const char *columns, const char *name, const struct sample *head,
                 struct layout *out, struct buffer *why)
 {
+    struct sample body = body_of(head);
+    unsigned preamble = preamble_of(head, &body);
+    int err;
+
     *out = (struct layout){0};
-    if (columns && strchr(columns, '='))
-        return columns_name(columns, sample, out, why);
-    if (columns) {
-        columns_place(columns, sample, out);
-        return 0;
-    }
-    if (name && strcmp(name, WHOLE_LINES) == 0) {
+    if (!columns && name && strcmp(name, WHOLE_LINES) == 0) {
         out->name = WHOLE_LINES;
         return 0;
     }
-    return name_find(name, sample, out, why);
+    if (preamble == LAYOUT_HEAD)
+        return option_refuse(why, "the first %d lines are comments: remove them", LAYOUT_HEAD);
+    err = sample_find(columns, name,
+                      (struct sample){head->lines + preamble, head->count - preamble}, out, why);
+    out->preamble = out->separator ? preamble : preamble_of(head, &(struct sample){0});
+    // A header, a row of units or any other odd line must not hide the table below it.
+    if (!err && !out->separator && body.count > 1 && body.lines >= head->lines + out->preamble)
+        err = lines_find(&body, out, why);
+    return err;
 }
 
 void layout_binary(struct layout *out)

@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 
-enum { LAYOUT_COLUMNS_MAX = 32, LAYOUT_SAMPLE = 16 };
+enum { LAYOUT_COLUMNS_MAX = 32, LAYOUT_HEAD = 256 };
 
 // X(name, word in --columns, what it is)
 #define COLUMN_MAP(X)                                                                              \
@@ -27,18 +27,19 @@ enum column {
 };
 
 struct layout {
-    const char *name; // "twitter"; NULL: the columns were given
-    char separator;   // 0: each line is a key
-    bool header;      // the first line has the names of the columns
-    unsigned count;   // columns up to the last that is wanted
+    const char *name;  // "twitter"; NULL: the columns were given
+    char separator;    // 0: each line is a key
+    unsigned preamble; // comments and titles at the start, which are not requests
+    bool header;       // the line after the preamble has the names of the columns
+    unsigned count;    // columns up to the last that is wanted
     enum column columns[LAYOUT_COLUMNS_MAX];
     unsigned whole; // columns that a line has; what is more belongs to the key. 0: not known
     unsigned seen;  // each line is a key, but has so many columns; else 0
 };
 
-// Lines at the start of a file, empty ones left out.
+// Consecutive lines among the first LAYOUT_HEAD of a file, empty ones left out.
 struct sample {
-    struct slice lines[LAYOUT_SAMPLE];
+    const struct slice *lines;
     unsigned count;
 };
 
@@ -50,7 +51,7 @@ void layout_binary(struct layout *out);
 // `columns` like "time,key,-,size" or "key=url,time=ts"; `name` one of layout_names; NULL: not
 // given. ERR_INVALID when it does not fit the lines, or when neither is given and it is not plain
 // which column has the key; `why` then says so (a sentence without a full stop).
-int layout_find(const char *columns, const char *name, const struct sample *sample,
+int layout_find(const char *columns, const char *name, const struct sample *head,
                 struct layout *out, struct buffer *why);
 
 // False when these are no columns, or there is no layout of that name; `why` says what is allowed.

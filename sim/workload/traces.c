@@ -105,8 +105,9 @@ static int take(struct reading *reading, struct slice line, uint64_t number, str
 // The first lines, copied; how many were read, or an error.
 struct head {
     struct buffer bytes;
-    size_t ends[LAYOUT_SAMPLE];
-    uint64_t numbers[LAYOUT_SAMPLE];
+    size_t ends[LAYOUT_HEAD];
+    uint64_t numbers[LAYOUT_HEAD];
+    struct slice lines[LAYOUT_HEAD];
     struct sample sample;
 };
 
@@ -116,7 +117,7 @@ static int head_read(struct lines *lines, struct head *head, struct buffer *why)
     size_t begin = 0;
     int got = 1;
 
-    while (head->sample.count < LAYOUT_SAMPLE && (got = lines_next(lines, &line, why)) > 0) {
+    while (head->sample.count < LAYOUT_HEAD && (got = lines_next(lines, &line, why)) > 0) {
         if (field_trimmed(line).size == 0)
             continue;
         buffer_add_slice(&head->bytes, line);
@@ -124,10 +125,50 @@ static int head_read(struct lines *lines, struct head *head, struct buffer *why)
         head->ends[head->sample.count++] = head->bytes.size;
     }
     for (unsigned i = 0; i < head->sample.count; i++) {
-        head->sample.lines[i] = slice_of(head->bytes.data + begin, head->ends[i] - begin);
+        head->lines[i] = slice_of(head->bytes.data + begin, head->ends[i] - begin);
         begin = head->ends[i];
     }
+    head->sample.lines = head->lines;
     return got;
+}
+
+// Why these lines are not text with one request per line, or NULL. A tenth of compressed or random
+// bytes are control characters, and records of numbers have more.
+static const char *not_text(const struct sample *sample)
+{
+    size_t bytes = 0, controls = 0, returns = 0;
+
+    for (const struct slice *line = sample->lines; line < sample->lines + sample->count; line++) {
+        bytes += line->size;
+        for (size_t i = 0; i < line->size; i++) {
+            controls += line->data[i] < ' ' && line->data[i] != '\t' && line->data[i] != '\r';
+            returns += i > 0 && line->data[i - 1] == '\r' && line->data[i] != '\r';
+        }
+    }
+    if (controls > 1 && controls > bytes / 32)
+        return "this is binary data: convert it to text with one request per line, or name its "
+               "format with --layout";
+    if (returns > 0 && returns >= sample->count)
+        return "the lines end with a bare carriage return: convert them with tr '\\r' '\\n'";
+    return NULL;
+}
+
+// A file that is not text often has a first line that is too long, and that is not the cause.
+static int head_take(struct reading *reading, struct head *head, struct buffer *why)
+{
+    const char *layout = reading->setup->layout, *cause = NULL;
+    size_t before = why->size;
+    int got = head_read(&reading->lines, head, why);
+    struct slice buffered = lines_head(&reading->lines);
+
+    if (got == ERR_TOO_LARGE && head->sample.count == 0)
+        cause = not_text(&(struct sample){&buffered, 1});
+    else if ((got >= 0 || got == ERR_TOO_LARGE) && !(layout && strcmp(layout, "lines") == 0))
+        cause = not_text(&head->sample);
+    if (!cause)
+        return got;
+    why->size = before;
+    return option_refuse(why, "%s: %s", reading->lines.name, cause);
 }
 
 static int find_layout(struct reading *reading, const struct head *head, struct buffer *why)
@@ -184,12 +225,13 @@ static int read_binary(struct reading *reading, struct buffer *why)
 static int read_text(struct reading *reading, struct buffer *why)
 {
     struct lines *lines = &reading->lines;
+    const struct layout *layout = &reading->traces->layout;
     struct head head = {0};
     struct slice line;
-    int got = head_read(lines, &head, why);
+    int got = head_take(reading, &head, why);
     int err = got < 0 ? got : find_layout(reading, &head, why);
 
-    for (unsigned i = reading->traces->layout.header; i < head.sample.count && !err; i++)
+    for (unsigned i = layout->preamble + layout->header; i < head.sample.count && !err; i++)
         err = take(reading, head.sample.lines[i], head.numbers[i], why);
     buffer_done(&head.bytes);
     while (!err && got > 0 && (got = lines_next(lines, &line, why)) > 0)

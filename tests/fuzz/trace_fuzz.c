@@ -2,6 +2,7 @@
 // Any bytes as a trace, its lines taken whole, by what they look like and by columns, and as a file
 // of delays: refused with a sentence, or every line is counted and no key stands there twice.
 #include "base/check.h"
+#include "base/foreign.h"
 #include "sim/number/delay.h"
 #include "sim/workload/traces.h"
 
@@ -47,7 +48,7 @@ static void look_at(const struct trace *trace, struct slice bytes)
 // Packed files have other lines, a mark in front of the first is none of it.
 static bool is_plain(struct slice bytes)
 {
-    static const char *const starts[] = {"\x1f\x8b\x08", "\x28\xb5\x2f\xfd", "\xef\xbb\xbf"};
+    static const char *const starts[] = {"\x1f\x8b\x08", "\xef\xbb\xbf"};
 
     for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
         size_t size = strlen(starts[i]);
@@ -55,7 +56,7 @@ static bool is_plain(struct slice bytes)
         if (bytes.size >= size && memcmp(bytes.data, starts[i], size) == 0)
             return false;
     }
-    return true;
+    return !foreign_is_zstd(bytes);
 }
 
 static void read_traces(const char *path, struct slice bytes)

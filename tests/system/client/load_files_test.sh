@@ -147,6 +147,7 @@ check_lines() {
 check_foreign() {
     refuses '\x1f\x8b\x08\x00\n' 'gzip -dc file | quorate load'
     refuses '\x28\xb5\x2f\xfd\x04' 'zstd -dc file'
+    refuses '\x50\x2a\x4d\x18\x04\x00\x00\x00' 'zstd -dc file'
     refuses '\xfd7zXZ\x00' 'xz -dc file'
     refuses 'PK\x03\x04' 'zip file'
     refuses '\xff\xfea\x00\t\x001\x00\r\x00\n\x00' 'iconv -f UTF-16 -t UTF-8 file'

@@ -106,6 +106,24 @@ static void packed_files(void **state)
     buffer_done(&text);
 }
 
+static void zstd_may_begin_with_a_skippable_frame(void **state)
+{
+    struct buffer text = numbers(), packed = {0}, twice = {0};
+
+    (void)state;
+    buffer_add(&packed, "\x50\x2a\x4d\x18\4\0\0\0size", 12);
+    add_zstd(&packed, buffer_slice(&text));
+    assert_int_equal(lines_of(buffer_slice(&packed), 0, ""), LINES);
+    packed.data[0] = 0x5f;
+    assert_int_equal(lines_of(buffer_slice(&packed), 0, ""), LINES);
+    add_gzip(&twice, buffer_slice(&packed));
+    lines_of(buffer_slice(&twice), ERR_INVALID,
+             "this is compressed with zstd; convert it to text with zstd -dc");
+    buffer_done(&text);
+    buffer_done(&packed);
+    buffer_done(&twice);
+}
+
 static void text_in_other_forms(void **state)
 {
     static const struct {
@@ -153,6 +171,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(packed_files),
+        cmocka_unit_test(zstd_may_begin_with_a_skippable_frame),
         cmocka_unit_test(text_in_other_forms),
         cmocka_unit_test(packed_in_another_form),
     };

@@ -256,6 +256,80 @@ static void layouts_refused(void **state)
             "--every needs timestamps: name the time column, as in --columns time,key");
 }
 
+// The preamble, and then `rows` requests for two keys, each after a row number.
+static const char *table_below(struct buffer *text, const char *preamble, unsigned rows)
+{
+    text->size = 0;
+    buffer_add_format(text, "%s", preamble);
+    for (unsigned i = 0; i < rows; i++)
+        buffer_add_format(text, "%u,item%u\n", i, i % 2);
+    buffer_add_u8(text, 0);
+    return (const char *)text->data;
+}
+
+static void assert_counts(const char *text, const char *columns, uint64_t requests, uint32_t keys)
+{
+    struct traces traces = traces_of(text, (struct traces_setup){.columns = columns});
+
+    assert_int_equal(traces.list[0]->lines, requests);
+    assert_int_equal(traces.list[0]->keys, keys);
+    traces_done(&traces);
+}
+
+static void a_preamble_does_not_hide_a_table(void **state)
+{
+    static const char two[] =
+        "the lines have 2 columns: select the key column, as in --columns "
+        "time,key,-,size,-,op, or use --layout lines to treat each whole line as a key";
+    static const char *const skipped[] = {
+        "# exported today, at noon\nat,url\n", "sep=,\nat,url\n", "Requests of May\nat,url\n",
+        "#a\n#b\n#c\n#d\n#e\n#f\n#g\n#h\n#i\n#j\n#k\n#l\n#m\n#n\n#o\n#p\n#q\n#r\nat,url\n"};
+    static const char *const odd[] = {"at,url\n", "at,url\nseconds\n", "May, June, July\n"};
+    struct buffer text = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof skipped / sizeof *skipped; i++) {
+        refused(table_below(&text, skipped[i], 40), (struct traces_setup){0}, two);
+        assert_counts((const char *)text.data, "key=url", 40, 2);
+        assert_counts((const char *)text.data, "time,key", 40, 2);
+    }
+    for (size_t i = 0; i < sizeof odd / sizeof *odd; i++) {
+        refused(table_below(&text, odd[i], 6), (struct traces_setup){0}, two);
+        refused(table_below(&text, odd[i], 300), (struct traces_setup){0}, two);
+    }
+    assert_counts("# twitter\n0,a,1,9,1,get,0\n1,a,1,9,1,get,0\n", NULL, 2, 1);
+    assert_counts("# keys\na\nb\na\n", NULL, 3, 2);
+    assert_counts("#music\n#art\n#music\n", NULL, 3, 2);
+    assert_counts("#music,2\n#art,1\n#music,4\n", "key,count", 7, 2);
+    assert_counts("a\nb,c\nb,c\nb,c\n", NULL, 4, 2);
+    buffer_done(&text);
+}
+
+static void only_text_is_taken_for_keys(void **state)
+{
+    static const char returns[] =
+        "the lines end with a bare carriage return: convert them with tr '\\r' '\\n'";
+    static const char binary[] = "this is binary data: convert it to text with one request per "
+                                 "line, or name its format with --layout";
+    struct buffer text = {0};
+    struct traces traces;
+
+    (void)state;
+    refused("a\rb\ra\r", (struct traces_setup){0}, returns);
+    refused("1,a\r2,b\r", (struct traces_setup){.columns = "time,key"}, returns);
+    for (unsigned i = 0; i < 20000; i++)
+        buffer_add_format(&text, "key%u\r", i);
+    buffer_add_u8(&text, 0);
+    refused((const char *)text.data, (struct traces_setup){0}, returns);
+    for (size_t i = 0; i + 1 < text.size; i++)
+        text.data[i] = (uint8_t)(1 + i * 7 % 255);
+    refused((const char *)text.data, (struct traces_setup){0}, binary);
+    traces = traces_of("\1\2\n\1\2\n", (struct traces_setup){.layout = "lines"});
+    assert_int_equal(traces.list[0]->counts[0], 2);
+    traces_done(&traces);
+    buffer_done(&text);
+}
+
 static void words_of_options(void **state)
 {
     static const char *const wrong[] = {"", "time", "key,", "key,kex", "key=a,time", "time,-"};
@@ -367,6 +441,8 @@ int main(void)
         cmocka_unit_test(names_ignore_case_and_blanks),
         cmocka_unit_test(whole_lines),
         cmocka_unit_test(layouts_refused),
+        cmocka_unit_test(a_preamble_does_not_hide_a_table),
+        cmocka_unit_test(only_text_is_taken_for_keys),
         cmocka_unit_test(words_of_options),
         cmocka_unit_test(reads_and_writes),
         cmocka_unit_test(dates_are_seconds),
