@@ -25,27 +25,16 @@ struct following {
     bool is_full; // a key did not fit into the answer
 };
 
-enum delivery { DELIVERED, WITHHELD, DECLINED, NO_ROOM };
-
-// An owner that received the writes one by one knows whether an ambiguous entry hides a delete, so
-// each owner declines once. If no other owner can help, it is asked again and reports a delete.
-// Returns this owner's bit for `unsure` if it declines, or 0.
-static uint8_t unsure_bit(const struct giving *giving, const struct feed_shard *shard,
-                          const struct store_change *change)
-{
-    int rank = -1;
-
-    if (change->kind == STORE_CHANGE_AMBIGUOUS && giving->ask.bucket.size)
-        rank = owner_rank(giving->node, shard->shard, giving->node->settings.self.id);
-    return (uint8_t)(rank < 0 ? 0 : 1U << rank & ~(unsigned)shard->place.unsure);
-}
+enum delivery { DELIVERED, WITHHELD, NO_ROOM };
 
 // Rule 1: a dot is delivered only with the current state of its key. A read that fails, also for
-// lack of a proof of absence, is never a delete.
+// lack of a proof of absence, is never a delete. Neither is an ambiguous entry, which is left to an
+// owner that received the writes one by one.
 static enum delivery key_deliver(struct following *following, struct cursor_place *place,
-                                 const struct store_change *change, bool is_unsure)
+                                 const struct store_change *change)
 {
     struct giving *giving = following->giving;
+    bool is_unsure = change->kind == STORE_CHANGE_AMBIGUOUS && giving->ask.bucket.size;
     struct node *node = giving->node;
     struct key key;
     int err;
@@ -58,7 +47,7 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     if (table_find(&following->given, key.high))
         return DELIVERED;
     if (giving->is_quiet && table_find(&following->quiet, key.high))
-        return is_unsure ? DECLINED : DELIVERED;
+        return is_unsure ? WITHHELD : DELIVERED;
     if (!giving_has_room(giving, following->keys_max))
         return NO_ROOM;
     err = giving_read(giving, &key);
@@ -66,7 +55,7 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     if (err)
         return WITHHELD;
     table_set(giving->is_quiet ? &following->quiet : &following->given, key.high, following);
-    return is_unsure && giving->is_quiet ? DECLINED : DELIVERED;
+    return is_unsure && giving->is_quiet ? WITHHELD : DELIVERED;
 }
 
 // Delivers the members of a key that follow *after, and advances it.
@@ -94,7 +83,7 @@ static enum delivery members_deliver(struct following *following, struct cursor_
         for (const struct store_item *at = page.items; at < page.items + page.count; at++) {
             const struct store_change change = {.bucket = at->bucket, .key = at->key};
             enum delivery delivery = at->object.count && record_is_member(at->bucket, at->key)
-                                         ? key_deliver(following, place, &change, false)
+                                         ? key_deliver(following, place, &change)
                                          : DELIVERED;
 
             if (delivery != DELIVERED)
@@ -186,7 +175,6 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
 {
     struct cursor_place *place = &shard->place;
     enum delivery delivery = DELIVERED;
-    uint8_t unsure = unsure_bit(following->giving, shard, change);
 
     if (change->kind == STORE_CHANGE_FOLD) {
         fold_take(following, shard, change);
@@ -202,17 +190,12 @@ static bool shard_take(struct following *following, struct feed_shard *shard,
         if (record_is_lifetime(change->bucket, change->key))
             delivery = lifetime_deliver(following, place, change);
         else if (change->key.size)
-            delivery = key_deliver(following, place, change, unsure);
+            delivery = key_deliver(following, place, change);
         else if (change->kind == STORE_CHANGE_NAMELESS)
             delivery = WITHHELD;
     }
     if (delivery == DELIVERED)
         clock_join(&place->done, &following->missing);
-    if (delivery == DECLINED) { // the shard's hint stays before this entry
-        place->unsure |= unsure;
-        shard->outcome = FED_MORE;
-        following->lagging[shard->shard] = NULL;
-    }
     following->is_full |= delivery == NO_ROOM;
     return delivery != NO_ROOM;
 }
@@ -249,8 +232,6 @@ static bool repeat_take(void *data, const struct store_change *change)
 
 static void due_clear(struct cursor_place *place)
 {
-    if (place->due.count || clock_covers(&place->done, &place->shown))
-        place->unsure = 0;
     place->due.count = 0;
     place->due_end = 0;
     place->tried = 0;

@@ -83,8 +83,6 @@ struct steer steer_begin(uint32_t shard, struct cursor_place *place)
 
 static int preference(const struct node *node, const struct steer *steer, uint64_t owner)
 {
-    if (steer->place->unsure && steer->place->unsure >> owner_rank(node, steer->shard, owner) & 1)
-        return owner == steer->place->member ? 0 : -1;
     if (owner == steer->place->member)
         return steer->wants_change ? 1 : 5;
     return owner == node->settings.self.id ? 4 : member_is_remote(node, owner) ? 2 : 3;

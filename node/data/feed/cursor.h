@@ -46,7 +46,7 @@ struct cursor_place {
     uint8_t tried;       // a bit for the rank of each owner whose log could not name them
     uint64_t generation; // of the owners that `tried` refers to
     bool is_damaged;     // a corrupt record has kept one of them from being delivered
-    uint8_t unsure; // a bit for the rank of each owner that left an ambiguous entry to the others
+    uint8_t unsure;      // only owners that run release 0.4 use it
 
     uint64_t stalled_ms; // since when no owner has continued; 0: one has
     struct clock goal;   // the pending mark is valid once `done` covers these dots

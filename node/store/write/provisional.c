@@ -66,6 +66,7 @@ int store_provisional_next(struct store *store, uint32_t shard, const uint8_t *a
 // Repair delivers the dots of overwritten writes without their values. If the key is absent before
 // and after, this replica cannot tell a series of placeholders from a put and its delete. A single
 // dot is a client's delete unless it is a placeholder, ends one, or had been overwritten already.
+// Its coordinator knows whether a write that ends a placeholder is a delete.
 void provisional_classify(struct store *store, struct change *change, const struct object *next)
 {
     struct write_state *state = store->writes;
@@ -81,8 +82,9 @@ void provisional_classify(struct store *store, struct change *change, const stru
         placeholders += clock_contains(&change->dots, next->versions[i].dot);
     if (placeholders == clock_size(&change->dots))
         change->kind = STORE_CHANGE_PLACEHOLDER;
-    else if (state->has_placeholders &&
-             (clock_size(&change->dots) > 1 || object_provisional(bucket, &change->old) ||
-              clock_overlaps(&change->old.rest, &change->dots)))
+    else if (state->has_placeholders && (clock_size(&change->dots) > 1 ||
+                                         (object_provisional(bucket, &change->old) &&
+                                          !clock_last(&change->dots, store->actor)) ||
+                                         clock_overlaps(&change->old.rest, &change->dots)))
         change->kind = STORE_CHANGE_AMBIGUOUS;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed of a table whose items are marked by transactions.
+#include "base/err.h"
 #include "node/data/item_mark.h"
 #include "node/data/typed.h"
 #include "tests/lib/consumer.h"
@@ -209,14 +210,43 @@ static void a_delete_before_a_placeholder_is_reported(void **state)
     assert_int_equal(events_read(*state, FEED_DELETE), 1);
 }
 
-static void an_unsure_owner_that_is_alone_reports_a_delete(void **state)
+// The lagging node cannot tell the two histories apart, so it must wait for another owner.
+static void expect_deletes_after_isolation(struct consumer *consumer, uint32_t deletes)
 {
-    struct consumer *consumer = *state;
-
-    delete_hide(consumer);
     world_cut(consumer->world, LAGGING, 0, true);
     world_cut(consumer->world, LAGGING, 1, true);
-    assert_int_equal(events_read(consumer, FEED_DELETE), 1);
+    for (int i = 0; i < 3; i++) {
+        const struct feed_page *page = consumer_get(consumer, LAGGING);
+
+        assert_true(page ? !page->count : consumer->last.err == ERR_UNAVAILABLE);
+        world_run(consumer->world, 11 * SECOND_US);
+    }
+    lag_end(consumer);
+    assert_int_equal(events_read(consumer, FEED_DELETE), deletes);
+}
+
+static void an_isolated_owner_invents_no_delete(void **state)
+{
+    lag_begin(*state);
+    placeholder_store(*state);
+    placeholder_abort(*state);
+    lag_end(*state);
+    expect_deletes_after_isolation(*state, 0);
+}
+
+static void an_isolated_owner_skips_no_delete(void **state)
+{
+    delete_hide(*state);
+    expect_deletes_after_isolation(*state, 1);
+}
+
+// Only the coordinator knows that this write is not a placeholder that has expired.
+static void a_delete_of_a_placeholder_is_no_gap(void **state)
+{
+    assert_int_equal(events_read(*state, FEED_DELETE), 0);
+    placeholder_store(*state);
+    text_store(*state, "");
+    assert_int_equal(events_read(*state, FEED_DELETE), 1);
 }
 
 int main(void)
@@ -230,7 +260,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(repaired_placeholders_cause_no_delete, begin, end),
         cmocka_unit_test_setup_teardown(a_stale_placeholder_causes_no_delete, begin, end),
         cmocka_unit_test_setup_teardown(a_delete_before_a_placeholder_is_reported, begin, end),
-        cmocka_unit_test_setup_teardown(an_unsure_owner_that_is_alone_reports_a_delete, begin, end),
+        cmocka_unit_test_setup_teardown(an_isolated_owner_invents_no_delete, begin, end),
+        cmocka_unit_test_setup_teardown(an_isolated_owner_skips_no_delete, begin, end),
+        cmocka_unit_test_setup_teardown(a_delete_of_a_placeholder_is_no_gap, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
