@@ -195,7 +195,8 @@ void option_defaults(const struct option_row *rows, void *into)
 
 struct reading {
     const struct option_line *line;
-    char **arguments; // where the next one goes
+    char **arguments;   // where the next one goes
+    const char **given; // by row: the last value, or NULL
 };
 
 // The rows of all tables that the command has, in turn; NULL behind the last.
@@ -269,6 +270,28 @@ static struct argp_option *add_begun(const struct option_line *line, const struc
     return at;
 }
 
+static void check_declared(const struct option_line *line)
+{
+    for (const struct option_table *table = line->tables; table->rows; table++) {
+        for (const struct option_row *row = table->rows; row->text; row++) {
+            if (!row->argument || row->repeat != OPTION_UNDECLARED)
+                continue;
+            (void)fprintf(stderr, "--%s does not declare how it repeats\n", row->name);
+            check(row->repeat != OPTION_UNDECLARED);
+        }
+    }
+}
+
+static int row_count(const struct option_line *line)
+{
+    const struct option_table *table;
+    int count = 0;
+
+    while (row_at(line, count, &table))
+        count++;
+    return count;
+}
+
 // Each row is a group of its own: so argp leaves them in the order of the tables. A heading is no
 // heading to argp either, which would set the groups below apart by blank lines.
 static struct argp_option *options_make(const struct option_line *line, int argc, char **argv,
@@ -277,10 +300,8 @@ static struct argp_option *options_make(const struct option_line *line, int argc
     const struct option_table *table;
     const struct option_row *row;
     struct argp_option *options, *at;
-    int count = 0;
+    int count = row_count(line);
 
-    while (row_at(line, count, &table))
-        count++;
     at = options = arena_new(arena, ((size_t)count * 2 + (size_t)argc + 1) * sizeof *options);
     for (int i = 0; i < count; i++) {
         row = row_at(line, i, &table);
@@ -336,6 +357,18 @@ static void take(const struct option_row *row, const struct option_table *table,
         *table->marks |= row->mark;
 }
 
+static void refuse_repeated(const struct option_row *row, const char *first, const char *second,
+                            struct argp_state *state)
+{
+    struct buffer why = {0};
+
+    buffer_add_format(&why, "--%s can be given only once, but got '", row->name);
+    text_add_shown(&why, slice_of_text(first));
+    buffer_add_format(&why, "' and '");
+    text_add_shown(&why, slice_of_text(second));
+    argp_error(state, "%.*s'", (int)why.size, (const char *)why.data);
+}
+
 static error_t take_key(int key, char *text, struct argp_state *state)
 {
     struct reading *reading = state->input;
@@ -345,6 +378,10 @@ static error_t take_key(int key, char *text, struct argp_state *state)
     for (int i = 0; (row = row_at(reading->line, i, &table)) != NULL; i++) {
         if (row->name && key_of(row, i) == key) {
             say_begun(row, text, state);
+            if (row->repeat == OPTION_ONCE && reading->given[i] &&
+                strcmp(reading->given[i], text) != 0)
+                refuse_repeated(row, reading->given[i], text, state);
+            reading->given[i] = text;
             take(row, table, text, state);
             return 0;
         }
@@ -372,8 +409,10 @@ int option_read_line(const struct option_line *line, int argc, char **argv)
                         .parser = take_key,
                         .args_doc = line->arguments,
                         .doc = line->text};
-    struct reading reading = {line, argv + 1};
+    struct reading reading = {line, argv + 1,
+                              arena_new(&arena, (size_t)row_count(line) * sizeof *reading.given)};
 
+    check_declared(line);
     argv[0] = (char *)line->program;
     argp_program_version = line->version ? version_line(line->version) : NULL;
     argp_err_exit_status = EXIT_USAGE;

@@ -6,10 +6,12 @@
 //     #define AT(field) OPTION_AT(struct wanted, field)
 //     static const struct option_row rows[] = {
 //         {.text = "What is done:"},
-//         {"keys", "COUNT", "How many keys there are", option_number, AT(keys), "100", 1, 1000},
-//         {"order", "HOW", "Of keys", option_word, AT(order), "up", .words = orders},
+//         {"keys", "COUNT", "How many keys there are", option_number, AT(keys), "100", 1, 1000,
+//          .repeat = OPTION_LAST},
+//         {"table", "NAME", "Read only this table", option_text, AT(table), .repeat = OPTION_ONCE},
 //         {"check", NULL, "Look at every value", option_on, AT(check), .letter = 'c'},
-//         {"size", "MIN-MAX", "Of values", .read = read_size, .fallback = "5-9"},
+//         {"size", "MIN-MAX", "Of values", .read = read_size, .fallback = "5-9",
+//          .repeat = OPTION_LAST},
 //         {0},
 //     };
 //
@@ -33,6 +35,14 @@ typedef int option_reader(const struct option_row *row, void *at, const char *te
 
 #define option_refuse(why, ...) (buffer_add_format(why, __VA_ARGS__), ERR_INVALID)
 
+// What it means to give an option several times. Every option that takes a value must declare it.
+enum option_repeat {
+    OPTION_UNDECLARED,
+    OPTION_LAST, // a setting, such as a timeout: the last value wins
+    OPTION_ONCE, // selects what the command works on: a different second value is refused
+    OPTION_EACH, // the reader adds each value to the earlier ones
+};
+
 struct option_row {
     const char *name;     // without dashes; NULL: `text` is a heading
     const char *argument; // what --help calls the value; NULL: the option takes none
@@ -42,13 +52,14 @@ struct option_row {
     const char *fallback;     // the default, as one would type it; NULL: the struct's zero
     double min, max;          // both allowed; 0x1p64: no more than the field holds
     const char *const *words; // for option_word; ends with NULL
-    const char *alias;        // a second name
-    char letter;              // the short option; 0: none
-    bool rare;                // --help leaves it out, as a rule
-    unsigned mark;            // bits that the table's marks get when the option is given
-    unsigned commands;        // bits of the commands that have it, as the program counts; 0: all
-    bool later;               // came after the first release, see below
-    bool reloads; // a number or word that the running program can take from its file again
+    enum option_repeat repeat;
+    const char *alias; // a second name
+    char letter;       // the short option; 0: none
+    bool rare;         // --help leaves it out, as a rule
+    unsigned mark;     // bits that the table's marks get when the option is given
+    unsigned commands; // bits of the commands that have it, as the program counts; 0: all
+    bool later;        // came after the first release, see below
+    bool reloads;      // a number or word that the running program can take from its file again
 };
 
 // The beginning of a name stands for an option when no other begins so; that is said on stderr. It
@@ -102,7 +113,7 @@ struct option_line {
 
 // Reads a command line. Answers --help, --usage and --version itself; on a mistake it says on
 // stderr which one and exits with 2. Moves what is no option to argv[1] and on; returns how many
-// those are.
+// those are. Aborts if a row of the tables does not declare how it repeats.
 int option_read_line(const struct option_line *line, int argc, char **argv);
 
 // Ends the program as a mistake in its options does: "PROGRAM: WHY", exit code 2.

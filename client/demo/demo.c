@@ -26,9 +26,9 @@ static struct demo_options options;
 
 static const struct option_row rows[] = {
     {"nodes", "COUNT", "Number of nodes (5, or as many as were kept)", option_number, AT(nodes),
-     NULL, 1, NODES_MAX},
+     NULL, 1, NODES_MAX, .repeat = OPTION_LAST},
     {"keep", "DIR", "Keep data and logs in this directory; a later demo resumes from it",
-     option_text, AT(keep)},
+     option_text, AT(keep), .repeat = OPTION_LAST},
     {0},
 };
 

@@ -316,7 +316,7 @@ key's causal context. Colour and progress appear only on terminals.
 	Completes an upgrade, and enables the features whose data release 0.3 cannot read. Every member must be
 	up and run this release. No member can be downgraded afterwards. A new cluster starts finalized.
 
-*cluster can-stop* [NODE...] [*--zone*=ZONE] [*--wait*=TIME]
+*cluster can-stop* [NODE...] [*--zone*=ZONE]... [*--wait*=TIME]
 	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.
 	Otherwise it prints the reasons and exits with 3. A replica is caught up if it has every write that
 	any reachable member had a few seconds ago. *--wait* keeps trying for that long. The command reserves
@@ -446,7 +446,8 @@ key's causal context. Colour and progress appear only on terminals.
 # OPTIONS
 
 An option may be abbreviated to any unique prefix. This prints a warning on standard error, and scripts
-should use full names. The following options apply to all commands and may come before or after the command.
+should use full names. If a setting such as *--timeout* is repeated, the last value wins. An option that selects
+what a command works on either takes every value or refuses a second one. The following options apply to all commands and may come before or after the command.
 
 *-e*, *--endpoint*=HOST:PORT
 	A node to connect to. Repeat the option or separate several nodes with commas. Any node forwards

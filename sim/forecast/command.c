@@ -29,22 +29,23 @@ static const char *const formats[] = {"table", "json", NULL};
 static const struct option_row rows[] = {
     {"plan", "STEPS",
      "Forecast these steps of quorate cluster plan, separated by semicolons (the staged ones)",
-     option_text, AT(question.plan)},
+     option_text, AT(question.plan), .repeat = OPTION_ONCE},
     {"add", "COUNT", "Forecast the addition of this many nodes like the busiest ones",
-     option_number, AT(question.add), "1", 0, MEMBERS_MAX - 1},
+     option_number, AT(question.add), "1", 0, MEMBERS_MAX - 1, .repeat = OPTION_LAST},
     {"reads", "LEVEL", "The level at which the clients read: one, local, quorum or all",
-     option_word, AT(question.reads), "quorum", .words = level_words},
+     option_word, AT(question.reads), "quorum", .words = level_words, .repeat = OPTION_LAST},
     {"sync-ms", "MS", "The time that a node takes to sync its log", option_decimal, AT(sync_ms),
-     "0.5", 0, 10000},
+     "0.5", 0, 10000, .repeat = OPTION_LAST},
     {"seed", "NUMBER", "Random seed; the same seed gives identical output", option_number,
-     AT(question.seed), "1", 0, 0x1p64},
+     AT(question.seed), "1", 0, 0x1p64, .repeat = OPTION_LAST},
     {0},
 };
 
 static const struct option_row output_rows[] = {
     {"format", "FORMAT", "table or json", option_word, AT(is_json), "table", .words = formats,
-     .letter = 'f'},
-    {"report", "FILE", "Also write an HTML report", option_text, AT(report_path)},
+     .letter = 'f', .repeat = OPTION_LAST},
+    {"report", "FILE", "Also write an HTML report", option_text, AT(report_path),
+     .repeat = OPTION_LAST},
     {0},
 };
 

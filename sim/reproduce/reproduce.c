@@ -44,12 +44,13 @@ static const struct option_row rows[] = {
 
 static const struct option_row run_options[] = {
     {"seed", "NUMBER", "Random seed; the same seed gives identical output", option_number, AT(seed),
-     "1", 0, 0x1p64},
+     "1", 0, 0x1p64, .repeat = OPTION_LAST},
     {"threads", "COUNT", "Number of threads (all cores)", option_number, AT(threads), NULL, 1,
-     THREADS_MAX},
+     THREADS_MAX, .repeat = OPTION_LAST},
     {"format", "FORMAT", "table, csv or json", option_word, AT(format), "table", .words = formats,
-     .letter = 'f'},
-    {"report", "FILE", "Also write an HTML report", option_text, AT(report_path)},
+     .letter = 'f', .repeat = OPTION_LAST},
+    {"report", "FILE", "Also write an HTML report", option_text, AT(report_path),
+     .repeat = OPTION_LAST},
     {"no-progress", NULL, "Hide the progress line", option_off, AT(progress)},
     {0},
 };

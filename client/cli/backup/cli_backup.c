@@ -45,9 +45,9 @@ static struct backup_options {
 static const struct option_row rows[] = {
     {"follow", NULL, "Keep running, and add restore points as data changes", option_on, AT(follow)},
     {"interval", "TIME", "With --follow: the time between restore points", option_ms,
-     AT(interval_ms), "1s", 100, 86400000},
+     AT(interval_ms), "1s", 100, 86400000, .repeat = OPTION_LAST},
     {"file-size", "SIZE", "Start a new file after this much uncompressed data", option_size,
-     AT(file_size), "256M", 1, 0x1p50},
+     AT(file_size), "256M", 1, 0x1p50, .repeat = OPTION_LAST},
     {"full", NULL, "Start a new generation, which copies all data again", option_on, AT(full),
      .later = true},
     BACKUP_KEY_OPTION(struct backup_options),

@@ -26,13 +26,13 @@ static struct prune_options {
 
 static const struct option_row rows[] = {
     {"before", "TIME", "Keep everything restorable since this time, or this long ago, such as 7d",
-     backup_time_read, AT(before_ms)},
+     backup_time_read, AT(before_ms), .repeat = OPTION_ONCE},
     {"keep-daily", "COUNT", "Keep the last point of each of the last COUNT days that have one",
-     option_number, AT(keep[PERIOD_DAY]), NULL, 0, KEEP_MAX, .later = true},
+     option_number, AT(keep[PERIOD_DAY]), NULL, 0, KEEP_MAX, .later = true, .repeat = OPTION_LAST},
     {"keep-weekly", "COUNT", "The same for weeks, which begin on Monday", option_number,
-     AT(keep[PERIOD_WEEK]), NULL, 0, KEEP_MAX, .later = true},
+     AT(keep[PERIOD_WEEK]), NULL, 0, KEEP_MAX, .later = true, .repeat = OPTION_LAST},
     {"keep-monthly", "COUNT", "The same for months", option_number, AT(keep[PERIOD_MONTH]), NULL, 0,
-     KEEP_MAX, .later = true},
+     KEEP_MAX, .later = true, .repeat = OPTION_LAST},
     {"dry-run", NULL, "Change nothing; show which points would be kept", option_on, AT(dry_run),
      .later = true},
     BACKUP_KEY_OPTION(struct prune_options),

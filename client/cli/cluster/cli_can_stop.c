@@ -16,15 +16,27 @@
 enum { POLL_MS = 500, WATERMARK_POLLS = 6, WAIT_MS_MAX = 24 * 3600 * 1000 };
 
 static struct stop_options {
-    const char *zone; // NULL: not given
+    const char *zones[MEMBERS_MAX];
+    uint32_t zone_count;
     uint32_t wait_ms;
 } options;
 
+static int add_zone(const struct option_row *row, void *into, const char *text, struct buffer *why)
+{
+    struct stop_options *given = into;
+
+    (void)row;
+    if (given->zone_count == MEMBERS_MAX)
+        return option_refuse(why, "give at most %d zones", MEMBERS_MAX);
+    given->zones[given->zone_count++] = text;
+    return 0;
+}
+
 static const struct option_row rows[] = {
-    {"zone", "NAME", "Ask about all nodes of this zone", option_text,
-     OPTION_AT(struct stop_options, zone)},
+    {"zone", "NAME", "Ask about all nodes of this zone; repeatable", .read = add_zone,
+     .repeat = OPTION_EACH},
     {"wait", "TIME", "Keep trying for this long", option_ms,
-     OPTION_AT(struct stop_options, wait_ms), NULL, 0, WAIT_MS_MAX},
+     OPTION_AT(struct stop_options, wait_ms), NULL, 0, WAIT_MS_MAX, .repeat = OPTION_LAST},
     {0},
 };
 
@@ -196,7 +208,7 @@ static int check_poll(struct stop_check *check)
 {
     struct survey survey;
     struct stop_member *members;
-    bool found;
+    bool found = true;
     int code = survey_members(check->replicas.client, METHOD_STATUS, false, &survey);
 
     check->short_shards = 0;
@@ -205,7 +217,8 @@ static int check_poll(struct stop_check *check)
     if (code)
         return code;
     members = arena_new(&survey.arena, survey.report.count * sizeof *members);
-    found = !options.zone || members_select(&survey.report, options.zone, true, members);
+    for (uint32_t i = 0; i < options.zone_count; i++)
+        found &= members_select(&survey.report, options.zones[i], true, members);
     for (int i = 0; i < check->cli->argument_count; i++)
         found &= members_select(&survey.report, check->cli->arguments[i], false, members);
     code = found ? verify_look(&check->replicas) : err_exit(ERR_INVALID);
@@ -271,7 +284,7 @@ int command_cluster_can_stop(struct cli *cli)
     struct stop_check check = {.cli = cli, .replicas = {.cli = cli, .command = "cluster can-stop"}};
     int code;
 
-    if (!cli->argument_count && !options.zone) {
+    if (!cli->argument_count && !options.zone_count) {
         complain("cluster can-stop: name the nodes that are to stop, or give --zone");
         return err_exit(ERR_INVALID);
     }

@@ -39,13 +39,13 @@ static int read_replicas(const struct option_row *row, void *into, const char *t
 
 static const struct option_row init_rows[] = {
     {"nodes", "COUNT", "Exact number of nodes in the new cluster", option_number, AT(cluster.nodes),
-     NULL, 1, MEMBERS_MAX},
+     NULL, 1, MEMBERS_MAX, .repeat = OPTION_LAST},
     {"shards", "COUNT", "Number of shards, a power of two (256)", option_number, AT(cluster.shards),
-     NULL, 1, SHARDS_MAX},
+     NULL, 1, SHARDS_MAX, .repeat = OPTION_LAST},
     {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
-     .read = read_replicas, .min = 1, .max = REPLICAS_MAX},
+     .read = read_replicas, .min = 1, .max = REPLICAS_MAX, .repeat = OPTION_LAST},
     {"admin", "NAME", "Create this user with full permissions, for when access control is on",
-     option_text, AT(admin), .later = true},
+     option_text, AT(admin), .later = true, .repeat = OPTION_ONCE},
     {"if-absent", NULL, "Succeed if the node already belongs to a cluster", option_on,
      AT(if_absent), .later = true},
     {0},

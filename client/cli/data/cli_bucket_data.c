@@ -27,7 +27,7 @@ static struct bucket_options {
 
 static const struct option_row list_rows[] = {
     {"wait", "TIME", "How long to wait for a complete count before showing estimates", option_ms,
-     AT(wait_ms), "2s", 0, 86400000},
+     AT(wait_ms), "2s", 0, 86400000, .repeat = OPTION_LAST},
     {0},
 };
 

@@ -18,9 +18,9 @@ static struct keys_options {
 
 static const struct option_row rows[] = {
     {"limit", "COUNT", "Maximum number of keys to list", option_number,
-     OPTION_AT(struct keys_options, limit), NULL, 1, 0x1p64},
+     OPTION_AT(struct keys_options, limit), NULL, 1, 0x1p64, .repeat = OPTION_LAST},
     {"after", "KEY", "List only keys after this one", option_text,
-     OPTION_AT(struct keys_options, after)},
+     OPTION_AT(struct keys_options, after), .repeat = OPTION_LAST},
     {0},
 };
 

@@ -21,7 +21,7 @@ static struct slow_options {
 
 static const struct option_row rows[] = {
     {"limit", "COUNT", "Number of requests to show, the newest first", option_number, AT(limit),
-     "20", 1, MEMBERS_MAX *SLOW_REQUESTS_MAX},
+     "20", 1, MEMBERS_MAX *SLOW_REQUESTS_MAX, .repeat = OPTION_LAST},
     {"reset", NULL, "Empty the slow-request log of every member", option_on, AT(reset)},
     {0},
 };

@@ -26,7 +26,7 @@ static struct top_options {
 
 static const struct option_row rows[] = {
     {"limit", "COUNT", "Rows in each list (10 keys, 3 of the others; in JSON 10 of each)",
-     option_number, AT(limit), NULL, 1, LIMIT_MAX},
+     option_number, AT(limit), NULL, 1, LIMIT_MAX, .repeat = OPTION_LAST},
     {"once", NULL, "Print once and exit, even on a terminal", option_on, AT(once)},
     {0},
 };

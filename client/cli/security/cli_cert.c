@@ -26,9 +26,10 @@ static struct cert_options {
 #define AT(field) OPTION_AT(struct cert_options, field)
 
 static const struct option_row rows[] = {
-    {"dir", "DIR", "Directory of the certificate files", option_text, AT(folder), "."},
+    {"dir", "DIR", "Directory of the certificate files", option_text, AT(folder), ".",
+     .repeat = OPTION_LAST},
     {"days", "COUNT", "Validity in days (365; for a CA: 3650)", option_number, AT(days), NULL, 1,
-     36500},
+     36500, .repeat = OPTION_LAST},
     {0},
 };
 

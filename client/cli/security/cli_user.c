@@ -23,7 +23,8 @@ static const struct option_row rows[] = {
     {"no-password", NULL, "No password: the user authenticates with a certificate for this name",
      option_on, AT(no_password)},
     {"all", NULL, "Instead of BUCKET: all buckets, and the cluster itself", option_on, AT(all)},
-    {"prefix", "TEXT", "Only for keys with this prefix", option_text, AT(prefix)},
+    {"prefix", "TEXT", "Only for keys with this prefix", option_text, AT(prefix),
+     .repeat = OPTION_ONCE},
     {0},
 };
 

@@ -55,7 +55,7 @@ static int set_from_file(struct file *file, const char *name, const char *value)
         return ERR_INVALID;
     }
     check(setting - settings_table < SETTINGS_MAX);
-    if (file->seen[setting - settings_table] && !setting->mark) {
+    if (file->seen[setting - settings_table] && setting->repeat != OPTION_EACH) {
         buffer_add_format(file->why, "%s is given twice", name);
         return ERR_INVALID;
     }
@@ -116,7 +116,8 @@ static int read_value(struct file *file, char **value)
 // An indented line may be a further value of a setting that can have several: "host:7401" is one.
 static bool goes_on(const struct file *file, const char *line, const char *name)
 {
-    return is_blank(*line) && file->last && file->last->mark && !settings_find(name);
+    return is_blank(*line) && file->last && file->last->repeat == OPTION_EACH &&
+           !settings_find(name);
 }
 
 // Memory_Max is memory-max.
@@ -241,8 +242,8 @@ static int set_variable(const struct option_row *setting, struct settings *setti
                         const char *value, struct buffer *why)
 {
     char *clean = value_clean(setting, value);
-    int err = *clean ? (setting->mark ? set_list(setting, settings, clean, why)
-                                      : option_set(setting, settings, clean, why))
+    int err = *clean ? (setting->repeat == OPTION_EACH ? set_list(setting, settings, clean, why)
+                                                       : option_set(setting, settings, clean, why))
                      : 0;
 
     free(clean);
@@ -332,9 +333,9 @@ static const struct option_row start_options[] = {
     {"rebuild", NULL, "Move the data aside, start empty and copy the shards from other replicas",
      option_on, OPTION_AT(struct settings, rebuild), .later = true},
     {"replace", "NAME", "Start with an empty directory and replace this permanently lost member",
-     option_text, OPTION_AT(struct settings, replace), .later = true},
+     option_text, OPTION_AT(struct settings, replace), .later = true, .repeat = OPTION_ONCE},
     {"admin", "FILE", "Recover admin access: make the user whose NAME:PASSWORD is in FILE an admin",
-     option_text, OPTION_AT(struct settings, admin), .later = true},
+     option_text, OPTION_AT(struct settings, admin), .later = true, .repeat = OPTION_ONCE},
     {"settings", NULL, "List all settings and their defaults", .read = list_settings},
     {0},
 };

@@ -26,6 +26,8 @@ says 0 cluster can-stop --zone z1 --wait 50s
 says 3 cluster can-stop --zone z0
 has 'a quorum is 2 of 3 replicas, and fewer would remain for 16 shards'
 says 3 cluster can-stop n1 --zone z1
+says 3 cluster can-stop --zone z0 --zone z1
+says 2 cluster can-stop --zone z9 --zone z1
 says 2 cluster can-stop
 says 2 cluster can-stop --zone z9
 says 2 cluster can-stop n1 n9 --wait 1h

@@ -3,7 +3,8 @@
 #
 # Options as people type them. What began an option of a released version, and no other, goes on
 # standing for it, and its whole name is said; formats that a command does not have are refused, and
-# so is --port. No node is asked anything.
+# so is --port. No value of a repeated option is dropped unless the option is a setting. No node is
+# asked anything.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -82,6 +83,44 @@ done
 formats dump text json tsv
 formats load text json tsv csv
 formats bench text json csv
+
+# run CODE PROGRAM ARGUMENT...
+run() {
+    out=$(timeout 60 "$QUORATE_BIN/$2" "${@:3}" 2>&1)
+    [ $? = "$1" ] || fail "${*:2}: the exit code is not $1: ${out:0:300}"
+}
+
+# Before it prints its help, a command walks its option tables, and aborts at an option that does not
+# declare how it repeats.
+mapfile -t commands < <(
+    sed -n '/ commands\[\] = {/,/^};/s/^    {"\([a-z -]*\)",.*/quorate \1/p' client/quorate_main.c
+    "$QUORATE_BIN/quorate-sim" --help | sed -n 's/^  \([a-z][a-z-]*\) .*/quorate-sim \1/p'
+)
+[[ ${commands[*]} == *'quorate cluster can-stop'*'quorate-sim check'* ]] || fail "commands: ${commands[*]}"
+for command in "${commands[@]}" quorate-node quorate-members; do
+    # shellcheck disable=SC2086
+    run 0 $command --help
+done
+
+# once OPTION FIRST SECOND COMMAND...: a second value is refused, unless it is the same.
+once() {
+    run 2 "${@:4}" "--$1" "$2" "--$1=$3" --help
+    has "--$1 can be given only once, but got '$2' and '$3'"
+    run 0 "${@:4}" "--$1" "$2" "--$1=$2" --help
+}
+
+once bucket orders users quorate restore saved
+once table orders users quorate restore saved
+once from-redis 127.0.0.1:7001 127.0.0.1:7002 quorate load
+once before 7d 1d quorate backup prune saved
+once prefix a b quorate user grant ann read
+once zone z1 z2 quorate-members
+once config a.conf b.conf quorate-node
+once scheme static ring quorate-sim placement
+once seeds 1..2 5..6 quorate-sim check
+run 2 quorate dump -b orders --bucket users --help
+run 0 quorate-sim placement balance -s static --keys 100 --theta 0 -n 3 -n 7 --format json --format csv
+has ',7,'
 
 says 0 put --ttl 3600 --help
 has '--ttl 3600 means 3600 milliseconds (3.6 s); for 3600 seconds, write --ttl 1h'
