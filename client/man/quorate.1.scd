@@ -336,7 +336,8 @@ key's causal context. Colour and progress appear only on terminals.
 *label* NAME [*--region* REGION] [*--zone* ZONE] [*--host* HOST]: set a node's region, zone and host.++
 *copies* REGION=NUMBER,...: set the replicas in each region. The first region is home.++
 *copies* NUMBER: set the replication factor, 1 to 7. Each shard gains or loses one replica at a time.++
-*balance*: measure the load, and stage few moves that lower the peak, or nothing if the gain is within the noise.++
+*balance*: measure the load, and stage few moves that lower the peak, or nothing if the gain is within the noise.
+	It waits until the sample covers 10 seconds.++
 *move* SHARD FROM TO: move one replica, and pin it to the member TO.++
 *unpin* SHARD|all: undo *move* and *balance*.++
 *double*: double the number of shards. No data moves until a later step spreads them.++

@@ -11,8 +11,11 @@
 const char *const advice_names[] = {"idle", "balanced", "key", "double", "balance", "uneven"};
 
 enum { REQUESTS_MIN = 100 };
-static const double dominant = 0.25;     // of all requests: one key, however it is placed
-static const double doubling_gain = 0.1; // of the peak, at least: a doubling cannot be undone
+static const double dominant = 0.25; // of all requests: one key, however it is placed
+
+// Steps are compared by their peak plus the share of the data that they move. A doubling cannot be
+// undone, so it must be better by this much.
+static const double doubling_cost = 0.1;
 
 // Each hot key goes to its own half of its shard, and the halves share the remaining load.
 static struct load_sample sample_doubled(const struct top *top, struct arena *arena)
@@ -98,43 +101,99 @@ static enum advice about_key(const struct top *top, const struct top_item *key, 
     return ADVICE_KEY;
 }
 
-static void gain_add(const struct top *top, const struct balance *balance, bool doubles,
-                     struct buffer *out)
+static double moved_share(const struct top *top, const struct balance *balance, uint32_t factor)
 {
-    buffer_add_format(out,
-                      "The busiest member has %.2f times its fair load. %s %" PRIu32
-                      " replica%s would lower that to %.2f: %s%squorate cluster plan balance",
-                      balance->before, doubles ? "Doubling the shards and then moving" : "Moving",
-                      balance->moves, balance->moves == 1 ? "" : "s", balance->after,
-                      top->topology->finalized ? "" : "quorate cluster finalize, then ",
-                      doubles ? "commit quorate cluster plan double, then " : "");
+    return (double)balance->moves / (factor * top->topology->shards * top->topology->replicas);
+}
+
+static void moves_add(const struct top *top, const struct balance *balance, uint32_t factor,
+                      struct buffer *out)
+{
+    double share = 100 * moved_share(top, balance, factor);
+
+    buffer_add_format(
+        out, "%" PRIu32 " replica%s (%.*f%% of the data) would lower the peak to %.2f.",
+        balance->moves, balance->moves == 1 ? "" : "s", share < 10, share, balance->after);
+}
+
+bool advice_doubling(const struct top *top, const struct balance *plain, struct buffer *out)
+{
+    double plain_cost = plain->after + moved_share(top, plain, 1);
+    struct arena arena = {0};
+    struct balance doubled = {0};
+
+    if (plain_cost > 1 + doubling_cost && (plain->moves || !plain->is_even))
+        doubled = balance_doubled(top, &arena);
+    arena_done(&arena);
+    if (!doubled.moves ||
+        doubled.after + moved_share(top, &doubled, 2) + doubling_cost > plain_cost)
+        return false;
+    buffer_add_format(out, "Shard %" PRIu32 " gets %.0f%% of all requests, which limits a balance.",
+                      top->shards.items[0].shard, percent(top, &top->shards.items[0]));
+    if (plain->moves) {
+        buffer_add_format(out, " Moving ");
+        moves_add(top, plain, 1, out);
+    }
+    buffer_add_format(out, " Doubling the shards and then moving ");
+    moves_add(top, &doubled, 2, out);
+    buffer_add_format(out, " A doubling is permanent.");
+    return true;
+}
+
+static void commands_add(const struct top *top, bool doubles, struct buffer *out)
+{
+    static const char step[] = "\n  quorate cluster plan %s\n  quorate cluster plan commit --wait";
+
+    buffer_add_format(out, " Run:%s",
+                      top->topology->finalized ? "" : "\n  quorate cluster finalize");
+    if (doubles)
+        buffer_add_format(out, step, "double");
+    buffer_add_format(out, step, "balance");
+}
+
+static enum advice about_steps(const struct top *top, const struct balance *balance,
+                               const struct top_item *key, struct buffer *out)
+{
+    struct buffer doubling = {0};
+    bool doubles = advice_doubling(top, balance, &doubling);
+
+    if (!doubles && !balance->moves)
+        return ADVICE_UNEVEN;
+    if (key) {
+        (void)about_key(top, key, out);
+        buffer_add_u8(out, ' ');
+    }
+    buffer_add_format(out, "The busiest member has %.2f times its fair load. %s", balance->before,
+                      doubles ? "" : "Moving ");
+    buffer_add_slice(out, buffer_slice(&doubling));
+    if (!doubles)
+        moves_add(top, balance, 1, out);
+    commands_add(top, doubles, out);
+    buffer_done(&doubling);
+    return doubles ? ADVICE_DOUBLE : ADVICE_BALANCE;
 }
 
 static enum advice about_placement(const struct top *top, struct arena *arena, struct buffer *out)
 {
     struct load_sample sample = top_sample(top, arena);
     struct draft draft = draft_of_goals(top->topology, arena);
-    struct balance balance = balance_draft(&draft, &sample), doubled = {0};
+    struct balance balance = balance_draft(&draft, &sample);
     const struct top_item *key =
         balance.is_even ? NULL : key_limiting(top, &draft, balance.busiest);
+    enum advice advice;
 
     key = key ? key : key_dominant(top);
-    if (balance.moves && key) {
-        (void)about_key(top, key, out);
-        buffer_add_u8(out, ' ');
-    }
-    if (balance.moves) {
-        gain_add(top, &balance, false, out);
-        return ADVICE_BALANCE;
-    }
-    if (!balance.is_even)
-        doubled = balance_doubled(top, arena);
-    if (doubled.moves && doubled.after < (1 - doubling_gain) * balance.after) {
-        gain_add(top, &doubled, true, out);
-        return ADVICE_DOUBLE;
-    }
+    advice = about_steps(top, &balance, key, out);
+    if (advice != ADVICE_UNEVEN)
+        return advice;
     if (key)
         return about_key(top, key, out);
+    if (top_missing_ms(top)) {
+        buffer_add_format(
+            out, "The sample is too short to judge the balance. Try again in %" PRIu64 " s.",
+            (top_missing_ms(top) + 999) / 1000);
+        return ADVICE_IDLE;
+    }
     if (balance.is_even) {
         buffer_add_format(out,
                           "The load is balanced%s. If the cluster is too slow, see quorate slow, "

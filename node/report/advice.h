@@ -9,14 +9,18 @@ enum advice {
     ADVICE_IDLE,     // too few requests or reports to judge
     ADVICE_BALANCED, // no member is overloaded
     ADVICE_KEY,      // one key dominates, so no placement helps
-    ADVICE_DOUBLE,   // a balance would help only after a doubling
+    ADVICE_DOUBLE,   // a balance would do much better after a doubling
     ADVICE_BALANCE,  // a balance would help
     ADVICE_UNEVEN    // a member is overloaded, but no move that is allowed helps
 };
 
 extern const char *const advice_names[]; // the same in lower case
 
-// Appends a few sentences.
+// Whether a doubling and then a balance is a better step than the balance `plain`. If so, appends
+// sentences that compare the two.
+bool advice_doubling(const struct top *top, const struct balance *plain, struct buffer *out);
+
+// Appends a few sentences, and the commands of the advised step on lines of their own.
 enum advice advice_add(const struct top *top, struct buffer *out);
 
 #endif

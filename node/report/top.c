@@ -197,11 +197,68 @@ static uint32_t first_percent_of(const struct top *top)
     return led < all ? (uint32_t)(100 * led / all) : 100;
 }
 
+uint64_t top_missing_ms(const struct top *top)
+{
+    uint64_t covered_ms = TOP_SAMPLE_MS;
+
+    for (uint32_t i = 0; i < top->topology->member_count; i++) {
+        const struct load_report *load = &top->reports[i].load;
+
+        if (top->reports[i].err || top->members[i].received <= 0)
+            continue;
+        if (load->shards.size / SHARD_LOAD_SIZE != top->topology->shards)
+            return TOP_SAMPLE_MS;
+        covered_ms = load->window_ms < covered_ms ? load->window_ms : covered_ms;
+    }
+    return TOP_SAMPLE_MS - covered_ms;
+}
+
+// Whether a count is less than four standard deviations above the mean.
+static bool is_ordinary(double count, double mean)
+{
+    return count <= mean || (count - mean) * (count - mean) <= 16 * (mean + 1);
+}
+
+// The planner picks the shards that chance made look busy or idle, so a plan promises more than it
+// delivers. This shrinks the counts of ordinary shards towards their mean, by the part of their
+// variance that is sampling noise (empirical Bayes). A count's noise has a variance near its mean.
+static void loads_shrink(uint32_t *loads, uint32_t shards)
+{
+    double limit = 0, mean = UINT32_MAX, variance = 0, count = 0, kept = 0, carry = 0.5;
+
+    for (int round = 0; round < 4; round++) {
+        double sum = 0, squares = 0;
+
+        limit = mean;
+        count = 0;
+        for (uint32_t i = 0; i < shards; i++) {
+            double load = is_ordinary(loads[i], limit) ? loads[i] : 0;
+
+            count += is_ordinary(loads[i], limit);
+            sum += load;
+            squares += load * load;
+        }
+        mean = sum / count;
+        variance = squares / count - mean * mean;
+    }
+    // The variance of pure noise has a standard error of mean * sqrt(2 / count). Three are chance.
+    if (variance > mean && (variance - mean) * (variance - mean) * count > 3 * 3 * 2 * mean * mean)
+        kept = 1 - mean / variance;
+    for (uint32_t i = 0; i < shards; i++) {
+        if (!is_ordinary(loads[i], limit))
+            continue;
+        carry += mean + kept * (loads[i] - mean);
+        loads[i] = carry < UINT32_MAX ? (uint32_t)carry : UINT32_MAX;
+        carry -= loads[i];
+    }
+}
+
 struct load_sample top_sample(const struct top *top, struct arena *arena)
 {
     uint32_t *loads = arena_alloc(arena, top->topology->shards * sizeof *loads);
 
     for (uint32_t shard = 0; shard < top->topology->shards; shard++)
         loads[shard] = top_replica_load(top, top->shard_rates[shard]);
+    loads_shrink(loads, top->topology->shards);
     return (struct load_sample){.loads = loads, .first_percent = first_percent_of(top)};
 }

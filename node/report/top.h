@@ -65,7 +65,12 @@ bool top_key_hash(const struct top *top, const struct top_item *key, uint64_t *o
 // The requests that one replica served during the report, for a key or shard with this rate.
 uint32_t top_replica_load(const struct top *top, struct rate rate);
 
-// The input of a balance, in the arena.
+// How much longer the members must count before the reports cover TOP_SAMPLE_MS. A member counts
+// afresh after a restart and after a doubling.
+enum { TOP_SAMPLE_MS = 10000 };
+uint64_t top_missing_ms(const struct top *top);
+
+// The input of a balance, in the arena. Differences between shards that are only noise are removed.
 struct load_sample top_sample(const struct top *top, struct arena *arena);
 
 #endif

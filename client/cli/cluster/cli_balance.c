@@ -5,6 +5,9 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_reports.h"
 #include "node/data/planner/sample.h"
+#include "node/report/advice.h"
+
+#include <inttypes.h>
 
 static void json_ratio(struct buffer *out, const char *name, double ratio)
 {
@@ -63,6 +66,7 @@ static void step_make(struct cli *cli, const struct survey *survey, struct surve
     struct arena *arena = &reports->arena;
     struct draft draft = draft_of_goals(reports->report.topology, arena);
     struct load_sample sample;
+    struct buffer better = {0};
     struct balance balance;
     struct top top;
 
@@ -70,10 +74,40 @@ static void step_make(struct cli *cli, const struct survey *survey, struct surve
     sample = top_sample(&top, arena);
     sample.is_full = full_members(survey, &top, arena);
     balance = balance_draft(&draft, &sample);
+    if (advice_doubling(&top, &balance, &better))
+        complain("%.*s To double: quorate cluster plan %sdouble", (int)better.size,
+                 (const char *)better.data,
+                 balance.moves ? "abort, then quorate cluster plan " : "");
+    buffer_done(&better);
     if (balance.moves)
         sample_write_step(&sample, top.topology, step);
     else
         no_gain_show(cli, balance.before);
+}
+
+// After a doubling, each member begins a new sample with its next request, so one wait may not do.
+static int reports_await(struct quorate_client *client, struct survey *out)
+{
+    enum { WAITS_MAX = 2 };
+
+    for (int waits = 0;; waits++) {
+        int code = reports_ask(client, METHOD_TOP, false, out);
+        uint64_t missing_ms;
+        struct top top;
+
+        if (code)
+            return code;
+        code = reports_complain(out, "its load is unknown, so nothing was staged");
+        reports_top(out, &out->arena, &top);
+        missing_ms = top_missing_ms(&top);
+        if (!code && (!missing_ms || waits == WAITS_MAX))
+            return 0;
+        cli_survey_done(out);
+        if (code)
+            return code;
+        complain("waiting %" PRIu64 " s for a full sample of the load", (missing_ms + 999) / 1000);
+        cli_pause((uint32_t)missing_ms + 1);
+    }
 }
 
 // A timer must never commit the steps that an operator has staged, or redirect moves in progress.
@@ -102,13 +136,11 @@ int balance_measure(struct cli *cli, struct quorate_client *client, const struct
         complain("cluster plan: balance: %s", why);
         return err_exit(ERR_PRECONDITION);
     }
-    if (code || (code = reports_ask(client, METHOD_TOP, false, &reports)))
+    if (code || (code = reports_await(client, &reports)))
         return code;
-    code = reports_complain(&reports, "its load is unknown, so nothing was staged");
-    if (!code)
-        step_make(cli, survey, &reports, step);
+    step_make(cli, survey, &reports, step);
     cli_survey_done(&reports);
-    return code;
+    return 0;
 }
 
 // ---- the preview --------------------------------------------------------------------------------

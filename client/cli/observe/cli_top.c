@@ -129,6 +129,7 @@ static void part_show(struct output *output, const struct top *top, const struct
 static void members_show(struct output *output, const struct top *top)
 {
     uint32_t limit = options.limit ? options.limit : OTHERS_SHOWN;
+    uint32_t count = top->topology->member_count, idlest = 0;
     bool is_shown[MEMBERS_MAX] = {false};
     struct cell_table table = {0};
 
@@ -155,6 +156,15 @@ static void members_show(struct output *output, const struct top *top)
     }
     output_format(output, "\n");
     output_table(output, &table);
+    if (count <= limit)
+        return;
+    for (uint32_t i = 1; i < count; i++)
+        idlest = top->members[i].owned < top->members[idlest].owned ? i : idlest;
+    output_format(output,
+                  "%" PRIu32 " of %" PRIu32
+                  " shown (see --limit); the least busy is %s, with %.1f%%\n",
+                  limit, count, top->topology->members[idlest].name,
+                  100 * top->members[idlest].owned / rate_sum(top->total));
 }
 
 static void text_show(struct output *output, const struct top *top)

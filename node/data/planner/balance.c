@@ -14,6 +14,7 @@ enum {
 
 static const double tolerance = 0.03; // a peak this close to the best one is not worth a move
 static const double useful = 0.05;    // of an average replica's load: the least gain of a move
+static const double rounding = 1.5;   // requests: counts that differ by one may be the same load
 
 struct account {
     double load, fair; // requests
@@ -232,7 +233,8 @@ static void search_move(struct search *search, uint32_t place, uint16_t member)
 static bool search_round(struct search *search)
 {
     uint16_t busiest = search_busiest(search);
-    double least = useful * search->total / search->draft.places;
+    double part = useful * search->total / search->draft.places;
+    double least = part > rounding ? part : rounding;
     struct exchange best = {.place = NO_PLACE,
                             .peak = relative(&search->accounts[busiest], -least)};
 

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-enum { MEMBERS = 6, REPLICAS = 2, SHARDS = 64 };
+enum { MEMBERS = 6, REPLICAS = 2, SHARDS = 256 };
 
 struct cluster {
     struct member members[MEMBERS];
@@ -218,7 +218,7 @@ static void balance_apply(struct cluster *cluster)
 
     assert_int_equal(merge(cluster), ADVICE_BALANCE);
     sample = top_sample(&cluster->top, &cluster->arena);
-    assert_has(cluster, arena_text(&cluster->arena, "lower that to %.2f",
+    assert_has(cluster, arena_text(&cluster->arena, "lower the peak to %.2f",
                                    balance_draft(&draft, &sample).after));
 }
 
@@ -235,20 +235,83 @@ static void one_key_dominates(void **state)
     cluster_free(cluster);
 }
 
-static void a_shard_with_many_hot_keys_is_split(void **state)
+static void hot_shard_add(struct cluster *cluster, uint64_t requests)
 {
-    struct cluster *cluster = cluster_with_even_load();
-
-    (void)state;
-    for (uint64_t number = EVEN, count = 0; count < EVEN; number++) {
+    for (uint64_t number = EVEN, count = 0; count < requests; number++) {
         if (key_of(cluster, &number).shard != 5)
             continue;
         for (int i = 0; i < 20; i++, count++)
             request(cluster, number);
     }
-    balance_apply(cluster);
+}
+
+// A balance alone would help too, but less, and it would move far more data.
+static void a_shard_with_many_hot_keys_is_split(void **state)
+{
+    struct cluster *cluster = cluster_with_even_load();
+
+    (void)state;
+    hot_shard_add(cluster, EVEN * 2 / 3);
     assert_int_equal(merge(cluster), ADVICE_DOUBLE);
-    assert_has(cluster, "plan double, then quorate cluster plan balance");
+    assert_has(cluster, "Shard 5 gets 40% of all requests, which limits a balance. Moving ");
+    assert_has(cluster, "A doubling is permanent.");
+    assert_has(cluster, "\n  quorate cluster plan double\n  quorate cluster plan commit --wait"
+                        "\n  quorate cluster plan balance\n  quorate cluster plan commit --wait");
+    cluster_free(cluster);
+}
+
+static void a_warm_shard_is_not_worth_a_doubling(void **state)
+{
+    struct cluster *cluster = cluster_with_even_load();
+
+    (void)state;
+    hot_shard_add(cluster, EVEN / 6);
+    assert_int_equal(merge(cluster), ADVICE_BALANCE);
+    cluster_free(cluster);
+}
+
+// A cold shard gets about six requests, so its count is mostly noise.
+static void the_predicted_peak_holds_for_the_true_load(void **state)
+{
+    enum { RUNS = 8, COLD = 6 * SHARDS, HOT = 1000 };
+    double excess = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= RUNS; seed++) {
+        struct cluster *cluster = cluster_new(seed);
+        struct draft draft = draft_of_goals(&cluster->topology, &cluster->arena);
+        struct load_sample sample;
+        double loads[MEMBERS];
+
+        for (uint64_t i = 0; i < COLD; i++)
+            request(cluster, i);
+        hot_shard_add(cluster, HOT);
+        merge(cluster);
+        sample = top_sample(&cluster->top, &cluster->arena);
+        excess -= balance_draft(&draft, &sample).after;
+        for (uint32_t shard = 0; shard < SHARDS; shard++)
+            sample.loads[shard] = COLD / SHARDS + (shard == 5 ? HOT : 0);
+        excess += balance_loads(&draft, &sample, loads);
+        cluster_free(cluster);
+    }
+    assert_true(excess / RUNS < 0.02 && excess / RUNS > -0.02);
+}
+
+static void a_short_sample_is_no_verdict(void **state)
+{
+    struct cluster *cluster = cluster_with_even_load();
+
+    (void)state;
+    assert_int_equal(merge(cluster), ADVICE_BALANCED);
+    assert_int_equal(top_missing_ms(&cluster->top), 0);
+    cluster->reports[3].load.window_ms = 7500;
+    assert_int_equal(top_missing_ms(&cluster->top), 2500);
+    cluster->text.size = 0;
+    assert_int_equal(advice_add(&cluster->top, &cluster->text), ADVICE_IDLE);
+    buffer_add_u8(&cluster->text, 0);
+    assert_has(cluster, "Try again in 3 s.");
+    cluster->reports[1].load.shards.size /= 2; // it has not counted a request since a doubling
+    assert_int_equal(top_missing_ms(&cluster->top), TOP_SAMPLE_MS);
     cluster_free(cluster);
 }
 
@@ -262,7 +325,7 @@ static void a_busy_member_is_relieved(void **state)
             request(cluster, number);
     }
     assert_int_equal(merge(cluster), ADVICE_BALANCE);
-    assert_has(cluster, "quorate cluster finalize, then quorate cluster plan balance");
+    assert_has(cluster, "Run:\n  quorate cluster finalize\n  quorate cluster plan balance\n");
     cluster->reports[2].err = ERR_CONNECT;
     assert_int_equal(merge(cluster), ADVICE_IDLE);
     cluster->reports[2].err = 0;
@@ -336,6 +399,9 @@ int main(void)
         cmocka_unit_test(one_key_dominates),
         cmocka_unit_test(a_small_zone_gets_no_useless_step),
         cmocka_unit_test(a_shard_with_many_hot_keys_is_split),
+        cmocka_unit_test(a_warm_shard_is_not_worth_a_doubling),
+        cmocka_unit_test(the_predicted_peak_holds_for_the_true_load),
+        cmocka_unit_test(a_short_sample_is_no_verdict),
         cmocka_unit_test(a_busy_member_is_relieved),
         cmocka_unit_test(json_has_rates_and_missing_members),
         cmocka_unit_test(partition_keys_are_shown_as_their_values),
