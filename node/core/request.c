@@ -182,13 +182,13 @@ static void coordinate_when_cached(struct node *node, struct origin origin,
         request_coordinate(node, &origin, request, key);
 }
 
-// Whether a client's request was refused for a quota, or waits for its flow's turn.
+// Whether a client's request was held back for a quota, or waits for its flow's turn.
 static bool is_kept_out(struct node *node, const struct origin *origin,
-                        const struct request *request)
+                        const struct request *request, const struct key *key)
 {
     struct wait_queue *queue;
 
-    if (node->has_quotas && quota_refuses(node, origin, request))
+    if (node->has_quotas && quota_holds_back(node, origin, request, key))
         return true;
     queue = origin->flow ? share_queue(node, origin, request) : NULL;
     if (queue)
@@ -215,7 +215,7 @@ static void data_request(struct node *node, const struct origin *origin,
     }
     if (!err && node->uncounted) {
         count(node, request, &key);
-        if (is_kept_out(node, origin, request))
+        if (is_kept_out(node, origin, request, &key))
             return;
     }
     if (err)

@@ -145,14 +145,19 @@ static struct task *command_of(struct task *task)
     return task->parent ? task->parent : task;
 }
 
-// A quota refuses a command as a whole. The node does so at once, before the next request is made.
-static void quota_mark(struct task *command, struct request *request)
+// A quota refuses a command as a whole. The node does so at once, before the next request is made,
+// unless a lone put may merely replace a value.
+static void quota_mark(struct task *task, struct request *request)
 {
+    struct task *command = command_of(task);
+
     if (request->bucket.size >= sizeof "$redis.15") // the scripts have no quota
         return;
     request->is_follow_up = command->has_asked;
     request->may_overfill = command->has_stored || command->has_written;
     request->is_admitted = command->is_admitted;
+    if (request->method == METHOD_PUT && (task->parent || task->parts > 1))
+        request->write.prepares = &request->bucket;
     command->has_asked = true;
     command->has_stored |= request->method == METHOD_PUT || request->method == METHOD_ADD;
 }
@@ -164,7 +169,7 @@ static void make_one(struct task *task, uint32_t part)
 
     task->open++;
     task->round->make(task, part, &request);
-    quota_mark(command_of(task), &request);
+    quota_mark(task, &request);
     if (task->lock.mode)
         lock_use(task, &request);
     session->all->calls->ask(session->client,

@@ -33,6 +33,7 @@ struct outcomes {
 
 struct tenant {
     enum method method;
+    size_t extra_bytes;         // makes its records larger than RECORD_BYTES
     uint32_t first_node, nodes; // that it asks
     uint64_t next_key, keys;
     uint64_t asked_us;
@@ -66,7 +67,7 @@ static void request_send(struct tenancy *run, uint64_t who, struct request *requ
 
 static void ask(void *data, uint64_t who)
 {
-    static const uint8_t value[RECORD_BYTES - KEY_BYTES];
+    static const uint8_t value[RECORD_BYTES];
     struct tenancy *run = data;
     struct tenant *tenant = &run->tenants[who];
     uint8_t key[KEY_BYTES];
@@ -76,7 +77,7 @@ static void ask(void *data, uint64_t who)
     request_init(&request, tenant->method);
     request.key = slice_of(key, sizeof key);
     if (tenant->method == METHOD_PUT) {
-        request.write.value = slice_of(value, sizeof value);
+        request.write.value = slice_of(value, RECORD_BYTES - KEY_BYTES + tenant->extra_bytes);
         request.write.blind = BLIND_OVERWRITE;
     }
     request_send(run, who, &request);
@@ -215,6 +216,7 @@ static void size_check(struct tenancy *run)
 {
     uint64_t fit = 200 + rng_below(&run->rng, 200), most = fit + LAG_US / FILL_US, keys = 2 * fit;
     uint32_t victim = (uint32_t)rng_below(&run->rng, sim_nodes(run->sim));
+    struct outcomes seen;
     uint64_t stored;
 
     run->tenants[SIZED].keys = keys;
@@ -226,7 +228,12 @@ static void size_check(struct tenancy *run)
     quota_set(run, SIZED, (struct quota){.max_bytes = stored * RECORD_BYTES});
     check(host_start(run->sim, victim) == 0);
     observe(run, 4 * SETTLE_US);
-    expect(run, "puts refused after repair", each_key(run, METHOD_PUT).full, keys, keys);
+    seen = each_key(run, METHOD_PUT);
+    expect(run, "new keys refused after repair", seen.full, keys - stored, keys - stored);
+    expect(run, "overwrites in the full bucket", seen.done, stored, stored);
+    run->tenants[SIZED].extra_bytes = 1;
+    expect(run, "larger values refused", each_key(run, METHOD_PUT).full, keys, keys);
+    run->tenants[SIZED].extra_bytes = 0;
     expect(run, "keys read from the full bucket", each_key(run, METHOD_GET).found, stored, stored);
     expect(run, "deletes in the full bucket", each_key(run, METHOD_DELETE).done, keys, keys);
     quota_set(run, SIZED, (struct quota){.max_bytes = fit * RECORD_BYTES});

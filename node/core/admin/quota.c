@@ -7,15 +7,21 @@
 // demand (Raghavan et al., "Cloud Control with Distributed Rate Limiting", 2007). Tokens arrive
 // once per upkeep, so that the items of a transaction tend to pass or fail together.
 //
+// A full bucket still takes a put that replaces at least as many bytes as it stores, so that a
+// client can renew or release a lease. Such a put waits for a read of its key.
+//
 // A report is a varint with the share of the key space that the sender has counted. For each bucket
 // there follow a u8 size, the name, and varints with the requests and the bytes.
 #include "node/core/admin/quota.h"
 
 #include "node/core/admin/census.h"
 #include "node/core/admin/state.h"
+#include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
@@ -156,7 +162,78 @@ int quota_check(struct node *node, struct slice bucket, bool stores, const char 
     return err;
 }
 
-bool quota_refuses(struct node *node, const struct origin *origin, const struct request *request)
+// Whether a put replaces all versions of its key, whatever its causal context says.
+static bool replaces_all(const struct node *node, const struct request *put)
+{
+    if (put->write.condition != CONDITION_NONE || put->write.has_token)
+        return put->write.condition != CONDITION_NONE && put->write.condition != CONDITION_ABSENT;
+    return put->write.blind == BLIND_OVERWRITE ||
+           (put->write.blind == BLIND_DEFAULT &&
+            (bucket_is_typed(put->bucket) ||
+             bucket_last_known(node, put->bucket)->conflict == CONFLICT_LWW));
+}
+
+static bool adds_data(struct node *node, const struct request *put, const struct object *stored)
+{
+    struct clock seen = clock_in(&node->arena);
+    bool all = replaces_all(node, put), replaces = false;
+    size_t bytes = 0;
+
+    if (!all && token_decode(put->write.token, put->bucket, put->key, &seen))
+        return true;
+    for (uint32_t i = 0; i < stored->count; i++) {
+        if (all || clock_contains(&seen, stored->versions[i].dot)) {
+            replaces = true;
+            bytes += stored->versions[i].value.size;
+        }
+    }
+    return !replaces || put->write.value.size > bytes;
+}
+
+static void sizing_end(struct node *node, const struct poll *poll, int err,
+                       const struct object *stored)
+{
+    struct wait_queue *puts = table_remove(&node->admin->sizings, line_of(&poll->key));
+
+    while (puts->first) {
+        struct parked *put = (struct parked *)queue_first(puts);
+        const struct quota *quota = &bucket_last_known(node, put->request.bucket)->quota;
+
+        queue_remove(&put->turn);
+        if (quota->max_bytes && (err || adds_data(node, &put->request, stored))) {
+            refuse(node, &put->op.origin, METHOD_PUT, ERR_DISK_FULL, quota);
+            op_end(node, &put->op);
+        } else {
+            op_wake(node, &put->op, 0, NULL);
+        }
+    }
+    free(puts);
+}
+
+// The puts of one key share a read, which keeps them in order.
+static void sizing_join(struct node *node, const struct origin *origin, const struct request *put,
+                        const struct key *key)
+{
+    struct wait_queue *puts = table_find(&node->admin->sizings, line_of(key));
+    bool is_first = !puts;
+    uint64_t read;
+
+    if (is_first) {
+        puts = memory_new(sizeof *puts);
+        table_set(&node->admin->sizings, line_of(key), puts);
+    }
+    park_in(node, origin, put, puts);
+    if (is_first)
+        get_start_internal(node, key,
+                           (struct internal_read){.fetched = sizing_end,
+                                                  .timeout_ms = put->timeout_ms / 2 + 1,
+                                                  .is_local = true,
+                                                  .may_leave_region = true},
+                           &read);
+}
+
+bool quota_holds_back(struct node *node, const struct origin *origin, const struct request *request,
+                      const struct key *key)
 {
     const struct slice *prepares = request_write(request)->prepares;
     struct slice bucket = prepares ? *prepares : request->bucket;
@@ -164,14 +241,18 @@ bool quota_refuses(struct node *node, const struct origin *origin, const struct 
     bool stores = prepares || request->method == METHOD_ADD ||
                   (request->method == METHOD_PUT && !put_renews(request));
     bool counts = !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
+    bool may_replace = request->method == METHOD_PUT && !prepares &&
+                       (request->write.has_token || replaces_all(node, request));
+    bool meets_full;
     struct meter *meter;
 
     if (!quota || bucket_is_internal(bucket))
         return false;
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
-    if (quota->max_bytes && stores && !request->may_overfill && !request->is_admitted &&
-        is_full(meter, census_stored(node, bucket), quota->max_bytes)) {
+    meets_full = quota->max_bytes && stores && !request->may_overfill && !request->is_admitted &&
+                 is_full(meter, census_stored(node, bucket), quota->max_bytes);
+    if (meets_full && !may_replace) {
         refuse(node, origin, request->method, ERR_DISK_FULL, quota);
         return true;
     }
@@ -181,7 +262,9 @@ bool quota_refuses(struct node *node, const struct origin *origin, const struct 
         return true;
     }
     meter->spent += counts && quota->max_rate;
-    return false;
+    if (meets_full)
+        sizing_join(node, origin, request, key);
+    return meets_full;
 }
 
 // ---- reports ------------------------------------------------------------------------------------
@@ -338,6 +421,7 @@ void quotas_upkeep(struct node *node)
 
 void quotas_done(struct node *node)
 {
+    struct wait_queue *puts;
     struct meter *meter;
 
     for (size_t at = 0; (meter = table_next(&node->admin->meters, &at));) {
@@ -345,4 +429,7 @@ void quotas_done(struct node *node)
         free(meter);
     }
     table_done(&node->admin->meters);
+    for (size_t at = 0; (puts = table_next(&node->admin->sizings, &at));)
+        free(puts);
+    table_done(&node->admin->sizings);
 }

@@ -6,8 +6,10 @@
 
 #include "node/core/runtime/machine.h"
 
-// Counts a client's request for a key. Returns true if it exceeds a quota and has been refused.
-bool quota_refuses(struct node *node, const struct origin *origin, const struct request *request);
+// Counts a client's request for a key. Returns true if it exceeds a quota and has been refused, or
+// if it waits for the read that decides whether it adds data to a full bucket.
+bool quota_holds_back(struct node *node, const struct origin *origin, const struct request *request,
+                      const struct key *key);
 
 // See node_quota_refusal.
 int quota_check(struct node *node, struct slice bucket, bool stores, const char **out_text);

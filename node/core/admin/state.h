@@ -19,6 +19,7 @@ struct admin_state {
     struct census *census; // admin/census.c; NULL: sizes were never asked for
     struct table meters;   // hash of a bucket's name -> struct meter (quota.c)
     uint64_t metered_us;   // their last upkeep
+    struct table sizings;  // line_of a key -> struct wait_queue of puts to a full bucket (quota.c)
 };
 
 #endif

@@ -222,7 +222,8 @@ static void entry_write(struct operation *op, struct entry *entry, operation_the
     question.condition = entry->token.size ? DYNAMO_UNCHANGED : DYNAMO_ALWAYS;
     question.token = entry->token;
     question.is_follow_up = true;
-    if (!write->is_stored && !write->attempts && write->kind != WRITE_RENEW)
+    if (!write->is_stored && !write->attempts &&
+        attribute_item_size(&write->new) > attribute_item_size(&write->old))
         question.prepares = write->place.bucket; // or refused items would leave their entries
     write->entries += then != operation_ignore;
     ask(op, write, &question, then, entry);

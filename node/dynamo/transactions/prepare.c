@@ -63,7 +63,7 @@ static void mark_put(struct operation *op, struct transact_action *action)
     question.token = action->token;
     question.lock = item_of(action)->lock;
     question.priority = DYNAMO_FINISHING;
-    question.may_overfill = action->keeps_item || !action->mark.new.value.size;
+    question.may_overfill = action->mark.new.value.size <= action->mark.old.value.size;
     throttle_ask(op, &action->transact->completion.throttle, &question, marked, action);
     buffer_done(&value);
 }

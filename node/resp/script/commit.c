@@ -237,7 +237,8 @@ void commit_start(struct task *task)
         record->is_replaced |= commit->is_watched && record->kind == GROUP_TEXT &&
                                text_phase(record) == PHASE_WRITE &&
                                (record->is_added || !has_renewals(commit));
-        if (record->is.bytes.size && (record->is_replaced || record->is_added))
+        if (record->is.bytes.size && (record->is_replaced || record->is_added) &&
+            commit->draft->count > 1)
             commit->stores_in = database_bucket(task->scope.database);
         if (record->kind != GROUP_TEXT && record->was.bytes.size &&
             (!commit->draft->is_whole || (record->is.bytes.size && changes_expiry(record))))

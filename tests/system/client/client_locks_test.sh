@@ -79,6 +79,33 @@ check_renewal() {
     kill -CONT "${node_pids[@]:1:3}"
 }
 
+is_renewed() {
+    says 0 get "full-$1" --latest
+    [ "$out" != "$2" ]
+}
+
+renews_and_releases() {
+    says 0 get "full-$1" --latest
+    eventually is_renewed "$1" "$out"
+    agent_says "$1" ok release
+}
+
+check_full_bucket() {
+    local language n
+    for language in "${languages[@]}"; do
+        agent_says "$language" 1 lock "full-$language" 9000 0
+    done
+    says 0 bucket set default --max-bytes 1
+    for n in 1 2 3; do
+        SOON_HAS=quota soon 3 put probe x -e "127.0.0.1:${node_clients[n]}"
+    done
+    each_language renews_and_releases
+    says 0 bucket set default --max-bytes none
+    for n in 1 2 3; do
+        soon 0 put probe x -e "127.0.0.1:${node_clients[n]}"
+    done
+}
+
 # Logs each token twice, at the start and the end of its turn.
 contend() {
     while [ ! -e "$TMPDIR/stop" ]; do
@@ -138,6 +165,7 @@ if [ "${#languages[@]}" = 3 ] && git archive -o "$TMPDIR/old.tar" 7f95ae4d clien
 else
     echo 'note: the clients of release 0.3 are not tested here'
 fi
+check_full_bucket
 check_renewal
 check_crashes
 [ "$failures" = 0 ]

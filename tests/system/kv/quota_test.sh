@@ -41,7 +41,7 @@ eventually() {
     has "$1"
 }
 
-item() { echo '{"TableName":"links","Item":{"code":{"S":"'"$1"'"},"owner":{"S":"ada"}}}'; }
+item() { echo '{"TableName":"links","Item":{"code":{"S":"'"$1"'"},"owner":{"S":"'"${2:-ada}"'"}}}'; }
 key() { echo '{"TableName":"links","Key":{"code":{"S":"'"$1"'"}}}'; }
 
 start
@@ -52,10 +52,14 @@ says 2 bucket set '$index.links.byOwner' --max-bytes 1M
 
 # Size: the native and HTTP APIs.
 says 0 put -b files --w all large "$(printf %02000d 0)"
+says 0 put -b files --w all small 12
 says 0 bucket set files --max-bytes 1K
 has 'max-bytes 1'
 eventually ' 507 ' http '/kv/files/probe?blind=overwrite' -X PUT -d x
 SOON_HAS='quota of 1024 bytes' soon 3 put -b files --blind overwrite probe x
+says 3 put -b files small 12 # a sibling
+says 3 put -b files --blind overwrite small 123
+says 0 put -b files --blind overwrite small 34
 says 0 put -b other k v
 says 0 get -b files large
 says 0 del -b files large
@@ -65,8 +69,10 @@ soon 0 put -b files k v
 gives OK redis MSET a 1 b 2 c 3
 gives 2 redis HSET h f 1 g 2
 says 0 bucket set '$redis.0' --max-bytes 1
-eventually OOM redis SET a 1
-for command in 'MSET x 1 y 2' 'HSET x f 1 g 2' 'SADD x 1 2' 'INCR x' 'SETNX x 1' 'SET h 1' \
+eventually OOM redis SET new 1
+gives OK redis SET a 1
+for command in 'SET a 12' 'MSET a 1 x 2' 'HSET h f 1 new 2' 'MSET x 1 y 2' \
+    'HSET x f 1 g 2' 'SADD x 1 2' 'INCR x' 'SETNX x 1' 'SET h 1' \
     'RENAME a x' 'RENAME h x' 'SET x 1 EX 100' 'COPY h c REPLACE'; do
     # shellcheck disable=SC2086
     gives OOM redis $command
@@ -75,6 +81,7 @@ gives OOM redis EVAL 'return redis.call("SET", KEYS[1], 1)' 1 x
 gives OOM session MULTI 'HSET h new 1' 'EXPIRE h 1000' EXEC
 gives OOM session MULTI 'HDEL h f' 'HSET h new 1 newer 2' EXEC
 # The holder of a lock can still extend it.
+gives OK redis EVAL 'return redis.call("SET", KEYS[1], 1, "PX", 100000)' 1 a
 gives 4000000001 session "EVAL 'redis.call([[EXPIREAT]], KEYS[1], 4000000001)' 1 a" 'EXPIRETIME a'
 gives 4000000002 session 'WATCH a' MULTI 'EXPIREAT a 4000000002' EXEC 'EXPIRETIME a'
 for pair in '0 EXISTS x y' '2 HLEN h' '-1 TTL h' '1 EXPIRE a 1000' '1 HDEL h f' '2 GETDEL b' \
@@ -96,7 +103,9 @@ gives $'QUEUED\n1\n0\nOK\n2' session MULTI 'EXISTS a' 'DEL x' 'SELECT 1' 'INCR x
 gives ' 200 ' dynamo CreateTable "$dynamo_links"
 for code in a b c; do gives ' 200 ' dynamo PutItem "$(item $code)"; done
 says 0 bucket set '$table.links' --max-bytes 1
-eventually LimitExceededException dynamo PutItem "$(item a)"
+eventually LimitExceededException dynamo PutItem "$(item a ada-lovelace)"
+gives ' 200 ' dynamo PutItem "$(item b bob)"
+gives ' 200 ' dynamo TransactWriteItems '{"TransactItems":[{"Put":'"$(item b ada)"'}]}'
 gives 'quota' dynamo TransactWriteItems '{"TransactItems":[{"Delete":'"$(key a)"'},{"Put":'"$(item x)"'}]}'
 gives LimitExceededException dynamo PutItem "$(item y)"
 SOON_HAS='byOwner","keys":3,' soon 0 bucket list --format json # no entry for a refused item
@@ -152,7 +161,7 @@ start
 says 0 restore "$TMPDIR/backup"
 says 0 bucket show files --format json
 has '"max_rate":1,"max_bytes":1024'
-eventually OOM redis SET a 1
+eventually OOM redis SET a 12
 eventually ada dynamo GetItem "$(key a)"
-eventually LimitExceededException dynamo PutItem "$(item a)"
+eventually LimitExceededException dynamo PutItem "$(item a ada-lovelace)"
 [ "$failures" = 0 ]
