@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/json.h"
+#include "node/dynamo/operations/capacity.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/marks.h"
 #include "node/dynamo/operations/operations.h"
@@ -20,7 +21,7 @@ struct part {
     struct projection projection;
     struct buffer items;
     struct buffer left; // unprocessed
-    uint64_t halves;
+    struct capacity capacity;
     uint32_t read; // items in `items`
 };
 
@@ -49,6 +50,7 @@ static void table_found(struct operation *op, void *what, const struct table *ta
         params_no_table(op);
         return;
     }
+    batch->parts[batch->found].capacity.table = table;
     batch->parts[batch->found++].table = table;
     table_next(op, batch);
 }
@@ -96,18 +98,11 @@ static void element_add(struct buffer *list, const struct json *element)
 
 static void capacities_add(struct operation *op, const struct batch *batch)
 {
-    struct slice wanted = json_member_text(op->request, "ReturnConsumedCapacity");
-
-    if (wanted.size == 0 || slice_is(wanted, "NONE"))
+    if (!capacity_is_wanted(op))
         return;
     json_open(&op->body, "ConsumedCapacity", '[');
-    for (uint32_t i = 0; i < batch->part_count; i++) {
-        struct params_capacity capacity = {batch->parts[i].table->name, NULL,
-                                           batch->parts[i].halves};
-
-        json_comma(&op->body);
-        params_capacity_write(op->request, &capacity, &op->body);
-    }
+    for (uint32_t i = 0; i < batch->part_count; i++)
+        capacity_add_element(op, &batch->parts[i].capacity);
     json_close(&op->body, ']');
 }
 
@@ -173,13 +168,13 @@ static void responses_write(struct operation *op, const struct batch *batch)
     json_close(&op->body, '}');
 }
 
-static void item_add(struct arena *arena, const struct batch_item *one,
+static void item_add(struct operation *op, struct arena *arena, const struct batch_item *one,
                      const struct attribute *item)
 {
     struct part *part = one->part;
     size_t size = item->count ? attribute_item_size(item) : 0;
 
-    part->halves += params_read_halves(size, params_flag(part->json, "ConsistentRead"));
+    capacity_count_read(op, &part->capacity, NULL, size, params_flag(part->json, "ConsistentRead"));
     if (item->count == 0)
         return;
     one->batch->size += size;
@@ -207,7 +202,7 @@ static void item_got(struct operation *op, void *what, const struct dynamo_answe
     if (err || !fits)
         element_add(&one->part->left, one->key);
     else
-        item_add(&arena, one, &item);
+        item_add(op, &arena, one, &item);
     arena_done(&arena);
     if (--batch->open == 0)
         batch_end(op, batch, responses_write);
@@ -327,8 +322,7 @@ static void written(struct operation *op, struct write *write)
         element_add(&change->part->left, change->request);
         batch->failed++;
     }
-    change->part->halves +=
-        params_write_halves(write->new.count ? attribute_item_size(&write->new) : 0);
+    capacity_count_write(op, &change->part->capacity, &write->old, &write->new);
     write_done(write);
     if (--batch->open == 0)
         batch_end(op, batch, unprocessed_write);

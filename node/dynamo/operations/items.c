@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "node/dynamo/expressions/legacy.h"
+#include "node/dynamo/operations/capacity.h"
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/marks.h"
@@ -22,7 +23,7 @@ static void got(struct operation *op, void *what, const struct dynamo_answer *an
 {
     const struct get *get = what;
     struct attribute item = {.type = ATTRIBUTE_M};
-    struct params_capacity capacity = {.table = get->table->name};
+    struct capacity capacity = {.table = get->table};
     bool consistent = params_flag(op->request, "ConsistentRead");
     bool found;
 
@@ -36,8 +37,8 @@ static void got(struct operation *op, void *what, const struct dynamo_answer *an
         json_name(&op->body, "Item");
         item_project(&op->arena, &get->projection, &item, &op->body);
     }
-    capacity.halves = params_read_halves(found ? attribute_item_size(&item) : 0, consistent);
-    params_add_capacity(op->request, &capacity, &op->body);
+    capacity_count_read(op, &capacity, NULL, found ? attribute_item_size(&item) : 0, consistent);
+    capacity_add_member(op, &capacity);
     json_close(&op->body, '}');
     operation_respond(op);
 }
@@ -129,17 +130,15 @@ static void change_refuse(struct operation *op, const struct write *write)
 static void changed(struct operation *op, struct write *write)
 {
     const struct change_item *change = (const struct change_item *)(const void *)write;
-    size_t old_size = write->old.count ? attribute_item_size(&write->old) : 0;
-    size_t new_size = write->new.count ? attribute_item_size(&write->new) : 0;
-    struct params_capacity capacity = {
-        write->table->name, NULL, params_write_halves(old_size > new_size ? old_size : new_size)};
+    struct capacity capacity = {.table = write->table};
 
     if (write->scope.fault) {
         change_refuse(op, write);
     } else {
         json_open(&op->body, NULL, '{');
         attributes_add(op, change);
-        params_add_capacity(op->request, &capacity, &op->body);
+        capacity_count_write(op, &capacity, &write->old, &write->new);
+        capacity_add_member(op, &capacity);
         json_close(&op->body, '}');
         operation_respond(op);
     }

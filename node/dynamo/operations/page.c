@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "node/dynamo/expressions/judge.h"
+#include "node/dynamo/operations/capacity.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/params.h"
 
@@ -157,27 +158,6 @@ int page_set_table(struct operation *op, const struct table *table, struct page 
 // ---- what there is ------------------------------------------------------------------------------
 
 // What an index has of an item.
-static struct attribute projected(struct arena *arena, const struct page *page,
-                                  const struct attribute *item)
-{
-    const struct json *included = page->index->included;
-    struct attribute part = {.type = ATTRIBUTE_M};
-
-    if (page->index->projection == PROJECTION_ALL)
-        return *item;
-    table_add_keys(arena, &page->table->keys, item, &part);
-    table_add_keys(arena, &page->index->keys, item, &part);
-    if (page->index->projection == PROJECTION_KEYS || !included)
-        return part;
-    for (const struct json *one = included->first; one; one = one->next) {
-        const struct attribute *value = attribute_member(item, one->text);
-
-        if (value)
-            part = attribute_with(arena, &part, one->text, value);
-    }
-    return part;
-}
-
 // A local index has the whole item at hand, and gives of it what is asked for.
 static struct attribute visible(struct operation *op, struct page *page,
                                 const struct attribute *item)
@@ -186,7 +166,7 @@ static struct attribute visible(struct operation *op, struct page *page,
     bool whole = !page->index || (!page->index->is_global &&
                                   (page->projection.count || slice_is(select, "ALL_ATTRIBUTES")));
 
-    return whole ? *item : projected(&page->scratch, page, item);
+    return whole ? *item : table_project(&page->scratch, page->table, page->index, item);
 }
 
 uint32_t page_next_count(struct page *page)
@@ -238,8 +218,7 @@ void page_add_found(struct operation *op, struct page *page, const struct lookup
 
 void page_respond(struct operation *op, struct page *page)
 {
-    struct params_capacity capacity = {page->table->name, page->index,
-                                       params_read_halves(page->size, page->consistent)};
+    struct capacity capacity = {.table = page->table};
 
     json_open(&op->body, NULL, '{');
     if (!page->counts) {
@@ -253,7 +232,8 @@ void page_respond(struct operation *op, struct page *page)
         json_name(&op->body, "LastEvaluatedKey");
         attribute_write_members(&page->last, &op->body);
     }
-    params_add_capacity(op->request, &capacity, &op->body);
+    capacity_count_read(op, &capacity, page->index, page->size, page->consistent);
+    capacity_add_member(op, &capacity);
     json_close(&op->body, '}');
     buffer_done(&page->items);
     arena_done(&page->scratch);

@@ -3,10 +3,7 @@
 
 #include "base/err.h"
 #include "base/json.h"
-#include "base/text.h"
 #include "node/dynamo/expressions/legacy.h"
-
-#include <inttypes.h>
 
 // Those of the names that the request has: {A, B}. NULL: none.
 static const char *present(struct scope *scope, const struct json *request,
@@ -102,65 +99,4 @@ void params_no_table(struct operation *op)
 {
     scope_refuse(&op->scope, FAULT_NOT_FOUND, "Requested resource not found");
     operation_reject(op, &op->scope);
-}
-
-// ---- capacity -----------------------------------------------------------------------------------
-
-static uint64_t units(size_t size, size_t unit_size)
-{
-    return size ? (size + unit_size - 1) / unit_size : 1;
-}
-
-uint64_t params_read_halves(size_t size, bool consistent)
-{
-    return units(size, READ_UNIT_SIZE) * (consistent ? 2 : 1);
-}
-
-uint64_t params_write_halves(size_t size)
-{
-    return units(size, WRITE_UNIT_SIZE) * 2;
-}
-
-static void units_add(uint64_t halves, struct buffer *out)
-{
-    json_name(out, "CapacityUnits");
-    buffer_add_format(out, "%" PRIu64 "%s", halves / 2, halves % 2 ? ".5" : "");
-}
-
-static void index_add(const struct params_capacity *capacity, struct buffer *out)
-{
-    json_open(out, capacity->index->is_global ? "GlobalSecondaryIndexes" : "LocalSecondaryIndexes",
-              '{');
-    json_name_given(out, capacity->index->name);
-    buffer_add_u8(out, '{');
-    units_add(capacity->halves, out);
-    buffer_add_format(out, "}}");
-}
-
-void params_capacity_write(const struct json *request, const struct params_capacity *capacity,
-                           struct buffer *out)
-{
-    buffer_add_u8(out, '{');
-    json_name(out, "TableName");
-    text_add_json(out, capacity->table);
-    units_add(capacity->halves, out);
-    if (slice_is(json_member_text(request, "ReturnConsumedCapacity"), "INDEXES")) {
-        json_open(out, "Table", '{');
-        units_add(capacity->index ? 0 : capacity->halves, out);
-        json_close(out, '}');
-        if (capacity->index)
-            index_add(capacity, out);
-    }
-    json_close(out, '}');
-}
-
-void params_add_capacity(const struct json *request, const struct params_capacity *capacity,
-                         struct buffer *out)
-{
-    struct slice wanted = json_member_text(request, "ReturnConsumedCapacity");
-
-    if (wanted.size == 0 || slice_is(wanted, "NONE"))
-        return;
-    json_name(out, "ConsumedCapacity");
-    params_capacity_write(request, capacity, out);
 }

@@ -41,21 +41,4 @@ struct slice params_table(const struct json *request);
 // Refuses with what clients take for "no such table".
 void params_no_table(struct operation *op);
 
-// ConsumedCapacity as the request wants it: units are counted in halves, by the size of what was
-// read or written.
-enum { READ_UNIT_SIZE = 4096, WRITE_UNIT_SIZE = 1024 };
-uint64_t params_read_halves(size_t size, bool consistent);
-uint64_t params_write_halves(size_t size);
-struct params_capacity {
-    struct slice table;
-    const struct table_index *index; // that it was spent on; NULL: on the table
-    uint64_t halves;
-};
-void params_capacity_write(const struct json *request, const struct params_capacity *capacity,
-                           struct buffer *out);
-
-// The same as a member, when the request wants it.
-void params_add_capacity(const struct json *request, const struct params_capacity *capacity,
-                         struct buffer *out);
-
 #endif

@@ -56,6 +56,22 @@ static int tags_edit(struct operation *op, struct alteration *alteration, const 
     return 0;
 }
 
+// The name of an existing table is accepted in place of its ARN, so the form of the ARN is checked
+// only when no table was found.
+static void resource_reject(struct operation *op)
+{
+    struct slice arn = json_member_text(op->request, "ResourceArn");
+    struct slice name = params_table(op->request);
+
+    if (op->scope.fault == FAULT_NOT_FOUND &&
+        (name.size == arn.size || !name.size || memchr(name.data, '/', name.size))) {
+        scope_forgive(&op->scope);
+        scope_invalid(&op->scope, "Invalid TableArn: %s is not the ARN of a table",
+                      scope_shown(&op->scope, arn));
+    }
+    operation_reject(op, &op->scope);
+}
+
 static void tags_edited(struct operation *op, struct alteration *alteration,
                         const struct table *now)
 {
@@ -63,7 +79,7 @@ static void tags_edited(struct operation *op, struct alteration *alteration,
     if (now)
         operation_respond(op); // with an empty body, as Amazon does
     else
-        operation_reject(op, &op->scope);
+        resource_reject(op);
 }
 
 void tags_add(struct operation *op)
@@ -88,7 +104,7 @@ static void listed(struct operation *op, void *what, const struct table *table)
                      "Requested resource not found: ResourceArn: %s "
                      "not found",
                      scope_shown(&op->scope, json_member_text(op->request, "ResourceArn")));
-        operation_reject(op, &op->scope);
+        resource_reject(op);
         return;
     }
     json_open(&op->body, NULL, '{');

@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "base/json.h"
+#include "base/rng.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -340,11 +341,15 @@ static void time_write(struct buffer *out, const char *member, uint64_t ms)
     buffer_add_format(out, "%" PRIu64 ".%03u", ms / 1000, (unsigned)(ms % 1000));
 }
 
+// A version 4 UUID, derived from the table's random id.
 static void table_id_write(struct buffer *out, uint64_t id)
 {
+    uint64_t high = rng_mix(id), low = rng_mix(~id);
+
     json_name(out, "TableId");
-    buffer_add_format(out, "\"%08x-%04x-%04x-0000-000000000000\"", (unsigned)(id >> 32),
-                      (unsigned)(id >> 16 & 0xffff), (unsigned)(id & 0xffff));
+    buffer_add_format(out, "\"%08x-%04x-4%03x-%04x-%012" PRIx64 "\"", (unsigned)(high >> 32),
+                      (unsigned)(high >> 16 & 0xffff), (unsigned)(high & 0xfff),
+                      (unsigned)(0x8000 | low >> 50), low & UINT64_C(0xffffffffffff));
 }
 
 static void description_write(struct buffer *out, const struct json *request,

@@ -313,6 +313,27 @@ void table_add_keys(struct arena *arena, const struct table_keys *keys,
     }
 }
 
+struct attribute table_project(struct arena *arena, const struct table *table,
+                               const struct table_index *index, const struct attribute *item)
+{
+    const struct json *included = index->included;
+    struct attribute part = {.type = ATTRIBUTE_M};
+
+    if (index->projection == PROJECTION_ALL)
+        return *item;
+    table_add_keys(arena, &table->keys, item, &part);
+    table_add_keys(arena, &index->keys, item, &part);
+    if (index->projection == PROJECTION_KEYS || !included)
+        return part;
+    for (const struct json *one = included->first; one; one = one->next) {
+        const struct attribute *value = attribute_member(item, one->text);
+
+        if (value)
+            part = attribute_with(arena, &part, one->text, value);
+    }
+    return part;
+}
+
 // ---- expiry -------------------------------------------------------------------------------------
 
 // Whole seconds, cut off; 0 for what is no time.

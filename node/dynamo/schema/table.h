@@ -97,6 +97,10 @@ bool table_has_keys(const struct table_keys *keys, const struct attribute *item)
 void table_add_keys(struct arena *arena, const struct table_keys *keys,
                     const struct attribute *item, struct attribute *out);
 
+// The attributes of an item that the index shows. The item must have the keys of the index.
+struct attribute table_project(struct arena *arena, const struct table *table,
+                               const struct table_index *index, const struct attribute *item);
+
 // When the item expires in milliseconds; 0: never. Times more than five years ago count as none, as
 // at Amazon.
 uint64_t table_expires_ms(const struct table *table, const struct attribute *item, uint64_t now_ms);

@@ -158,6 +158,7 @@ static void earlier_completed(struct operation *op, struct completion *earlier)
 
     if (transact_has_committed(earlier->record.state) &&
         earlier->record.digest == transact->completion.record.digest) {
+        transact->is_repeat = true;
         transact_respond(op, transact);
         transact_done(transact);
         return;

@@ -80,15 +80,17 @@ static bool has_wrong_type(const struct table_key *key, const struct attribute *
     return value && value->type != key->type;
 }
 
-// A key of the wrong type cancels the transaction. Other faults make the whole request invalid.
+// A key of the wrong type cancels the transaction, and so does any invalid key of a Get. Amazon
+// reports only the first such key. Other faults make the whole request invalid.
 static int action_refuse(struct scope *scope, struct transact_action *action)
 {
     const struct write *write = &action->write;
 
-    if (!has_wrong_type(&write->table->keys.hash, &write->given) &&
+    if (!action->transact->is_read && !has_wrong_type(&write->table->keys.hash, &write->given) &&
         !has_wrong_type(&write->table->keys.range, &write->given))
         return ERR_INVALID;
-    transact_cancel(action, scope->fault, scope->message);
+    if (!action->transact->is_cancelled)
+        transact_cancel(action, scope->fault, scope->message);
     scope_forgive(scope);
     return 0;
 }

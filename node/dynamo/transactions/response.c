@@ -2,8 +2,8 @@
 // What has gone wrong with a transaction, and what its client is told.
 #include "base/err.h"
 #include "base/json.h"
+#include "node/dynamo/operations/capacity.h"
 #include "node/dynamo/operations/item.h"
-#include "node/dynamo/operations/params.h"
 #include "node/dynamo/transactions/transact.h"
 
 // ---- failures -----------------------------------------------------------------------------------
@@ -94,35 +94,53 @@ static int responses_add(struct operation *op, struct transact *transact)
     return 0;
 }
 
-// Amazon charges twice the units of a single request.
+static void write_count(struct operation *op, const struct transact_action *action,
+                        struct capacity *capacity)
+{
+    struct slice images[] = {action->mark.old.value, action->mark.new.value};
+    struct attribute items[] = {{.type = ATTRIBUTE_M}, {.type = ATTRIBUTE_M}};
+    struct arena arena = {0};
+
+    for (int i = 0; i < 2; i++) // the evaluation has already parsed or written both
+        (void)item_read(&arena, capacity->table,
+                        &(struct dynamo_answer){.found = images[i].size > 0, .value = images[i]},
+                        i == 0 ? op->expiry_ms : 0, &items[i]);
+    for (int phase = 0; phase < 2; phase++)
+        capacity_count_write(op, capacity, &items[0], &items[1]);
+    arena_done(&arena);
+}
+
+// Amazon charges each item twice, for the prepare and the commit. It charges a repeated transaction
+// for reading its items, whose sizes are estimated from the request here.
 static void capacity_add(struct operation *op, const struct transact_table *used)
 {
     const struct transact *transact = used->transact;
-    struct params_capacity capacity = {.table = used->table->name};
+    bool reads = transact->is_read || transact->is_repeat;
+    struct capacity capacity = {.table = used->table,
+                                .kind = reads ? "ReadCapacityUnits" : "WriteCapacityUnits"};
 
     for (uint32_t i = 0; i < transact->count; i++) {
         const struct transact_action *action = &transact->actions[i];
-        size_t size = action->old_size > action->new_size ? action->old_size : action->new_size;
+        size_t size =
+            transact->is_read ? action->old_size : attribute_item_size(&action->write.given);
 
-        if (action->table == used)
-            capacity.halves += 2 * (transact->is_read ? params_read_halves(size, true)
-                                                      : params_write_halves(size));
+        if (action->table == used && !reads)
+            write_count(op, action, &capacity);
+        for (int phase = 0; action->table == used && reads && phase < 2; phase++)
+            capacity_count_read(op, &capacity, NULL, size, true);
     }
-    json_comma(&op->body);
-    params_capacity_write(op->request, &capacity, &op->body);
+    capacity_add_element(op, &capacity);
 }
 
 void transact_respond(struct operation *op, struct transact *transact)
 {
-    struct slice capacity = json_member_text(op->request, "ReturnConsumedCapacity");
-
     json_open(&op->body, NULL, '{');
     if (transact->is_read && responses_add(op, transact)) {
         op->body.size = 0;
         operation_reject(op, &op->scope);
         return;
     }
-    if (capacity.size && !slice_is(capacity, "NONE")) {
+    if (capacity_is_wanted(op)) {
         json_open(&op->body, "ConsumedCapacity", '[');
         for (uint32_t i = 0; i < transact->table_count; i++)
             capacity_add(op, &transact->tables[i]);

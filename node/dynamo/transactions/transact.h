@@ -51,6 +51,7 @@ struct transact {
     struct transact_table *tables;
     uint32_t table_count;
     bool is_read;
+    bool is_repeat;               // an earlier request with its token has committed
     struct completion completion; // the record, and the marks in the order of the actions
     // The current step.
     transact_then *then;

@@ -3,6 +3,7 @@
 #include "node/dynamo/operations/operation.h"
 #include "tests/lib/dynamo_client.h"
 
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -348,6 +349,45 @@ static void test_settings_without_effect(void **state)
     buffer_done(&record);
 }
 
+#define COUNTED(rest) "{'TableName':'ranged','ReturnConsumedCapacity':'INDEXES'," rest "}"
+#define COUNTED_KEY   "'Key':{'pk':{'S':'new'},'sk':{'N':'1'}}"
+#define COUNTED_SET(name)                                                                          \
+    COUNTED(COUNTED_KEY ",'UpdateExpression':'SET " name " = :v',"                                 \
+                        "'ExpressionAttributeValues':{':v':{'S':'other'}}")
+
+static void test_capacity_of_indexes(void **state)
+{
+    static const struct step steps[] = {
+        {"PutItem", COUNTED("'Item':{'pk':{'S':'new'},'sk':{'N':'1'},'o':{'S':'x'}}"),
+         "={'ConsumedCapacity':{'TableName':'ranged','CapacityUnits':3,'Table':{'CapacityUnits':1},"
+         "'GlobalSecondaryIndexes':{'byO':{'CapacityUnits':1}},"
+         "'LocalSecondaryIndexes':{'local':{'CapacityUnits':1}}}}"},
+        // The local index has only keys, so it does not change.
+        {"UpdateItem", COUNTED_SET("z"), "'GlobalSecondaryIndexes':{'byO':{'CapacityUnits':1}}}}"},
+        {"UpdateItem", COUNTED_SET("o"), "'CapacityUnits':5,"},
+        {"DeleteItem", COUNTED(COUNTED_KEY), "'CapacityUnits':3,"},
+        {"DeleteItem", COUNTED(COUNTED_KEY), "'CapacityUnits':1,'Table':{'CapacityUnits':1}}}"},
+    };
+
+    RUN(*state, steps);
+}
+
+static void test_table_id_is_a_uuid(void **state)
+{
+    struct dynamo_client *client = *state;
+    unsigned version, variant;
+    uint64_t last;
+
+    dynamo_client_assert(client, "DescribeTable", "{'TableName':'plain'}", "'TableId'");
+    assert_int_equal(sscanf(strstr((const char *)client->body.data, "TableId"),
+                            "TableId%*3c%*8x-%*4x-%1x%*3x-%1x%*3x-%12" SCNx64, &version, &variant,
+                            &last),
+                     3);
+    assert_int_equal(version, 4);
+    assert_in_range(variant, 8, 11);
+    assert_int_not_equal(last, 0);
+}
+
 #define ARN "'arn:aws:dynamodb:us-east-1:000000000000:table/plain'"
 
 static void test_arns(void **state)
@@ -358,7 +398,14 @@ static void test_arns(void **state)
         {"BatchGetItem", "{'RequestItems':{" ARN ":{'Keys':[{'pk':{'S':'a'}}]}}}",
          "{'Responses':{" ARN ":[{'pk':{'S':'a'}}]}"},
         {"ListTagsOfResource", "{'ResourceArn':'arn:aws:dynamodb:x:0:table/other/index/plain'}",
+         "ValidationException"},
+        {"ListTagsOfResource", "{'ResourceArn':'arn:aws:dynamodb:x:0:table/other'}",
          "ResourceNotFoundException"},
+        {"TagResource", "{'ResourceArn':'no arn','Tags':[{'Key':'a','Value':'b'}]}",
+         "ValidationException"},
+        {"UntagResource", "{'ResourceArn':'arn:aws:s3:::plain','TagKeys':['a']}",
+         "ValidationException"},
+        {"ListTagsOfResource", "{'ResourceArn':'plain'}", "={'Tags':[]}"},
     };
     static const struct step denied[] = {
         {"Scan", "{'TableName':" ARN "}", "AccessDenied"},
@@ -413,6 +460,8 @@ int main(void)
         TEST(test_index_limit),
         TEST(test_deletion_protection),
         TEST(test_settings_without_effect),
+        TEST(test_capacity_of_indexes),
+        TEST(test_table_id_is_a_uuid),
         TEST(test_arns),
         TEST(test_tags),
     };

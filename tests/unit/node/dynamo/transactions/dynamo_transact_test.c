@@ -182,9 +182,10 @@ static void all_actions_take_effect(void **state)
     struct dynamo_client *c = *state;
 
     assert_false(has_moved(c));
-    write_says(c, "{'ReturnConsumedCapacity':'TOTAL','TransactItems':[" MOVE "]}",
-               "{'ConsumedCapacity':[{'TableName':'plain','CapacityUnits':6},"
-               "{'TableName':'ranged','CapacityUnits':2}]}");
+    write_says(
+        c, "{'ReturnConsumedCapacity':'TOTAL','TransactItems':[" MOVE "]}",
+        "{'ConsumedCapacity':[{'TableName':'plain','CapacityUnits':6,'WriteCapacityUnits':6},"
+        "{'TableName':'ranged','CapacityUnits':10,'WriteCapacityUnits':10}]}");
     assert_true(has_moved(c));
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 1);
     assert_int_equal(dynamo_memory_count(&c->memory, TRANSACT_BUCKET), 0);
@@ -193,6 +194,26 @@ static void all_actions_take_effect(void **state)
                                "{'Get':{" R ",'ProjectionExpression':'o'}}"),
                          "{'Responses':[{'Item':{'n':{'N':'2'}}},{},{'Item':{'o':{'S':'y'}}}]}");
     assert_int_equal(dynamo_memory_count(&c->memory, "$table."), 3);
+}
+
+static void a_repeated_transaction_reports_read_units(void **state)
+{
+    const char *request = "{'ReturnConsumedCapacity':'TOTAL','ClientRequestToken':'t',"
+                          "'TransactItems':[{'Delete':{" A "}}]}";
+
+    write_says(*state, request, "'CapacityUnits':2,'WriteCapacityUnits':2}]}");
+    write_says(*state, request, "'CapacityUnits':2,'ReadCapacityUnits':2}]}");
+}
+
+#define NUMBER_KEY(n) "{'Delete':{'TableName':'plain','Key':{'pk':{'N':'" n "'}}}}"
+
+static void the_first_invalid_key_cancels(void **state)
+{
+    write_says(*state, ITEMS(NUMBER_KEY("1") "," NUMBER_KEY("2")), "[ValidationError, None]");
+    dynamo_client_assert(
+        *state, "TransactGetItems",
+        ITEMS("{'Get':{" A "}},{'Get':{'TableName':'plain','Key':{'q':{'S':'a'}}}}"),
+        "[None, ValidationError]");
 }
 
 static void each_action_gets_its_reason(void **state)
@@ -705,6 +726,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(all_actions_take_effect),
                                        TEST(each_action_gets_its_reason),
+                                       TEST(a_repeated_transaction_reports_read_units),
+                                       TEST(the_first_invalid_key_cancels),
                                        TEST(invalid_requests_write_nothing),
                                        TEST(limits_are_those_of_amazon),
                                        TEST(a_token_counts_for_ten_minutes),
