@@ -8,6 +8,7 @@
 #   folder/x.c            goes into that folder's archive
 #   folder/x_main.c       is a program, see PROGRAMS
 #   tests/KIND/.../x_test.c is a test program of that kind (unit, scenario, system, campaign)
+#   tests/release/x_test.sh runs only in `make release-check`
 #   tests/fuzz/x_fuzz.c   is a fuzz target, replayed over tests/fuzz/corpus/x/ by `make test`
 #   folder/rules.mk       may add rules for generated headers (see GENERATED)
 
@@ -64,21 +65,20 @@ CHECKS   := $(call pick,$(filter-out %/files.sh $(if $(LONG),,%/clang.sh),$(wild
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
 
-# The + lets these use all processors: make does not see by itself what the lines will call.
-define build_unit
-$(if $(UNIT),+$(Q)$(MAKE) CFG=asan $(if $(T),$(UNIT),cfg-tests))
-endef
-define build_system
-$(if $(SYSTEM)$(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS)),+$(Q)$(MAKE) CFG=release cfg-programs cfg-library $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests $(LONGEST)))
-$(if $(filter %sim_asserts_test.sh,$(SYSTEM)),+$(Q)$(MAKE) CFG=asan cfg-simulator)
-$(if $(filter %plants_test.sh,$(SYSTEM)),+$(Q)$(MAKE) CFG=plant cfg-simulator)
-endef
-# What clang refuses is reported by tests/check/clang.sh, beside the tests.
-define build_lint
-$(if $(filter %/clang.sh,$(CHECKS)),+$(Q)! command -v clang >/dev/null || $(MAKE) -k CFG=lint cfg-objects 2>/dev/null || true)
-endef
+RELEASE  := $(call pick,$(wildcard tests/release/*_test.sh))
 
-.PHONY: all asan clang tsan demo test test-unit test-system test-s3 check check-static other-system bench \
+# Arguments for tests/run.sh, which builds the other configurations while the system tests run. Recipes
+# that use them begin with +, so that the builds can use all processors.
+before_release = $(if $(SYSTEM)$(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS)),\
+    --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library \
+    $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests $(LONGEST))')
+before_tools   = $(if $(filter true,$(CI)),--before 'linters and optional tools' 'tests/deps.sh --extra')
+asan_goals     = $(strip $(if $(T),$(UNIT),cfg-tests) $(if $(filter %sim_asserts_test.sh,$(SYSTEM)),cfg-simulator))
+with_asan      = $(if $(asan_goals),--meanwhile 'sanitized build' '$(MAKE) CFG=asan $(asan_goals)')
+with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
+    --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
+
+.PHONY: all asan clang tsan demo quick test test-unit test-system test-s3 release-check check check-static other-system bench \
         bench-peers bench-scale bench-tls profile fuzz soak soak-cluster plants sim-reference install dist deb clean \
         bench-balance bench-members bench-uncached bench-regions bench-grow bench-processes bench-large bench-size \
         bench-release deps deps-extra help
@@ -95,20 +95,25 @@ demo: deps ## run a guided tour of a small local cluster
 	$(Q)$(MAKE) all
 	$(Q)QUORATE_BIN=$(BIN) client/demo.sh
 
+quick: deps ## while you work: check what has changed since BASE (the upstream branch, or HEAD)
+	+$(Q)$(BRIEF) tests/quick.sh $(UNIT)
+
 test: deps ## run tests and static checks; T=word selects by name, CI=true adds long campaigns
-	$(build_unit)
-	$(build_system)
-	$(build_lint)
 	$(if $(LONG),,@echo 'campaigns and the clang pass are skipped: make test CI=true runs them')
-	$(Q)$(BRIEF) tests/run.sh $(CHECKS) $(UNIT) $(SYSTEM)
+	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(with_asan) $(with_plants) \
+	    $(CHECKS) $(UNIT) $(SYSTEM)
 
 test-unit: deps ## run unit and scenario tests and fuzz replay, with sanitizers
-	$(build_unit)
-	$(Q)tests/run.sh $(UNIT)
+	+$(Q)tests/run.sh $(with_asan) $(UNIT)
 
 test-system: deps ## run the tests that start real processes, with the release programs
-	$(build_system)
-	$(Q)tests/run.sh $(SYSTEM)
+	+$(Q)tests/run.sh $(before_release) $(with_plants) \
+	    $(if $(filter %sim_asserts_test.sh,$(SYSTEM)),$(with_asan)) $(SYSTEM)
+
+release-check: deps ## before a release: old upgrades, packages, outside clients, campaigns; needs root
+	@tests/deps.sh --release
+	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 tests/run.sh \
+	    --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers' $(RELEASE)
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
 	$(Q)$(MAKE) CFG=release cfg-everything
@@ -121,9 +126,8 @@ check-static: ## run only the static checks: format, layers, size limits, docs, 
 	$(Q)bad=0; for check in format layers limits docs spdx; do \
 	    tests/check/$$check.sh || [ $$? = 77 ] || bad=1; done; exit $$bad
 
-test-s3: deps ## test backups against a local S3 server; needs rclone and SeaweedFS (weed)
-	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers
-	$(Q)QUORATE_BIN=$(BIN) TEST_TIMEOUT=900 tests/run.sh tests/backup_s3.sh
+test-s3:
+	$(Q)$(MAKE) release-check T=backup_s3
 
 other-system: ## run make test in a Debian 13 root directory; COMMAND='make check'
 	$(Q)MAKEFLAGS= tests/other_system.sh trixie $(COMMAND)
@@ -231,13 +235,10 @@ deb: deps ## build Debian packages of the programs and the library in build/deb/
 clean: ## remove build/
 	rm -rf build
 
-# A build server also gets the programs that some tests want (Serf, Go, a browser), as far as it can
-# have them; without them those tests are skipped, with the reason.
 deps: ## install missing build dependencies
 	@tests/deps.sh
-	@if [ "$(CI)" = true ]; then tests/deps.sh --extra || true; fi
 
-deps-extra: ## install optional tools for developers and some tests
+deps-extra: ## install the linters, and the optional tools of some tests
 	@tests/deps.sh --extra
 
 help: ## show this list
@@ -258,7 +259,7 @@ CC_plant   := gcc
 
 FLAGS_release := -O2 -g1 -fPIC -fno-semantic-interposition -D_FORTIFY_SOURCE=2 \
                  -fstack-protector-strong -flto=auto -ffat-lto-objects
-FLAGS_asan    := -O1 -g1 -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
+FLAGS_asan    := -O1 -g1 -fPIC -fno-semantic-interposition -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
 FLAGS_tsan    := -O1 -g -fno-omit-frame-pointer
 FLAGS_clang   := -O2 -g
 FLAGS_lint    := -fsyntax-only
@@ -439,20 +440,33 @@ endef
 $(foreach p,$(LIVE_PROGRAMS),\
     $(eval $(call program_rule,$(firstword $(subst :, ,$p)),$(lastword $(subst :, ,$p)))))
 
-$(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(ARCHIVES) $(B)/sources
+# Sanitized tests load the project as one shared library, so a change relinks only that library.
+ifeq ($(CFG),asan)
+UNDER_TEST := | $(B)/lib/libtested.so
+to_root     = $(subst $() ,/,$(patsubst %,..,$(subst /, ,$(dir $1))))
+tested      = $(TEST_ARCHIVE) -L$(B)/lib -ltested -Wl,-rpath,'$$ORIGIN/$(call to_root,$1)/$(B)/lib' $(LIBS)
+$(B)/lib/libtested.so: $(ARCHIVES) $(B)/sources
+	$(call say,LINK,libtested.so)
+	$(Q)$(LINK) -shared -o $@ -Wl,--whole-archive $(ARCHIVES) -Wl,--no-whole-archive $(LIBS)
+else
+UNDER_TEST := $(ARCHIVES)
+tested      = $(call group,$(TEST_ARCHIVE) $(ARCHIVES))
+endif
+
+$(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources $(UNDER_TEST)
 	@mkdir -p $(@D)
 	$(call say,LINK,$*)
-	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call group,$^) -lcmocka -ljansson
+	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call tested,$@) -lcmocka -ljansson
 
 ifeq ($(CFG),fuzz)
 FUZZ_DRIVER := -fsanitize=fuzzer
 else
 $(FUZZ_PROGRAMS): $(call objects,tests/lib/fuzz_replay.c)
 endif
-$(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(ARCHIVES) $(B)/sources
+$(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources $(UNDER_TEST)
 	@mkdir -p $(@D)
 	$(call say,LINK,$*)
-	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call group,$^) -lcmocka
+	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call tested,$@) -lcmocka
 
 # The client library exports the names quorate_* and nothing else; in the static one the other
 # names are made local, so that they cannot meet the application's.

@@ -6,8 +6,9 @@
 #   deps.sh --check          say what is missing and the line that installs it; install nothing, and
 #                            do without the tools for manual pages and tests
 #   deps.sh --tools NAME...  like --check, for developers' programs
-#   deps.sh --extra          install what only developers and some tests want, as far as possible; no
+#   deps.sh --extra          install the linters, and as far as possible what only some tests need; no
 #                            service is started
+#   deps.sh --release        install what make release-check needs as well, or fail
 #   deps.sh --packages       install what make deb packs with
 #   deps.sh --peers          install what make bench-peers measures; their services are not started
 set -u
@@ -22,12 +23,16 @@ zlib:zlib1g-dev libzstd:libzstd-dev libedit:libedit-dev libsodium:libsodium-dev'
 # header:package. The first three are specific to glibc and Linux.
 headers='argp.h:libc6-dev execinfo.h:libc6-dev sys/prctl.h:libc6-dev msgpack.h:libmsgpack-c-dev
 llhttp.h:libllhttp-dev'
-extra='clang clang-format clang-tidy shellcheck
-libclang-rt-dev curl openssl valgrind iproute2 libfaketime nodejs npm serf golang
-golang-github-hashicorp-memberlist-dev chromium debhelper lintian debootstrap prometheus redis-server
-eslint node-typescript flake8 mypy git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel
-python3-redis python3-django-redis python3-flask-limiter php-cli php-redis
-python3-build libinih-dev uthash-dev' # the last two: release 0.1 is built with them
+linters='clang clang-format clang-tidy shellcheck eslint node-typescript flake8 mypy
+golang-go checkstyle'
+extra='libclang-rt-dev curl openssl valgrind iproute2 libfaketime nodejs npm chromium prometheus
+redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build'
+# Release 0.1 is built with the first two.
+release='libinih-dev uthash-dev debhelper lintian debootstrap serf
+golang-github-hashicorp-memberlist-dev python3-redis python3-django-redis python3-flask-limiter
+php-cli php-redis default-jdk-headless maven'
+# Debian lacks these, or has versions that are too old. They come from conda-forge.
+release_tools='seaweedfs terraform terraform-provider-aws go'
 
 # command:package
 packaging='dh:debhelper dpkg-buildpackage:dpkg-dev'
@@ -141,23 +146,38 @@ keep_services_down() {
     $as_root chmod 755 $policy
 }
 
-# Each package by itself when the whole list does not go in: one that this release does not
-# have must not keep the others away.
-install_extra() {
-    as_root=$(privilege) || by_hand "$(echo $extra)"
-    wanted=
-    for package in $extra; do
+# absent PACKAGE...: prints those that are not installed, each after a blank.
+absent() {
+    for package in "$@"; do
         # Node.js often comes from elsewhere.
         case $package in
         nodejs) command -v node >/dev/null && continue ;;
         npm) command -v npm >/dev/null && continue ;;
         esac
-        dpkg -s "$package" >/dev/null 2>&1 || wanted="$wanted $package"
+        dpkg -s "$package" >/dev/null 2>&1 || printf ' %s' "$package"
     done
+}
+
+# require PACKAGE...: installs those that are absent, or fails.
+require() {
+    wanted=$(absent "$@")
+    [ -n "$wanted" ] || return 0
+    as_root=$(privilege) || by_hand "${wanted# }"
+    keep_services_down
+    # shellcheck disable=SC2086
+    install_missing $wanted || by_hand "${wanted# }"
+}
+
+# Each package by itself when the whole list does not go in: one that this release does not
+# have must not keep the others away.
+install_extra() {
+    # shellcheck disable=SC2086
+    wanted=$(absent $extra)
     if [ -z "$wanted" ]; then
         echo 'deps-extra: everything is installed'
         return 0
     fi
+    as_root=$(privilege) || by_hand "${wanted# }"
     echo "deps-extra: installing$wanted"
     keep_services_down
     # CI limits only the downloads, because an interrupted dpkg leaves programs that do not work.
@@ -181,6 +201,19 @@ install_extra() {
     done
     [ -z "$refused" ] || echo "deps-extra: could not install:$refused (see build/deps-extra.log)"
     return 0
+}
+
+install_release() {
+    # shellcheck disable=SC2086
+    require $linters $extra $release
+    [ "$(cat build/tools/installed 2>/dev/null)" != "$release_tools" ] || return 0
+    command -v micromamba >/dev/null || {
+        echo "deps: install micromamba, which gets these from conda-forge: $release_tools" >&2
+        return 1
+    }
+    # shellcheck disable=SC2086
+    micromamba create -q -y -p "$PWD/build/tools" --override-channels -c conda-forge $release_tools &&
+        echo "$release_tools" >build/tools/installed
 }
 
 install_packaging() {
@@ -208,7 +241,13 @@ case "${1:-}" in
     exit
     ;;
 --extra)
+    # shellcheck disable=SC2086
+    require $linters
     install_extra
+    exit
+    ;;
+--release)
+    install_release
     exit
     ;;
 --packages)

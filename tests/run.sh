@@ -2,16 +2,19 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Runs test programs and counts their test functions.
-#   tests/run.sh build/asan/tests/unit/node/data/clock_test ... tests/system/client/cli_test.sh ...
+#   tests/run.sh [--before NAME COMMAND]... [--meanwhile NAME COMMAND]... PROGRAM...
 #
-# One line per program, its lines that begin with `note: `, and the end of its output when it fails.
-# What failed is named once more at the end, with the reason in short (a build server may show only
-# that), and the very last line is `N passed, N failed, N skipped` over all of them.
+# It prints one line per program, the program's lines that begin with `note: `, and the end of its
+# output when it fails. The run ends with its slowest programs, the time of each phase, the reason
+# for each failure, and the line `N passed, N failed, N skipped`. The status is non-zero when
+# anything failed or nothing ran. With NO_SKIP=yes, a skipped test fails, as the linters and
+# type checkers always do with CI=true.
 #
-# Programs that start real processes mostly wait, so SYSTEM_JOBS (3; 2 in CI) of them run at a time. Those that
-# saturate a node or a gossip pool come first, one at a time. Programs that only compute, or whose clock
-# is virtual, run beside all these at the lowest priority, TEST_JOBS (2) at a time.
-# The status is non-zero when anything failed or nothing ran.
+# The commands of --before run together, before any program. Two lanes then run at once:
+# - Programs that start real processes mostly wait, so SYSTEM_JOBS (4) of them run at a time. Those
+#   that saturate a node or a gossip pool come first, one at a time.
+# - The commands of --meanwhile build what the other programs need. Those programs only compute, and
+#   follow TEST_JOBS (one per processor) at a time. This lane has the lowest priority.
 #
 # A program gets QUORATE_BIN (folder of the programs under test), an empty folder TMPDIR of its
 # own (kept when it fails) and TEST_TIMEOUT (300) seconds; what it leaves running is killed.
@@ -32,9 +35,19 @@ cmocka_counts() {
          END { print passed + 0, failed + 0, skipped + 0, groups + 0 }' "$1"
 }
 
+# record_time KIND NAME START: sets seconds to the time since START, and records it with the CPU time
+# of this shell's children. Each program and phase therefore runs in a shell of its own.
+record_time() {
+    seconds=$(awk -v a="${3/,/.}" -v b="${EPOCHREALTIME/,/.}" 'BEGIN { printf "%.1f", b - a }')
+    times >"$results/times.$BASHPID"
+    awk -F '[ms ]+' -v row="$1 $seconds" -v name="$2" \
+        'NR == 2 { printf "%s %.1f %s\n", row, ($1 + $3) * 60 + $2 + $4, name }' \
+        "$results/times.$BASHPID" >>"$results/times"
+}
+
 # Runs "$@" with its output in $log, in a process group of its own; sets status and seconds.
 run_limited() {
-    local started=$EPOCHREALTIME ended group
+    local started=$EPOCHREALTIME group
     timeout -k 10 "$timeout_seconds" "$@" </dev/null >"$log" 2>&1 &
     group=$!
     # Whatever ends this script must end the test as well.
@@ -44,8 +57,7 @@ run_limited() {
     status=$?
     trap - INT TERM
     kill -KILL -- "-$group" 2>/dev/null
-    ended=$EPOCHREALTIME
-    seconds=$(awk -v a="${started/,/.}" -v b="${ended/,/.}" 'BEGIN { printf "%.1f", b - a }')
+    record_time program "$label" "$started"
 }
 
 # A C program: its summary lines count, and they must agree with its exit status.
@@ -85,7 +97,7 @@ report() {
     [ "$count" = 1 ] && noun=test
     if [ "$failed" -gt 0 ]; then
         echo "FAIL $label ($why, $seconds s)"
-        (echo "failed: $label ($why)" && complaint | sed 's/^/     | /') >>"$results.failed"
+        (echo "failed: $label ($why)" && complaint | sed 's/^/     | /') >>"$results/failed"
         tail -n 60 "$log" | sed 's/^/     | /'
         [ -n "$(ls -A "$TMPDIR")" ] && echo "     its files: $TMPDIR"
     elif [ "$passed" = 0 ] && [ "$skipped" -gt 0 ]; then
@@ -114,12 +126,16 @@ run_one() {
     *.sh) judge_script ;;
     *) judge_program ;;
     esac
+    case ${CI:-}:$label in true:check/lint.sh | true:check/scripts.sh) NO_SKIP=yes ;; esac
+    if [ "${NO_SKIP:-}" = yes ] && [ "$skipped" -gt 0 ] && [ "$failed" = 0 ]; then
+        failed=$skipped skipped=0 why='could not run'
+    fi
     # One writer at a time keeps the lines of programs that run side by side apart.
     (
         flock 9
-        echo "$passed $failed $skipped" >>"$results"
+        echo "$passed $failed $skipped" >>"$results/counts"
         report
-    ) 9>>"$results"
+    ) 9>>"$results/counts"
     if [ "$failed" -eq 0 ]; then
         rm -rf "$TMPDIR"
     else
@@ -128,65 +144,129 @@ run_one() {
     return 0
 }
 
-# run_lane JOBS PATIENCE NICENESS RESULTS PROGRAM...: so many at a time, with so many times the time
-# allowed. In the background, where bash does not hear of an interrupt: run_all passes it on, and the
-# programs are a process group of their own, to be ended with it.
-run_lane() {
-    local jobs=$1 patience=$2 niceness=$3 results=$4 group
-    shift 4
-    [ $# -gt 0 ] || return
-    set -m
-    printf '%s\0' "$@" | TEST_TIMEOUT=$((timeout_seconds * patience)) nice -n "$niceness" \
-        xargs -0 -n 1 -P "$jobs" tests/run.sh --one "$results" &
-    group=$(jobs -p %%)
-    set +m
-    # shellcheck disable=SC2064
-    trap "kill -- -$group 2>/dev/null; exit" TERM
+# run_programs JOBS PROGRAM...
+run_programs() {
+    [ $# -gt 1 ] || return 0
+    printf '%s\0' "${@:2}" | MAKEFLAGS='' xargs -0 -n 1 -P "$1" tests/run.sh --one "$results"
+}
+
+# phase NAME COMMAND...: runs the command and records its time.
+phase() (
+    local started=$EPOCHREALTIME status
+    "${@:2}"
+    status=$?
+    record_time phase "$1" "$started"
+    exit $status
+)
+
+# step NAME COMMAND: runs a command of --before or --meanwhile, without the lines of make's progress.
+step() {
+    echo "...  $1"
+    phase "$1" bash -o pipefail -c "{ $2; } | sed -uE '/^(CC|LINK|AR) /d'" && return
+    echo "failed: $1" | tee -a "$results/failed"
+    return 1
+}
+
+waiting_lane() {
+    [ ${#alone[@]} = 0 ] || phase 'real processes, one test at a time' run_programs 1 "${alone[@]}"
+    [ ${#waiting[@]} = 0 ] || phase 'real processes' run_programs "${SYSTEM_JOBS:-4}" "${waiting[@]}"
+}
+
+computing_lane() {
+    local i
+    for ((i = 0; i < ${#meanwhile[@]}; i += 2)); do
+        (renice -n 19 -p $BASHPID >/dev/null && step "${meanwhile[@]:i:2}") || return
+    done
+    [ ${#sockets[@]} = 0 ] || phase 'unit tests with sockets' run_programs 2 "${sockets[@]}" &
+    renice -n 19 -p $BASHPID >/dev/null
+    [ $((${#long[@]} + ${#short[@]})) = 0 ] || TEST_TIMEOUT=$((timeout_seconds * 3)) \
+        phase 'static checks, unit tests and simulations' \
+        run_programs "${TEST_JOBS:-$(nproc)}" "${long[@]}" "${short[@]}"
     wait
 }
 
-run_all() {
-    local results program long=() short=() waiting=() alone=() lanes
-    local side_by_side=3
-    [ "${CI:-}" != true ] || side_by_side=2 # its campaigns keep the processors busy anyway
-    mkdir -p build
-    results=$(mktemp build/results.XXXXXX) || exit 1
-    # shellcheck disable=SC2064
-    trap "rm -f $results $results.failed" EXIT
+# background COMMAND...: starts it in a process group of its own, which an interrupt ends.
+background() {
+    set -m
+    "$@" </dev/null &
+    groups+=("-$!")
+    set +m
+}
+
+choose_lanes() {
+    local program
     for program in "$@"; do
         case $program in
         */overload_test.sh | */bound_test | */hostile_test | */bench_test.sh | */gossip_forty_* | \
-            */memory_test.sh)
+            */memory_test.sh | */campaigns_test.sh | */debian_13_test.sh)
             alone+=("$program")
             ;;
         */sim_report_*) waiting+=("$program") ;; # a browser
-        */unit/client/* | */unit/net/*) waiting+=("$program") ;; # real sockets and timeouts
-        tests/*/sim_*.sh | tests/*/plants_* | tests/*/deb_*) long+=("$program") ;;
+        */unit/client/* | */unit/net/*) sockets+=("$program") ;;
+        tests/*/sim_*.sh | tests/*/plants_* | tests/*/deb_* | tests/check/*) long+=("$program") ;;
         */install_test.sh | */cost_test | */campaign/*_test) long+=("$program") ;;
-        *tests/system/* | tests/campaign/*.sh) waiting+=("$program") ;;
+        *tests/system/* | tests/campaign/*.sh | tests/release/*.sh) waiting+=("$program") ;;
         *) short+=("$program") ;;
         esac
     done
-    run_lane "${TEST_JOBS:-2}" 3 19 "$results" "${long[@]}" "${short[@]}" &
-    lanes=$!
-    {
-        run_lane 1 1 0 "$results" "${alone[@]}"
-        run_lane "${SYSTEM_JOBS:-$side_by_side}" 1 0 "$results" "${waiting[@]}"
-    } &
-    lanes="$lanes $!"
-    # shellcheck disable=SC2064,SC2086
-    trap "kill $lanes 2>/dev/null; exit 130" INT TERM
-    wait
-    trap - INT TERM
-    if [ "$(wc -l <"$results")" -ne $# ]; then
-        echo "only $(wc -l <"$results") of $# test programs came to an end"
-        echo '0 1 0' >>"$results"
+}
+
+# print_times KIND TITLE: prints the rows of that kind from standard input.
+print_times() {
+    printf '%9s %9s  %s\n' seconds 'CPU time' "$2"
+    awk -v kind="$1" '$1 == kind { printf "%9.0f %9.0f ", $2, $3; $1 = $2 = $3 = ""; print substr($0, 3) }'
+}
+
+summarize() {
+    local ended
+    ended=$(wc -l <"$results/counts")
+    if [ "$1" -gt 1 ]; then
+        grep '^program' "$results/times" | sort -k 2,2nr | head -n 10 |
+            print_times program 'slowest programs'
+        print_times phase 'phases, which overlap' <"$results/times"
+        printf '%9d %9s  the whole run; build/times lists every program\n' $SECONDS ''
+        cp "$results/times" build/times
     fi
-    [ ! -e "$results.failed" ] || cat "$results.failed"
+    cat "$results/failed"
+    if [ "$ended" -ne "$1" ]; then
+        echo "only $ended of $1 test programs came to an end"
+        echo '0 1 0' >>"$results/counts"
+    fi
     awk '{ passed += $1; failed += $2; skipped += $3 }
          END { if (passed + failed + skipped == 0) print "no test ran"
                printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
-               exit failed > 0 || passed + failed + skipped == 0 }' "$results"
+               exit failed > 0 || passed + failed + skipped == 0 }' "$results/counts" &&
+        [ ! -s "$results/failed" ]
+}
+
+run_all() {
+    local before=() meanwhile=() long=() short=() sockets=() waiting=() alone=() groups=() i
+    while :; do
+        case ${1:-} in
+        --before) before+=("$2" "$3") ;;
+        --meanwhile) meanwhile+=("$2" "$3") ;;
+        *) break ;;
+        esac
+        shift 3
+    done
+    choose_lanes "$@"
+    mkdir -p build
+    results=$(mktemp -d build/results.XXXXXX) || exit 1
+    touch "$results"/{counts,failed,times}
+    trap 'rm -rf "$results"' EXIT
+    trap 'kill -- "${groups[@]}" 2>/dev/null; exit 130' INT TERM
+    # These stay in the terminal's process group, because sudo may ask for a password.
+    for ((i = 0; i < ${#before[@]}; i += 2)); do
+        (trap - INT && step "${before[@]:i:2}") &
+    done
+    wait
+    if [ ! -s "$results/failed" ]; then
+        background computing_lane
+        background waiting_lane
+        wait
+    fi
+    trap - INT TERM
+    summarize $#
 }
 
 if [ "${1:-}" = --one ]; then

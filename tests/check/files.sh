@@ -11,6 +11,11 @@ all_files() {
         done
 }
 
+# `make quick` limits the slow checks to the lines of CHECK_ONLY.
+only_chosen() {
+    if [ "${CHECK_ONLY+set}" ]; then grep -xF -e "$CHECK_ONLY"; else cat; fi
+}
+
 # The sources of earlier releases stay as they were.
 c_files() {
     all_files | grep '\.[ch]$' | grep -v '^tests/released/'

@@ -22,7 +22,7 @@ format=$(formatter) || {
     exit 77
 }
 
-files=$(c_files)
+files=$(c_files | only_chosen)
 [ -n "$files" ] || exit 0
 # shellcheck disable=SC2086
 out=$($format --dry-run -Werror $files 2>&1) && exit 0

@@ -1,27 +1,21 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs clang-tidy (.clang-tidy) and shellcheck on the files that were created after release 0.2.
-# Older files are exempt wherever they have moved.
+# Runs clang-tidy (.clang-tidy) and shellcheck on every file that lint_exempt.txt does not name.
 #   lint.sh [FILE...]    only these files
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
-need git clang-tidy shellcheck
-release=b1c87e17
+# shellcheck source=tests/check/files.sh
+. tests/check/files.sh
+need clang-tidy shellcheck
 
-if [ $# = 0 ]; then
-    git cat-file -e "$release^{commit}" 2>/dev/null || {
-        echo "this copy has no history, so the files of $release are not known"
-        exit 77
-    }
-    mapfile -t files < <(
-        git diff --name-only --diff-filter=A -M30% -l0 "$release" -- . ':!tests/released'
-        git ls-files --others --exclude-standard
-    )
-    set -- "${files[@]}"
-fi
+mapfile -t files < <(
+    if [ $# = 0 ]; then all_files | only_chosen; else printf '%s\n' "$@"; fi |
+        grep -v '^tests/released/' | grep -vxFf tests/check/lint_exempt.txt
+)
+set -- "${files[@]}"
 
 named() {
     printf '%s\n' "${@:2}" | grep "\.$1\$"

@@ -1,22 +1,20 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# What is written in other languages than C and shell: linters find nothing, and types are right. A part
-# whose program is missing is passed over with a word; skipped (77) where all are.
+# What is written in other languages than C and shell: linters find nothing, and types are right. If a
+# program is missing, the other parts still run, and the check then counts as skipped (77).
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/check/files.sh
 . tests/check/files.sh
 
-bad=0 parts=0
+bad=0 missing=''
 
 # part PROGRAM: whether it is there.
 part() {
-    command -v "$1" >/dev/null || {
-        echo "$1 is not installed"
-        return 1
-    }
-    parts=$((parts + 1))
+    command -v "$1" >/dev/null && return
+    missing+=" $1"
+    return 1
 }
 
 # script_files ENDING
@@ -56,10 +54,16 @@ fi
 if part flake8; then
     script_files py | xargs -d '\n' flake8 --max-line-length 100 || bad=1
 fi
+if part gofmt; then
+    script_files go | grep -v '/gossip_member\.go$' | xargs -d '\n' gofmt -d | grep . && bad=1
+fi
+if part checkstyle; then
+    script_files java | xargs -d '\n' checkstyle -c tests/check/checkstyle.xml || bad=1
+fi
 if part mypy; then
     MYPYPATH=client/python mypy --strict --cache-dir build/mypy --no-error-summary \
         client/python/quorate client/python/example client/python/setup.py || bad=1
 fi
 
 [ $bad = 0 ] || exit 1
-[ $parts -gt 0 ] || exit 77
+[ -z "$missing" ] || { echo "not installed:$missing (make deps-extra)" && exit 77; }

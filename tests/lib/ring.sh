@@ -33,7 +33,7 @@ ring_build_go() {
     local source=/usr/share/gocode/src/github.com/hashicorp/memberlist
     need go
     [ -d "$source" ] || {
-        echo 'golang-github-hashicorp-memberlist-dev is not installed (make deps-extra)'
+        echo 'golang-github-hashicorp-memberlist-dev is not installed (make release-check installs it)'
         exit 77
     }
     GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOPROXY=off GOCACHE=$ring_folder/go_cache \

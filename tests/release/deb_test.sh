@@ -3,7 +3,7 @@
 #
 # The packages of `make deb`: what is in them, and what lintian and systemd say of them.
 set -u
-cd "$(dirname "$0")/../../.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
 need dh dpkg-buildpackage scdoc

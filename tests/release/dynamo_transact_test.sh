@@ -16,7 +16,7 @@ need node npm
 
 export AWS_REGION=eu-central-1 AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none NODE_NO_WARNINGS=1 \
     AWS_EC2_METADATA_DISABLED=true
-npm_app tests/campaign/dynamo_transact
+npm_app tests/release/dynamo_transact
 app=$TMPDIR/app
 
 # progresses: waits for further transfers and audits, or ends the test if the bank has ended.

@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Terraform's AWS provider creates, changes and destroys a table with indexes, and each plan after an
-# apply is empty. The provider is large, so the test runs only if TERRAFORM_PLUGINS names a plugin
-# directory that has it. Terraform runs in a network namespace in which only the node is reachable.
+# apply is empty. Terraform runs in a network namespace in which only the node is reachable.
 set -u
-cd "$(dirname "$0")/../../.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/netns.sh
 . tests/lib/netns.sh
-[ -d "${TERRAFORM_PLUGINS:-}" ] || net_skip 'TERRAFORM_PLUGINS does not name a plugin directory'
+TERRAFORM_PLUGINS=${TERRAFORM_PLUGINS:-$PWD/build/tools/plugins}
+[ -d "$TERRAFORM_PLUGINS" ] || net_skip 'the AWS provider is not installed (make release-check installs it)'
 need terraform
 net_begin 1
 net_node 1 --http 127.0.0.1:8000

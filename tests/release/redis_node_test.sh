@@ -20,7 +20,7 @@ fi
 # shellcheck source=tests/lib/redis_nodes.sh
 . tests/lib/redis_nodes.sh
 
-NODE_PATH=$folder/node_modules timeout 240 node tests/campaign/redis_libraries.js "${redis_urls[@]}" ||
+NODE_PATH=$folder/node_modules timeout 240 node tests/release/redis_libraries.js "${redis_urls[@]}" ||
     fail 'a library does not work'
 node_stop 1 2 3
 [ "$failures" = 0 ]

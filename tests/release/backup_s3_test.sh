@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Backups in a real S3 server, SeaweedFS, inside a network namespace. `make test-s3` runs this.
+# Backups in a real S3 server, SeaweedFS, inside a network namespace.
 # shellcheck disable=SC2317
 set -u
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 need weed rclone unshare ip
-[ "${1:-}" = --inside ] || exec unshare --map-root-user --net tests/backup_s3.sh --inside
+[ "${1:-}" = --inside ] || exec unshare --map-root-user --net tests/release/backup_s3_test.sh --inside
 ip link set lo up || exit 1
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh

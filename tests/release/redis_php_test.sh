@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 if ! php -r 'new Redis();' &>/dev/null; then
-    echo 'needs php-cli and php-redis (make deps-extra)'
+    echo 'needs php-cli and php-redis (make release-check installs them)'
     exit 77
 fi
 # shellcheck source=tests/lib/redis_nodes.sh

@@ -14,7 +14,7 @@ need node npm
 . tests/lib/npm.sh
 
 npm_app client/example/shortener-dynamodb
-cp tests/campaign/dynamo_keys_use.js "$TMPDIR/app/"
+cp tests/release/dynamo_keys_use.js "$TMPDIR/app/"
 http=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
 node_start 1 "$QUORATE_BIN/quorate-node" --http "$http"
 node_start 2 "$QUORATE_BIN/quorate-node"

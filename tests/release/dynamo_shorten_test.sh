@@ -32,7 +32,7 @@ uses() {
     done
     listens "${ports[0]}" "${pids[0]}" && listens "${ports[1]}" "${pids[1]}" || return 1
     echo 0 >"$TMPDIR/count"
-    node tests/campaign/dynamo_shorten_use.js "$TMPDIR/count" "${ports[@]}" >"$TMPDIR/answers"
+    node tests/release/dynamo_shorten_use.js "$TMPDIR/count" "${ports[@]}" >"$TMPDIR/answers"
     code=$?
     kill "${pids[@]}"
     wait "${pids[@]}" 2>/dev/null
