@@ -512,8 +512,9 @@ int store_meta_put(struct store *store, const char *name, struct slice value,
                    uint64_t *out_position);
 int store_meta_get(const struct store *store, const char *name, struct buffer *out);
 
-// Allows format 4, which release 0.3 cannot read. Call it regularly, because a full disk delays it.
-void store_finalize(struct store *store);
+// Allows `format`, 4 or later, which releases before 0.`format` cannot read. Call it regularly,
+// because a full disk delays it.
+void store_finalize(struct store *store, uint32_t format);
 
 // Everything at or below this position is on stable storage (mode `interval`: is accepted as such).
 uint64_t store_durable(const struct store *store);

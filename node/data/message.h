@@ -513,7 +513,8 @@ enum {
     FEATURE_0_3 = 4096,          // runs release 0.3 or later (core/release.h)
     FEATURE_DRAIN = 8192,        // takes part in graceful shutdowns (core/kv/shutdown.c)
     FEATURE_0_4 = FEATURE_DRAIN, // runs release 0.4 or later
-    FEATURES_ALL = 16383
+    FEATURE_0_5 = 16384,         // runs release 0.5 or later
+    FEATURES_ALL = 32767
 };
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that

@@ -76,7 +76,7 @@ struct pin {
     uint64_t from, to; // member ids
 };
 
-enum { FINALIZED_RELEASE = 4, FIRST_PERCENT_MAX = 1000 };
+enum { FINALIZED_0_4 = 4, FINALIZED_RELEASE = 5, FIRST_PERCENT_MAX = 1000 };
 
 struct topology {
     uint64_t epoch;         // from 1; 0: none
@@ -99,8 +99,8 @@ struct topology {
     uint32_t era;            // of the dots that are made now (era.h)
     uint32_t fold;           // the eras before this one are folded: `era`, or the one before
     struct regions regions;
-    // FINALIZED_RELEASE once no member can return to an earlier release. Until then it is 0, as are
-    // all fields below.
+    // N once no member can return to a release before 0.N: FINALIZED_0_4 or FINALIZED_RELEASE.
+    // Until then it is 0, as are all fields below.
     uint32_t finalized;
     struct pin *pins; // ascending by shard
     uint32_t pin_count;
@@ -189,6 +189,7 @@ void topology_encode_regions(const struct topology *topology, struct buffer *out
 int topology_decode_regions(struct slice bytes, struct topology *topology);
 
 // The same for the extension of layout 5.
+// The extension for clients always says FINALIZED_0_4, because those of 0.4 refuse other values.
 void topology_encode_extension(const struct topology *topology, struct buffer *out);
 int topology_decode_extension(struct slice bytes, struct topology *topology);
 

@@ -136,9 +136,10 @@ void topology_encode_regions(const struct topology *topology, struct buffer *out
         text_encode(topology->members[i].region, out);
 }
 
-void topology_encode_extension(const struct topology *topology, struct buffer *out)
+static void extension_encode(const struct topology *topology, uint32_t finalized,
+                             struct buffer *out)
 {
-    buffer_add_u8(out, (uint8_t)topology->finalized);
+    buffer_add_u8(out, (uint8_t)finalized);
     buffer_add_varint(out, topology->pin_count);
     for (uint32_t i = 0; i < topology->pin_count; i++) {
         buffer_add_varint(out, topology->pins[i].shard);
@@ -153,6 +154,11 @@ void topology_encode_extension(const struct topology *topology, struct buffer *o
         buffer_add_varint(out, topology->loads[shard]);
 }
 
+void topology_encode_extension(const struct topology *topology, struct buffer *out)
+{
+    extension_encode(topology, FINALIZED_0_4, out);
+}
+
 void topology_encode(const struct topology *topology, struct buffer *out)
 {
     bool has_regions = topology_names_regions(topology);
@@ -165,7 +171,7 @@ void topology_encode(const struct topology *topology, struct buffer *out)
     if (has_regions)
         topology_encode_regions(topology, out);
     if (topology->finalized)
-        topology_encode_extension(topology, out);
+        extension_encode(topology, topology->finalized, out);
 }
 
 void topology_encode_routes(const struct topology *topology, struct buffer *out)

@@ -7,12 +7,13 @@
 //
 //      0  u64  XXH3-64 of bytes 8..31
 //      8  u32  0x4e444951 ("QIDN")
-//     12  u32  format: 1, or 4 once the cluster is finalized, which older releases refuse
+//     12  u32  format: 1, or N once the cluster is finalized for 0.N; older releases refuse that
 //     16  u64  node id
 //     24  u64  0
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/hash.h"
+#include "node/data/topology.h"
 #include "node/store/common/os.h"
 #include "node/store/engine.h"
 #include "node/store/feed/feed_files.h"
@@ -228,11 +229,11 @@ static int identity_write(struct place *place, uint32_t format)
     return err;
 }
 
-static int identity_finalize(void *owner)
+static int identity_finalize(void *owner, uint32_t format)
 {
     struct place *place = owner;
 
-    return place->format == FINALIZED_FORMAT ? 0 : identity_write(place, FINALIZED_FORMAT);
+    return place->format >= format ? 0 : identity_write(place, format);
 }
 
 static int identity_make(struct opening *opening)
@@ -262,7 +263,7 @@ static int identity_read(struct opening *opening)
         err = fail_plain(opening, err, "the identity file cannot be read");
     else if (err)
         err = identity_make(opening);
-    else if (opening->place->format > FINALIZED_FORMAT)
+    else if (opening->place->format > FINALIZED_RELEASE)
         err = fail(opening, ERR_INVALID,
                    "was created by a newer version, and this version cannot read it: start the "
                    "newer version");

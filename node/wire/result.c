@@ -450,6 +450,7 @@ static void record_write(const struct topology *topology, struct buffer *out)
         topology_encode_extension(topology, &bytes);
         write_name(out, "extension");
         write_bin(out, buffer_slice(&bytes));
+        write_number(out, "finalized", topology->finalized);
     }
     buffer_done(&bytes);
 }
@@ -462,6 +463,7 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
     struct slice whole = pack_field_raw(fields, "changes", SIZE_MAX);
     struct slice regions = pack_field_raw(fields, "regions", SIZE_MAX);
     struct slice extension = pack_field_raw(fields, "extension", SIZE_MAX);
+    uint64_t finalized = pack_field_u64(fields, "finalized", UINT32_MAX);
 
     if (epoch && (!routes.size || decoder->topology ||
                   (whole.size ? topology_decode(whole, &decoder->topology)
@@ -470,6 +472,8 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
     else if (epoch && ((regions.size && topology_decode_regions(regions, decoder->topology)) ||
                        (extension.size && topology_decode_extension(extension, decoder->topology))))
         fields->failed = true;
+    else if (epoch && extension.size && finalized >= FINALIZED_RELEASE)
+        decoder->topology->finalized = FINALIZED_RELEASE;
     out->cluster.topology = decoder->topology ? decoder->topology : &none;
 }
 
@@ -527,7 +531,7 @@ void result_write(const struct reply *reply, struct buffer *out)
     if (reply->cluster.topology && reply->cluster.topology->epoch) {
         pack_map(out, RECORD_FIELDS + (reply->cluster.topology->epoch > 1 ? 1U : 0U) +
                           (topology_names_regions(reply->cluster.topology) ? 1U : 0U) +
-                          (reply->cluster.topology->finalized ? 1U : 0U) + shape->count);
+                          (reply->cluster.topology->finalized ? 2U : 0U) + shape->count);
         record_write(reply->cluster.topology, out);
     } else {
         pack_map(out, 1 + shape->count);

@@ -135,6 +135,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_OLD:
     case KNOB_OLD_0_2:
     case KNOB_OLD_0_3:
+    case KNOB_OLD_0_4:
         return rng_below(&rng, 8) ? 0 : 1 + rng_below(&rng, rows[knob].most);
     case KNOB_SECONDS:
         return 5 + rng_below(&rng, 56);
@@ -153,6 +154,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_RECLAIM:
     case KNOB_TENANTS:
     case KNOB_QUOTAS:
+    case KNOB_FINALIZED:
     case KNOB_BOOTSTRAP: // only on request
     case KNOB_DYNAMO_BLIND:
         return 0;
@@ -222,6 +224,7 @@ static void releases_reconcile(uint64_t *at)
     at[KNOB_OLD] &= at[KNOB_MOVES_MS] ? 0 : all;
     at[KNOB_OLD_0_2] &= at[KNOB_REGIONS] || at[KNOB_PROCESSES] ? 0 : all & ~at[KNOB_OLD];
     at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
+    at[KNOB_OLD_0_4] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2] & ~at[KNOB_OLD_0_3];
     if (at[KNOB_OLD_0_3]) // it forwards requests to a node that is stopping
         at[KNOB_ROLLING] = 0;
     if (at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || !at[KNOB_MOVES_MS])
@@ -410,10 +413,10 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     static const enum knob mixed[] = {
-        KNOB_NATIVE,        KNOB_REDIS,      KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
-        KNOB_OLD_0_3,       KNOB_EVERYWHERE, KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
-        KNOB_FAULT_CUT_OFF, KNOB_LARGE,      KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE,
-        KNOB_REDIS_WATCH,   KNOB_COMPRESS_MS};
+        KNOB_NATIVE,        KNOB_REDIS,       KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
+        KNOB_OLD_0_3,       KNOB_EVERYWHERE,  KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
+        KNOB_FAULT_CUT_OFF, KNOB_LARGE,       KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE,
+        KNOB_REDIS_WATCH,   KNOB_COMPRESS_MS, KNOB_OLD_0_4,  KNOB_FINALIZED};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -357,6 +357,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.finalizes = phrase_flag(words, "finalized");
     settings.old_nodes = last_nodes(stage, words, "old", settings.nodes);
     settings.previous_nodes = last_nodes(stage, words, "previous", settings.nodes);
+    settings.nodes_0_4 = last_nodes(stage, words, "old_0_4", settings.nodes);
     settings.dot_log_bytes =
         stage_number(stage, phrase_value(words, "dot_log", "1048576"), UINT32_MAX);
     settings.siblings_max =

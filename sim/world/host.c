@@ -544,6 +544,7 @@ void host_upgrade(struct sim *sim, uint32_t node)
     check(sim->hosts[node].state == HOST_DOWN && node < 64);
     sim->settings.previous_nodes &= ~(UINT64_C(1) << node);
     sim->settings.nodes_0_3 &= ~(UINT64_C(1) << node);
+    sim->settings.nodes_0_4 &= ~(UINT64_C(1) << node);
 }
 
 // ---- beginning and end --------------------------------------------------------------------------

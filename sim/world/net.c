@@ -123,6 +123,8 @@ static uint32_t features_of(const struct sim *sim, uint32_t index)
         return 0;
     if (sim->settings.nodes_0_3 & bit)
         return FEATURE_0_3 | (FEATURE_0_3 - 1);
+    if (sim->settings.nodes_0_4 & bit)
+        return FEATURE_0_5 - 1;
     return sim->settings.previous_nodes & bit ? FEATURE_0_3 - 1 : FEATURES_ALL;
 }
 

@@ -31,7 +31,7 @@ node_start 3 "$old/quorate-node"
 node_ready 1 2 3 || exit 1
 soon 0 cluster init --nodes 3 --replicas 2 --shards 32 -e "127.0.0.1:${node_clients[1]}"
 soon 0 put colour red --w all --blind overwrite
-SOON_HAS='needs release 0.4 on every member' soon 7 cluster finalize
+SOON_HAS='needs release 0.5 on every member' soon 7 cluster finalize
 becomes "$new" 2 3
 has 'run quorate cluster finalize'
 says 7 cluster plan balance
@@ -40,7 +40,7 @@ has 'run quorate cluster finalize'
 says 0 cluster plan weight n1 100
 says 0 cluster plan commit --wait
 becomes "$old" 1
-SOON_HAS='needs release 0.4 on every member' soon 7 cluster finalize
+SOON_HAS='needs release 0.5 on every member' soon 7 cluster finalize
 becomes "$new" 1
 soon 0 cluster finalize
 SOON_HAS='"finalized":true*"staged":[]' soon 0 cluster status --format json

@@ -655,7 +655,7 @@ static int finalize_send(struct cli *cli)
     int code = 0;
 
     if (err == ERR_INVALID && strstr(result->message, STEP_UNKNOWN)) {
-        complain("cluster finalize needs release 0.4 on every member: upgrade them first");
+        complain("cluster finalize needs release 0.5 on every member: upgrade them first");
         code = err_exit(ERR_PRECONDITION);
     } else if (err) {
         code = complain_result(result);
@@ -673,14 +673,14 @@ int command_cluster_finalize(struct cli *cli)
 
     if (code)
         return code;
-    code = survey.report.topology->finalized ? 0 : finalize_send(cli);
+    code = survey.report.topology->finalized == FINALIZED_RELEASE ? 0 : finalize_send(cli);
     cli_survey_done(&survey);
     if (!code && cli->format == FORMAT_JSON) {
         json_open(&json, NULL, '{');
         json_bool(&json, "finalized", true);
         output_object(&cli->output, &json);
     } else if (!code) {
-        output_format(&cli->output, "finalized: no member can return to a release before 0.4\n");
+        output_format(&cli->output, "finalized: no member can return to a release before 0.5\n");
     }
     return code;
 }

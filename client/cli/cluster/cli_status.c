@@ -388,9 +388,9 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     notes_text(report, (struct note_kind){"clock", clock_note, NULL}, output);
     notes_text(report, (struct note_kind){"waits", waits_note, NULL}, output);
     security_text(cli, report);
-    if (report->topology->epoch && !report->topology->finalized)
+    if (report->topology->epoch && report->topology->finalized < FINALIZED_RELEASE)
         output_labelled(output, "upgrade",
-                        "not finalized: once all members are to stay on 0.4, run quorate cluster "
+                        "not finalized: once all members are to stay on 0.5, run quorate cluster "
                         "finalize");
     if (report->topology->epoch)
         moves_text(cli, survey);
@@ -408,7 +408,7 @@ static void status_json(struct cli *cli, const struct survey *survey, const char
 
         moves_json(&moves, &out);
     }
-    json_bool(&out, "finalized", survey->report.topology->finalized);
+    json_bool(&out, "finalized", survey->report.topology->finalized == FINALIZED_RELEASE);
     json_bool(&out, "restoring", survey->report.is_restoring);
     if (staged)
         json_lines(&out, "staged", staged);

@@ -149,7 +149,7 @@ static const char *defaults_refusal(struct node *node)
 {
     const struct member *member = member_of_first_release(node, node->topology);
 
-    if (!member || cluster_runs(node, RELEASE_0_4))
+    if (!member || cluster_finalized(node, RELEASE_0_4))
         return NULL;
     if (!node_reachable(node, member->id))
         return arena_text(
@@ -196,7 +196,7 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
     else if (request->set && request->bucket_set.reset)
         reply_error(node, origin, request->method, ERR_INVALID,
                     "reset restores all defaults and cannot be combined with other properties");
-    else if (sets_quota && !cluster_runs(node, RELEASE_0_4))
+    else if (sets_quota && !cluster_finalized(node, RELEASE_0_4))
         reply_error(node, origin, request->method, ERR_PRECONDITION,
                     "quotas need release 0.4 on every member; nothing was changed; upgrade, then "
                     "run: quorate cluster finalize");

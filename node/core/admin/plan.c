@@ -153,12 +153,13 @@ static const char *regions_too_early(struct node *node, const struct topology *n
 
 static const char *finalize_too_early(struct node *node, const struct topology *next)
 {
-    const struct member *member = member_against_finalize(node, next);
+    const struct member *member = member_against_finalize(node, next, next->finalized);
 
     if (!member || next->finalized == node->topology->finalized)
         return NULL;
     return arena_text(
-        &node->arena, "finalize needs release 0.4 on every member, and %s %s", member->name,
+        &node->arena, "finalize needs release 0.%" PRIu32 " on every member, and %s %s",
+        next->finalized, member->name,
         node_reachable(node, member->id) ? "runs an older one: upgrade it first"
                                          : "is down, so its release is unknown: start it");
 }
@@ -385,7 +386,7 @@ static void plan_commit(struct node *node, const struct origin *origin,
         return;
     }
     // The stored steps of the last plan would count as staged again under another id.
-    if (!slice_is(steps, STEP_FINALIZE))
+    if (!slice_is(steps, STEP_FINALIZE) && !slice_is(steps, STEP_FINALIZE_0_4))
         planned.next->plan = id;
     record_commit(node, origin, request, planned.next);
 }

@@ -19,7 +19,7 @@ int provisional_give(struct giving *giving, uint32_t shard)
     int err;
 
     if (giving->only_fetches || !bucket_class_of(giving->ask.bucket)->is_provisional ||
-        !cluster_runs(node, RELEASE_0_4))
+        !cluster_finalized(node, RELEASE_0_4))
         return 0;
     err = store_provisional_next(node->store, shard, NULL, &arena, &item);
     while (!err && giving->events.size < node->settings.value_size_max / 2) {
@@ -79,7 +79,7 @@ void provisional_note(struct node *node, const struct request *request, struct s
         if (record.event.kind != FEED_PUT)
             continue;
         table_set(&changed, hash_64(record.event.key), cursor);
-        if (!request->feed.raw && cluster_runs(node, RELEASE_0_4) &&
+        if (!request->feed.raw && cluster_finalized(node, RELEASE_0_4) &&
             (version = object_provisional(record.event.bucket, &record.object)))
             entry_add(node, &(struct cursor_provisional){record.event.key, version->dot}, &list);
     }

@@ -372,7 +372,8 @@ void bucket_forget(struct node *node, struct slice name)
     if (!node->topology || bucket_key(node, name, &key))
         return;
     // A new quota must also reach the nodes that have not used the bucket yet.
-    bucket = cluster_runs(node, RELEASE_0_4) ? bucket_take(node, &key) : bucket_find(node, &key);
+    bucket =
+        cluster_finalized(node, RELEASE_0_4) ? bucket_take(node, &key) : bucket_find(node, &key);
     if (!bucket)
         return;
     bucket->outdated = true;

@@ -305,8 +305,9 @@ void expire_start(struct node *node, const struct origin *origin, const struct r
 {
     const struct write_params *params = &request->write;
     bool is_copy = params->follows_read && record_is_member(key->bucket, key->key);
-    bool renews = bucket_class_of(key->bucket)->has_kinds &&
-                  (expires_whole_key(request) || (!is_copy && cluster_runs(node, RELEASE_0_4)));
+    bool renews =
+        bucket_class_of(key->bucket)->has_kinds &&
+        (expires_whole_key(request) || (!is_copy && cluster_finalized(node, RELEASE_0_4)));
     struct get_first first = {properties, renews ? renew_merged : write_again};
     struct request wish = *request;
     struct origin reader = *origin;

@@ -181,7 +181,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
     forward = forward_new(node, origin, request, key);
     // This node needs the properties if it has to coordinate after all, and for the quota.
     if (may_coordinate(node, request, key->shard) ||
-        (cluster_runs(node, RELEASE_0_4) && method_has_key(request->method)))
+        (cluster_finalized(node, RELEASE_0_4) && method_has_key(request->method)))
         bucket_remember(node, request->bucket);
     if (request->set & PUT_SET_EXPIRES && !request->write.expires_ms)
         forward->bucket_lacks_ttl = bucket_lacks_ttl(node, request->bucket);

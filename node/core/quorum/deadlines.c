@@ -13,7 +13,7 @@ int deadlines_read(struct node *node, const struct key *record, struct store_vie
 
     if (err)
         *out = (struct store_view){0};
-    return err && cluster_runs(node, RELEASE_0_4) ? err : 0;
+    return err && cluster_finalized(node, RELEASE_0_4) ? err : 0;
 }
 
 struct object deadlines_apply(struct node *node, const struct object *lifetime,

@@ -78,7 +78,7 @@ void horizons_advance(struct node *node)
 {
     bool is_ready;
 
-    if (!cluster_runs(node, RELEASE_0_4))
+    if (!cluster_finalized(node, RELEASE_0_4))
         return;
     is_ready = repair_ready(node);
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {

@@ -34,8 +34,8 @@ void release_store(struct node *node)
     uint8_t byte = (uint8_t)node->release;
     uint64_t position;
 
-    if (cluster_runs(node, RELEASE_0_4))
-        store_finalize(node->store);
+    if (cluster_finalized(node, RELEASE_0_4))
+        store_finalize(node->store, node->topology->finalized);
     if (node->release != node->release_stored &&
         store_meta_put(node->store, release_meta, slice_of(&byte, 1), &position) == 0)
         node->release_stored = node->release;
@@ -58,7 +58,7 @@ void release_update(struct node *node, uint64_t reported)
 {
     const struct topology *topology = node->topology;
     enum release bound = release_of(reported > node->release ? reported : node->release);
-    enum release oldest = RELEASE_0_3; // a member may return to it until the cluster is finalized
+    enum release oldest = RELEASE_OWN;
 
     if (!topology)
         return;
@@ -71,13 +71,15 @@ void release_update(struct node *node, uint64_t reported)
         if (member_counts(node, &topology->members[i]) && runs < oldest)
             oldest = runs;
     }
-    node->release = topology->finalized ? release_of(topology->finalized) : oldest;
+    node->release = topology->finalized > oldest ? release_of(topology->finalized) : oldest;
     release_store(node);
 }
 
 void release_linked(struct node *node, struct peer *peer)
 {
-    if (peer->features & FEATURE_0_4)
+    if (peer->features & FEATURE_0_5)
+        peer->release = RELEASE_0_5;
+    else if (peer->features & FEATURE_0_4)
         peer->release = RELEASE_0_4;
     else if (peer->features & FEATURE_0_3)
         peer->release = RELEASE_0_3;
@@ -102,12 +104,15 @@ const struct member *member_before(const struct node *node, enum release release
     return down;
 }
 
-const struct member *member_against_finalize(const struct node *node, const struct topology *next)
+const struct member *member_against_finalize(const struct node *node, const struct topology *next,
+                                             uint32_t release)
 {
+    uint32_t feature = release == FINALIZED_0_4 ? FEATURE_0_4 : FEATURE_0_5;
+
     for (uint32_t i = 0; i < next->member_count; i++) {
         const struct member *member = &next->members[i];
 
-        if (member_counts(node, member) && !peer_has(node, member->id, FEATURE_0_4))
+        if (member_counts(node, member) && !peer_has(node, member->id, feature))
             return member;
     }
     return NULL;

@@ -9,12 +9,18 @@
 // survives restarts, replaced disks and members that are down. It becomes false again when this
 // node connects to a member that was downgraded. Nodes find out at different moments, so a sender
 // of a new message still checks its receiver with peer_has.
-//
-// RELEASE_0_4 counts only once the cluster is finalized, and then for ever. It is the gate for
-// writing anything that release 0.3 cannot read back.
 static inline bool cluster_runs(const struct node *node, enum release release)
 {
     return node->release >= release;
+}
+
+// Whether no member can return to a release before this one, which is RELEASE_0_4 or later. This
+// implies cluster_runs, and never becomes false again. It is the gate for writing anything that the
+// previous release cannot read back. Nodes find out at different moments, so a node accepts such
+// data from its peers even while its own answer is false.
+static inline bool cluster_finalized(const struct node *node, enum release release)
+{
+    return node->topology && node->topology->finalized >= (uint32_t)release;
 }
 
 // Release 0.1 can read only a cluster's first topology, so nodes do not change that by themselves.
@@ -27,8 +33,10 @@ static inline bool cluster_may_return_to_0_1(const struct node *node)
 // run an older release, and is preferred. An unreachable one only may.
 const struct member *member_before(const struct node *node, enum release release);
 
-// A member of `next` that is not connected with this release right now; NULL if there is none.
-const struct member *member_against_finalize(const struct node *node, const struct topology *next);
+// A member of `next` that is not connected with release 0.`release` or a later one right now; NULL
+// if there is none.
+const struct member *member_against_finalize(const struct node *node, const struct topology *next,
+                                             uint32_t release);
 
 void release_load(struct node *node);
 void release_store(struct node *node); // if it has changed, or the disk refused it before

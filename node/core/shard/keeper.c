@@ -41,5 +41,5 @@ bool node_has_keepers(const struct node *node)
 
 bool node_is_finalized(const struct node *node)
 {
-    return cluster_runs(node, RELEASE_0_4);
+    return cluster_finalized(node, RELEASE_0_4);
 }

@@ -376,8 +376,10 @@ static int step_fold(struct applying *applying, const struct words *words)
 
 static int step_finalize(struct applying *applying, const struct words *words)
 {
-    (void)words;
-    applying->next->finalized = FINALIZED_RELEASE;
+    if (strcmp(words->at[0], STEP_FINALIZE) == 0)
+        applying->next->finalized = FINALIZED_RELEASE;
+    else if (!applying->next->finalized)
+        applying->next->finalized = FINALIZED_0_4;
     return 0;
 }
 
@@ -573,6 +575,7 @@ static const struct {
     {STEP_BALANCE, 2, 2, step_balance, "balance SAMPLE, as quorate cluster plan balance stages it",
      false, false},
     {"unpin", 2, 2, step_unpin, "unpin SHARD, or unpin all", true, false},
+    {STEP_FINALIZE_0_4, 1, 1, step_finalize, STEP_FINALIZE_0_4, false, false},
     {STEP_FINALIZE, 1, 1, step_finalize, STEP_FINALIZE, false, false},
 };
 

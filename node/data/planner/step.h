@@ -22,7 +22,9 @@ enum { STEP_SIZE_MAX = 256, STEPS_SIZE_MAX = 16 << 10 }; // bytes of a step, of 
 #define STEP_STAGED  "staged "
 #define STEP_UNKNOWN "unknown step"
 
-#define STEP_FINALIZE "finalize"
+// Each release has its own step, so that a program finalizes only for a release that it knows.
+#define STEP_FINALIZE_0_4 "finalize"
+#define STEP_FINALIZE     "finalize-0.5"
 
 // A node that is no member, and that gossip knows of.
 struct joiner {

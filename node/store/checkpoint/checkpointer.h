@@ -107,8 +107,8 @@ struct relax {
 
 // See compression.h. Sets of dictionary slots are bit masks.
 struct compression {
-    bool is_finalized; // the data directory is marked as format 4
-    bool is_enabled;   // the data file may have compressed records
+    uint32_t format; // that the data directory is marked with; 0 until store_finalize
+    bool is_enabled; // the data file may have compressed records
     bool is_behind;
     uint64_t opened_ms;   // store->now_ms at settings.wall_ms
     uint64_t finalize_ms; // when to retry the marking

@@ -296,15 +296,18 @@ int compression_load(struct store *store)
 }
 
 // A store that has never had a checkpoint has nothing to convert.
-void store_finalize(struct store *store)
+void store_finalize(struct store *store, uint32_t format)
 {
     struct compression *state = &store->checkpointer->compression;
 
-    if (state->is_finalized || store->now_ms < state->finalize_ms)
+    if (state->format >= format || store->now_ms < state->finalize_ms)
         return;
-    state->finalize_ms = store->now_ms + store->settings.retry_ms;
-    state->is_finalized = !store->mark_finalized || store->mark_finalized(store->owner) == 0;
-    if (!state->is_finalized || state->is_enabled || !store->settings.compresses)
+    if (store->mark_finalized && store->mark_finalized(store->owner, format) != 0) {
+        state->finalize_ms = store->now_ms + store->settings.retry_ms;
+        return;
+    }
+    state->format = format;
+    if (state->is_enabled || !store->settings.compresses)
         return;
     state->is_enabled = true;
     if (store->covered || store->frozen)

@@ -57,7 +57,8 @@ struct store {
     struct tree *tree;
     void (*release)(
         void *owner); // of disk, tree and lock, when they are the store's (engine_file.c)
-    int (*mark_finalized)(void *owner); // makes older releases refuse the directory; may be NULL
+    // Makes older releases refuse the directory; may be NULL.
+    int (*mark_finalized)(void *owner, uint32_t format);
     void *owner;
 
     struct log log;

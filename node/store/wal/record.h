@@ -99,7 +99,7 @@ enum {
     TREE_RECORD_HEADER_SIZE = 9,
     STORE_FORMAT = 1,
     SPOOLED_FORMAT = 2,   // of the position alone
-    FINALIZED_FORMAT = 4, // of the identity file, and in the mark of a compressed object
+    FINALIZED_FORMAT = 4, // in the mark of a compressed object
     COMPRESSED_MARK_SIZE = 2,
     COMPRESSED_OBJECT_MAX = 128 << 10, // bounds the time and memory of a read on the event loop
 };

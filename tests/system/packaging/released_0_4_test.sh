@@ -40,7 +40,7 @@ for state in clean killed; do
     directories_open
     new_values_are_there
     soon 0 cluster status --format json
-    has '"finalized":true'
+    has '"finalized":false' # for 0.5
     says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
     says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
     grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"

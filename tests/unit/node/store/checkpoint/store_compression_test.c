@@ -105,7 +105,7 @@ static void start(struct kit *kit, bool is_finalized)
     kit->settings.step_bytes = 4000;
     restart(kit);
     if (is_finalized)
-        store_finalize(kit->store);
+        store_finalize(kit->store, FINALIZED_FORMAT);
 }
 
 static void start_filled(struct kit *kit, bool is_finalized)
@@ -147,13 +147,13 @@ static bool interrupt(bool rotates, uint32_t n, int err)
     kit.settings.wall_ms += 2 * (uint64_t)AGE_MS;
     restart(&kit);
     tree_memory_fail(kit.tree, n, err, true);
-    store_finalize(kit.store);
+    store_finalize(kit.store, FINALIZED_FORMAT);
     settle(&kit);
     has_failed = kit.err || kit.store->checkpoint.state != CHECKPOINT_IDLE;
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 0);
     restart(&kit);
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 0);
-    store_finalize(kit.store);
+    store_finalize(kit.store, FINALIZED_FORMAT);
     settle(&kit);
     restart(&kit);
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 0);
@@ -184,7 +184,7 @@ static void test_interrupted_compaction_of_a_conversion_is_repeated(void **state
     start_filled(&kit, false);
     kit.settings.reclaim_bytes = KEYS * VALUE_SIZE;
     restart(&kit);
-    store_finalize(kit.store);
+    store_finalize(kit.store, FINALIZED_FORMAT);
     for (int i = 0; i < 400 && !compact_copying(kit.store); i++)
         kit_turn(&kit);
     assert_true(compact_copying(kit.store));
