@@ -13,6 +13,7 @@
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
 #include "node/core/kinds.h"
+#include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/forward.h"
@@ -202,7 +203,8 @@ static void message_step(struct node *node, uint64_t from, const struct message 
 {
     switch (message->kind) {
     case MESSAGE_APPLY:
-        replica_apply(node, from, message);
+        if (replica_apply(node, from, message) == ERR_OVERLOADED)
+            gate_keep_write(node, from, message);
         break;
     case MESSAGE_READ:
     case MESSAGE_RANGE:
@@ -383,6 +385,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         pages_arrived(node);
         break;
     case EVENT_TICK:
+        gate_tick(node);
         op_tick(node);
         requests_resume(node);
         upkeep(node);
@@ -420,6 +423,8 @@ uint64_t node_deadline(const struct node *node)
         due = repair_deadline(node);
     if (census_deadline(node) < due)
         due = census_deadline(node);
+    if (gate_deadline(node) < due)
+        due = gate_deadline(node);
     return first && first->key < due ? first->key : due;
 }
 

@@ -36,4 +36,9 @@ const struct message *gate_next(struct node *node, uint64_t *out_from);
 // Ends the wait of a peer's oldest message, and returns it in the arena; NULL if there is none.
 const struct message *gate_next_of(struct node *node, uint64_t from);
 
+// The store had no room for this MESSAGE_APPLY. If it is kept, gate_tick applies it later.
+void gate_keep_write(struct node *node, uint64_t from, const struct message *message);
+uint64_t gate_deadline(const struct node *node); // UINT64_MAX: never
+void gate_tick(struct node *node);
+
 #endif

@@ -14,6 +14,9 @@
 // Waiting is never needed for a correct result. What has waited ROUNDS_MAX times, or finds the
 // gate full, proceeds and blocks the loop. The requests of a group wait in batches that share these
 // rounds, so a request waits for at most two batches, however long the queue is.
+//
+// A write from another region that expects no answer also waits here if the store has no room for it.
+// Its coordinator would not send it again, so anti-entropy would have to fetch it across the WAN.
 #include "node/core/fetch/api.h"
 
 #include "base/check.h"
@@ -34,10 +37,13 @@
 #include <sys/queue.h>
 
 enum {
-    ROUNDS_MAX = 8,     // one for each level of the tree, for a large value and for a block
-    MESSAGE_COST = 512, // bytes beside its own: not sizeof, so that every build decides the same
-    MEMORY_SHARE = 2,   // messages wait only while less than this part of the memory is in use
-    COOL_DOWN_SHARE = 8 // a message may wait for this part of `repair_cool_down_us`
+    ROUNDS_MAX = 8,        // one for each level of the tree, for a large value and for a block
+    MESSAGE_COST = 512,    // bytes beside its own: not sizeof, so that every build decides the same
+    MEMORY_SHARE = 2,      // messages wait only while less than this part of the memory is in use
+    COOL_DOWN_SHARE = 8,   // a message may wait for this part of `repair_cool_down_us`
+    ROOM_MEMORY_SHARE = 8, // as MEMORY_SHARE, for writes that wait for room
+    ROOM_LOOK_US = 5000,
+    ROOM_WAIT_US = 500000 // after that, anti-entropy fetches the write anyway
 };
 
 // A copy of a message that outlives its event, for the kinds that message_fetch knows.
@@ -126,6 +132,7 @@ struct hold {
     // a message
     uint64_t from; // 0: these are requests
     uint64_t since_us;
+    bool awaits_room; // and no ticket; it is lost if its link changes
     struct kept_message kept;
     TAILQ_ENTRY(hold) entry;
 };
@@ -134,12 +141,14 @@ struct gate {
     struct heap holds;
     struct table groups;         // low half of a key's hash -> struct hold
     TAILQ_HEAD(, hold) messages; // in the order of arrival
+    uint64_t room_look_us;       // UINT64_MAX: no message awaits room
 };
 
 void gate_new(struct node *node)
 {
     node->gate = memory_new(sizeof *node->gate);
     TAILQ_INIT(&node->gate->messages);
+    node->gate->room_look_us = UINT64_MAX;
 }
 
 // ---- what will be read --------------------------------------------------------------------------
@@ -435,19 +444,29 @@ static void requests_release(struct node *node, struct hold *hold)
 
 // ---- messages -----------------------------------------------------------------------------------
 
-bool gate_holds_message(struct node *node, uint64_t from, const struct message *message)
+// NULL if the gate is full.
+static struct hold *message_hold(struct node *node, uint64_t from, const struct message *message,
+                                 uint64_t ticket)
 {
-    bool has_room = node->memory < node->settings.memory_max / MEMORY_SHARE;
-    uint64_t ticket = message_fetch(node, from, message);
-    struct hold *hold = ticket && has_room ? hold_new(node, ticket) : NULL;
+    struct hold *hold = hold_new(node, ticket);
 
     if (!hold)
-        return false;
+        return NULL;
     hold->from = from;
     hold->since_us = node->now_us;
     message_keep(message, &hold->kept);
     TAILQ_INSERT_TAIL(&node->gate->messages, hold, entry);
     node->memory += MESSAGE_COST + hold->kept.bytes.size;
+    return hold;
+}
+
+bool gate_holds_message(struct node *node, uint64_t from, const struct message *message)
+{
+    bool has_room = node->memory < node->settings.memory_max / MEMORY_SHARE;
+    uint64_t ticket = message_fetch(node, from, message);
+
+    if (!ticket || !has_room || !message_hold(node, from, message, ticket))
+        return false;
     node->counts.disk_waits += 1;
     return true;
 }
@@ -457,7 +476,8 @@ static const struct message *message_release(struct node *node, struct hold *hol
 {
     const struct message *message = NULL;
 
-    if (node->now_us - hold->since_us <= node->settings.repair_cool_down_us / COOL_DOWN_SHARE)
+    if (!hold->awaits_room &&
+        node->now_us - hold->since_us <= node->settings.repair_cool_down_us / COOL_DOWN_SHARE)
         message = message_restore(&hold->kept, &node->arena);
     if (message && may_wait && hold_extend(node, hold, message_fetch(node, hold->from, message)))
         return NULL;
@@ -495,4 +515,52 @@ const struct message *gate_next(struct node *node, uint64_t *out_from)
             requests_release(node, hold);
     }
     return message;
+}
+
+// ---- writes that wait for room ------------------------------------------------------------------
+
+void gate_keep_write(struct node *node, uint64_t from, const struct message *message)
+{
+    uint64_t coordinator = message->replica.coordinator ? message->replica.coordinator : from;
+    struct message kept = *message;
+    struct hold *hold;
+
+    if (message->op || !message->replica.delta.dots.count || !member_is_remote(node, coordinator) ||
+        node->memory >= node->settings.memory_max / ROOM_MEMORY_SHARE)
+        return;
+    kept.replica.relay_count = 0; // it has been passed on
+    hold = message_hold(node, from, &kept, UINT64_MAX);
+    if (!hold)
+        return;
+    hold->awaits_room = true;
+    if (node->gate->room_look_us == UINT64_MAX)
+        node->gate->room_look_us = node->now_us + ROOM_LOOK_US;
+}
+
+uint64_t gate_deadline(const struct node *node)
+{
+    return node->gate->room_look_us;
+}
+
+void gate_tick(struct node *node)
+{
+    struct gate *gate = node->gate;
+    struct hold *next = TAILQ_FIRST(&gate->messages);
+
+    if (node->now_us < gate->room_look_us)
+        return;
+    gate->room_look_us = node->now_us + ROOM_LOOK_US;
+    while (next) {
+        struct hold *hold = next;
+
+        next = TAILQ_NEXT(hold, entry);
+        if (!hold->awaits_room)
+            continue;
+        if (node->now_us - hold->since_us <= ROOM_WAIT_US &&
+            replica_apply(node, hold->from, message_restore(&hold->kept, &node->arena)) ==
+                ERR_OVERLOADED)
+            return;
+        hold_end(node, hold);
+    }
+    gate->room_look_us = UINT64_MAX;
 }

@@ -92,4 +92,9 @@ void put_start_derived(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct derived_write *derived);
 
+// ---- replica.c ----------------------------------------------------------------------------------
+
+// Handles MESSAGE_APPLY, and returns the error of its answer.
+int replica_apply(struct node *node, uint64_t from, const struct message *message);
+
 #endif

@@ -6,6 +6,7 @@
 #include "node/core/kv/replica.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/kv/api.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
@@ -73,7 +74,7 @@ static void relay_on(struct node *node, uint64_t from, const struct message *mes
     }
 }
 
-void replica_apply(struct node *node, uint64_t from, const struct message *message)
+int replica_apply(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
     const struct delta *delta = &message->replica.delta;
@@ -106,6 +107,7 @@ void replica_apply(struct node *node, uint64_t from, const struct message *messa
         answer.err = ERR_AGAIN; // it is here, but who had the place before may still count
     if (message->op)            // a repair is not answered
         answer_when_durable(node, from, &answer, position_entered(node, position));
+    return answer.err;
 }
 
 static void group_read(struct node *node, uint64_t from, const struct message *message)

@@ -5,7 +5,6 @@
 
 #include "node/core/runtime/machine.h"
 
-void replica_apply(struct node *node, uint64_t from, const struct message *message);
 void replica_read(struct node *node, uint64_t from, const struct message *message);
 
 #endif
