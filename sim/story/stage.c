@@ -362,6 +362,8 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         stage_number(stage, phrase_value(words, "dot_log", "1048576"), UINT32_MAX);
     settings.siblings_max =
         (uint32_t)stage_number(stage, phrase_value(words, "siblings", "100"), UINT32_MAX);
+    settings.operations_max =
+        (uint32_t)stage_number(stage, phrase_value(words, "operations", "4096"), UINT32_MAX);
     // As it is, nothing goes to the tree but when the story wants it.
     settings.memtable_keys =
         (uint32_t)stage_number(stage, phrase_value(words, "memtable", "100000"), UINT32_MAX);

@@ -12,7 +12,8 @@
 enum {
     ROOM_LOOK_US = 20000, // how often the first write that waits for room looks for it
     ROOM_SHARE = 2,       // a write waits for one part in so many of its time
-    ROOM_WAITS_SHARE = 4  // of all that may be in flight, and of their memory, so much may wait
+    ROOM_WAITS_SHARE = 4, // of all that may be in flight, and of their memory, so much may wait
+    ROOM_WAITS_MIN = 8 // so many may wait however low that limit is, because writes come in bursts
 };
 
 static const struct op_form parked_form; // below
@@ -119,6 +120,8 @@ static bool room_patience(const struct node *node, const struct op *op)
 {
     uint32_t count_max = node->settings.operations_max / ROOM_WAITS_SHARE;
 
+    if (count_max < ROOM_WAITS_MIN)
+        count_max = ROOM_WAITS_MIN;
     if (queue_last(&node->room_queue) != op)
         count_max *= 2;
     return op->origin.kind != ORIGIN_NONE && // somebody still waits
