@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 enum {
+    SECOND_US = 1000000,
     CORE_US = 3000000,  // for which clients use a healed core
     MARGIN_US = 200000, // of load before a node stops, and after it has returned
     RESTART_US_MAX = 60000000
@@ -73,6 +74,48 @@ static void settle_after_faults(struct running *run)
     running_settle(run);
 }
 
+static bool has_incomplete_owner(struct running *run)
+{
+    const struct topology *topology = moves_look(&run->moves);
+
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+        const struct store *store = host_store(run->sim, node);
+        int member = topology_member(topology, host_member(run->sim, node)->id);
+
+        for (uint32_t shard = 0; store && member >= 0 && shard < store_shards(store); shard++) {
+            if (shard < topology->shards && topology_rank(topology, shard, member) >= 0 &&
+                !store_is_born(store, shard))
+                return true;
+        }
+    }
+    return false;
+}
+
+// An emptied disk is refilled at the configured rate. It gets the time that this rate requires.
+static void await_refill(struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    uint64_t most_us = 0;
+
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+        const struct store *store = host_store(run->sim, node);
+        uint64_t us = 0;
+
+        for (uint32_t shard = 0; store && shard < store_shards(store); shard++) {
+            struct store_shard state;
+
+            store_shard(store, shard, &state);
+            us += state.keys * SECOND_US / at[KNOB_REPAIR_KEYS] +
+                  state.bytes * SECOND_US / (at[KNOB_REPAIR_KIB] << 10);
+        }
+        most_us = us > most_us ? us : most_us;
+    }
+    if (!has_incomplete_owner(run))
+        return;
+    pass(run, most_us);
+    running_settle(run);
+}
+
 void liveness_check_core(struct running *run)
 {
     const uint64_t *at = run->knobs.at;
@@ -90,6 +133,8 @@ void liveness_check_core(struct running *run)
     watchers_relax(run->watchers);
     machines_speed_up(&run->knobs, run->sim, at[KNOB_SPEED_UP]);
     settle_after_faults(run);
+    if (faults_victim(run->faults) >= 0 || run->faults->lost)
+        await_refill(run);
     frontend_restrict(run->frontend, core);
     frontend_enter(run->frontend, FRONTEND_CORE);
     frontend_restrict(run->frontend, UINT64_MAX);
