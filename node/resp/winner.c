@@ -228,11 +228,20 @@ static void set_judge(struct task *task, const struct typed_view *is, struct cha
 
 // ---- SET where a hash or a set is ---------------------------------------------------------------
 
+static void set_start(struct task *task);
+
+// A command that has lost its lock can find a string that is newer than its own read. Deleting that
+// string would let readers miss the key, so the command starts again.
 static void replace_found(struct task *task)
 {
-    const struct winner *winner = task->state;
+    struct winner *winner = task->state;
     const struct record *first = task->gather->groups[0].first;
 
+    if (first && !first->rest.size && ++winner->tries < TRIES_MAX) {
+        winner->is_other = false;
+        set_start(task);
+        return;
+    }
     if (!first && winner->wish.present) {
         say_null(task);
         return;

@@ -247,6 +247,29 @@ static void test_hash_between_read_and_write(void **state)
     assert_string_equal(hash_comes_between("APPEND k v\r\n").bytes, wrong);
 }
 
+// Without a lock, a string can appear after the condition has failed. It is no value of another type,
+// so the key must exist after every step.
+static void test_string_between_condition_and_listing(void **state)
+{
+    struct typed_store store;
+
+    (void)state;
+    typed_store_init(&store);
+    typed_store_say(&store, "SET k other\r\n");
+    store.records[0].expires_ms = store.all.now_ms;
+    store.holds = true;
+    typed_store_say(&store, "SET k v XX\r\n");
+    typed_store_release(&store, 0);
+    store.records[0].expires_ms = 0;
+    while (!*typed_store_heard(&store)) {
+        typed_store_release(&store, 0);
+        assert_int_equal(store.count, 1);
+    }
+    store.holds = false;
+    assert_string_equal(say(&store, "GET k\r\n").bytes, "$1\r\nv\r\n");
+    typed_store_done(&store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +281,7 @@ int main(void)
         cmocka_unit_test(test_checks_come_first),
         cmocka_unit_test(test_refusal_is_no_failed_condition),
         cmocka_unit_test(test_hash_between_read_and_write),
+        cmocka_unit_test(test_string_between_condition_and_listing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
