@@ -15,7 +15,7 @@
 // gate full, proceeds and blocks the loop. The requests of a group wait in batches that share these
 // rounds, so a request waits for at most two batches, however long the queue is.
 //
-// A write from another region that expects no answer also waits here if the store has no room for it.
+// A write from another region that expects no answer also waits here if the store has no room.
 // Its coordinator would not send it again, so anti-entropy would have to fetch it across the WAN.
 #include "node/core/fetch/api.h"
 

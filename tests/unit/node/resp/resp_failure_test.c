@@ -247,8 +247,8 @@ static void test_hash_between_read_and_write(void **state)
     assert_string_equal(hash_comes_between("APPEND k v\r\n").bytes, wrong);
 }
 
-// Without a lock, a string can appear after the condition has failed. It is no value of another type,
-// so the key must exist after every step.
+// Without a lock, a string can appear after the condition has failed. It is not a value of another
+// type, so the key must exist after every step.
 static void test_string_between_condition_and_listing(void **state)
 {
     struct typed_store store;
