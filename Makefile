@@ -7,8 +7,7 @@
 # Sources are found by wildcard; a new file, test or fuzzer needs no line here.
 #   folder/x.c            goes into that folder's archive
 #   folder/x_main.c       is a program, see PROGRAMS
-#   tests/KIND/.../x_test.c is a test program of that kind (unit, scenario, system, campaign)
-#   tests/release/x_test.sh runs only in `make release-check`
+#   tests/KIND/.../x_test.c is a test program of that kind (unit, scenario, system, campaign, release)
 #   tests/fuzz/x_fuzz.c   is a fuzz target, replayed over tests/fuzz/corpus/x/ by `make test`
 #   folder/rules.mk       may add rules for generated headers (see GENERATED)
 
@@ -46,7 +45,7 @@ endif
 MAKEFLAGS += --no-print-directory --no-builtin-rules
 
 # Link-time optimization saves the node a tenth of its own CPU time, but the link takes a minute.
-export LTO ?= $(if $(filter true,$(CI))$(filter install deb bench% profile,$(MAKECMDGOALS)),yes)
+export LTO ?= $(if $(filter true,$(CI))$(filter install deb release-check bench% profile,$(MAKECMDGOALS)),yes)
 
 # T=word limits test targets to the programs whose name contains the word, and what is built to them.
 pick     = $(if $(T),$(foreach t,$1,$(if $(findstring $(T),$(notdir $t)),$t)),$1)
@@ -65,7 +64,7 @@ CHECKS   := $(call pick,$(filter-out %/files.sh $(if $(LONG),,%/clang.sh),$(wild
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
 
-RELEASE  := $(call pick,$(wildcard tests/release/*_test.sh))
+RELEASE  := $(call programs,release,release) $(call pick,$(wildcard tests/release/*_test.sh))
 
 # Arguments for tests/run.sh, which builds the other configurations while the system tests run. Recipes
 # that use them begin with +, so that the builds can use all processors.
@@ -113,7 +112,8 @@ test-system: deps ## run the tests that start real processes, with the release p
 release-check: deps ## before a release: old upgrades, packages, outside clients, campaigns; needs root
 	@tests/deps.sh --release
 	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 tests/run.sh \
-	    --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers' $(RELEASE)
+	    --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
+	    $(filter build/%,$(RELEASE))' $(RELEASE)
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
 	$(Q)$(MAKE) CFG=release cfg-everything
@@ -344,7 +344,7 @@ LIVE_PROGRAMS := $(foreach p,$(PROGRAMS),$(if $(wildcard $(lastword $(subst :, ,
 MAIN_SOURCES  := $(foreach p,$(LIVE_PROGRAMS),$(lastword $(subst :, ,$p)))
 TEST_MAINS    := $(call below,tests,*_main.c)
 SYSTEM_TESTS  := $(call below,tests/system,*_test.c)
-INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/campaign,*_test.c)
+INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/campaign tests/release,*_test.c)
 FUZZ_SOURCES  := $(wildcard tests/fuzz/*_fuzz.c)
 
 ARCHIVES     := $(foreach f,$(LIVE_FOLDERS),$(call archive,$f)) $(LLHTTP_LIB)
@@ -363,7 +363,7 @@ FUZZ_PROGRAMS := $(patsubst %.c,$(B)/%,$(FUZZ_SOURCES))
         cfg-everything cfg-objects cfg-install FORCE
 cfg-programs: $(BIN_PROGRAMS)
 cfg-simulator: $(B)/bin/quorate-sim
-cfg-tests: $(patsubst %.c,$(B)/%,$(filter-out tests/campaign/%,$(INSIDE_TESTS))) $(FUZZ_PROGRAMS)
+cfg-tests: $(patsubst %.c,$(B)/%,$(filter-out tests/campaign/% tests/release/%,$(INSIDE_TESTS))) $(FUZZ_PROGRAMS)
 cfg-system-tests: $(patsubst %.c,$(B)/%,$(SYSTEM_TESTS)) cfg-helpers
 cfg-helpers: $(patsubst %.c,$(B)/%,$(TEST_MAINS))
 cfg-fuzzers: $(FUZZ_PROGRAMS)
@@ -389,8 +389,9 @@ $(B)/bin/quorate-node: $(B)/lto
 # From version 1.1.7, cmocka's string assertions no longer cast the bytes of a buffer to char.
 $(B)/obj/tests/%.o: private FLAGS += -Wno-pointer-sign
 
-# Unit tests are compiled more often than their own code runs.
-$(B)/obj/tests/unit/%.o: private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
+# With sanitizers, optimizing these folders takes longer than it saves in the tests.
+$(foreach f,tests/unit client net node/io node/http node/report sim/output sim/forecast,$(B)/obj/$f/%.o): \
+    private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
 
 $(B)/obj/%.o: %.c $(B)/flags | $(GENERATED)
 	@mkdir -p $(@D)

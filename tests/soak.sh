@@ -38,7 +38,7 @@ done
 
 echo "increments: INCREMENTS=$INCREMENTS"
 folder=$(mktemp -d "${TMPDIR:-/tmp}/quorate-soak.XXXXXX") || exit 1
-TMPDIR=$folder tests/campaign/increments_test.sh
+TMPDIR=$folder tests/release/increments_test.sh
 case $? in
 0 | 77) rm -rf "$folder" ;;
 *)
