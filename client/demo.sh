@@ -194,7 +194,7 @@ part_placement() {
     "$sim" placement --scheme static,ring --nodes 5 --zones 2 --trace "$folder/keys" \
         >"$folder/placement" 2>"$folder/said" || fail "quorate-sim: $(cat "$folder/said")"
     sed 's|^.*/keys: |KEYS: |' "$folder/said"
-    sed -n '2p; /^Keys on nodes/,/^$/p; /^Under/,$p' "$folder/placement"
+    sed '/^Setup:/,$d' "$folder/placement"
 }
 
 part_explain() {

@@ -26,9 +26,13 @@ static bool refuses_scheme(struct grid *grid, const struct cluster_options *opti
                              kind->name, options->shared.every_scheme ? "\n" : "");
     if (owners_possible(kind))
         return false;
+    if (!options->shared.every_scheme && strcmp(kind->name, "static-balanced") == 0)
+        return option_refuse(
+            why, "a simulated cluster balances by command, as a real one does: use "
+                 "--scheme static and a --script with an event such as 'at 2s balance'");
     buffer_add_format(options->shared.every_scheme ? &grid->left_out : why,
-                      "%s%s places keys by load, but a node places them by hash only%s", kind->name,
-                      options->shared.every_scheme ? ": skipped: it" : "",
+                      "%s%s places keys by their load, which this command cannot simulate%s",
+                      kind->name, options->shared.every_scheme ? ": skipped: it" : "",
                       options->shared.every_scheme ? "\n" : ": use static, ring or another scheme");
     return true;
 }

@@ -47,6 +47,9 @@ static void judge_read(struct play *play, const struct ask *ask, const struct re
     if (play->setup->series && behind)
         *series_at(play->setup->series, sim_now_us(play->sim) - play->from_us, ask->node,
                    SERIES_stale) += 1;
+    if (play->setup->series && reply->kv.version_count > 1)
+        *series_at(play->setup->series, sim_now_us(play->sim) - play->from_us, ask->node,
+                   SERIES_siblings) += 1;
     play->stale[0] += 1;
     play->behind += behind;
     for (uint32_t k = 1; k <= STALE_VERSIONS_MAX; k++)

@@ -7,6 +7,7 @@
 #include "sim/cluster/options.h"
 #include "sim/cluster/script.h"
 #include "sim/cluster/series.h"
+#include "sim/output/answer.h"
 #include "sim/placement/grid.h"
 
 // `options` are those of the command line, which is read again for each variant. Returns the exit
@@ -30,6 +31,9 @@ struct timeline {
     unsigned count;
 };
 
+// A line for each variant, over the whole run. In the arena.
+struct answer timeline_answer(const struct timeline *timeline, struct arena *arena);
+
 void timeline_csv(const struct timeline *timeline, struct buffer *out);
 void timeline_json(const struct timeline *timeline, struct buffer *out);
 void timeline_table(const struct timeline *timeline, struct buffer *out);
@@ -44,9 +48,10 @@ enum curve {
     CURVE_ANSWERED, // share
     CURVE_READ,     // ms: the highest 99th percentile
     CURVE_WRITE,
-    CURVE_STALE,  // share of reads
-    CURVE_REPAIR, // keys a second, by stand-ins and others
-    CURVE_MOVING  // places, at most
+    CURVE_STALE,    // share of reads
+    CURVE_SIBLINGS, // share of reads
+    CURVE_REPAIR,   // keys a second, by stand-ins and others
+    CURVE_MOVING    // places, at most
 };
 struct span {
     uint32_t from;

@@ -32,6 +32,7 @@ static const struct {
     {CURVE_WRITE, "writes", "Writes: 99th percentile", "ms", "ms", false, true},
     {CURVE_STALE, "stale", "Stale reads (missing an earlier acknowledged write)", "share", "",
      false, false},
+    {CURVE_SIBLINGS, "siblings", "Reads that return siblings", "share", "", false, false},
     {CURVE_REPAIR, "repair", "Keys sent by hinted handoff and anti-entropy", "per second", "",
      false, false},
     {CURVE_MOVING, "moving", "Shard replicas being moved", "places", "", false, false},
@@ -246,20 +247,52 @@ static size_t charts_make(struct page_maker *maker, struct chart out[CHARTS + 1]
     return count + 1;
 }
 
+// The comment at the top of the script, without its licence line.
+static const char *comment_of(const struct script *script, struct arena *arena)
+{
+    const char *text = "";
+
+    for (const char *line = (const char *)script->source.data; *line == '#';) {
+        size_t size = strcspn(line, "\n"), mark = strspn(line, "# ");
+
+        if (strncmp(line + mark, "SPDX-", 5) != 0)
+            text = arena_text(arena, "%s%s%.*s", text, *text ? " " : "", (int)(size - mark),
+                              line + mark);
+        line += size + (line[size] != 0);
+    }
+    return text;
+}
+
+static const char *moments_told(const struct page_maker *maker)
+{
+    enum { NAMED_MAX = 24 };
+    const char *text =
+        maker->moment_count ? "The dashed lines in the charts mark these events." : "";
+
+    for (size_t i = 0; i < maker->moment_count && i < NAMED_MAX; i++)
+        text = arena_text(maker->arena, "%s At %s.", text, maker->moments[i].text);
+    if (maker->moment_count > NAMED_MAX)
+        text = arena_text(maker->arena, "%s Point at a line to see the others.", text);
+    return text;
+}
+
 void timeline_page(const struct timeline *timeline, struct buffer *out)
 {
     const struct options *options = &timeline->variants[0].options.shared;
     struct arena arena = {0};
     struct page_maker maker = {.timeline = timeline, .arena = &arena};
     struct chart list[CHARTS + 1];
-    struct chart_page page = {.title = timeline->script.path,
+    size_t count = charts_make(&maker, list);
+    struct answer answer = timeline_answer(timeline, &arena);
+    struct chart_page page = {.title = "A cluster over time",
                               .command = (const char *)options->command.data,
                               .seed = options->seed,
-                              .heading = "Timeline",
-                              .words = "Dashed lines mark when each fault or change begins and "
-                                       "ends. Hover over a line to see which.",
+                              .heading = "What do clients observe?",
+                              .caption = comment_of(&timeline->script, &arena),
+                              .answer = &answer,
+                              .words = moments_told(&maker),
                               .charts = list,
-                              .count = charts_make(&maker, list),
+                              .count = count,
                               .text_title = "Script",
                               .text = (const char *)timeline->script.source.data};
 

@@ -58,6 +58,8 @@ double series_curve(const struct series *series, uint32_t node, struct span span
         return most_of(series, node, span, SERIES_write_p99);
     case CURVE_STALE:
         return share(sum_of(series, node, span, SERIES_stale), reads);
+    case CURVE_SIBLINGS:
+        return share(sum_of(series, node, span, SERIES_siblings), reads);
     case CURVE_REPAIR:
         return (sum_of(series, node, span, SERIES_handed_over) +
                 sum_of(series, node, span, SERIES_repaired)) /
@@ -148,6 +150,76 @@ void timeline_json(const struct timeline *timeline, struct buffer *out)
     buffer_add_format(out, "\n]}\n");
 }
 
+// ---- the answer ---------------------------------------------------------------------------------
+
+static const struct {
+    enum curve curve;
+    const char *group, *title;
+    enum answer_style style;
+} totals[] = {{CURVE_ANSWERED, "", "answered", ANSWER_PERCENT},
+              {CURVE_STALE, "", "stale reads", ANSWER_PERCENT},
+              {CURVE_SIBLINGS, "", "reads with siblings", ANSWER_PERCENT},
+              {CURVE_READ, "worst p99, ms", "reads", ANSWER_NUMBER},
+              {CURVE_WRITE, "worst p99, ms", "writes", ANSWER_NUMBER}};
+
+static double total_of(const struct variant *variant, enum curve curve)
+{
+    return series_curve(&variant->series, SERIES_ALL, (struct span){0, variant->series.intervals},
+                        curve);
+}
+
+// "12% of the reads are stale", with the variant that does worst if there are several.
+static const char *worst_told(const struct timeline *timeline, enum curve curve, const char *what,
+                              struct arena *arena)
+{
+    const struct variant *worst = NULL;
+    double most = 0;
+
+    for (const struct variant *one = timeline->variants; one < timeline->variants + timeline->count;
+         one++) {
+        double value = curve == CURVE_ANSWERED ? 1 - total_of(one, curve) : total_of(one, curve);
+
+        worst = value > most ? one : worst;
+        most = value > most ? value : most;
+    }
+    if (!worst)
+        return arena_text(arena, "none of the %s", what);
+    if (timeline->count == 1)
+        return arena_text(arena, "%s of the %s", answer_number(arena, most, ANSWER_PERCENT), what);
+    return arena_text(arena, "up to %s of the %s (with %s)",
+                      answer_number(arena, most, ANSWER_PERCENT), what, worst->name);
+}
+
+struct answer timeline_answer(const struct timeline *timeline, struct arena *arena)
+{
+    const struct variant *first = &timeline->variants[0];
+    struct answer answer = {
+        "What clients observe over the whole run", {.arena = arena}, "", "", ""};
+
+    sheet_column(&answer.sheet, &(struct sheet_column){"", "", SHEET_TEXTS, 0, 20});
+    for (size_t i = 0; i < sizeof totals / sizeof *totals; i++)
+        sheet_column(&answer.sheet,
+                     &(struct sheet_column){totals[i].group, totals[i].title, SHEET_NUMBERS, 0, 0});
+    for (unsigned i = 0; i < timeline->count; i++) {
+        struct sheet_cell *cells = sheet_line(&answer.sheet);
+
+        cells[0].text = timeline->variants[i].name;
+        for (size_t k = 0; k < sizeof totals / sizeof *totals; k++)
+            cells[1 + k].text = answer_number(
+                arena, total_of(&timeline->variants[i], totals[k].curve), totals[k].style);
+    }
+    answer.sentence =
+        arena_text(arena, "Over the whole run, %s, %s, and %s.",
+                   worst_told(timeline, CURVE_ANSWERED, "requests fail", arena),
+                   worst_told(timeline, CURVE_STALE, "reads are stale", arena),
+                   worst_told(timeline, CURVE_SIBLINGS, "reads return siblings", arena));
+    answer.setup = arena_text(
+        arena, "Setup: %s, %" PRIu32 " nodes, seed %" PRIu64 "; a p99 covers %" PRIu64 " ms.",
+        show_line(arena, timeline->script.path), first->series.nodes, first->options.shared.seed,
+        first->options.every_ms);
+    return answer;
+}
+
 // ---- the table ----------------------------------------------------------------------------------
 
 static const char *percent(struct arena *arena, double value)
@@ -172,9 +244,10 @@ static void cells_add(const struct series *series, struct span span, struct aren
 
     for (unsigned i = 0; i <= CURVE_REPAIR; i++)
         curves[i] = series_curve(series, SERIES_ALL, span, i);
-    buffer_add_format(out, "  %8s %8s %8s %6s %8s", percent(arena, curves[CURVE_ANSWERED]),
+    buffer_add_format(out, "  %8s %6s %6s %5s %8s %6s", percent(arena, curves[CURVE_ANSWERED]),
                       number(arena, curves[CURVE_READ]), number(arena, curves[CURVE_WRITE]),
-                      percent(arena, curves[CURVE_STALE]), number(arena, curves[CURVE_REPAIR]));
+                      percent(arena, curves[CURVE_STALE]), percent(arena, curves[CURVE_SIBLINGS]),
+                      number(arena, curves[CURVE_REPAIR]));
 }
 
 static void heads_add(const struct timeline *timeline, unsigned from, unsigned to,
@@ -183,15 +256,15 @@ static void heads_add(const struct timeline *timeline, unsigned from, unsigned t
     if (timeline->count > 1) {
         buffer_add_format(out, "%7s", "");
         for (unsigned i = from; i < to; i++)
-            buffer_add_format(out, "  %-42.42s", timeline->variants[i].name);
+            buffer_add_format(out, "  %-44.44s", timeline->variants[i].name);
         while (out->data[out->size - 1] == ' ')
             out->size -= 1;
         buffer_add_u8(out, '\n');
     }
     buffer_add_format(out, "%7s", "s");
     for (unsigned i = from; i < to; i++)
-        buffer_add_format(out, "  %8s %8s %8s %6s %8s", "answered", "read", "write", "stale",
-                          "repair");
+        buffer_add_format(out, "  %8s %6s %6s %5s %8s %6s", "answered", "read", "write", "stale",
+                          "siblings", "repair");
     buffer_add_u8(out, '\n');
 }
 
@@ -242,15 +315,16 @@ void timeline_table(const struct timeline *timeline, struct buffer *out)
 {
     const struct variant *first = &timeline->variants[0];
     struct arena arena = {0};
+    struct answer answer = timeline_answer(timeline, &arena);
 
+    answer_write(&answer,
+                 &(struct table_setup){.columns = 100, .color = first->options.shared.color}, out);
     buffer_add_format(out,
-                      "%s\n%" PRIu32 " nodes, seed %" PRIu64
-                      "; reads and writes: highest p99 over intervals of %" PRIu64
-                      " ms, in ms;\nstale: share of reads; repair: keys per second\n",
-                      timeline->script.path, first->series.nodes, first->options.shared.seed,
-                      first->options.every_ms);
+                      "\nOver time (read and write: worst p99 in ms; stale and siblings: share "
+                      "of reads; repair: keys/s):\n");
     for (unsigned from = 0; from < timeline->count; from += BESIDE) {
-        buffer_add_u8(out, '\n');
+        if (from > 0)
+            buffer_add_u8(out, '\n');
         columns_add(timeline, from, &arena, out);
     }
     arena_done(&arena);

@@ -28,8 +28,9 @@ reads can be. It hashes keys and assigns static shards with the same code as
 *quorate-node*(1).
 
 Each combination of the given values is one experiment, which is repeated with
-different seeds. The default table shows the mean and the 5th and 95th percentiles
-over the repetitions. *--format* csv or json gives all results.
+different seeds. The output is the answer: a small table of means, and a sentence.
+*--details* adds the other metrics, with the 5th and 95th percentiles over the
+repetitions. *--format* csv or json gives all results.
 
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
@@ -157,7 +158,9 @@ standard error. The following options need more explanation.
 	The replication factor, up to 15. Real nodes support up to 7.
 
 *--r*, *--w* _LIST_
-	Read and write quorums: numbers, one, quorum or all.
+	Read and write quorums: numbers, one, quorum or all. If N, R or W has several
+	values, impossible combinations are skipped with a note. *staleness* and *cluster*
+	then give a line for each combination, and a chart of latency against staleness.
 
 *--trace* _FILE_
 	Take keys and their frequencies from a request log. See *TRACES*.
@@ -186,7 +189,7 @@ standard error. The following options need more explanation.
 	For staleness: the coordinator is one of the key's replicas, as in quorate. Its
 	local legs take no time, and a read asks only R replicas. With the default,
 	apart, the coordinator is not a replica and asks all N, as in the PBS paper. The
-	summary names the model, and the metric p-consistent-replica or
+	answer names the model, and the metric p-consistent-replica or
 	p-consistent-apart gives the result of the other model for comparison.
 
 *--csv* _FILE_
@@ -280,7 +283,8 @@ same as above, and each combination of values is one experiment. All experiments
 run the same node code. A scheme other than *static* is approximated by many small
 shards, each assigned to the owners of its range's midpoint, so only the owner
 table differs. Traces are limited to 2,000,000 keys. Schemes that place keys by
-load (*static-boost*, *static-balanced*, *bounded*, *split*) are not supported.
+load (*static-boost*, *static-balanced*, *bounded*, *split*) are not supported, but a
+script can balance static shards with the event *balance*.
 
 *--rate* _LIST_, *--clients* _LIST_
 	*--rate* is an open loop: operations arrive randomly at this rate, regardless of
@@ -333,8 +337,8 @@ load (*static-boost*, *static-balanced*, *bounded*, *split*) are not supported.
 	variants to *compare*. The result is a time series instead of the rows described
 	in *OUTPUT*. It has one row per variant, interval and node, and one for all nodes
 	together. The columns are variant, at, node, zone, up, reads, writes, failed,
-	read_p50, read_p99, write_p50, write_p99, stale, stood_in, handed_over, repaired
-	and moving. Later releases may append columns.
+	read_p50, read_p99, write_p50, write_p99, stale, stood_in, handed_over, repaired,
+	moving and siblings. Later releases may append columns.
 	docs/reference/simulator-scripts.md describes the syntax.
 
 *--t* _LIST_, *--probes* _COUNT_

@@ -25,6 +25,7 @@ static const struct {
     [CHART_RANKS] = {ranks_measure, ranks_draw, 4},
     [CHART_BARS] = {bars_measure, bars_draw, 3},
     [CHART_DOTS] = {bars_measure, bars_draw, 2},
+    [CHART_POINTS] = {points_measure, points_draw, 1},
 };
 
 // Distance from the top of one panel to that of the one below.
@@ -67,7 +68,7 @@ static bool has_legend(const struct drawing *drawing)
                chart->series_count > 1;
     if (chart->kind == CHART_BARS)
         return chart->mark_name != NULL;
-    return chart->series_count > 1;
+    return chart->kind != CHART_POINTS && chart->series_count > 1;
 }
 
 // ---- legend ---------------------------------------------------------------------------------

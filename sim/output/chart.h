@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A chart: panels that share a legend and mostly a scale, in one of four kinds.
+// A chart: panels that share a legend and mostly a scale, in one of five kinds.
 //
 //   lines   a line a series, over x; p5-p95 as a band; a series without x is a level, dashed
 //   ranks   bars side by side, the largest first (the first series) and a step line (the second)
 //   bars    a bar a category, lying, with p5-p95 as a whisker and a tick for a mark to compare with
 //   dots    a line of dots a category, one dot a series
+//   points  a scatter plot: each series is one point, with its name beside it
 //
 // A chart is 720 wide, or 320 with its panels below each other, and as high as it needs; texts are
 // at least 12 high. Colours are those of Okabe and Ito ("Color Universal Design", 2008), shaded so
@@ -24,7 +25,7 @@ enum {
     CHART_PANELS_MAX = 24
 };
 
-enum chart_kind { CHART_LINES, CHART_RANKS, CHART_BARS, CHART_DOTS };
+enum chart_kind { CHART_LINES, CHART_RANKS, CHART_BARS, CHART_DOTS, CHART_POINTS };
 
 struct chart_point {
     double x;    // of lines and ranks; of bars and dots the number of the category

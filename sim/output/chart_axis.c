@@ -149,6 +149,7 @@ void draw_x_axis(const struct drawing *drawing, const double *ticks, size_t coun
 {
     double bottom = drawing->plot_top + drawing->plot_height;
     double used = -1e9; // where the last label ends
+    const char *last = "";
 
     draw_across(drawing, "base", bottom);
     for (size_t i = 0; i < count; i++) {
@@ -157,8 +158,9 @@ void draw_x_axis(const struct drawing *drawing, const double *ticks, size_t coun
         double half = svg_text_width(label, SVG_SMALL) / 2;
 
         svg_line(drawing->out, "base", (double[]){x, bottom}, (double[]){x, bottom + 4});
-        if (x - half < used + 6)
+        if (x - half < used + 6 || strcmp(label, last) == 0)
             continue;
+        last = label;
         used = x + half;
         svg_text(drawing->out, "tick", 'm', (double[]){x, bottom + 18}, label);
     }

@@ -42,11 +42,13 @@ struct drawing {
 void lines_measure(struct drawing *drawing);
 void ranks_measure(struct drawing *drawing);
 void bars_measure(struct drawing *drawing); // and dots
+void points_measure(struct drawing *drawing);
 
 // Plot with axes.
 void lines_draw(const struct drawing *drawing, const struct chart_panel *panel);
 void ranks_draw(const struct drawing *drawing, const struct chart_panel *panel);
 void bars_draw(const struct drawing *drawing, const struct chart_panel *panel);
+void points_draw(const struct drawing *drawing, const struct chart_panel *panel);
 
 // ---- what the kinds share -------------------------------------------------------------------
 

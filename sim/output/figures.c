@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/check.h"
 #include "sim/output/chart.h"
 #include "sim/output/idle.h"
 #include "sim/output/plot.h"
+#include "sim/output/quorums.h"
 #include "sim/output/show.h"
 
 // ---------------------------------------------------------------- figures draw
@@ -239,6 +241,15 @@ static void figures_bars(struct figures *figures, const struct figure *figure)
     plot_make(&figures->plot, &chart);
 }
 
+// Read latency by W, or write latency by R.
+static bool is_other_quorum(const struct figure *figure, enum label x)
+{
+    const char *subject = figure->spots[0].subject;
+
+    return subject && (x == LABEL_R || x == LABEL_W) &&
+           strcmp(subject, x == LABEL_R ? "writes" : "reads") == 0;
+}
+
 // Lines over each label that varies, or bars when none does. What makes no difference is left out.
 static void figures_measure(struct figures *figures, const struct figure *figure)
 {
@@ -248,8 +259,10 @@ static void figures_measure(struct figures *figures, const struct figure *figure
     size_t count = figures_x(&view, labels);
 
     figures->view = &view;
-    for (size_t i = 0; i < count; i++)
-        figures_over(figures, figure, labels[i]);
+    for (size_t i = 0; i < count; i++) {
+        if (count == 1 || !is_other_quorum(figure, labels[i]))
+            figures_over(figures, figure, labels[i]);
+    }
     if (count == 0)
         figures_bars(figures, figure);
     figures->view = whole;
@@ -441,6 +454,18 @@ static void stale_versions(struct figures *figures, const struct figure *figure)
         figures_curve(figures, figure);
 }
 
+static void trade_off(struct figures *figures, const struct figure *figure)
+{
+    struct chart *chart = arena_new(figures->view->arena, sizeof *chart);
+
+    (void)figure;
+    check(figures->plot.chart_count == 0);
+    if (!quorums_vary(figures->view) || !quorums_chart(figures->view, chart))
+        return;
+    figures->plot.charts = chart;
+    figures->plot.chart_count = 1;
+}
+
 // ---- all of them --------------------------------------------------------------------------------
 
 #define EVEN     "peak / average (1 is even)"
@@ -481,6 +506,8 @@ static const struct {
     void (*draw)(struct figures *figures, const struct figure *figure);
     struct figure figure;
 } all[] = {
+    {"cluster", trade_off, {.count = 0}},
+    {"staleness", trade_off, {.count = 0}},
     {"balance", copies_measure,
      FIGURE(COPIES("1", "all", "load", "peak/average"), copies, NULL, 2, "balance-load",
             "Load of the busiest node", .y_title = EVEN, .even_line = true)},

@@ -6,14 +6,13 @@
 
 #include "sim/output/row.h"
 
-// Tables for people, at most `columns` wide (100 is what is aimed at), one per question: parameters
-// that do not vary stand in the caption, those that vary in the first columns, the main metrics in
-// the others as "mean" or "mean [p5-p95]" when there are several repetitions. Curves and per-node
-// shares are left to CSV, JSON and the report. After each table one line in words that says what it
-// shows.
+// For people, at most `columns` wide (100 is what is aimed at): the answer to each question. With
+// `details`, tables of all main metrics follow, as "mean [p5-p95]" after several repetitions.
+// Curves and per-node shares are left to CSV, JSON and the report.
 struct table_setup {
     unsigned columns;
     bool color;
+    bool details;
 };
 void output_tables(const struct run_result *result, const struct table_setup *setup,
                    struct buffer *out);
@@ -33,18 +32,21 @@ void output_each(const struct run_result *result, struct buffer *out);
 // numbers is a number where its text is one, else a string.
 void output_json(const struct run_result *result, struct buffer *out);
 
-// One HTML page that needs nothing else: the command and seed, the words of the tables, a chart for
+// One HTML page that needs nothing else: the command and seed, the answers, a chart for
 // each question with its numbers beside it, light and dark, printable. See chart.h.
 void output_report(const struct run_result *result, struct buffer *out);
 
 // A page like it, of charts that come from elsewhere.
+struct answer;
 struct chart;
 struct chart_page {
     const char *title;
     const char *command;
     uint64_t seed;
-    const char *heading; // of the charts
-    const char *words;   // what is to be seen
+    const char *heading;         // of the charts
+    const char *words;           // what is to be seen
+    const struct answer *answer; // precedes the words; may be NULL
+    const char *caption;         // precedes the answer; may be NULL
     const struct chart *charts;
     size_t count;
     const char *text_title; // of a text below the charts

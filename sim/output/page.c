@@ -35,11 +35,11 @@ static const char screen[] =
     "nav{display:flex;flex-wrap:wrap;gap:6px 20px;margin-top:14px}"
     "nav a{color:var(--accent);text-decoration:none}nav a:hover{text-decoration:underline}\n"
     // Questions.
-    "section{margin-top:56px}\n"
+    "section{margin-top:56px}section:first-child{margin-top:28px}\n"
     ".caption{margin:0 0 14px;color:var(--soft);overflow-wrap:anywhere}\n"
     ".words{margin:0 0 20px;padding:2px 0 2px 16px;border-left:3px solid var(--accent);"
     "font-size:17px;max-width:860px;overflow-wrap:anywhere}\n"
-    "figure{margin:0 0 20px;padding:20px 22px 16px;background:var(--card);"
+    "figure,.answer{margin:0 0 20px;padding:20px 22px 16px;background:var(--card);"
     "border:1px solid var(--rule);border-radius:10px}\n"
     "figcaption{font-size:16px;margin-bottom:12px}\n"
     ".plot svg{display:block;width:100%;max-width:720px;height:auto}.phone{display:none}\n"
@@ -71,9 +71,17 @@ static const char screen[] =
     "grid-template-columns:minmax(0,720px) minmax(0,1fr)}figcaption{grid-column:1/-1}"
     ".numbers{margin-top:0;border-top:0;align-self:start}"
     ".tall{contain:size;align-self:stretch;max-height:none;min-height:270px}}\n"
-    "@media (max-width:520px){body{padding:24px 14px 40px}figure{padding:16px 14px 12px}"
+    "@media (max-width:520px){body{padding:24px 14px 40px}figure,.answer{padding:16px 14px 12px}"
     "h1{font-size:25px}.words{font-size:16px}}\n"
     "@media (prefers-reduced-motion:reduce){html{scroll-behavior:auto}}\n";
+
+static const char answer[] =
+    ".answer h3{margin:0 0 10px;font-size:16px;font-weight:650}.answer>div{overflow-x:auto}"
+    ".answer table{width:auto;font-size:15px}.answer td,.answer th{padding:5px 12px}"
+    ".answer thead th{position:static;font-size:13px}.answer .name{text-align:left}"
+    ".answer th[scope]:not(.name){text-align:right}.answer th:first-child{min-width:0}"
+    ".answer th[colspan]{box-shadow:none}.answer .group{text-align:right;color:var(--ink);"
+    "font-weight:650}.answer p{margin:12px 0 0;max-width:860px;color:var(--soft);font-size:13px}\n";
 
 static const char paper[] =
     "@media print{@page{margin:16mm 14mm}body{padding:0;max-width:none;font-size:10.5pt}"
@@ -92,7 +100,7 @@ void page_begin(const char *title, struct buffer *out)
                            "initial-scale=1\">\n<meta name=\"color-scheme\" content=\"light "
                            "dark\">\n");
     page_element(out, "<title>", title, "</title>");
-    buffer_add_format(out, "<style>\n%s%s", screen, paper);
+    buffer_add_format(out, "<style>\n%s%s%s", screen, answer, paper);
     chart_style(out);
     chart_style_extra(out);
     buffer_add_format(out, "</style>\n</head>\n<body>\n");

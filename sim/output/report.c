@@ -2,6 +2,7 @@
 // The page: style and texts in it, charts as inline SVG, the numbers of each chart in a table
 // beside it. No script, no address of anything outside.
 #include "base/buffer.h"
+#include "sim/output/answer.h"
 #include "sim/output/chart.h"
 #include "sim/output/output.h"
 #include "sim/output/page.h"
@@ -90,9 +91,10 @@ static void write_head(const struct table *table)
         cell(table, "th scope=\"col\"", is_lying(chart) ? chart->y_title : "series");
     if (has_place(table))
         cell(table, "th scope=\"col\"",
-             chart->kind == CHART_LINES   ? (chart->x_short ? chart->x_short : chart->x_title)
+             chart->kind == CHART_DOTS    ? "of"
              : chart->kind == CHART_RANKS ? "rank"
-                                          : "of");
+             : chart->x_short             ? chart->x_short
+                                          : chart->x_title);
     cell(table, "th scope=\"col\"", strcmp(chart->unit, "ms") == 0 ? "mean, ms" : "mean");
     if (table->ranges)
         cell(table, "th scope=\"col\"", "p5 \xe2\x80\x93 p95");
@@ -344,17 +346,15 @@ static void write_text(const struct view *view, struct buffer *out)
 
 static void write_question(const struct view *view, size_t number, struct buffer *out)
 {
-    const char *words = words_of(view);
-    const char *caption = view_caption(view);
+    struct answer answer = answer_of(view);
     struct chart *charts = NULL;
     size_t count = figures_of(view, &charts);
 
     buffer_add_format(out, "<section id=\"question-%zu\">\n", number);
     page_element(out, "<h2>", title_of(view), "</h2>");
-    if (*caption)
-        page_element(out, "<p class=\"caption\">", caption, "</p>");
-    if (*words)
-        page_element(out, "<p class=\"words\">", words, "</p>");
+    if (*answer.setup)
+        page_element(out, "<p class=\"caption\">", answer.setup, "</p>");
+    answer_write_html(&answer, out);
     for (size_t i = 0; i < count; i++)
         write_figure(&charts[i], view->arena, out);
     write_text(view, out);
@@ -367,7 +367,11 @@ void output_page(const struct chart_page *page, struct arena *arena, struct buff
     write_top(page->title, page->command, page->seed, out);
     buffer_add_format(out, "</dl>\n</header>\n<main>\n<section>\n");
     page_element(out, "<h2>", page->heading, "</h2>");
-    page_element(out, "<p class=\"words\">", page->words, "</p>");
+    if (page->caption && *page->caption)
+        page_element(out, "<p class=\"caption\">", page->caption, "</p>");
+    if (page->answer)
+        answer_write_html(page->answer, out);
+    page_element(out, page->answer ? "<p>" : "<p class=\"words\">", page->words, "</p>");
     for (size_t i = 0; i < page->count; i++)
         write_figure(&page->charts[i], arena, out);
     page_element(out, "<details open>\n<summary>", page->text_title, "</summary>");

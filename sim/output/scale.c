@@ -4,6 +4,9 @@
 #include "sim/number/number.h"
 #include "sim/output/row.h"
 
+// Of the highest value. A narrower axis would draw noise as a trend, and repeat its labels.
+static const double span_min = 0.1;
+
 static double ten_to(int exponent)
 {
     double power = 1;
@@ -78,6 +81,12 @@ void scale_nice(struct scale *scale, unsigned steps)
         double room = scale->low == 0 ? 1 : (scale->low < 0 ? -scale->low : scale->low) * 0.5;
 
         scale->low -= scale->low == 0 ? 0 : room;
+        scale->high += room;
+    }
+    if (scale->high - scale->low < span_min * scale->high) {
+        double room = (span_min * scale->high - (scale->high - scale->low)) / 2;
+
+        scale->low -= room;
         scale->high += room;
     }
     step = step_of(scale->high - scale->low, steps);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which sheets a question is shown in: the metrics that people ask for first.
 #include "base/sheet.h"
+#include "sim/output/answer.h"
 #include "sim/output/show.h"
 #include "sim/output/steps.h"
 #include "sim/output/view.h"
@@ -498,21 +499,21 @@ void tables_write(const struct view *view, const struct table_setup *setup, stru
     write(&(struct writing){view, setup, out});
 }
 
+// An unknown question has no answer, so it always gets its details.
 static void write_view(const struct view *view, const struct table_setup *setup, struct buffer *out)
 {
-    const char *caption = view_caption(view);
-    const char *words = words_headline(view, setup, out) ? "" : words_of(view);
-    const char *form = strcmp(view->question, "growth") ? ", mean [p5-p95]" : ", mean";
+    struct answer answer = answer_of(view);
+    bool has_ranges = view->repetitions > 1 && strcmp(view->question, "growth") != 0;
 
-    sheet_paragraph(out,
-                    arena_text(view->arena, "%s%s%s%s", view->question, *caption ? ": " : "",
-                               caption, view->repetitions > 1 ? form : ""),
-                    setup->columns, 0);
+    if (answer.sheet.line_count > 0) {
+        answer_write(&answer, setup, out);
+        if (!setup->details)
+            return;
+        buffer_add_u8(out, '\n');
+    }
+    buffer_add_format(out, "%s: details%s\n", view->question,
+                      has_ranges ? ", as mean [p5-p95]" : "");
     tables_write(view, setup, out);
-    if (!*words)
-        return;
-    buffer_add_u8(out, '\n');
-    sheet_paragraph(out, words, setup->columns, 0);
 }
 
 void output_tables(const struct run_result *result, const struct table_setup *setup,
@@ -527,5 +528,7 @@ void output_tables(const struct run_result *result, const struct table_setup *se
             buffer_add_format(out, "\n\n");
         write_view(&views[i], setup, out);
     }
+    if (count > 0 && !setup->details)
+        buffer_add_format(out, "For more metrics, add --details.\n");
     arena_done(&arena);
 }

@@ -296,7 +296,6 @@ bool view_is_own(enum label label)
 // Joins pairs of labels that vary (or of all), those of schemes or the others.
 struct join {
     bool own;
-    bool constant; // also those that do not vary
     enum label skip;
     const char *between;
 };
@@ -309,8 +308,7 @@ static const char *join_pairs(const struct view *view, const struct view_case *o
     for (enum label label = VIEW_FIRST + 1; label <= VIEW_LAST; label++) {
         const char *pair;
 
-        if (label == join->skip || view_is_own(label) != join->own ||
-            (!view->varies[label] && !join->constant))
+        if (label == join->skip || view_is_own(label) != join->own || !view->varies[label])
             continue;
         pair = view_pair(view, one, label);
         if (*pair)
@@ -360,13 +358,27 @@ const char *view_context(const struct view *view, const struct view_case *one, e
     return join_pairs(view, one, &(struct join){.skip = skip, .between = ", "});
 }
 
-const char *view_scheme(const struct view *view, const struct view_case *one)
+// The first case to which the label applies, or else the last case.
+static const struct view_case *first_with(const struct view *view, enum label label)
 {
-    const char *own = join_pairs(
-        view, one, &(struct join){.own = true, .constant = true, .skip = LABELS, .between = ", "});
-    const char *scheme = view_label(view, one, LABEL_SCHEME);
+    const struct view_case *one = view->cases;
 
-    return *own ? arena_text(view->arena, "%s (%s)", scheme, own) : scheme;
+    while (one + 1 < view->cases + view->count && !*one->rows[0]->labels[label])
+        one += 1;
+    return one;
+}
+
+bool view_constant(const struct view *view, enum label label)
+{
+    const char *first = first_with(view, label)->rows[0]->labels[label];
+
+    for (size_t i = 0; i < view->count; i++) {
+        const char *text = view->cases[i].rows[0]->labels[label];
+
+        if (*text && !same(text, first))
+            return false;
+    }
+    return true;
 }
 
 const char *view_caption(const struct view *view)
@@ -374,7 +386,8 @@ const char *view_caption(const struct view *view)
     const char *text = "";
 
     for (enum label label = VIEW_FIRST; label <= VIEW_LAST; label++) {
-        const char *pair = view->varies[label] ? "" : view_pair(view, &view->cases[0], label);
+        bool is_fixed = view_is_own(label) ? view_constant(view, label) : !view->varies[label];
+        const char *pair = is_fixed ? view_pair(view, first_with(view, label), label) : "";
 
         if (*pair)
             text = arena_text(view->arena, "%s%s%s", text, *text ? ", " : "", pair);

@@ -81,25 +81,14 @@ bool view_number(const struct view_case *one, enum label label, double *out);
 const char *view_series(const struct view *view, const struct view_case *one, enum label skip);
 const char *view_context(const struct view *view, const struct view_case *one, enum label skip);
 
-// The scheme with all of its own parameters, for sentences: "static (S=256)".
-const char *view_scheme(const struct view *view, const struct view_case *one);
-
 // Parameters of schemes: S, V, Q, c, boost.
 bool view_is_own(enum label label);
 
+// Whether all cases to which the label applies have the same value in it.
+bool view_constant(const struct view *view, enum label label);
+
 // What does not vary: "10 nodes, N=3, zipf, theta 0.99; 100 repetitions"; "" when nothing is set.
 const char *view_caption(const struct view *view);
-
-// What a question's rows say, in one or two sentences: the same under the table and in the report.
-// One context is looked at, the last; its static sharding (else its first case) is told, and which
-// of the others is lowest and highest. Nothing is said that no row says.
-
-// In the view's arena; "" when there is nothing to say.
-const char *words_of(const struct view *view);
-
-// If the view compares static sharding with a ring under uniform and under Zipfian load, appends
-// the four results and the conclusion. False: it compares something else.
-bool words_headline(const struct view *view, const struct table_setup *setup, struct buffer *out);
 
 // The sheets of one question, without caption and words: for the terminal, and as text in the
 // report.

@@ -403,7 +403,7 @@ static bool refuses_scheme(const struct experiment *experiment, struct buffer *w
     return false;
 }
 
-static bool refuses_levels(const struct experiment *experiment, struct buffer *why)
+static bool refuses_levels(const struct experiment *experiment, bool is_sweep, struct buffer *why)
 {
     const struct trial *trial = &experiment->trial;
     unsigned uses = experiment->question->uses;
@@ -412,6 +412,10 @@ static bool refuses_levels(const struct experiment *experiment, struct buffer *w
     if ((trial->r <= replicas || !(uses & QUESTION_USES_R)) &&
         (trial->w <= replicas || !(uses & QUESTION_USES_W)))
         return false;
+    if (is_sweep)
+        return option_refuse(
+            why, "N=%u with R or W above %u: a quorum cannot exceed the replication factor",
+            replicas, replicas);
     return option_refuse(
         why, "r %u, w %u with %u replicas: a quorum cannot exceed the replication factor", trial->r,
         trial->w, replicas);
@@ -432,6 +436,35 @@ static void leave_out(struct grid *grid, const struct scheme_kind *kind, const s
                       (const char *)why->data);
 }
 
+// A sweep goes on without the combinations of N, R and W that are impossible, and names each once.
+static void skip_quorum(struct grid *grid, struct buffer *why)
+{
+    const char *line =
+        arena_text(&grid->texts, "skipped %.*s\n", (int)why->size, (char *)why->data);
+
+    if (!grid->left_out.size ||
+        !memmem(grid->left_out.data, grid->left_out.size, line, strlen(line)))
+        buffer_add_format(&grid->left_out, "%s", line);
+    why->size = 0;
+}
+
+static bool sweeps_quorums(const struct options *options)
+{
+    return options->replicas.count * options->r.count * options->w.count > 1;
+}
+
+static bool refuses_quorum(const struct experiment *experiment, const struct options *options,
+                           struct buffer *why)
+{
+    const struct trial *trial = &experiment->trial;
+
+    if (options->replicas.count > 1 && experiment->question->uses & QUESTION_USES_SCHEME &&
+        trial->setup.replicas > trial->nodes)
+        return option_refuse(why, "%u replicas on %u nodes: each replica needs its own node",
+                             trial->setup.replicas, trial->nodes);
+    return refuses_levels(experiment, sweeps_quorums(options), why);
+}
+
 static int experiment_add(struct grid *grid, const struct options *options,
                           const struct question *question, const struct counter *counter,
                           struct buffer *why)
@@ -443,8 +476,12 @@ static int experiment_add(struct grid *grid, const struct options *options,
     trial_fill(grid, options, counter, &experiment->trial);
     if (question->uses & QUESTION_USES_STEPS)
         experiment->trial.nodes = growth_first(&options->growth, experiment->trial.nodes);
-    if (refuses_levels(experiment, why))
-        return ERR_INVALID;
+    if (refuses_quorum(experiment, options, why)) {
+        if (!sweeps_quorums(options))
+            return ERR_INVALID;
+        skip_quorum(grid, why);
+        return 0;
+    }
     if (schemes && refuses_scheme(experiment, why)) {
         if (!options->every_scheme)
             return ERR_INVALID;
@@ -545,8 +582,10 @@ int grid_make(struct grid *grid, const struct options *options, struct buffer *w
             err = combinations_add(grid, options, question, scheme, why);
     }
     if (!err && grid->count == 0) {
-        buffer_add_format(why, "no scheme supports these options:\n%.*s", (int)grid->left_out.size,
-                          (const char *)grid->left_out.data);
+        buffer_add_format(why, "%s:\n%.*s",
+                          options->every_scheme ? "no scheme supports these options"
+                                                : "no combination of these values is possible",
+                          (int)grid->left_out.size - 1, (const char *)grid->left_out.data);
         err = ERR_INVALID;
     }
     if (!err && grid->traces.count > 0)

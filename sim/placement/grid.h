@@ -26,7 +26,7 @@ struct grid {
     struct latency_setup *latency;
     struct staleness_setup *staleness; // one for each set of legs
     struct buffer notes; // for whoever asked: what a trace is like, options without effect; lines
-    struct buffer left_out; // of --scheme all: which schemes cannot do it, and why; a line each
+    struct buffer left_out; // the schemes and quorums that a sweep skips, and why; a line each
 };
 
 // The options must outlive the grid. ERR_INVALID when a combination is impossible; `why` then says

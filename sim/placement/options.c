@@ -223,6 +223,8 @@ const struct option_row sim_run_options[] = {
      .repeat = OPTION_LAST},
     {"charts", "FOLDER", "Also write each chart as an SVG file", option_text, AT(charts_path),
      .repeat = OPTION_LAST},
+    {"details", NULL, "Follow the answer with tables of all metrics", option_on, AT(details),
+     .later = true},
     {"no-color", NULL, "Disable colour (or set NO_COLOR)", option_off, AT(color)},
     {"no-progress", NULL, "Hide the progress bar", option_off, AT(progress)},
     {0},

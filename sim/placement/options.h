@@ -82,7 +82,7 @@ struct options {
     const char *each_path;   // NULL: none
     const char *report_path; // NULL: none
     const char *charts_path; // folder for SVG files; NULL: none
-    bool color, progress;
+    bool color, progress, details;
     uint64_t (*clock_ns)(void); // goes forward only
     struct arena texts;
     struct buffer command; // what was asked, as it can be typed again; terminated

@@ -131,7 +131,8 @@ int deliver_text(const char *program, struct slice text)
 static int print_result(const struct options *options, const char *program,
                         const struct run_result *result)
 {
-    const struct table_setup table = {.columns = COLUMNS, .color = options->color};
+    const struct table_setup table = {
+        .columns = COLUMNS, .color = options->color, .details = options->details};
     struct buffer out = {0};
     int code;
 

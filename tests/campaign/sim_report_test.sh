@@ -50,7 +50,9 @@ if [ -x "$sim" ]; then
         echo 'no report of a cluster'
         exit 1
     }
-    files=("$work/real.html" "$work/cluster.html" "$work/script.html" "${files[@]}")
+    "$sim" placement staleness --replicas 3,5 --r 1,2,3 --w 1,2,3 --trials 2000 --repetitions 2 \
+        --report "$work/quorums.html" >"$work/quorums.txt" || exit 1
+    files=("$work/real.html" "$work/quorums.html" "$work/cluster.html" "$work/script.html" "${files[@]}")
 fi
 
 timeout 250 node tests/campaign/sim_report.js chromium "$work/report.png" "${files[@]}" || {

@@ -25,19 +25,35 @@ cmp -s first.csv other.csv && fail 'another seed gives the same'
 
 # ---- the default comparison begins with its answer, which follows the figures
 said=$("$sim" placement --keys 10k --repetitions 8 | head -n 7 | tr -s ' \n' ' ')
-[[ $said = *'uniform load 1.0'?' 1.1'?' Zipfian'*'uniform load, static sharding is more even'*'not statistically'* ]] ||
+[[ $said = *'uniform load 1.0'?' 1.'??' Zipfian'*'uniform load, static sharding is more even'*'not significant'* ]] ||
     fail "the answer: $said"
-said=$("$sim" placement --keys 10k --repetitions 8 --nodes 12 --shards 16 | head -n 7)
+said=$("$sim" placement --keys 10k --repetitions 8 --nodes 12 --shards 16 --replicas 1 | head -n 7)
 [[ $said = *'uniform load, consistent hashing is more even'* ]] || fail "with few shards: $said"
+"$sim" placement --keys 10k --repetitions 4 --scheme static,ring,static-balanced --theta 0,0.99,1.2 \
+    --report three.html >out
+grep -qE '^Zipfian load \(theta 1.2\) +1\.[4-9]. +1\.[4-9]. +1\.0.$' out || fail "three schemes: $(cat out)"
+grep -q 'balanced sharding is the most even' three.html || fail 'the report lacks the answer'
+[ "$(wc -l <out)" -le 12 ] || fail "the answer is not short: $(cat out)"
+"$sim" placement "${small[@]}" --details | grep -q gini || fail '--details'
 
 # ---- staleness names its coordinator model and shows the other one
 stale=(staleness --r 1 --w 1 --trials 20000 --repetitions 1)
-said=$("$sim" placement "${stale[@]}" | tr '\n' ' ')
-[[ $said = *'probability 0.97'*'assume the PBS'*"With quorate's"*'probability is 0.33'* ]] ||
-    fail "the default model: $said"
-said=$("$sim" placement "${stale[@]}" --coordinator replica | tr '\n' ' ')
-[[ $said = *'probability 0.33'*"assume quorate's"*'With the PBS'*'probability is 0.97'* ]] ||
-    fail "quorate's model: $said"
+said=$("$sim" placement "${stale[@]}" | tr -s ' \n' ' ')
+[[ $said = *' 2.'?'% 6'[67].?'% '*'assume the PBS'* ]] || fail "the default model: $said"
+said=$("$sim" placement "${stale[@]}" --coordinator replica | tr -s ' \n' ' ')
+[[ $said = *' 6'[67].?'% 2.'?'% '*"assume quorate's"* ]] || fail "quorate's model: $said"
+
+# ---- a sweep of N, R and W has a line and a point for each possible combination
+"$sim" cluster --scheme static --theta 0.99 --nodes 4 --keys 100 --rate 1k --seconds 0.3 --repetitions 1 \
+    --t 0 --replicas 1,3,5 --r 1,2 --w 1,2 --charts sweep >out 2>err || fail "a sweep: $(cat err)"
+[ "$(grep -E '^[0-9]  [0-9]  [0-9] ' out | awk '{ print $1 $2 $3 ":" ($8 == "0%") $10 $11 }' | xargs)" = \
+    '111:100 311:022 312:021 321:012 322:111' ] || fail "the lines of the sweep: $(cat out)"
+grep -q '^With N=3 R=1 W=1, .* of the reads right after a write are stale' out || fail "$(cat out)"
+[ "$(cut -d : -f 1 err | paste -sd ,)" = 'skipped N=1 with R or W above 1,skipped 5 replicas on 4 nodes' ] ||
+    fail "what the sweep skipped: $(cat err)"
+[ "$(grep -c '>N=. R=. W=.</text>' sweep/cluster-quorums.svg)" = 5 ] || fail 'not five points in the chart'
+grep -q 'apply\|offer' out && fail 'message counts without --details'
+refused 2 'no combination' 'above 3' -- staleness --r 4,5
 
 # ---- a value given twice is one value, and default events are those that fit
 "$sim" placement "${small[@]}" --scheme static --theta 0.9 --format csv >once.csv
@@ -50,7 +66,7 @@ cmp once.csv twice.csv || fail 'an event given twice counts twice'
 
 # ---- a history: the step that a person looks for, one row for each number in CSV
 steps='nodes 2; nodes 4; double; add 1 x 2; hot 5%; boost; drift 10% x 2'
-"$sim" placement growth "${small[@]}" --scheme modulo,static,ring --steps "$steps" >out ||
+"$sim" placement growth "${small[@]}" --scheme modulo,static,ring --steps "$steps" --details >out ||
     fail 'a history'
 grep -qE '^ *2  nodes 4 +4 +50 % +[45][0-9.]* % +[0-9.]+ ms ' out || fail 'the second step is not in the table'
 grep -qE '^ *3  double .* - .* 0 ' out || fail 'modulo has nothing to double, static moves nothing'
@@ -68,7 +84,7 @@ for format in table csv json; do
     [ -s err ] && fail "format $format wrote to standard error: $(head -1 err)"
     [ -s out ] || fail "format $format is empty"
 done
-"$sim" placement all --scheme all "${small[@]}" --repetitions 1 --nodes 5,20 --theta 0,0.99 >out ||
+"$sim" placement all --scheme all "${small[@]}" --repetitions 1 --nodes 5,20 --theta 0,0.99 --details >out ||
     fail 'several values'
 LC_ALL=C.UTF-8 grep -E '^.{101,}$' out && fail 'a line over 100 columns'
 grep -q "$(printf '\033')" out && fail 'colour into a file'

@@ -50,6 +50,9 @@ holds "$(sum lost-zone failed all 2 6 'sloppy') < 20" 'stand-ins take writes'
 holds "$(sum lost-zone handed_over all 6 16 'sloppy') > 0" 'and hand them over'
 holds "$(sum lost-zone failed all 2 6 'strict w=3') > 1000" 'owners alone cannot'
 holds "$(sum lost-zone stale all 2 6 'r=1 w=1') > 100" 'small quorums across a cut'
+holds "$(sum lost-zone siblings all 6 8 sloppy) > 10 * $(sum lost-zone siblings all 0 2 sloppy) + 50" \
+    'writes on both sides of a cut become siblings'
+grep -qE '^strict w=3 +9[0-9.]+% +0% +[1-9][0-9.]+% ' lost-zone.out || fail "no answer: $(head lost-zone.out)"
 holds "$(sum regions failed all 0 20 level=local) == 0" 'local requests outlast WAN partitions'
 holds "$(sum regions write_p99 all 0 2 level=local) < 20 * 5" 'and do not wait for the WAN'
 holds "$(sum regions write_p99 all 8 10 level=each) > 20 * 80" 'each does'
@@ -155,6 +158,7 @@ at 1s copies eu=3,us=2
 END
 holds "$(sum gain write_p99 all 0 1) < 10 * 5 && $(sum gain reads n5 5 6) > 5" 'a region is added'
 holds "$(sum gain failed all 0 6) == 0 && $(sum gain stale all 0 6) == 0" 'while it serves'
+refused 2 'at 2s balance' -- --scheme static-balanced
 refused 2 'us has 2 nodes' -- --scheme static --nodes 5 --copies eu=1,us=3
 refused 2 ring '--scheme static' -- --copies eu=3,us=2
 

@@ -81,6 +81,24 @@ static void scales_hold_their_values(void **state)
     }
 }
 
+static void noise_is_not_magnified(void **state)
+{
+    struct scale scale = {.low = 4974, .high = 4976, .to = 100};
+    struct arena arena = {0};
+    double ticks[SCALE_TICKS_MAX];
+    size_t count;
+
+    (void)state;
+    scale_nice(&scale, 6);
+    assert_true(scale_place(&scale, 4976) - scale_place(&scale, 4974) < 1);
+    count = scale_ticks(&scale, 8, ticks);
+    assert_true(count > 2);
+    for (size_t i = 1; i < count; i++)
+        assert_string_not_equal(scale_label(&arena, ticks[i - 1], NULL),
+                                scale_label(&arena, ticks[i], NULL));
+    arena_done(&arena);
+}
+
 static void scale_places(void **state)
 {
     struct scale linear = {.low = 0, .high = 10, .from = 100, .to = 0};
@@ -310,7 +328,8 @@ static void report_is_one_page(void **state)
              *word; word++)
             assert_null(strstr(text, *word));
         assert_int_equal(2 * count_of(text, "<figure"), count_of(text, "<svg")); // also for phones
-        assert_int_equal(count_of(text, "<figure"), count_of(text, "<table>"));
+        assert_int_equal(count_of(text, "<figure") + count_of(text, "class=\"answer\""),
+                         count_of(text, "<table>"));
         assert_int_equal(count_of(text, "<section"), kind == 3 ? 2 : 5);
         buffer_done(&out);
         buffer_done(&again);
@@ -453,6 +472,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(scales_hold_their_values),
+        cmocka_unit_test(noise_is_not_magnified),
         cmocka_unit_test(scale_places),
         cmocka_unit_test(scale_labels),
         cmocka_unit_test(texts_fit),

@@ -270,24 +270,27 @@ static void table_text(void **state)
     add_peak(&rows, "static", "all", 1.209);
     add_peak(&rows, "ring", "1", 1.598);
     add_peak(&rows, "ring", "all", 1.244);
-    output_tables(&rows.result, &(struct table_setup){.columns = 100}, &out);
-    text_is(&out,
-            "balance: 10 nodes, N=3, zipf, theta 0.99, 1,000,000 keys; 100 repetitions, mean "
-            "[p5-p95]\n"
-            "scheme        peak/avg              efficiency\n"
-            "Load of nodes, first replica\n"
-            "static S=256     1.591 [1.52-1.68]       0.629\n"
-            "ring V=128       1.598 [1.53-1.69]       0.626\n"
-            "\n"
-            "Load of nodes, all replicas\n"
-            "static S=256     1.209 [1.14-1.3]        0.827\n"
-            "ring V=128       1.244 [1.17-1.33]       0.804\n"
-            "\n"
-            "Under zipf 0.99 with 10 nodes, the most loaded node of static (S=256) gets 1.59 "
-            "times the average\n"
-            "load counting first replicas, 1.21 with all 3; counting first replicas, lowest of "
-            "2: static S=256\n"
-            "(1.59), highest: ring V=128 (1.60) (means of 100 repetitions).\n");
+    output_tables(&rows.result, &(struct table_setup){.columns = 100, .details = true}, &out);
+    text_is(
+        &out,
+        "Load of the busiest node over the average, counting all replicas (1 is perfectly even):\n"
+        "                    busiest node\n"
+        "static sharding             1.21\n"
+        "consistent hashing          1.24\n"
+        "\n"
+        "Static sharding is more even than consistent hashing.\n"
+        "\n"
+        "Setup: 10 nodes, N=3, S=256, V=128, zipf, theta 0.99, 1,000,000 keys; 100 repetitions.\n"
+        "\n"
+        "balance: details, as mean [p5-p95]\n"
+        "scheme        peak/avg              efficiency\n"
+        "Load of nodes, first replica\n"
+        "static S=256     1.591 [1.52-1.68]       0.629\n"
+        "ring V=128       1.598 [1.53-1.69]       0.626\n"
+        "\n"
+        "Load of nodes, all replicas\n"
+        "static S=256     1.209 [1.14-1.3]        0.827\n"
+        "ring V=128       1.244 [1.17-1.33]       0.804\n");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
@@ -312,7 +315,8 @@ static void write_table(const struct sim_rows *rows, unsigned columns, bool colo
                         struct buffer *out)
 {
     buffer_reset(out, SIZE_MAX);
-    output_tables(&rows->result, &(struct table_setup){.columns = columns, .color = color}, out);
+    output_tables(&rows->result,
+                  &(struct table_setup){.columns = columns, .color = color, .details = true}, out);
     buffer_add_u8(out, 0);
 }
 
@@ -378,7 +382,7 @@ static void table_loses_no_case(void **state)
     latency = strstr((const char *)out.data, "\nlatency: ");
     staleness = strstr((const char *)out.data, "\nstaleness: ");
     assert_true(latency && staleness);
-    // 9 contexts: 4 blocks of balance, 3 events; in the words once.
+    // 9 contexts: 4 blocks of balance, 3 events.
     assert_int_equal(count_of((const char *)out.data, " ring V=16 ") -
                          count_of(latency, " ring V=16 "),
                      9 * (4 + 3));
@@ -442,75 +446,82 @@ static void says(const char *text, const char *words)
     buffer_done(&flat);
 }
 
-// 1.591 and 1.598: which is lower depends on how far each may be off.
 static void a_difference_is_named_when_it_is_sure(void **state)
 {
     static const struct {
-        double error;
+        double ring, error;
         const char *words;
-    } cases[] = {{0.001, "lowest of 2: static S=256 (1.59), highest: ring V=128 (1.60)"},
-                 {0.002, "no significant difference among the 2 at this number of repetitions"}};
+    } cases[] = {{1.24, 0.005, "Static sharding is more even than consistent hashing."},
+                 {1.16, 0.005, "Consistent hashing is more even than static sharding."},
+                 {1.24, 0.01, "The difference in the load of the busiest node is not significant."},
+                 {1.201, 0, "is not significant."},
+                 {__builtin_nan(""), 0, "There is nothing to compare."}};
 
     (void)state;
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct sim_rows rows = {0};
         struct buffer out = {0};
 
-        add_peak(&rows, "static", "1", 1.591);
-        add_peak(&rows, "ring", "1", 1.598);
+        add_peak(&rows, "static", "all", 1.2);
+        add_peak(&rows, "ring", "all", cases[i].ring);
         for (size_t row = 0; row < rows.result.count; row++)
             rows.result.rows[row].value.error = cases[i].error;
-        output_tables(&rows.result, &(struct table_setup){.columns = 100}, &out);
-        buffer_add_u8(&out, 0);
+        write_table(&rows, 100, false, &out);
         says((const char *)out.data, cases[i].words);
         buffer_done(&out);
         sim_rows_done(&rows);
     }
 }
 
-static void words_say_the_numbers(void **state)
+// The scheme with the lowest mean is not called the best while another is as good.
+static void the_best_of_several_must_beat_them_all(void **state)
 {
     struct sim_rows rows = {0};
     struct buffer out = {0};
-    const char *text;
 
     (void)state;
-    add_all(&rows, 1, false);
+    add_peak(&rows, "static", "all", 1.02);
+    add_peak(&rows, "ring", "all", 1.3);
+    add_peak(&rows, "jump", "all", 1.01);
     write_table(&rows, 100, false, &out);
-    text = (const char *)out.data;
-    says(text,
-         "Under zipf 0.99 with 10 nodes, the most loaded node of static (S=256) gets 1.63 times "
-         "the average load counting first replicas, 1.25 with all 3. ");
-    says(text,
-         "With 10 nodes, adding a node moves 9.11 % of all replicas with static (S=256), 1.00 "
-         "times the minimum for an even spread. ");
-    says(text, "a load of 0.7, half of the reads of static (S=256) take up to ");
-    says(text, "; its hottest node saturates at a load of 0.796. ");
-    says(text,
-         "With N=3, R=1, W=1, lnkd-ssd: a read right after a write is consistent with "
-         "probability 0.955; probability 0.999 takes 2.25 ms; for the first figure, lowest of 5: "
-         "R=1, W=1, lnkd-disk (0.432), highest: R=2, W=2, lnkd-ssd (0.976). ");
-    says(text, "With 10 nodes, static (S=256) keeps 15.0 KiB of metadata and looks up a key in "
-               "7.002 ns. ");
-    assert_null(strstr(text, "repetitions"));
+    says((const char *)out.data, "Jump is the most even.");
+    rows.result.rows[0].value.error = 0.01;
+    write_table(&rows, 100, false, &out);
+    says((const char *)out.data, "Static sharding and jump tie for the best result.");
+    for (size_t row = 0; row < rows.result.count; row++)
+        rows.result.rows[row].repetitions = 1;
+    write_table(&rows, 100, false, &out);
+    says((const char *)out.data, "(one repetition cannot rule out chance).");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
 
-static void words_of_equals_and_of_what_is_not(void **state)
+static void every_question_opens_with_its_answer(void **state)
 {
+    static const char *const sentences[] = {
+        "With static sharding, the load of the busiest node is 1.25 times the average.",
+        "With static sharding, the share that moves ranges from ",
+        "With static sharding, the p99 ranges from ",
+        "With static sharding, the metadata is 15.0 KiB.", "with N=3 R=1 W=1, "};
     struct sim_rows rows = {0};
-    struct buffer out = {0};
+    struct buffer text = {0}, page = {0};
 
     (void)state;
-    add_peak(&rows, "static", "1", 1.5);
-    add_peak(&rows, "ring", "1", 1.5);
-    write_table(&rows, 100, false, &out);
-    says((const char *)out.data, "times the average load; the same for all 2 (means of ");
-    rows.result.rows[0].value.mean = __builtin_nan("");
-    write_table(&rows, 100, false, &out);
-    assert_null(strstr((const char *)out.data, "fullest"));
-    buffer_done(&out);
+    add_all(&rows, 1, false);
+    output_tables(&rows.result, &(struct table_setup){.columns = 100}, &text);
+    output_report(&rows.result, &page);
+    buffer_add_u8(&text, 0);
+    buffer_add_u8(&page, 0);
+    for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++) {
+        says((const char *)text.data, sentences[i]);
+        says((const char *)page.data, sentences[i]);
+    }
+    assert_true(strstr((char *)page.data, "class=\"answer\"") <
+                strstr((char *)page.data, "<figure"));
+    assert_null(strstr((const char *)text.data, "gini"));
+    says((const char *)text.data, "add --details");
+    buffer_done(&text);
+    buffer_done(&page);
     sim_rows_done(&rows);
 }
 
@@ -541,9 +552,7 @@ static void more_copies_of_one_show(void **state)
     add_one(&rows, "static-boost", "all", 1.25);
     write_table(&rows, 100, false, &out);
     says((const char *)out.data, "Load of nodes, all replicas");
-    says((const char *)out.data,
-         "; counting all replicas, lowest of 2: static-boost boost 2x1 (1.25), "
-         "highest: static (1.50)");
+    says((const char *)out.data, "Static-boost is more even than static sharding.");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
@@ -563,7 +572,7 @@ static void doubling_is_not_of_nodes(void **state)
     row.labels[LABEL_METRIC] = "moved";
     sim_rows_add(&rows, &row);
     write_table(&rows, 100, false, &out);
-    says((const char *)out.data, "oubling shards, tokens or partitions moves 0 % of all replicas");
+    says((const char *)out.data, "doubling shards or tokens  static sharding     0%");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
@@ -584,8 +593,8 @@ int main(void)
         cmocka_unit_test(table_loses_no_case),
         cmocka_unit_test(table_color_changes_no_text),
         cmocka_unit_test(table_of_nothing),
-        cmocka_unit_test(words_say_the_numbers),
-        cmocka_unit_test(words_of_equals_and_of_what_is_not),
+        cmocka_unit_test(every_question_opens_with_its_answer),
+        cmocka_unit_test(the_best_of_several_must_beat_them_all),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
