@@ -34,7 +34,10 @@ BEGIN {
     rule("sim/cluster", "base node/data node/core node/store sim/number sim/workload " \
          "sim/scheme sim/question sim/output sim/placement sim/world client")
     rule("sim/forecast", "base node/data sim/number sim/scheme sim/output sim/placement")
-    rule("sim/story", "base node/data node/wire node/core node/store sim/number sim/world")
+    rule("sim/swarm", "base gossip")
+    rule("sim/story", "base gossip node/data node/wire node/core node/store sim/number sim/world " \
+         "sim/swarm")
+    rule("sim/explore", "base node/http sim/placement sim/story")
     rule("sim/frontend", "base node/data node/core sim/world sim/checker")
     rule("sim/redis", "base node/data node/core node/resp sim/world sim/checker sim/frontend")
     rule("sim/dynamo", "base node/data node/core node/dynamo sim/world sim/checker sim/frontend")

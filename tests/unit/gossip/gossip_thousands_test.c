@@ -5,7 +5,7 @@
 #include "base/buffer.h"
 #include "gossip/exchange.h"
 #include "gossip/machine.h"
-#include "tests/lib/swarm.h"
+#include "sim/swarm/swarm.h"
 
 #include <malloc.h>
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A ring of membership machines in virtual time, on a network that delays, loses and parts. All
 // from one seed; nothing sleeps.
-#ifndef TESTS_LIB_SWARM_H
-#define TESTS_LIB_SWARM_H
+#ifndef SIM_SWARM_SWARM_H
+#define SIM_SWARM_SWARM_H
 
 #include "base/heap.h"
 #include "base/rng.h"
@@ -24,6 +24,14 @@ struct swarm_node {
     uint32_t user_messages; // received
     uint64_t notices[SWIM_REFUTED + 1];
     struct heap_item timer;
+};
+
+// A datagram, or one side's bytes on a stream. `to` is swarm.count if no node has the address.
+struct swarm_packet {
+    size_t from, to;
+    struct slice bytes;
+    bool is_stream;
+    bool has_arrived; // false: it is being sent
 };
 
 struct swarm {
@@ -52,6 +60,10 @@ struct swarm {
     void (*tap)(struct swarm *swarm, size_t index, struct slice bytes);
     // Told of each notice; NULL: nobody.
     void (*noticed)(struct swarm *swarm, size_t index, const struct swim_action *action);
+    // For an observer. `packet` sees each packet leave and arrive, and `stepped` follows each
+    // arrival and timer. Either may be NULL.
+    void (*packet)(struct swarm *swarm, const struct swarm_packet *packet);
+    void (*stepped)(struct swarm *swarm);
 };
 
 void swarm_init(struct swarm *swarm, uint64_t seed);

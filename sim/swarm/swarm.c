@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/lib/swarm.h"
+#include "sim/swarm/swarm.h"
 
 #include "base/buffer.h"
 #include "base/check.h"
@@ -122,11 +122,33 @@ static bool connected(const struct swarm *swarm, size_t a, size_t b)
     return reaches(swarm, a, b) && reaches(swarm, b, a);
 }
 
+static void report(struct swarm *swarm, struct swarm_packet packet)
+{
+    if (swarm->packet)
+        swarm->packet(swarm, &packet);
+}
+
+// The node that has this address, even if it is not running; swarm->count if there is none.
+static size_t index_at(const struct swarm *swarm, const struct swim_address *address)
+{
+    size_t found = (size_t)(uintptr_t)table_find(&swarm->by_address, address_key(address));
+
+    return found ? found - 1 : swarm->count;
+}
+
+static void report_sent(struct swarm *swarm, size_t from, const struct swim_action *action)
+{
+    if (swarm->packet)
+        report(swarm, (struct swarm_packet){from, index_at(swarm, &action->address), action->bytes,
+                                            action->kind == SWIM_OPEN, false});
+}
+
 static void send_datagram(struct swarm *swarm, size_t index, const struct swim_action *action)
 {
     struct event *event;
 
     swarm->datagrams++;
+    report_sent(swarm, index, action);
     if (swarm->tap)
         swarm->tap(swarm, index, action->bytes);
     if (rng_below(&swarm->rng, 1000) < swarm->loss_permille)
@@ -141,6 +163,7 @@ static void open_stream(struct swarm *swarm, size_t index, const struct swim_act
 {
     struct event *event = event_add(swarm, index, EVENT_CONNECT, action->bytes);
 
+    report_sent(swarm, index, action);
     event->node = index;
     event->stream = action->stream;
     event->to = action->address;
@@ -158,6 +181,7 @@ static void write_stream(struct swarm *swarm, size_t index, const struct swim_ac
 
     if (!pipe)
         return;
+    report(swarm, (struct swarm_packet){index, pipe->other_node, action->bytes, true, false});
     event = event_add(swarm, index, EVENT_BYTES, action->bytes);
     event->node = pipe->other_node;
     event->stream = pipe->other_stream;
@@ -309,6 +333,7 @@ static void arrive_datagram(struct swarm *swarm, const struct event *event)
 
     if (!reaches(swarm, event->node, to) || swarm->nodes[to].deaf)
         return;
+    report(swarm, (struct swarm_packet){event->node, to, buffer_slice(&event->bytes), false, true});
     swim_datagram(swarm->nodes[to].swim, swarm->now_ms, &event->from, buffer_slice(&event->bytes));
     swarm_perform(swarm, to);
 }
@@ -335,6 +360,7 @@ static void arrive_connection(struct swarm *swarm, const struct event *event)
         end_stream(swarm, event->node, event->stream, ERR_CONNECT);
         return;
     }
+    report(swarm, (struct swarm_packet){event->node, to, buffer_slice(&event->bytes), true, true});
     pipe = memory_new(sizeof *pipe);
     *pipe = (struct pipe){event->node, event->stream};
     table_set(&swarm->pipes, pipe_key(to, number), pipe);
@@ -359,6 +385,8 @@ static void arrive_bytes(struct swarm *swarm, const struct event *event)
 
     if (!node->swim || !connected(swarm, event->node, event->other_node))
         return;
+    report(swarm, (struct swarm_packet){event->other_node, event->node, buffer_slice(&event->bytes),
+                                        true, true});
     swim_stream_bytes(node->swim, swarm->now_ms, event->stream, buffer_slice(&event->bytes));
     swarm_perform(swarm, event->node);
 }
@@ -452,6 +480,8 @@ static void step(struct swarm *swarm)
         arrive(swarm, event_of(event));
     else
         tick(swarm, node_of(timer));
+    if (swarm->stepped)
+        swarm->stepped(swarm);
 }
 
 static uint64_t next_ms(const struct swarm *swarm)
