@@ -501,6 +501,8 @@ COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 cfg-install:
 	install -d $(DESTDIR)$(PREFIX)/bin
 	$(if $(BIN_PROGRAMS),install -m 755 $(BIN_PROGRAMS) $(DESTDIR)$(PREFIX)/bin)
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/scripts sim/scripts/*.txt
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/lessons sim/lessons/*.txt
 	install -d $(COMPLETIONS)
 	for file in $(wildcard */completion/*.bash); do \
 	    install -m 644 $$file $(COMPLETIONS)/$$(basename $$file .bash) || exit 1; done

@@ -290,4 +290,6 @@ part_death
 part_return
 part_change
 chapter 'Done'
-note 'Next: quorate --help, quorate-node --help, quorate-sim placement --help. The nodes and their data have been removed.'
+note 'The nodes and their data have been removed. Next: quorate --help, quorate-node --help.'
+note 'To watch quorums, siblings and repair message by message in a browser, run:'
+printf '\n    %q explore\n' "${bin#"$OLDPWD"/}/quorate-sim"

@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "sim/campaign/command.h"
 #include "sim/cluster/cluster.h"
+#include "sim/explore/command.h"
 #include "sim/forecast/command.h"
 #include "sim/placement/placement.h"
 #include "sim/reproduce/reproduce.h"
@@ -13,6 +14,7 @@
 
 static const char help[] =
     "Usage: quorate-sim COMMAND [OPTION...]\n\n"
+    "  explore     serve an interactive page with lessons: watch quorums, siblings and repair\n"
     "  placement   compare placement schemes: load balance, data movement, queueing latency,\n"
     "              lookup cost and read staleness\n"
     "  cluster     run the node's code as a cluster in virtual time, and measure latency,\n"
@@ -35,6 +37,8 @@ int main(int argc, char **argv)
         return check_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "story") == 0)
         return story_main(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "explore") == 0)
+        return explore_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "reproduce") == 0)
         return reproduce_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "--version") == 0) {

@@ -7,7 +7,11 @@ _quorate_sim() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} words='' head=''
 
     if [ "$COMP_CWORD" = 1 ]; then
-        mapfile -t COMPREPLY < <(compgen -W 'placement cluster forecast story check reproduce --help --version' -- "$current")
+        mapfile -t COMPREPLY < <(compgen -W 'explore placement cluster forecast story check reproduce --help --version' -- "$current")
+        return
+    fi
+    if [ "${COMP_WORDS[1]}" = explore ]; then
+        mapfile -t COMPREPLY < <(compgen -W '--port --help' -- "$current")
         return
     fi
     if [ "${COMP_WORDS[1]}" = story ]; then

@@ -8,6 +8,8 @@ quorate-sim - simulate quorate clusters and compare placement schemes
 
 # SYNOPSIS
 
+*quorate-sim explore* [*--port* _PORT_]
+
 *quorate-sim placement* [_QUESTION_...] [_OPTION_...]
 
 *quorate-sim cluster* [_OPTION_...]
@@ -21,6 +23,12 @@ quorate-sim - simulate quorate clusters and compare placement schemes
 *quorate-sim reproduce* [_TABLE_...] [_OPTION_...]
 
 # DESCRIPTION
+
+*quorate-sim explore* serves an interactive page on 127.0.0.1, prints its address,
+and runs until it is interrupted. The page shows a simulated cluster message by
+message, has guided lessons, and compares placement schemes. *--port* (*-p*)
+chooses the port; the default of 0 takes a free one. The server answers only its
+own page, and reads and writes no files. It exits with 8 if it cannot listen.
 
 *quorate-sim placement* computes how evenly placement schemes spread keys and load
 over nodes, how much data growth moves, how long requests queue, and how stale
@@ -40,7 +48,8 @@ latency, throughput, staleness, load per node and traffic. See *CLUSTER* below.
 the load of that cluster after changes and during outages. See *FORECAST* below.
 
 *quorate-sim story* runs a scenario: a file of commands to a small simulated
-cluster, each followed by a line of ----. It prints each command with its output.
+cluster. It prints each command with its output. The lessons of *explore* are
+examples, and are installed in _PREFIX_/share/quorate/lessons.
 *--trace* adds every message and decision, timed in ms from the start of the
 command. docs/internals/scenarios.md describes the language. A _FILE_ of - is
 standard input.

@@ -57,18 +57,17 @@ int story_main(int argc, char **argv)
         .program = PROGRAM,
         .arguments = "FILE...",
         .text = "Runs scenarios: files of commands to a small cluster of the node's code in "
-                "virtual time. Each "
-                "command is printed with its output. docs/internals/scenarios.md describes the "
-                "commands, and "
-                "tests/scenario has examples.\vA FILE of - is standard input. Exit status: 0 "
-                "success; 2 invalid "
-                "scenario or usage error; 8 standard output could not be written.",
+                "virtual time. Each command is printed with its output. "
+                "docs/internals/scenarios.md describes the commands, and examples are installed in "
+                "PREFIX/share/quorate/lessons.\vA FILE of - is standard input. Exit status: 0 "
+                "success; 2 invalid scenario or usage error; 8 standard output could not be "
+                "written.",
         .tables = {{.rows = rows, .into = &options}}};
     int count = option_read_line(&line, argc, argv);
     int code = 0;
 
     if (!count) {
-        buffer_add_format(&why, "name a scenario file, such as tests/scenario/kv/siblings.txt");
+        buffer_add_format(&why, "name a scenario file, such as sim/lessons/3-siblings.txt");
         option_fail(PROGRAM, &why);
     }
     for (int i = 1; i <= count && !code; i++)

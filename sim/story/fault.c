@@ -39,6 +39,14 @@ static void sides_read(struct stage *stage, struct phrase *words, struct sides *
         stage_wrong(stage, "nodes | nodes");
 }
 
+static void link_cut(struct stage *stage, uint32_t from, uint32_t to, bool cut)
+{
+    if (stage->pool)
+        gossip_pool_cut(stage->pool, from, to, cut);
+    else
+        net_cut(stage->sim, from, to, cut);
+}
+
 static void sides_cut(struct stage *stage, struct phrase *words, bool cut)
 {
     struct sides sides;
@@ -46,8 +54,8 @@ static void sides_cut(struct stage *stage, struct phrase *words, bool cut)
     sides_read(stage, words, &sides);
     for (uint32_t i = 0; i < sides.left_count && !stage->wrong[0]; i++) {
         for (uint32_t j = 0; j < sides.right_count; j++) {
-            net_cut(stage->sim, sides.left[i], sides.right[j], cut);
-            net_cut(stage->sim, sides.right[j], sides.left[i], cut);
+            link_cut(stage, sides.left[i], sides.right[j], cut);
+            link_cut(stage, sides.right[j], sides.left[i], cut);
         }
     }
 }

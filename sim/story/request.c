@@ -230,6 +230,7 @@ void request_answered(void *data, uint64_t ticket, const struct reply *reply)
     else
         outcome_say(stage, asked, reply, &asked->text);
     asked->answered = true;
+    capture_reply(stage, asked);
 }
 
 void request_refused(void *data, uint64_t ticket)
@@ -240,6 +241,7 @@ void request_refused(void *data, uint64_t ticket)
         return;
     buffer_add_format(&asked->text, "nobody listens at n%" PRIu32 "\n", asked->node + 1);
     asked->answered = true;
+    capture_reply(data, asked);
 }
 
 void request_closed(void *data, uint32_t node)
@@ -254,6 +256,7 @@ void request_closed(void *data, uint32_t node)
         buffer_add_format(&asked->text,
                           "n%" PRIu32 " is gone before it answered: outcome unknown\n", node + 1);
         asked->answered = true;
+        capture_reply(stage, asked);
     }
 }
 
@@ -369,6 +372,7 @@ static struct asked *ask(struct stage *stage, struct phrase *words, const struct
     asked->words = *words;
     for (uint32_t i = 0; i < words->count; i++)
         asked->words.items[i] = asked->words.text + (words->items[i] - words->text);
+    capture_request(stage, asked, request);
     if (request->lock.mode && host_node(stage->sim, node)) // the client protocol has no locks
         host_step(
             stage->sim, node,

@@ -27,7 +27,7 @@ static const struct {
     {"wall", scene_wall},       {"stall", scene_stall},     {"catch", scene_catch},
     {"lose", scene_lose},       {"deliver", scene_deliver}, {"hide", scene_hide},
     {"unhide", scene_unhide},   {"plan", scene_plan},       {"add", scene_add},
-    {"group", scene_group},     {"reset", scene_reset},
+    {"group", scene_group},     {"reset", scene_reset},     {"gossip", scene_gossip},
 };
 
 static bool line_take(struct slice *text, struct slice *out)
@@ -63,15 +63,16 @@ static void command_do(struct stage *stage, struct slice line, struct buffer *ou
     if (words.count == 0)
         return;
     stage->tell_items = phrase_flag(&words, "items");
-    run = command_find(words.items[0]);
+    run = stage->pool ? gossip_command(words.items[0]) : command_find(words.items[0]);
     stage->out = out;
     stage->event_count = 0;
     stage->began_us = stage->sim ? sim_now_us(stage->sim) : 0;
     arena_reset(&stage->arena);
     stage_follow(stage);
     if (!run)
-        stage_wrong(stage, "no such command: %s", words.items[0]);
-    else if (!stage->sim && run != scene_cluster)
+        stage_wrong(stage, "no such command%s: %s", stage->pool ? " for a gossip pool" : "",
+                    words.items[0]);
+    else if (!stage->sim && !stage->pool && run != scene_cluster && run != scene_gossip)
         stage_wrong(stage, "the first command makes the cluster");
     else
         run(stage, &words);
@@ -101,11 +102,46 @@ static void output_skip(struct slice *text, uint32_t *number)
     }
 }
 
+// Whether a line of ---- ends the block of commands that `text` continues.
+static bool has_rule(struct slice text)
+{
+    struct slice line;
+
+    while (line_take(&text, &line) && !is_prose(line)) {
+        if (is_rule(line))
+            return true;
+    }
+    return false;
+}
+
+static void line_run(struct stage *stage, struct slice line, struct buffer *output)
+{
+    size_t before = output->size;
+    const char *refusal = stage->recording ? recording_command(stage->recording, line) : NULL;
+
+    if (refusal)
+        stage_wrong(stage, "%s", refusal);
+    else
+        command_do(stage, line, output);
+    if (output->size == before)
+        buffer_add_format(output, "ok\n");
+    if (!stage->trace)
+        say_calmly(output, before);
+    if (!stage->recording)
+        return;
+    recording_text(stage->recording, "result",
+                   slice_of(output->data + before, output->size - before));
+    capture_flush(stage);
+    if (recording_excess(stage->recording))
+        stage_wrong(stage, "%s", recording_excess(stage->recording));
+}
+
 static void scenario_lines(struct stage *stage, struct slice text, struct buffer *out,
                            uint32_t *number)
 {
     struct buffer output = {0};
     struct slice line;
+    bool is_plain = false; // the current block has no line of ----
 
     while (!stage->wrong[0] && line_take(&text, &line)) {
         *number += 1;
@@ -115,28 +151,31 @@ static void scenario_lines(struct stage *stage, struct slice text, struct buffer
             buffer_add_slice(out, buffer_slice(&output));
             output.size = 0;
             output_skip(&text, number);
-        } else if (!is_prose(line)) {
-            size_t before = output.size;
-
-            command_do(stage, line, &output);
-            if (output.size == before)
-                buffer_add_format(&output, "ok\n");
-            if (!stage->trace)
-                say_calmly(&output, before);
-        } else if (output.size) {
-            stage_wrong(stage, "a line of ---- is missing above");
+        } else if (is_prose(line)) {
+            is_plain = false;
+            if (stage->recording)
+                recording_text(stage->recording, "prose", line);
+        } else {
+            is_plain = is_plain || (!output.size && !has_rule(text));
+            line_run(stage, line, &output);
+        }
+        if (is_plain) {
+            buffer_add_format(out, "----\n%.*s%s", (int)output.size, (const char *)output.data,
+                              text.size && text.data[0] != '\n' ? "\n" : "");
+            output.size = 0;
         }
     }
     buffer_done(&output);
 }
 
-static bool run_text(struct slice text, bool trace, struct buffer *out)
+static bool run_text(struct slice text, bool trace, struct recording *recording, struct buffer *out)
 {
     struct stage *stage = memory_new(sizeof *stage);
     uint32_t number = 0;
     bool right;
 
     stage->trace = trace;
+    stage->recording = recording;
     scenario_lines(stage, text, out, &number);
     right = !stage->wrong[0];
     if (!right) {
@@ -149,10 +188,29 @@ static bool run_text(struct slice text, bool trace, struct buffer *out)
 
 bool scenario_run(struct slice text, struct buffer *out)
 {
-    return run_text(text, false, out);
+    return run_text(text, false, NULL, out);
 }
 
 bool scenario_trace(struct slice text, struct buffer *out)
 {
-    return run_text(text, true, out);
+    return run_text(text, true, NULL, out);
+}
+
+bool scenario_record(struct slice text, struct buffer *out)
+{
+    struct recording recording = {0};
+    struct buffer scenario = {0};
+    struct slice line;
+    bool right;
+
+    for (struct slice rest = text; line_take(&rest, &line);)
+        recording_find_key(&recording, line);
+    right = run_text(text, false, &recording, &scenario);
+    if (right)
+        recording_finish(&recording, buffer_slice(&scenario), out);
+    else
+        buffer_add_slice(out, buffer_slice(&scenario));
+    recording_done(&recording);
+    buffer_done(&scenario);
+    return right;
 }

@@ -31,9 +31,10 @@ void stage_wrong(struct stage *stage, const char *format, ...)
 
 uint32_t stage_node(struct stage *stage, const char *word)
 {
+    uint32_t nodes = stage->pool ? gossip_pool_nodes(stage->pool) : sim_nodes(stage->sim);
     uint64_t number = 0;
 
-    if (!word || word[0] != 'n' || text_read_u64(word + 1, 1, sim_nodes(stage->sim), &number)) {
+    if (!word || word[0] != 'n' || text_read_u64(word + 1, 1, nodes, &number)) {
         stage_wrong(stage, "no such node: %s", word ? word : "(none given)");
         return 0;
     }
@@ -67,6 +68,8 @@ uint64_t stage_time(struct stage *stage, const char *word)
 void stage_done(struct stage *stage)
 {
     stage->trace = false; // the world tells of what it stops
+    stage->recording = NULL;
+    gossip_pool_free(stage->pool);
     sim_free(stage->sim);
     topology_free(stage->topology);
     arena_done(&stage->arena);
@@ -172,6 +175,7 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     if (!wire->up)
         return;
     caught_note(stage, from, to, message);
+    capture_message(stage, from, to, message);
     if (message->kind == MESSAGE_CLOCK_GET || message->kind == MESSAGE_CLOCK)
         return; // all the time
     if (message->kind == MESSAGE_OFFER && !wire->cut) {
@@ -382,6 +386,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         stage_note_life(stage, node);
     stage->topology = topology_clone(node_topology(host_node(stage->sim, 0)));
     bucket_warm(stage);
+    capture_begin(stage);
     stage->event_count = 0;
     if (stage->topology->shards == 1 && settings.regions)
         cast_tell(stage);
@@ -393,6 +398,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
 
 void stage_pass(struct stage *stage, uint64_t us)
 {
+    capture_flush(stage);
     sim_run(stage->sim, sim_now_us(stage->sim) + us);
     stage_follow(stage);
 }

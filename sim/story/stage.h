@@ -10,9 +10,13 @@
 //   show.c       commands that look
 //   fault.c      commands that break and mend
 //   record.c     who owns what: changes, and looking at them
+//   gossip.c     the commands for a gossip pool
+//   capture.c    what a recording shows of the cluster
 #ifndef SIM_STORY_STAGE_H
 #define SIM_STORY_STAGE_H
 
+#include "sim/story/gossip_pool.h"
+#include "sim/story/recording.h"
 #include "sim/world/host.h"
 #include "sim/world/net.h"
 #include "sim/world/phrase.h"
@@ -74,6 +78,8 @@ struct caught {
 
 struct stage {
     struct sim *sim;
+    struct gossip_pool *pool;          // in place of `sim`, after the command `gossip`
+    struct recording *recording;       // NULL unless the scenario is being recorded
     char region_text[PHRASE_SIZE_MAX]; // `regions` point into it
     const char *regions[STAGE_NODES_MAX];
     uint32_t apart_us[STAGE_NODES_MAX * STAGE_NODES_MAX];
@@ -156,6 +162,19 @@ struct slice stage_value(struct stage *stage, struct phrase *words);
 void request_make(struct stage *stage, struct phrase *words, enum method method,
                   struct request *out);
 
+// ---- recording: these do nothing unless stage->recording is set ---------------------------------
+
+// Starts to record the cluster, which has just been created.
+void capture_begin(struct stage *stage);
+
+// Ends the current frame. Call it before time passes.
+void capture_flush(struct stage *stage);
+
+void capture_message(struct stage *stage, uint32_t from, uint32_t to,
+                     const struct message *message);
+void capture_request(struct stage *stage, const struct asked *asked, const struct request *request);
+void capture_reply(struct stage *stage, const struct asked *asked);
+
 // ---- commands -----------------------------------------------------------------------------------
 
 typedef void command(struct stage *stage, struct phrase *words);
@@ -171,6 +190,10 @@ command scene_stop, scene_start, scene_power, scene_empty, scene_save, scene_res
     scene_hide, scene_unhide;
 command scene_slander, scene_plan;
 command scene_catch, scene_lose, scene_deliver;
+command scene_gossip;
+
+// The command of this name for a gossip pool, or NULL.
+command *gossip_command(const char *name);
 
 // A reply has come.
 void request_answered(void *data, uint64_t ticket, const struct reply *reply);

@@ -155,6 +155,8 @@ struct sim {
     struct wire_decoder client_decoder;
     struct buffer scratch;
     int init_err; // of sim_init; 1: no answer yet
+    // If set, called with settings.data after each step. `happening` is NULL after a timer.
+    void (*stepped)(void *data, uint32_t node, const struct happening *happening);
 };
 
 static inline struct wire *wire_of(const struct sim *sim, uint32_t from, uint32_t to)

@@ -382,6 +382,8 @@ static void queue_step(struct sim *sim)
     if (is_queued(sim, &sim->hosts[happening->host], happening))
         return;
     happen(sim, happening);
+    if (sim->stepped)
+        sim->stepped(sim->settings.data, happening->host, happening);
     happening_free(sim, happening);
 }
 
@@ -403,6 +405,8 @@ bool sim_step(struct sim *sim, uint64_t until_us)
     }
     sim->now_us = tick_us > sim->now_us ? tick_us : sim->now_us;
     host_tick(sim, host_of_tick(tick));
+    if (sim->stepped)
+        sim->stepped(sim->settings.data, host_of_tick(tick)->index, NULL);
     return true;
 }
 

@@ -19,7 +19,8 @@ for package in "$folder"/quorate_1.2.3_*.deb "$folder"/libquorate-dev_1.2.3_*.de
     dpkg-deb -x "$package" "$root" || fail "$package cannot be unpacked"
 done
 for file in usr/bin/quorate-node usr/share/man/man1/quorate.1.gz usr/include/quorate.h \
-    usr/share/bash-completion/completions/quorate etc/quorate/node.conf; do
+    usr/share/bash-completion/completions/quorate usr/share/quorate/lessons/3-siblings.txt \
+    etc/quorate/node.conf; do
     [ -s "$root/$file" ] || fail "$file is in no package"
 done
 find "$root" -name quorate-backup.timer | grep -q . || fail 'the backup timer is in no package'

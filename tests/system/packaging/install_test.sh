@@ -34,7 +34,7 @@ compiled() {
 check_install() {
     make CFG=release cfg-install PREFIX="$prefix" >"$TMPDIR/log" 2>&1 || fail "$(cat "$TMPDIR/log")"
     there bin/quorate{,-node,-members,-sim} include/quorate{,_plan}.h lib/libquorate.{a,so,so.0} \
-        share/bash-completion/completions/quorate
+        share/bash-completion/completions/quorate share/quorate/{scripts/rolling,lessons/3-siblings}.txt
     grep -q "LD_LIBRARY_PATH=$prefix/lib" "$TMPDIR/log" || fail 'not said: where the library is'
     "$prefix/bin/quorate" --version >/dev/null || fail 'quorate does not start'
     command -v scdoc >/dev/null || return

@@ -18,6 +18,11 @@ done
 "$sim" story - <"$root/tests/scenario/kv/siblings.txt" | cmp - "$root/tests/scenario/kv/siblings.txt" ||
     fail 'standard input'
 
+# Plain commands get their results, and the output is a scenario that comes out unchanged.
+printf 'cluster\nput key=k value=red\n# prose\nget key=k' | "$sim" story - >plain || fail 'plain commands'
+[ "$(grep -A2 '^get' plain)" = $'get key=k\n----\nn1a:1=red (2 answered, all the same)' ] || fail "$(cat plain)"
+"$sim" story plain | cmp - plain || fail 'the results of plain commands are no scenario'
+
 # What is told besides begins with blanks and a time.
 told='^ +[0-9]+\.[0-9]{3}  (n[0-9]|  ) '
 "$sim" story --trace "$root/tests/scenario/kv/siblings.txt" >out || fail --trace

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Draws the nodes, their messages and the list of replicas. Text from a run enters the page only
+// as text nodes.
+/* global labelOf, versionsOf */
+/* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(draw)"}] */
+'use strict';
+
+const STAGE = {width: 700, height: 470};
+const CARD = {width: 160, height: 86};
+const HUES = [205, 35, 140, 300, 0, 60, 255, 175];
+
+function $(id) {
+    return document.getElementById(id);
+}
+
+function fill(made, attributes, children) {
+    for (const [name, value] of Object.entries(attributes)) {
+        if (name === 'style') // the content security policy forbids the attribute
+            made.style.cssText = value;
+        else if (name.startsWith('on'))
+            made[name] = value;
+        else
+            made.setAttribute(name, value);
+    }
+    made.append(...children);
+    return made;
+}
+
+function element(tag, attributes = {}, ...children) {
+    return fill(document.createElement(tag), attributes, children);
+}
+
+function shape(tag, attributes = {}, ...children) {
+    return fill(document.createElementNS($('stage').namespaceURI, tag), attributes, children);
+}
+
+// ---- geometry
+
+// The cards stand on an ellipse, with the client at the top. Messages use a port on the side that
+// faces the centre. Returns the places by node number.
+function placesOf(frame, run) {
+    const numbers = frame.nodes.filter((node) => node.state !== 'spare').map((node) => node.node);
+    const places = [];
+
+    (run.isGossip ? numbers : [0, ...numbers]).forEach((number, i, all) => {
+        const angle = 2 * Math.PI * i / all.length;
+        const width = number ? CARD.width : 110;
+        const height = !number ? 34 : run.isGossip ? 50 : CARD.height;
+        const widest = Math.max(0.5, ...all.map((_, j) => Math.sin(2 * Math.PI * j / all.length)));
+        const lowest = Math.max(0.5, -Math.cos(2 * Math.PI * (all.length >> 1) / all.length));
+        const down = -Math.cos(angle);
+        const x = Math.sin(angle) / widest * (STAGE.width - CARD.width - 4) / 2;
+        const y = (down > 0 ? down / lowest : down) * (STAGE.height - height - 4) / 2;
+        const inward = 1 - Math.min(width / 2 / Math.abs(x), height / 2 / Math.abs(y));
+
+        places[number] = {x: STAGE.width / 2 + x - width / 2, y: STAGE.height / 2 + y - height / 2,
+            width, height, port: [STAGE.width / 2 + x * inward, STAGE.height / 2 + y * inward]};
+    });
+    return places;
+}
+
+// A curve between two ports that bends towards the centre, and a function for the points on it.
+function curve(from, to) {
+    const [a, b] = [from.port, to.port];
+    const bend = [STAGE.width / 2, STAGE.height / 2].map(
+        (centre, axis) => 0.4 * centre + 0.3 * (a[axis] + b[axis]));
+
+    return {d: `M${a} Q${bend} ${b}`, at: (t) => [0, 1].map(
+        (axis) => (1 - t) ** 2 * a[axis] + 2 * t * (1 - t) * bend[axis] + t ** 2 * b[axis])};
+}
+
+// ---- nodes
+
+// A version has the same colour on every node. Colours are given out in the order of the writes.
+function hueOf(dot, run) {
+    run.dots = run.dots || [...new Set(run.frames.filter((one) => one.nodes !== one.before).flatMap(
+        (frame) => frame.nodes.flatMap((node) => node.replicas || []).flatMap(versionsOf)).map(
+        (version) => version.dot))];
+    return HUES[run.dots.indexOf(dot) % HUES.length];
+}
+
+function chip({dot, value}, run, showsDot) {
+    return element('span', {class: 'version', style: `--hue: ${hueOf(dot, run)}`,
+        title: `${dot}=${value}`}, ...showsDot ? [element('code', {}, dot), ' '] : [], value);
+}
+
+function roleOf(node, keyIndex) {
+    return node.shards?.[node.replicas[keyIndex]?.shard] || '';
+}
+
+function shardRow(node, keyIndex) {
+    const cells = node.shards.map((role, shard) => element('i', {
+        class: `shard ${role} ${role && node.replicas[keyIndex]?.shard === shard ? 'chosen' : ''}`,
+        title: `shard ${shard}: ${role || 'not stored here'}`}, role ? shard : ''));
+
+    return element('div', {class: cells.length > 8 ? 'many' : ''}, element('small', {}, 'shards'),
+        ...cells);
+}
+
+function memberRow(node, frame) {
+    return element('div', {class: 'sees'}, element('small', {}, 'sees'), ...node.sees.flatMap(
+        (state, i) => frame.nodes[i].state === 'spare' ? [] : element('i',
+            {class: `member ${state}`, title: `n${node.node} sees n${i + 1} as ${state}`}, i + 1)));
+}
+
+function card(node, frame, run, keyIndex) {
+    const status = node.state !== 'up' ? node.state
+        : run.isGossip ? `incarnation ${node.incarnation}`
+        : node.shards ? roleOf(node, keyIndex) : 'joining';
+    const rows = [element('div', {}, element('b', {}, `n${node.node}`), element('em', {}, status))];
+
+    if (!run.isGossip) {
+        rows.push(element('div', {}, ...versionsOf(node.replicas?.[keyIndex]).map(
+            (version) => chip(version, run, false))));
+        rows.push(node.shards ? shardRow(node, keyIndex) : element('div'));
+    }
+    if (node.sees)
+        rows.push(memberRow(node, frame));
+    return rows;
+}
+
+function drawNodes(frame, run, keyIndex, choose) {
+    const places = placesOf(frame, run), cards = [], cuts = [];
+    const active = frame.weight === 'routine' ? null : frame.arrived?.to ?? frame.sent[0]?.from;
+
+    places.forEach(({x, y, width, height}, number) => {
+        const node = frame.nodes[number - 1];
+        const style = `card ${node ? node.state : 'client'} ${number === active ? 'active' : ''}`;
+
+        cards.push(shape('foreignObject', {x, y, width, height}, node
+            ? element('div', {class: style, id: `card-${number}`, onclick: () => choose(number)},
+                ...card(node, frame, run, keyIndex))
+            : element('div', {class: style}, element('b', {}, 'client'))));
+        for (const other of node?.cut.filter((one) => places[one]) || []) {
+            if (other > number || !frame.nodes[other - 1].cut.includes(number))
+                cuts.push(shape('path', {d: curve(places[number], places[other]).d}));
+        }
+    });
+    $('cards').replaceChildren(...cards);
+    $('cuts').replaceChildren(...cuts);
+}
+
+// ---- messages
+
+// How far a message has come, from 0 to 1, or null if it is not in flight. Messages take under a
+// millisecond and timers take seconds, so the scale is the order of events instead of time.
+function progressOf(message, frame, run, beat) {
+    const since = beat - run.frames[message.sent].beat;
+    const isLost = message.arrived === undefined;
+
+    if (frame.index < message.sent || frame.index >= message.arrived)
+        return null;
+    if (message.blocked || isLost)
+        return since < (message.weight === 'routine' ? 0.1 : 2) ? 0.4 + since * 0.05 : null;
+    return 0.4 + 0.6 * since / (run.frames[message.arrived].beat - run.frames[message.sent].beat);
+}
+
+// `taken` has the places of earlier labels, which this one avoids.
+function marker(message, [x, y], taken) {
+    const label = (message.blocked ? '✕ ' : '') + labelOf(message);
+    const width = 14 + 6.6 * label.length;
+
+    while (taken.some((one) => Math.abs(one.x - x) < (one.width + width) / 2 &&
+        Math.abs(one.y - y) < 18))
+        y += 6;
+    taken.push({x, y, width});
+    return [shape('rect', {x: x - width / 2, y: y - 9, width, height: 18, rx: 9}),
+        shape('text', {x, y: y + 4}, label)];
+}
+
+function drawMessages(frame, run, beat, showsRoutine) {
+    const places = placesOf(frame, run), lines = [], markers = [], taken = [];
+
+    for (const message of run.messages) {
+        const hasArrived = message === frame.arrived;
+        const progress = hasArrived ? 1 : progressOf(message, frame, run, beat);
+        const style = {class: message.blocked && !hasArrived ? 'blocked' : ''};
+
+        if (progress === null || !places[message.from] || !places[message.to])
+            continue;
+        const {d, at} = curve(places[message.from], places[message.to]);
+
+        if (message.weight === 'routine' && !showsRoutine) {
+            if (!hasArrived)
+                lines.push(shape('circle', {cx: at(progress)[0], cy: at(progress)[1], r: 3}));
+            continue;
+        }
+        lines.push(shape('g', style, shape('path',
+            hasArrived ? {d, class: 'arrived', 'marker-end': 'url(#arrow)'} : {d})));
+        if (!hasArrived)
+            markers.push(shape('g', style, ...marker(message, at(progress), taken)));
+    }
+    $('messages').replaceChildren(...lines, ...markers);
+}
+
+// ---- replicas
+
+function drawReplicas(frame, run, keyIndex) {
+    const rows = frame.nodes.filter((node) => roleOf(node, keyIndex)).map((node) => {
+        const replica = node.replicas[keyIndex];
+        const chips = versionsOf(replica).map((version) => chip(version, run, true));
+
+        return element('li', {class: node.state},
+            element('b', {}, `n${node.node}`),
+            element('div', {}, ...chips.length ? chips : [element('small', {}, 'no value')]),
+            element('small', {}, node.state === 'down' ? 'down' : roleOf(node, keyIndex)),
+            element('small', {}, `shard ${replica.shard}, clock `,
+                element('code', {}, replica.clock)));
+    });
+
+    $('replicas').replaceChildren(...rows);
+    $('no-key').hidden = rows.length > 0;
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `quorate-sim explore` on a free port, and headless Chromium on its page.
+'use strict';
+
+const {spawn} = require('child_process');
+const {Browser} = require('./browser.js');
+
+const PATIENCE_MS = 60000;
+
+class Explorer extends Browser {
+    async start(simulator) {
+        this.server = spawn(simulator, ['explore', '--port', '0'],
+            {stdio: ['ignore', 'pipe', 'inherit']});
+        this.url = await new Promise((resolve, reject) => {
+            this.server.stdout.once('data', (line) => resolve(String(line).trim()));
+            this.server.once('exit', () => reject(new Error('the server has ended')));
+        });
+        this.problems = []; // exceptions, and violations of the content security policy
+        this.requests = [];
+        this.listeners.push(({method, params}) => {
+            if (method === 'Runtime.exceptionThrown')
+                this.problems.push(params.exceptionDetails.exception?.description);
+            if (method === 'Log.entryAdded' && params.entry.source === 'security')
+                this.problems.push(params.entry.text);
+            if (method === 'Network.requestWillBeSent')
+                this.requests.push(params.request.url);
+        });
+        await this.open();
+        await this.call('Runtime.enable');
+        await this.call('Log.enable');
+        await this.setSize(1366, 660);
+        await this.load(this.url);
+    }
+
+    setSize(width, height) {
+        return this.call('Emulation.setDeviceMetricsOverride',
+            {width, height, deviceScaleFactor: 1, mobile: false});
+    }
+
+    async load(url) {
+        await this.go(url);
+        await this.choose('speed', 'Infinity');
+    }
+
+    // Calls the function in the page.
+    run(code, ...values) {
+        return this.evaluate(`(${code})(...${JSON.stringify(values)})`);
+    }
+
+    // Waits until the page has no request in progress.
+    idle() {
+        return this.run(async (patience) => {
+            const end = Date.now() + patience;
+
+            while (document.body.getAttribute('aria-busy') !== 'false') {
+                if (Date.now() > end)
+                    throw new Error('the page stays busy');
+                await new Promise((resolve) => setTimeout(resolve, 5));
+            }
+        }, PATIENCE_MS);
+    }
+
+    async click(id) {
+        await this.run((name) => document.getElementById(name).click(), id);
+        await this.idle();
+    }
+
+    // Sets a field, a list, a slider or a check box.
+    async choose(id, value) {
+        await this.run((name, chosen) => {
+            const control = document.getElementById(name);
+
+            control[control.type === 'checkbox' ? 'checked' : 'value'] = chosen;
+            ['input', 'change'].forEach((type) => control.dispatchEvent(new Event(type)));
+        }, id, value);
+        await this.idle();
+    }
+
+    texts(selector) {
+        return this.run((all) => [...document.querySelectorAll(all)].map((one) => one.textContent),
+            selector);
+    }
+
+    async text(id) {
+        return (await this.texts(`#${id}`))[0];
+    }
+
+    async close() {
+        if (this.server)
+            this.server.kill();
+        await super.close();
+    }
+}
+
+module.exports = {Explorer};
