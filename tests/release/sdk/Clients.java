@@ -72,6 +72,7 @@ final class Clients {
         return Map.of("p", AttributeValue.fromS(worker), "n", AttributeValue.fromN("" + n));
     }
 
+    @SuppressWarnings("unchecked") // the SDK takes arrays of generic builders
     private static void useDynamo(String endpoint, Path stop) throws InterruptedException {
         var db = DynamoDbClient.builder().region(Region.US_EAST_1)
                 .endpointOverride(URI.create("http://" + endpoint))
