@@ -171,8 +171,12 @@ static void note_rest(struct stream *stream, bool progress)
 void stream_offer(struct stream *stream, struct slice bytes)
 {
     bool shared = bytes.data != stream->input.data;
-    size_t taken = stream->calls->take(stream, bytes);
+    size_t taken;
 
+    stream->is_stale |= stream->stale_input > 0;
+    taken = stream->calls->take(stream, bytes);
+    stream->is_stale = false;
+    stream->stale_input -= taken < stream->stale_input ? taken : stream->stale_input;
     check(taken <= bytes.size);
     if (stream->closing || stream->finishing)
         taken = bytes.size;
@@ -209,32 +213,47 @@ void stream_take_end(struct stream *stream, int err)
         stream_close(stream, UV_EOF);
 }
 
-static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
+static void take_read(struct stream *stream, size_t size, const uv_buf_t *buffer)
 {
-    struct stream *stream = handle->data;
     struct hub *hub = stream->hub;
 
-    if (size == 0)
-        return;
-    hub->dirty = hub->is_late = true;
-    if (size < 0) {
-        stream_take_end(stream, (int)size);
-        return;
-    }
     if (stream->undecided)
         stream_decide(stream, (uint8_t)buffer->base[0]);
     if (stream->finishing && !stream_is_coming(stream))
         return;
     if (stream->tls) {
-        stream_take_sealed(stream, slice_of(hub->memory, (size_t)size));
+        stream_take_sealed(stream, slice_of(hub->memory, size));
         return;
     }
     if ((uint8_t *)buffer->base == hub->memory) {
-        stream_offer(stream, slice_of(hub->memory, (size_t)size));
+        stream_offer(stream, slice_of(hub->memory, size));
         return;
     }
-    stream->input.size += (size_t)size;
+    stream->input.size += size;
     stream_offer(stream, buffer_slice(&stream->input));
+}
+
+static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
+{
+    struct stream *stream = handle->data;
+    bool is_stale;
+
+    if (size == 0)
+        return;
+    stream->hub->dirty = stream->hub->is_late = true;
+    if (size < 0) {
+        stream_take_end(stream, (int)size);
+        return;
+    }
+    if (hub_notice_pause(stream->hub))
+        stream->stale_unread += (size_t)size;
+    is_stale = stream->is_stale = stream->stale_unread > 0;
+    stream->stale_unread -=
+        (size_t)size < stream->stale_unread ? (size_t)size : stream->stale_unread;
+    take_read(stream, (size_t)size, buffer);
+    stream->is_stale = false;
+    if (is_stale)
+        stream->stale_input = stream->input.size;
 }
 
 void stream_read_on(struct stream *stream)
@@ -280,6 +299,7 @@ bool hub_resume(struct hub *hub)
     struct stream *stream;
     bool any = !TAILQ_EMPTY(&hub->again);
 
+    (void)hub_notice_pause(hub);
     while ((stream = TAILQ_FIRST(&hub->again))) {
         TAILQ_REMOVE(&hub->again, stream, again);
         stream->is_again = false;

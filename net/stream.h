@@ -73,8 +73,11 @@ struct stream {
     uint64_t input_since_ms;   // since when an unfinished frame is there; 0: none
     uint64_t output_since_ms;  // since when nothing could be sent; 0: nothing to send
     size_t flying_left;        // of flying, at the last look
+    size_t stale_input;        // bytes at the front of `input` that waited through a long pause
+    size_t stale_unread;       // the same in the socket
     int unacknowledged;        // bytes in the kernel's send queue, at the last look
     int why;                   // 0: closed by us; else libuv's error; see stream_why
+    bool is_stale;             // during `take`: the bytes waited while the process was paused
     bool takes_tls;            // set before stream_accept: the other side may begin with TLS
     bool undecided;            // whether it does is not known yet
     bool dials;                // we have connected
@@ -106,6 +109,12 @@ struct hub {
     uint64_t now_ms; // monotonic, of this turn; kept by the owner when any stream has stall_ms
     bool dirty;      // something happened: a turn is due
     bool is_late;    // time has passed since the loop last looked at its clocks
+    // A gap of pause_ms between two turns is a pause of the process. The owner sets it, and then
+    // has turns much more often; 0: pauses are not looked for.
+    uint64_t pause_ms;
+    uint64_t running_ms; // when the process was last seen running
+    uint64_t woke_ms;    // when the last pause ended; 0: there was none
+    uint64_t paused_ms;  // its length, until the owner clears it
     size_t count;
     size_t count_max;           // accepted connections beyond are closed at once; 0: any number
     struct stream_list all;     // oldest first

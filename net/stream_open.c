@@ -17,6 +17,7 @@ static int begin(struct stream *stream, int err)
     }
     uv_tcp_nodelay(&stream->handle, 1);
     stream->undecided = stream->takes_tls && stream->hub->tls;
+    stream_notice_backlog(stream);
     stream_read_on(stream);
     return 0;
 }

@@ -64,6 +64,8 @@ void peer_link(struct node *node, const struct event *event)
 
     if (peer && (event->up || event->why.size))
         link_why_keep(peer, event->why);
+    if (peer && (event->up || event->is_refused))
+        peer->has_exited = event->is_refused;
     if (!peer || peer->linked == event->up)
         return;
     peer->linked = event->up;
@@ -86,6 +88,7 @@ void peer_link(struct node *node, const struct event *event)
         greeted_link(node, peer);
     } else {
         speed_doubt(&peer->speed); // it is not preferred again before its link to us works
+        peer->monotonic_at_us = 0; // its machine may restart
         op_peer_gone(node, peer->id);
     }
     peer_came_or_went(node, peer);

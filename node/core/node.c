@@ -17,9 +17,11 @@
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/forward.h"
+#include "node/core/kv/lease.h"
 #include "node/core/kv/lock.h"
 #include "node/core/kv/reap.h"
 #include "node/core/kv/replica.h"
+#include "node/core/kv/retract.h"
 #include "node/core/kv/shutdown.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
@@ -42,6 +44,7 @@
 #include "node/core/shard/greeted.h"
 #include "node/core/shard/met.h"
 #include "node/core/shard/takeover.h"
+#include "node/core/time/api.h"
 #include "node/core/time/clocks.h"
 #include "node/core/topology/cluster.h"
 #include "node/core/topology/cluster_init.h"
@@ -184,10 +187,14 @@ static void led_message(struct node *node, uint64_t from, const struct message *
 
 static void forwarded_step(struct node *node, uint64_t from, const struct message *message)
 {
-    struct origin origin = {
-        .kind = ORIGIN_PEER, .id = message->op, .peer = from, .since_us = node->now_us};
+    struct origin origin = {.kind = ORIGIN_PEER,
+                            .id = message->op,
+                            .peer = from,
+                            .since_us = node->now_us,
+                            .lease_end_us = message->lease_end_us};
 
-    request_step(node, &origin, message->request);
+    if (lease_admit(node, &origin, message->request))
+        request_step(node, &origin, message->request);
 }
 
 // Somebody wants to know what the key of a hash is called, or has said it.
@@ -229,9 +236,6 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_FORWARD:
         forwarded_step(node, from, message);
         break;
-    case MESSAGE_CANCEL:
-        op_cancelled(node, from, message->op);
-        break;
     case MESSAGE_DRAIN:
     case MESSAGE_DRAINED:
     case MESSAGE_RESUME:
@@ -264,7 +268,7 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     default:
         if (message_rows[message->kind].is_answer)
             op_answered(node, from, message);
-        else
+        else if (!forward_message(node, from, message))
             cluster_message(node, from, message);
         break;
     }
@@ -333,6 +337,8 @@ static void upkeep(struct node *node)
     observe_upkeep(node);
     gate_upkeep(node);
     locks_upkeep(node);
+    leases_upkeep(node);
+    retract_upkeep(node);
     shutdown_upkeep(node);
     shares_upkeep(node);
     quotas_upkeep(node);
@@ -342,6 +348,15 @@ static void upkeep(struct node *node)
         sweep(node);
 }
 
+// A running node takes a step at least once in UPKEEP_US.
+static void time_advance(struct node *node, uint64_t now_us)
+{
+    if (now_us > node->now_us + UPKEEP_US)
+        peers_excuse(node, now_us - node->now_us - UPKEEP_US);
+    if (now_us > node->now_us)
+        node->now_us = now_us;
+}
+
 const struct actions *node_step(struct node *node, const struct event *event)
 {
     struct origin origin = {.kind = ORIGIN_CLIENT, .id = event->ticket};
@@ -349,8 +364,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
     arena_reset(&node->arena);
     node->actions.count = 0;
     node->detached.origin.kind = ORIGIN_NONE;
-    if (event->now_us > node->now_us)
-        node->now_us = event->now_us;
+    time_advance(node, event->now_us);
     origin.since_us = node->now_us;
     clocks_step(node, event);
     switch (event->kind) {
@@ -368,6 +382,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         break;
     case EVENT_RECEIVING:
         peer_receiving(node, event->from);
+        clocks_ask(node, event->from, 0); // the sender's probes wait behind its long message
         break;
     case EVENT_LINK:
         link_changed(node, event);

@@ -270,6 +270,13 @@ static bool scan_is_held(struct node *node, const struct origin *origin,
            gate_holds_request(node, origin, request, NULL);
 }
 
+static uint32_t timeout_ms_of(const struct request *request)
+{
+    if (request->timeout_ms == 0)
+        return TIMEOUT_MS_DEFAULT;
+    return request->timeout_ms < TIMEOUT_MS_MAX ? request->timeout_ms : TIMEOUT_MS_MAX;
+}
+
 void request_step(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct request checked = *request;
@@ -277,10 +284,7 @@ void request_step(struct node *node, const struct origin *origin, const struct r
     int err = 0;
 
     check(checked.method < METHOD_COUNT);
-    if (checked.timeout_ms == 0)
-        checked.timeout_ms = TIMEOUT_MS_DEFAULT;
-    if (checked.timeout_ms > TIMEOUT_MS_MAX)
-        checked.timeout_ms = TIMEOUT_MS_MAX;
+    checked.timeout_ms = timeout_ms_of(request);
     // A ping asks whether requests may come (again).
     if (!method_is(checked.method, M_INSTANT) || (node->draining && checked.method == METHOD_PING))
         err = admission_refusal(node, origin, &checked, &text);
@@ -307,6 +311,7 @@ void request_asked(struct node *node, const struct origin *origin, const struct 
         reply_error(node, origin, event->request->method, err, text);
         return;
     }
+    asker.lease_end_us = node->now_us + UINT64_C(1000) * timeout_ms_of(event->request);
     node->uncounted = event->requester || !event->who.is_node ? event : NULL;
     if (shares_apply(node) && method_has_key(event->request->method))
         share_assign(node, event, event->request, &asker);

@@ -565,7 +565,10 @@ enum {
     X(DRAIN, "drain", NONE, false)               /* shutting down: forward no more requests */     \
     X(DRAINED, "drained", NONE, false)           /* agreed; AGAIN: replies are outstanding */      \
     X(RESUME, "resume", NONE, false)             /* restarted: forward requests again */           \
-    X(USAGE, "usage", PAYLOAD, false)            /* of buckets with quotas (core/admin/quota.c) */
+    X(USAGE, "usage", PAYLOAD, false)            /* of buckets with quotas (core/admin/quota.c) */ \
+    X(EXTEND, "extend", PAYLOAD, false)          /* new leases of forwards (core/kv/lease.c) */    \
+    X(RETRACT, "retract", PAYLOAD, false)        /* delete the put that was forwarded as op */     \
+    X(RETRACTED, "retracted", NONE, false)       /* it is gone (core/kv/retract.c) */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };
@@ -615,7 +618,10 @@ struct message {
     union { // selected by message_row.body; the largest is first, so that initializers clear all
         struct replica_params replica;
         struct object object;
-        const struct request *request;
+        struct {
+            const struct request *request;
+            uint64_t lease_end_us; // on the receiver's monotonic clock; 0: it needs no lease
+        };
         const struct reply *reply;
         const struct offers *offers;
         const struct need *need;

@@ -176,6 +176,12 @@ static void start_scarce(struct task *task)
     say_error(task, "TRYAGAIN no memory to queue more commands after MULTI");
 }
 
+static void start_stale(struct task *task)
+{
+    say_error(task, "TRYAGAIN the command waited while this node was paused: nothing was written");
+}
+
+const struct command command_stale = {.name = "", .start = start_stale};
 const struct command command_queued = {.name = "", .start = start_queued};
 const struct command command_scarce = {.name = "", .start = start_scarce};
 const struct command command_closed = {.start = say_log_in};

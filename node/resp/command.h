@@ -50,5 +50,6 @@ struct key_positions command_key_positions(const struct command *command,
 extern const struct command command_queued;
 extern const struct command command_scarce;
 extern const struct command command_closed;
+extern const struct command command_stale; // instead of a write that waited through a pause
 
 #endif

@@ -232,6 +232,15 @@ static const struct command *instead(struct session *session, const struct comma
     return &command_queued;
 }
 
+// The client may have given the command up. Commands that only read or change the connection run.
+static const struct command *unless_stale(struct session *session, const struct command *command)
+{
+    if (session->multi == MULTI_QUEUES)
+        session->multi = MULTI_REFUSES;
+    return session->multi == MULTI_NONE && command->flags & COMMAND_WRITES ? &command_stale
+                                                                           : command;
+}
+
 static bool is_open(const struct session *session, const struct command *command)
 {
     return !command->name || command->flags & COMMAND_OPEN ||
@@ -258,6 +267,8 @@ static int begin(struct session *session, struct slice bytes)
         return wait_for_earlier(session);
     if (!is_open(session, command))
         command = &command_closed;
+    if (session->is_stale)
+        command = unless_stale(session, command);
     command = instead(session, command, bytes);
     filter = filter_of(command, args);
     if (!fits(session, command, &filter))

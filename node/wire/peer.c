@@ -12,7 +12,7 @@
 //      applied                     nothing, or more of them, to the end (acks.h): each the op's
 //                                  distance from the one before (varint, zigzag), err (u8)
 //      object                      object; then ballot, with PRECONDITION: of a newer term
-//      forward                     a prefix (see below), a client's request frame, to the end
+//      forward                     prefixes (see below), a client's request frame, to the end
 //      forwarded                   method (u8), its response frame, to the end
 //      topology, prepare, commit   ballot (varint), record, to the end
 //      accept, promised            the same
@@ -144,7 +144,10 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
 //      with ADDS:      u8 1 and varint expires_ms, or u8 0 and varint ttl_ms; the value
 //      with REWRITES:  varint stamp, varint read_expires_ms, the value, the token
 //
-// These two flags mark an add or an expire with `follows_read`.
+// These two flags mark an add or an expire with `follows_read`. A lease comes before that prefix,
+// and only nodes since release 0.5 get one:
+//
+//      u8 0xc1, u8 0, varint lease_end_us (not 0)
 enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };
 
 static void write_sized(struct slice bytes, struct buffer *out)
@@ -208,6 +211,26 @@ static int prefix_read(struct reader *reader, struct request *out)
     }
     reader->failed |= flags >= 2 * ADDS || !out->lock.mode;
     return flags & (ADDS | REWRITES);
+}
+
+static void lease_write(uint64_t lease_end_us, struct buffer *out)
+{
+    buffer_add_u8(out, MARK);
+    buffer_add_u8(out, 0);
+    buffer_add_varint(out, lease_end_us);
+}
+
+static uint64_t lease_read(struct reader *reader)
+{
+    struct reader lease = *reader;
+    uint64_t lease_end_us;
+
+    if (reader_u8(&lease) != MARK || reader_u8(&lease) != 0)
+        return 0;
+    lease_end_us = reader_varint(&lease);
+    *reader = lease;
+    reader->failed |= !lease_end_us;
+    return lease_end_us;
 }
 
 // The prefix is read twice: first to find the frame, then into the request that the frame holds.
@@ -320,6 +343,8 @@ static void write_body(const struct message *message, struct buffer *out)
             buffer_add_varint(out, message->ballot);
         break;
     case BODY_REQUEST:
+        if (message->lease_end_us)
+            lease_write(message->lease_end_us, out);
         if (message->request->lock.mode)
             prefix_write(message->request, out);
         request_encode(0, message->request, out);
@@ -583,6 +608,7 @@ static int read_body(struct reader *reader, struct wire_decoder *decoder, struct
     case BODY_OBJECT:
         return read_object(reader, &decoder->arena, out);
     case BODY_REQUEST:
+        out->lease_end_us = lease_read(reader);
         return read_forward(reader, decoder, out);
     case BODY_REPLY:
         return read_forwarded(reader, decoder, out);

@@ -21,6 +21,18 @@ void running_settle(struct running *run)
                           4 * (at[KNOB_TAIL_US] + at[KNOB_TREE_US] + at[KNOB_WAN_US]));
 }
 
+// A link that stalls for half a second makes its node look silent, and a write then fails when its
+// lease ends.
+static uint64_t failure_earliest_us(const struct running *run, const struct reply *reply)
+{
+    enum { SILENT_US = 500000, LEASE_US = 700000 };
+    uint64_t half_us = UINT64_C(500) * users_timeout_ms(run->users);
+    bool may_abandon = run->knobs.at[KNOB_TAIL_US] >= SILENT_US && reply->err == ERR_TIMEOUT &&
+                       method_writes(reply->method);
+
+    return may_abandon && half_us > LEASE_US ? LEASE_US : half_us;
+}
+
 // L4. Without faults, conditional writes and reads of the latest wait through topology changes.
 // Slow machines excuse a failure only when most of the request's time has passed.
 static void see_led(struct running *run, uint64_t ticket, const struct reply *reply)
@@ -36,7 +48,7 @@ static void see_led(struct running *run, uint64_t ticket, const struct reply *re
         reply->err == ERR_OVERLOADED || reply->err == ERR_NO_CLUSTER || reply_tells_present(reply))
         return;
     if (machines_are_fast(&run->knobs) ||
-        now_us - asked->op.began < UINT64_C(500) * users_timeout_ms(run->users))
+        now_us - asked->op.began < failure_earliest_us(run, reply))
         verdict_add(&run->verdict, VERDICT_UNANSWERED,
                     "without any fault, n%" PRIu32 " fails a request after %" PRIu64
                     " us at %" PRIu64 ": %s %.*s",

@@ -134,6 +134,7 @@ static void tell_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
     struct event event = {.kind = EVENT_LINK, .from = sim->hosts[about].member.id, .up = up};
 
     event.features = up ? features_of(sim, who) & features_of(sim, about) : 0;
+    event.is_refused = !up && sim->hosts[about].state == HOST_DOWN;
     event.epoch = sim->hosts[about].topology_epoch;
     event.era_unknown = !host_node(sim, about) || !node_knows_era(host_node(sim, about));
     sim_mark(sim, 'l', who << 8 | about, up);
@@ -588,6 +589,17 @@ void net_slow(struct sim *sim, uint32_t from, uint32_t to, uint32_t factor)
     sim_mark(sim, 'y', from << 8 | to, factor);
     sim_tell(sim, -1, "n%" PRIu32 " -> n%" PRIu32 " takes %" PRIu32 " times as long", from + 1,
              to + 1, factor);
+}
+
+void net_hold(struct sim *sim, uint32_t from, uint32_t to, uint64_t until_us)
+{
+    struct wire *wire = wire_of(sim, from, to);
+
+    if (until_us > wire->last_us)
+        wire->last_us = until_us;
+    sim_mark(sim, 'H', from << 8 | to, until_us);
+    sim_tell(sim, -1, "n%" PRIu32 " -> n%" PRIu32 " is held until %" PRIu64, from + 1, to + 1,
+             until_us);
 }
 
 void net_limit(struct sim *sim, uint32_t from, uint32_t to, struct net_limit limit)

@@ -179,7 +179,8 @@ bool saying_to_the_end(enum message_kind kind)
            kind == MESSAGE_ACCEPT || kind == MESSAGE_PROMISED || kind == MESSAGE_LEAD ||
            kind == MESSAGE_LED || kind == MESSAGE_DECIDE || kind == MESSAGE_ACCESS ||
            kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED || kind == MESSAGE_FEED ||
-           kind == MESSAGE_FED || kind == MESSAGE_USAGE;
+           kind == MESSAGE_FED || kind == MESSAGE_USAGE || kind == MESSAGE_EXTEND ||
+           kind == MESSAGE_RETRACT;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)
@@ -246,8 +247,10 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
         random_dots(saying, &out->object.rest);
         out->ballot = out->err == ERR_PRECONDITION ? number(saying) : 0;
     }
-    if (kind == MESSAGE_FORWARD)
+    if (kind == MESSAGE_FORWARD) {
         out->request = some_request(saying);
+        out->lease_end_us = number(saying);
+    }
     if (kind == MESSAGE_FORWARDED)
         out->reply = some_reply(saying);
     record_message(saying, kind, out);

@@ -223,7 +223,8 @@ static bool is_over(const struct node *node, const struct task *task)
 {
     const struct op *op = &task->poll.op;
 
-    return op->origin.kind == ORIGIN_NONE || node->now_us >= op->deadline.item.key;
+    return op->origin.kind == ORIGIN_NONE || node->now_us >= op->deadline.item.key ||
+           lease_has_ended(node, &op->origin);
 }
 
 static void task_decide(struct node *node, struct task *task, const struct object *merged)
@@ -234,8 +235,9 @@ static void task_decide(struct node *node, struct task *task, const struct objec
     room_leave(node, task);
     recall_begin(node, task);
     if (is_over(node, task)) {
-        task_fail(node, task, ERR_UNAVAILABLE,
-                  "timed out before the condition was evaluated: nothing was done");
+        check(!task->dot.counter);
+        reply_lease_ended(node, &task->poll.op.origin, task->poll.op.method);
+        task_end(node, task);
         return;
     }
     task_write(node, task, merged);

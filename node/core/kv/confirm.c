@@ -28,7 +28,7 @@
 enum {
     ANSWER_BYTES = 64 << 10, // of objects in one answer: larger ones are asked for one by one
     TIME_PART = 2,           // of its time a get waits for the answer, be it never so late
-    GET_COST = 168 // bytes beside its own: not sizeof, so that every build decides the same
+    GET_COST = 176 // bytes beside its own: not sizeof, so that every build decides the same
 };
 
 // A get that waits for the other owner. Its name stands in the question, what our copy has of it in

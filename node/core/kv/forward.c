@@ -8,9 +8,11 @@
 #include "node/core/kv/behind.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/expire.h"
+#include "node/core/kv/lease.h"
 #include "node/core/kv/lock.h"
 #include "node/core/kv/read.h"
 #include "node/core/kv/relay.h"
+#include "node/core/kv/retract.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
@@ -185,8 +187,6 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         bucket_remember(node, request->bucket);
     if (request->set & PUT_SET_EXPIRES && !request->write.expires_ms)
         forward->bucket_lacks_ttl = bucket_lacks_ttl(node, request->bucket);
-    if (request->lock.mode == LOCK_SHARED && bucket_class_of(key->bucket)->is_lockable)
-        op_look_at(node, &forward->poll.op, node->now_us + FORWARD_SILENT_US);
     if (!forward_next(node, forward))
         forward_nobody(node, forward);
 }
@@ -203,6 +203,28 @@ static void forward_restart(struct node *node, struct forward *forward)
     poll_end(node, &forward->poll);
 }
 
+// The first owner whose answer is awaited, or NULL. Only a hedged read has more than one.
+static struct answer *forward_awaited(struct forward *forward)
+{
+    for (uint32_t rank = 0; rank < forward->poll.answer_count; rank++) {
+        if (forward->poll.answers[rank].state == ANSWER_WAITING)
+            return &forward->poll.answers[rank];
+    }
+    return NULL;
+}
+
+static void outcome_note(struct node *node, const struct forward *forward, uint64_t coordinator,
+                         int err)
+{
+    const struct request *request = &forward->request;
+
+    if (request->method == METHOD_PUT && err_outcome_unknown(err) && !request_is_led(request))
+        retract_note_abandoned(node, &forward->poll, coordinator);
+    if (request->method == METHOD_DELETE && !err && !request->write.has_token &&
+        !request_is_led(request))
+        retract_note_deleted(node, &forward->poll);
+}
+
 // Slices of the reply belong to the event: they are good until the step ends, like all actions.
 static void forward_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
@@ -213,7 +235,14 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
 
     if (!message->reply || !answer)
         return;
+    if (lease_was_too_short(node, forward, answer, message->reply)) {
+        op->round += 1; // a duplicate of the refusal must not repeat the write
+        forward_send(node, forward, answer);
+        return;
+    }
     answer->state = ANSWER_FAILED;
+    if (message->reply->err && forward_awaited(forward))
+        return;
     if (message->reply->err == ERR_NOT_SERVING && peer_phase_of(node, from) == PEER_STOPPING) {
         forward_restart(node, forward);
         return;
@@ -230,6 +259,7 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         forward_nobody(node, forward);
         return;
     }
+    outcome_note(node, forward, from, message->reply->err);
     reply = reply_relayed(node, op->method, message->reply);
     if (node->topology->epoch > 1) // the client may be going by an older one
         reply->epoch = node->topology->epoch;
@@ -237,49 +267,106 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
     poll_end(node, (struct poll *)op);
 }
 
+// Reports an unknown outcome. The coordinator can no longer start the write.
+static void forward_abandon(struct node *node, struct forward *forward, int err)
+{
+    struct op *op = &forward->poll.op;
+    const struct answer *answer = forward_awaited(forward);
+    const char *advice = reply_advice(op->method);
+
+    if (method_writes(op->method) && request_is_led(&forward->request))
+        advice = "it may still take effect; read the key with --latest to find out";
+    check(answer);
+    forward_cancel(node, forward);
+    outcome_note(node, forward, answer->node, err);
+    if (err == ERR_CLOSED)
+        reply_error(node, &op->origin, op->method, err,
+                    arena_text(&node->arena, "%s: lost the connection to the coordinator %s: %s",
+                               method_title(op->method), node_name_of(node, answer->node), advice));
+    else
+        reply_timeout(node, op, err, advice);
+    poll_end(node, &forward->poll);
+}
+
+static void read_reroute(struct node *node, struct forward *forward, struct answer *answer)
+{
+    answer->state = ANSWER_FAILED;
+    if (forward_awaited(forward) || forward_further(node, forward))
+        return;
+    if (may_coordinate(node, &forward->request, forward->poll.key.shard)) {
+        forward_nobody(node, forward);
+        return;
+    }
+    answer->state = ANSWER_WAITING; // the error names it
+    forward_abandon(node, forward, ERR_CLOSED);
+}
+
 static void forward_peer_gone(struct node *node, struct op *op, uint64_t from)
 {
     struct forward *forward = (struct forward *)op;
     struct answer *answer = forward_waiting(forward, from);
-    bool harmless = !method_writes(op->method);
 
     if (!answer)
         return;
-    answer->state = ANSWER_FAILED;
-    if (harmless && forward_further(node, forward))
-        return;
-    if (harmless && may_coordinate(node, &forward->request, forward->poll.key.shard)) {
-        forward_nobody(node, forward);
-        return;
-    }
-    reply_error(node, &op->origin, op->method, ERR_CLOSED,
-                arena_text(&node->arena, "%s: lost the connection to the coordinator %s: %s",
-                           method_title(op->method), node_name_of(node, from),
-                           harmless ? "retry"
-                           : op->method == METHOD_ADD
-                               ? reply_advice(op->method)
-                               : "it may have taken effect; retry with the same token"));
-    poll_end(node, (struct poll *)op);
+    if (!method_writes(op->method))
+        read_reroute(node, forward, answer);
+    else if (lease_is_over(node, forward, from))
+        forward_abandon(node, forward, ERR_CLOSED);
+    else
+        forward->is_cut = true;
 }
 
-// A read goes to the first owner only for the key's lock, so it does not wait for a silent one.
-static void forward_look(struct node *node, struct op *op)
+// Whether the request has a better chance without the owners that are stuck.
+static bool others_can_serve(const struct node *node, const struct forward *forward)
 {
-    struct poll *poll = (struct poll *)op;
+    const struct poll *poll = &forward->poll;
+    uint32_t others = 0;
 
-    if (node->now_us >=
-        op->deadline.item.key) // it ends in this step, and a message would outlive it
-        return;
-    op_look_at(node, op, node->now_us + FORWARD_SILENT_US / 4);
+    if (forward->request.lock.mode == LOCK_SHARED && !request_is_led(&forward->request))
+        return owners_reachable(node, poll->key.shard) > 1; // it only wanted the key's lock
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         const struct answer *answer = &poll->answers[rank];
 
-        if (answer->state == ANSWER_WAITING && owners_reachable(node, poll->key.shard) > 1 &&
-            node->now_us >= answer->asked_us + FORWARD_SILENT_US &&
-            peer_is_silent(node, answer->node, FORWARD_SILENT_US)) {
-            forward_peer_gone(node, op, answer->node);
-            return;
-        }
+        others += answer->state == ANSWER_UNASKED && node_reachable(node, answer->node) &&
+                  !peer_is_stuck(node, answer->node);
+    }
+    return others > (request_is_led(&forward->request) ? replicas_count(node) / 2 : 0);
+}
+
+// Leaders and the first owners of Redis keys order requests, so they are not bypassed so soon.
+static bool may_hedge(const struct request *request)
+{
+    return method_has_key(request->method) && !method_writes(request->method) &&
+           !request_is_led(request) && !request->lock.mode &&
+           !bucket_class_of(request->bucket)->is_lockable;
+}
+
+// A coordinator hedges its own reads, which does not help if the coordinator itself is silent.
+static void forward_look(struct node *node, struct op *op)
+{
+    struct forward *forward = (struct forward *)op;
+    struct answer *answer = forward_awaited(forward);
+    uint64_t due_us = node->now_us + FORWARD_LOOK_US;
+    bool is_stuck;
+
+    check(answer);
+    if (!op_left_us(node, op)) // it ends in this step, and a message would outlive it
+        return;
+    if (forward->lease_end_us > node->now_us && forward->lease_end_us < due_us)
+        due_us = forward->lease_end_us;
+    op_look_at(node, op, due_us);
+    coordinator_probe(node, answer->node);
+    is_stuck = peer_is_stuck(node, answer->node) && others_can_serve(node, forward);
+    if (method_writes(op->method)) {
+        if ((forward->is_cut || is_stuck) && forward->lease_end_us &&
+            lease_is_over(node, forward, answer->node))
+            forward_abandon(node, forward, forward->is_cut ? ERR_CLOSED : ERR_TIMEOUT);
+    } else if (is_stuck && method_has_key(op->method)) {
+        read_reroute(node, forward, answer);
+    } else if (!answer->replaced && may_hedge(&forward->request) &&
+               peer_is_overdue(node, answer->node, COORDINATOR_LATE_US)) {
+        answer->replaced = true;
+        node->counts.hedges += forward_next(node, forward);
     }
 }
 
@@ -300,14 +387,20 @@ static void forward_renewed(struct node *node, struct op *op)
 
 static void forward_timed_out(struct node *node, struct op *op)
 {
-    const struct forward *forward = (const struct forward *)op;
-    const char *advice = reply_advice(op->method);
+    forward_abandon(node, (struct forward *)op, ERR_TIMEOUT);
+}
 
-    if (method_writes(op->method) && request_is_led(&forward->request))
-        advice = "it may still take effect; read the key with --latest to find out";
-    forward_cancel(node, (struct forward *)op);
-    reply_timeout(node, op, ERR_TIMEOUT, advice);
-    poll_end(node, (struct poll *)op);
+bool forward_message(struct node *node, uint64_t from, const struct message *message)
+{
+    if (message->kind == MESSAGE_CANCEL)
+        op_cancelled(node, from, message->op);
+    else if (message->kind == MESSAGE_EXTEND)
+        leases_extended(node, from, message->payload);
+    else if (message->kind == MESSAGE_RETRACT || message->kind == MESSAGE_RETRACTED)
+        retract_message(node, from, message);
+    else
+        return false;
+    return true;
 }
 
 static const struct op_form forward_form = {
@@ -331,6 +424,7 @@ void kv_done(struct node *node)
 {
     buckets_done(node);
     behind_done(node);
+    retract_done(node);
     table_done(&node->kv->reaping);
     locks_done(node);
     buffer_done(&node->kv->gathered);

@@ -9,6 +9,9 @@
 void request_coordinate(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key);
 
+// Handles a message about a request that was forwarded earlier. Returns false for other kinds.
+bool forward_message(struct node *node, uint64_t from, const struct message *message);
+
 void kv_new(struct node *node);
 void kv_done(struct node *node);
 

@@ -23,6 +23,7 @@
 #include "node/core/kv/lock.h"
 #include "node/core/kv/put_send.h"
 #include "node/core/kv/relay.h"
+#include "node/core/kv/retract.h"
 #include "node/core/observe/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
@@ -313,6 +314,7 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
     struct poll *poll = &put->poll;
 
     put->deletes = write->deletes;
+    put->is_blind = !write->params->has_token;
     put->completed = write->completed;
     poll->explain = request->explain;
     poll->levels[0] = request->w;
@@ -342,6 +344,8 @@ static void put_fail(struct node *node, struct put *put, int err, const char *te
         reply->kv.dot = put->dot;
         reply->kv.token = arena_copy(&node->arena, buffer_slice(&put->token));
     }
+    if (reply->method == METHOD_PUT && err_outcome_unknown(err))
+        retract_note_abandoned(node, &put->poll, node->settings.self.id);
     reply_of_key(node, reply, &put->poll.key);
     reply_send(node, &put->poll.op.origin, reply);
     poll_end(node, &put->poll);
@@ -432,6 +436,8 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
     if (put->poll.op.origin.claim)
         lock_applied(node, &put->poll.op.origin);
     put->dot = write->version.dot;
+    if (write->request->method == METHOD_PUT)
+        retract_note_made(node, &put->poll.op, put->dot);
     token_encode(write->key->bucket, write->key->key, &write->delta.context, &put->token);
     put_send(node, put, write->key, &write->delta);
     wait_for_log(node, put, position);
@@ -533,6 +539,8 @@ static void write_admit(struct node *node, const struct origin *origin, struct w
 
     if (wrong)
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
+    else if (lease_has_ended(node, origin))
+        reply_lease_ended(node, origin, request->method);
     else if (request->method == METHOD_ADD && (waits_for = task_await(node, write->key)))
         park_request(node, origin, request, waits_for);
     else
@@ -589,6 +597,8 @@ static void put_reply(struct node *node, struct put *put)
     histogram_add(&node->put_us, op_age_us(node, &put->poll.op));
     if (put->poll.op.method == METHOD_BUCKET_SET)
         bucket_changed(node, &put->poll, !put->deletes, reply);
+    if (reply->method == METHOD_DELETE && put->is_blind)
+        retract_note_deleted(node, &put->poll);
     if (put->completed)
         put->completed(node, reply);
     reply_outcome(node, &put->poll.op, reply);

@@ -5,6 +5,7 @@
 // An owner whose disk is full forwards too: one full disk of three costs no client a write.
 #include "node/core/kv/relay.h"
 
+#include "node/core/kv/lease.h"
 #include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/nearest.h"
@@ -146,8 +147,8 @@ static struct answer *forward_first(const struct node *node, struct forward *for
 // The first one leads the shard as long as it can: another one would have to take over from it.
 static bool forward_is_late(const struct node *node, const struct forward *forward, uint64_t to)
 {
-    return request_is_led(&forward->request) ? peer_is_mute(node, to)
-                                             : peer_is_silent(node, to, FORWARD_SILENT_US);
+    return peer_is_avoided(node, to) ||
+           (!request_is_led(&forward->request) && peer_is_silent(node, to, FORWARD_SILENT_US));
 }
 
 // Those of `ranks` that are in this node's region and not stuck, if there are any.
@@ -158,7 +159,7 @@ static uint32_t ranks_in_region(const struct node *node, const struct poll *poll
     for (uint32_t rank = 0; rank < poll->answer_count && cluster_has_regions(node); rank++) {
         uint64_t id = poll->answers[rank].node;
 
-        local |= (uint32_t)(!member_is_remote(node, id) && !peer_is_stuck(node, id)) << rank;
+        local |= (uint32_t)(!member_is_remote(node, id) && !peer_is_avoided(node, id)) << rank;
     }
     return ranks & local ? ranks & local : ranks;
 }
@@ -201,17 +202,11 @@ static uint64_t ttl_for_old_owner(const struct node *node, const struct forward 
     return ttl_ms < TTL_MS_MAX ? ttl_ms : TTL_MS_MAX;
 }
 
-// Sends the stored request to an owner that has not been tried; false when there is none.
-bool forward_next(struct node *node, struct forward *forward)
+void forward_send(struct node *node, struct forward *forward, struct answer *answer)
 {
-    struct message message = {.kind = MESSAGE_FORWARD, .op = forward->poll.op.id};
-    struct answer *answer = forward_first(node, forward);
+    struct message message = {.kind = MESSAGE_FORWARD, .op = op_asking(&forward->poll.op)};
     struct request *request;
 
-    if (!answer)
-        answer = forward_choose(node, forward);
-    if (!answer)
-        return false;
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
     forward->was_sent = true;
@@ -234,22 +229,25 @@ bool forward_next(struct node *node, struct forward *forward)
         request->w = request->w <= LEVEL_LOCAL ? LEVEL_QUORUM : request->w;
     }
     message.request = request;
+    message.lease_end_us = lease_grant(node, forward, answer->node);
     node_send(node, answer->node, &message);
-    return true;
+    op_look_at(node, &forward->poll.op, node->now_us + FORWARD_LOOK_US);
 }
 
-struct answer *forward_waiting(struct forward *forward, uint64_t from)
+bool forward_next(struct node *node, struct forward *forward)
 {
-    int rank = poll_rank(&forward->poll, from);
+    struct answer *answer = forward_first(node, forward);
 
-    if (rank < 0 || forward->poll.answers[rank].state != ANSWER_WAITING)
-        return NULL;
-    return &forward->poll.answers[rank];
+    if (!answer)
+        answer = forward_choose(node, forward);
+    if (answer)
+        forward_send(node, forward, answer);
+    return answer != NULL;
 }
 
 void forward_cancel(struct node *node, struct forward *forward)
 {
-    struct message message = {.kind = MESSAGE_CANCEL, .op = forward->poll.op.id};
+    struct message message = {.kind = MESSAGE_CANCEL, .op = op_asking(&forward->poll.op)};
 
     for (uint32_t rank = 0; request_is_led(&forward->request) && rank < forward->poll.answer_count;
          rank++) {
@@ -258,7 +256,6 @@ void forward_cancel(struct node *node, struct forward *forward)
 
         if (!peer || answer->state != ANSWER_WAITING)
             continue;
-        peer->mute = peer->received_us < answer->asked_us;
         peer->cancelled = true;
         node_send(node, answer->node, &message);
     }

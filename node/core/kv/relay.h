@@ -6,7 +6,10 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/machine.h"
 
-enum { FORWARD_SILENT_US = 500000 }; // an owner that is silent for this long is passed over
+enum {
+    FORWARD_SILENT_US = 500000, // an owner that is silent for this long is passed over
+    FORWARD_LOOK_US = 50000     // how often a waiting request checks on its coordinator
+};
 
 struct forward {
     struct poll poll;
@@ -14,6 +17,8 @@ struct forward {
     int refusal;           // why this owner does not coordinate itself; 0: it is none
     bool bucket_lacks_ttl; // for certain; looked up only for a value that must never expire
     bool was_sent;         // to at least one owner
+    bool is_cut;           // the coordinator of a write has become unreachable
+    uint64_t lease_end_us; // on this node's clock; 0: the coordinator has no lease (lease.c)
 };
 
 // A write that this owner must refuse for a reason of its own goes to another owner, who may have
@@ -33,15 +38,24 @@ struct forward *forward_new(struct node *node, const struct origin *origin,
 // Sends the stored request to an owner that has not been tried; false when there is none.
 bool forward_next(struct node *node, struct forward *forward);
 
-// Time is up for what a leader was to do. If he has not begun he must not: whoever asks the next
-// one is told what is final. One that has said nothing all the while is passed over until he does.
+// Sends it to this owner.
+void forward_send(struct node *node, struct forward *forward, struct answer *answer);
+
+// Tells the leader that a conditional request is abandoned. Unlike a lease, this needs no clock.
 void forward_cancel(struct node *node, struct forward *forward);
 
 // A new link to the peer stands: it hears of that again, before any answer of ours.
 void forward_linked(struct node *node, const struct peer *peer);
 
 // Whether an answer from there is waited for: NULL when not.
-struct answer *forward_waiting(struct forward *forward, uint64_t from);
+static inline struct answer *forward_waiting(struct forward *forward, uint64_t from)
+{
+    int rank = poll_rank(&forward->poll, from);
+
+    if (rank < 0 || forward->poll.answers[rank].state != ANSWER_WAITING)
+        return NULL;
+    return &forward->poll.answers[rank];
+}
 
 // A node said that nothing was done, for a reason that concerns it alone.
 bool refusal_is_of_node(int err);

@@ -20,6 +20,7 @@ struct kv_state {
     struct table claims;      // command and group -> struct claim
     uint64_t handover_end_us; // see locks_hand_over
     bool serves_locks;        // it has coordinated a request in a lockable bucket
+    struct retractions *retractions; // retract.c; NULL until the first put
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;

@@ -58,7 +58,7 @@ struct peer {
     enum release release;       // that it ran when a link was last up
     uint64_t linked_epoch;      // of its record when the link came up
     uint64_t changed_us;        // when it last came or went, by its link or by gossip; 0: never
-    uint64_t forwarded_us;      // since when it owes an answer to a forwarded request
+    uint64_t forwarded_us;      // since when it owes an answer to a forward or a probe
     uint64_t received_us;       // when it last said something, or its link came up
     uint64_t topology_asked_us; // when we last asked it for its record
     uint64_t topology_sent_us;  // when we last sent it ours without being asked
@@ -71,10 +71,16 @@ struct peer {
     bool greeted;               // it has told us its record while we listened (greeted.c)
     bool cancelled;             // it was sent a CANCEL in this life of ours
     char link_why[160];         // why there is no link, as the driver last reported; may be empty
-    bool mute;                  // a leader that let a request time out, and was not heard since
+    bool has_exited;            // its port refuses connections
     enum peer_phase phase;
     uint64_t drain_sent_us; // when this node first announced its shutdown to the peer; 0: never
     bool has_drained;       // the peer has confirmed that it awaits no reply from this node
+    // Silence (peers.c) and leases (kv/lease.c).
+    uint64_t patience_us;     // added to both, because its replies have been slow; it decays
+    uint64_t returned_us;     // when it last spoke again after it was stuck; 0: never
+    uint64_t avoided_us;      // until when it is passed over for having been stuck repeatedly
+    uint64_t monotonic_us;    // the last reading of its monotonic clock that it has sent
+    uint64_t monotonic_at_us; // when that arrived; 0: none has
     // The speed of the link from the peer.
     uint64_t receiving_us; // when a part of a long message last arrived; 0: never
     uint64_t window_us;    // when `window` was last confirmed
@@ -98,12 +104,13 @@ struct origin {
     int8_t repair_err;       // why the local replica could not apply what was read, or 0
     uint8_t rereads;         // how often an expire has had to read again
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
-    uint8_t flow, cost;  // share.c; flow 0: none
-    uint32_t delayed_us; // how long the request waited in its flow's queue
-    uint64_t claim;      // the OP_LOCK under which the request runs or waits; 0: none
-    uint64_t id;         // ticket, or the peer's op
-    uint64_t peer;       // node id
-    uint64_t since_us;   // when the request came, however often it has begun anew since
+    uint8_t flow, cost;    // share.c; flow 0: none
+    uint32_t delayed_us;   // how long the request waited in its flow's queue
+    uint64_t claim;        // the OP_LOCK under which the request runs or waits; 0: none
+    uint64_t id;           // ticket, or the peer's op
+    uint64_t peer;         // node id
+    uint64_t since_us;     // when the request came, however often it has begun anew since
+    uint64_t lease_end_us; // no write may be made for it from this time on (kv/lease.c); 0: never
 };
 
 // A request that may be answered in this step without an operation of its own, described for the

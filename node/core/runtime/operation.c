@@ -108,7 +108,7 @@ struct op *op_find(const struct node *node, uint64_t id)
 
 struct op *op_asked(const struct node *node, uint64_t asking)
 {
-    struct op *op = op_find(node, asking & (((uint64_t)1 << OP_ROUND_SHIFT) - 1));
+    struct op *op = op_find(node, op_id_of(asking));
 
     return op && op_asking(op) == asking ? op : NULL;
 }

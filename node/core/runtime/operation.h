@@ -48,6 +48,10 @@ static inline uint64_t op_asking(const struct op *op)
 {
     return op->id | (uint64_t)op->round << OP_ROUND_SHIFT;
 }
+static inline uint64_t op_id_of(uint64_t asking)
+{
+    return asking & (((uint64_t)1 << OP_ROUND_SHIFT) - 1);
+}
 struct op *op_asked(const struct node *node, uint64_t asking); // NULL also for an earlier round
 
 // For how long its origin has waited, and for how long it will at most.
@@ -59,6 +63,12 @@ static inline uint64_t op_age_us(const struct node *node, const struct op *op)
 static inline uint64_t op_time_us(const struct op *op)
 {
     return op->deadline.item.key - op->started_us;
+}
+
+// Whether the request's client may already have been told that its outcome is unknown.
+static inline bool lease_has_ended(const struct node *node, const struct origin *origin)
+{
+    return origin->lease_end_us && node->now_us >= origin->lease_end_us;
 }
 
 uint64_t op_left_us(const struct node *node, const struct op *op);

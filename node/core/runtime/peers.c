@@ -8,7 +8,13 @@
 
 #include <stdlib.h>
 
-enum { PEERS_MAX = 4 * MEMBERS_MAX };
+enum {
+    PEERS_MAX = 4 * MEMBERS_MAX,
+    STUCK_US = 500000,
+    STUCK_US_MAX = 5000000, // of a peer that cannot be probed, which is then tried again
+    FLAP_US = 10000000,     // a peer that is stuck twice within this time ..
+    AVOID_US = 3000000      // .. is passed over for this long after it has returned
+};
 
 struct peer *peer_find(const struct node *node, uint64_t id)
 {
@@ -71,8 +77,12 @@ void peer_received(struct node *node, uint64_t id)
 
     if (!peer)
         return;
+    if (peer->forwarded_us > peer->received_us && peer_is_stuck(node, id)) {
+        if (peer->returned_us && node->now_us - peer->returned_us < FLAP_US)
+            peer->avoided_us = node->now_us + AVOID_US;
+        peer->returned_us = node->now_us;
+    }
     peer->received_us = node->now_us;
-    peer->mute = false;
     speed_heard(&peer->speed);
 }
 
@@ -139,18 +149,6 @@ void peer_read_answered(struct node *node, uint64_t id, uint64_t asked_us)
     hedge_measure(&node->get_hedge, took_us - peer_distance_us(node, id));
 }
 
-enum { STUCK_US = 500000, STUCK_US_MAX = 5000000 };
-
-// Members speak to each other regularly. A node that is no member hears from a peer only by asking
-// it, so it tries a mute one again after a while.
-bool peer_is_mute(const struct node *node, uint64_t id)
-{
-    const struct peer *peer = peer_find(node, id);
-
-    return peer && peer->mute &&
-           (node->self >= 0 || node->now_us - peer->forwarded_us < STUCK_US_MAX);
-}
-
 bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us)
 {
     const struct peer *peer = peer_find(node, id);
@@ -158,14 +156,41 @@ bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us)
     return peer && node->now_us - peer->received_us >= for_us + peer_distance_us(node, id);
 }
 
-// Those that say nothing because nobody asks are well. After a while one is tried again.
-bool peer_is_stuck(const struct node *node, uint64_t id)
+// Returns for how long the peer has owed an answer without sending anything.
+static uint64_t owed_us(const struct node *node, const struct peer *peer)
+{
+    uint64_t age_us = node->now_us - peer->forwarded_us;
+
+    if (peer->forwarded_us <= peer->received_us || peer->forwarded_us <= peer->receiving_us)
+        return 0;
+    return peer->features & FEATURE_CLOCKS || age_us < STUCK_US_MAX ? age_us : 0;
+}
+
+uint64_t peer_allowance_us(const struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);
-    uint64_t age_us = peer ? node->now_us - peer->forwarded_us : 0;
 
-    return peer && peer->forwarded_us > peer->received_us && age_us < STUCK_US_MAX &&
-           age_us >= STUCK_US + peer_distance_us(node, id);
+    return peer ? peer_distance_us(node, id) + peer->patience_us : 0;
+}
+
+bool peer_is_overdue(const struct node *node, uint64_t id, uint64_t by_us)
+{
+    const struct peer *peer = peer_find(node, id);
+    uint64_t us = peer ? owed_us(node, peer) : 0;
+
+    return us >= by_us && us >= by_us + peer_allowance_us(node, id);
+}
+
+bool peer_is_stuck(const struct node *node, uint64_t id)
+{
+    return peer_is_overdue(node, id, STUCK_US);
+}
+
+bool peer_is_avoided(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer && (node->now_us < peer->avoided_us || peer_is_stuck(node, id));
 }
 
 void peer_forwarded(struct node *node, uint64_t id)
@@ -175,10 +200,26 @@ void peer_forwarded(struct node *node, uint64_t id)
     if (!peer)
         return;
     speed_asked(&peer->speed, node->now_us);
-    peer->mute = peer_is_mute(node, id);
-    if (peer->forwarded_us <= peer->received_us ||
-        node->now_us - peer->forwarded_us >= STUCK_US_MAX)
+    if (!owed_us(node, peer))
         peer->forwarded_us = node->now_us;
+}
+
+void peer_was_slow(struct node *node, uint64_t id, uint64_t took_us)
+{
+    struct peer *peer = peer_find(node, id);
+
+    if (peer && took_us > peer_allowance_us(node, id))
+        peer->patience_us = took_us - peer_distance_us(node, id);
+}
+
+void peers_excuse(struct node *node, uint64_t stalled_us)
+{
+    struct peer *peer;
+
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
+        if (owed_us(node, peer))
+            peer->forwarded_us += stalled_us;
+    }
 }
 
 const char *node_name_of(const struct node *node, uint64_t id)

@@ -14,12 +14,24 @@ const char *node_name_of(const struct node *node, uint64_t id); // for sentences
 // than busy.
 bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us);
 
-// It owes an answer to a forwarded request, and nothing has come from it since: whoever is next is
-// asked in its place.
+// Whether the peer has sent nothing since a forwarded request or a probe, for this long (above 0)
+// plus its allowance. A peer that is only busy answers probes.
+bool peer_is_overdue(const struct node *node, uint64_t id, uint64_t by_us);
+
+// It is overdue by half a second, so it is taken to be paused or cut off.
 bool peer_is_stuck(const struct node *node, uint64_t id);
-void peer_forwarded(struct node *node, uint64_t id);
-// It let a request that it was to lead time out, and has said nothing since.
-bool peer_is_mute(const struct node *node, uint64_t id);
+
+// Whether other owners lead and coordinate in its place: it is stuck, or has just been repeatedly.
+bool peer_is_avoided(const struct node *node, uint64_t id);
+
+// The peer's distance, or the time of its slowest recent reply if that is longer.
+uint64_t peer_allowance_us(const struct node *node, uint64_t id);
+void peer_was_slow(struct node *node, uint64_t id, uint64_t took_us);
+
+// This node itself has stalled for so long, and may not have read the peers' answers yet.
+void peers_excuse(struct node *node, uint64_t stalled_us);
+
+void peer_forwarded(struct node *node, uint64_t id); // it was sent a request or a probe
 void peer_received(struct node *node, uint64_t id);
 
 // A part of a long message has arrived from the peer; whether one has within this time.

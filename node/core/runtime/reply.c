@@ -99,6 +99,16 @@ void reply_error(struct node *node, const struct origin *origin, enum method met
     reply_send(node, origin, reply);
 }
 
+void reply_lease_ended(struct node *node, const struct origin *origin, enum method method)
+{
+    bool may_resend = origin->kind == ORIGIN_PEER && lease_has_ended(node, origin);
+
+    reply_error(node, origin, method, may_resend ? ERR_STALE : ERR_UNAVAILABLE,
+                arena_text(&node->arena,
+                           "%s: %s could not start it in time: nothing was done; retry",
+                           method_title(method), node->settings.self.name));
+}
+
 const char reply_no_cluster[] = "this node belongs to no cluster yet: run quorate cluster init";
 
 bool shard_refused(struct node *node, const struct origin *origin, const struct request *request)

@@ -16,7 +16,7 @@ static bool owner_is_there(const struct node *node, uint32_t shard, uint64_t id)
         return false;
     if (id == node->settings.self.id)
         return node_holds(node, shard);
-    return node_reachable(node, id) && !peer_is_mute(node, id) && !peer_is_stuck(node, id) &&
+    return node_reachable(node, id) && !peer_is_avoided(node, id) &&
            owner_is_complete(node, shard, id);
 }
 
@@ -45,7 +45,7 @@ bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ra
 static bool may_lead(const struct node *node, uint32_t shard, uint64_t owner)
 {
     return node_reachable(node, owner) && !member_is_dead(node, owner) &&
-           !peer_is_mute(node, owner) && peer_phase_of(node, owner) == PEER_RUNNING &&
+           !peer_is_avoided(node, owner) && peer_phase_of(node, owner) == PEER_RUNNING &&
            owner_serves(node, shard, owner);
 }
 

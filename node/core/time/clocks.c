@@ -92,7 +92,12 @@ void clocks_asked(struct node *node, uint64_t from, const struct message *messag
 {
     struct message answer = {
         .kind = MESSAGE_CLOCK, .op = message->op, .clock_ms = node->time->clock_ms};
+    struct peer *peer = peer_find(node, from);
 
+    if (peer) {
+        peer->monotonic_us = message->op;
+        peer->monotonic_at_us = node->now_us;
+    }
     node_send(node, from, &answer);
 }
 
@@ -100,7 +105,7 @@ void clocks_ask(struct node *node, uint64_t id, uint64_t since_us)
 {
     struct peer *peer = peer_find(node, id);
 
-    if (peer &&
+    if (peer && peer->features & FEATURE_CLOCKS &&
         (peer->clock_asked_us < since_us || node->now_us >= peer->clock_asked_us + ASK_SOON_US))
         ask(node, peer);
 }

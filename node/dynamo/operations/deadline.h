@@ -25,6 +25,16 @@ static inline bool deadline_has_passed(const struct operation *op)
     return op->age_ms >= DEADLINE_MS;
 }
 
+// The timeout of a write that must not start after deadline_has_passed; 0: the usual one will do.
+static inline uint32_t deadline_write_timeout_ms(const struct operation *op)
+{
+    enum { LATEST_MS = DEADLINE_MS - 250 }; // the age lags by up to a tick
+
+    if (!deadline_is_near(op))
+        return 0;
+    return op->age_ms < LATEST_MS ? (uint32_t)(LATEST_MS - op->age_ms) : 1;
+}
+
 // Updates the ages of the unanswered requests, and answers the overdue ones.
 void deadlines_tick(struct dynamo *dynamo);
 

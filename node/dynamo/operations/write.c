@@ -328,6 +328,8 @@ static void item_write(struct operation *op, struct write *write)
     // does one with new entries, which the next writer would otherwise force into a renewal.
     write->lock.releases = write->reads && !write->fresh && !deadline_is_near(op);
     question.lock = write->lock;
+    if (write->kind != WRITE_RENEW)
+        question.timeout_ms = deadline_write_timeout_ms(op);
     ask(op, write, &question, item_written, write);
     buffer_done(&text);
 }

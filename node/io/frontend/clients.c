@@ -99,6 +99,11 @@ static void start_request(struct conn *conn, const struct wire_request *wire)
     struct event event = {
         .kind = EVENT_REQUEST, .request = &wire->request, .who = login_identity(&conn->base.user)};
 
+    if (conn->base.stream.is_stale && method_writes(wire->request.method)) {
+        if (!wire->notification)
+            refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);
+        return;
+    }
     if (port_conn_ask(&conn->base, &event, wire->id, wire->notification))
         return;
     if (!wire->notification)

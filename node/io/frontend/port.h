@@ -11,6 +11,9 @@
 #include "node/io/loop/loop.h"
 #include "node/io/loop/ticket.h"
 
+// Why a write is refused if stream.is_stale.
+#define STALE_REQUEST_TEXT "the request waited while this node was paused: nothing was done; retry"
+
 struct port_conn {
     struct stream stream;
     struct port *port;

@@ -330,6 +330,7 @@ static size_t take(struct stream *stream, struct slice bytes)
     conn->redis->sessions.now_ms = loop_wall_ms();
     conn->redis->sessions.expiry_ms = node_expiry_ms(conn->redis->port.loop->turn.node);
     conn->base.is_taking = true;
+    conn->session.is_stale = stream->is_stale;
     size = session_take(&conn->session, bytes);
     conn->base.is_taking = false;
     if (!may_read(&conn->base))

@@ -374,9 +374,11 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                "fewer items at a time");
         return;
     }
-    if (!call_fits(conn)) {
+    if (!call_fits(conn) || conn->base.stream.is_stale) {
         refuse(conn, "com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException",
-               "OVERLOADED no memory for a request of this size now: try again later");
+               conn->base.stream.is_stale
+                   ? "UNAVAILABLE " STALE_REQUEST_TEXT
+                   : "OVERLOADED no memory for a request of this size now: try again later");
         return;
     }
     call = memory_new(sizeof *call);

@@ -290,6 +290,11 @@ static void on_sweep(uv_timer_t *timer)
     struct loop *loop = timer->data;
 
     tell_disk_full(loop);
+    if (loop->hub.paused_ms)
+        log_warning("this process did not run for %.1f s: refusing the writes that waited in its "
+                    "sockets meanwhile",
+                    (double)loop->hub.paused_ms / 1000);
+    loop->hub.paused_ms = 0;
     loop->hub.now_ms = uv_hrtime() / 1000000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
@@ -314,6 +319,7 @@ void loop_init(struct loop *loop, const struct settings *settings)
     check(err == 0);
     hub_init(&loop->hub, &loop->uv, STREAM_READ_SIZE);
     memory_init(&loop->memory, &loop->hub, settings);
+    loop->hub.pause_ms = TIMEOUT_MS_DEFAULT; // after which clients have given up
     loop->hub.shakes_max = HANDSHAKES_MAX;
     uv_timer_init(&loop->uv, &loop->timer);
     uv_timer_init(&loop->uv, &loop->sweep);

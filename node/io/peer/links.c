@@ -78,9 +78,10 @@ static void tell(struct link *link, bool up)
 }
 
 // The machine shows the reason in its status.
-static void tell_why(struct link *link, struct slice why)
+static void tell_why(struct link *link, struct slice why, bool is_refused)
 {
-    struct event event = {.kind = EVENT_LINK, .from = link->id, .why = why};
+    struct event event = {
+        .kind = EVENT_LINK, .from = link->id, .why = why, .is_refused = is_refused};
 
     if (!link->links->stopped && !link->is_forgotten)
         loop_step(link->links->loop, &event);
@@ -179,7 +180,7 @@ static void on_closed(struct stream *stream)
         say_why(link, stream->why ? stream_why(stream) : "refused");
         go_down(link);
         if (stream->why)
-            tell_why(link, slice_of_text(stream_why(stream)));
+            tell_why(link, slice_of_text(stream_why(stream)), stream->why == UV_ECONNREFUSED);
         if (link->is_forgotten)
             link_free(link);
         else if (link->wanted && !link->links->stopped)
@@ -272,7 +273,7 @@ static void refuse(struct link *link, struct slice text)
         log_warning("link to %s (%s) is refused: %.*s", link->name, link->address, (int)text.size,
                     (const char *)text.data);
     link->reported = true;
-    tell_why(link, text);
+    tell_why(link, text, false);
 }
 
 static void take_answer(struct dial *dial, struct slice frame)

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Leases of forwarded requests, which keep a coordinator from starting an abandoned write.
+#ifndef NODE_CORE_KV_LEASE_H
+#define NODE_CORE_KV_LEASE_H
+
+#include "node/core/kv/relay.h"
+
+enum { COORDINATOR_LATE_US = 90000 }; // overdue by this much, it has missed its first probe
+
+// ---- the node that forwards
+
+// Starts a lease for this coordinator. Returns its end on the coordinator's clock, or 0 if the
+// request needs no lease or the coordinator knows none.
+uint64_t lease_grant(struct node *node, struct forward *forward, uint64_t to);
+
+// Whether the coordinator can no longer start the write, or has no lease that could be waited for.
+bool lease_is_over(const struct node *node, const struct forward *forward, uint64_t coordinator);
+
+// Learns from every reply how long the coordinator takes. Returns true if the reply only says that
+// the lease had ended, so that the request can be sent again.
+bool lease_was_too_short(struct node *node, const struct forward *forward,
+                         const struct answer *answer, const struct reply *reply);
+
+// Makes a quiet coordinator say something, so that a busy one differs from a silent one.
+void coordinator_probe(struct node *node, uint64_t id);
+
+// Extends the leases of coordinators that answer, and probes the peers that are stuck.
+void leases_upkeep(struct node *node);
+
+// ---- the coordinator
+
+// A request has been forwarded to this node. Returns false if it was refused for its lease.
+bool lease_admit(struct node *node, const struct origin *origin, const struct request *request);
+
+// Takes the payload of MESSAGE_EXTEND.
+void leases_extended(struct node *node, uint64_t from, struct slice payload);
+
+#endif

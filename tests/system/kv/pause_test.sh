@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# A node that was paused refuses the writes that waited in its sockets, in every API, and the
+# writes that were forwarded to it meanwhile undo no later ones.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+need python3
+# shellcheck source=tests/lib/nodes.sh
+. tests/lib/nodes.sh
+clients=$PWD/tests/system/kv/pause_clients.py
+cd "${TMPDIR:?}" || exit 1
+
+port() { "$QUORATE_BIN/../tests/system/free_port_main"; }
+http=$(port) redis=$(port) other=$(port)
+node_start 1 "$QUORATE_BIN/quorate-node" --http "127.0.0.1:$http" --redis "127.0.0.1:$redis"
+node_start 2 "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:$other"
+node_start 3 "$QUORATE_BIN/quorate-node"
+nodes_found 8
+soon 0 cluster status
+python3 -B "$clients" "${node_pids[1]}" "${node_clients[1]}" "$http" "$redis" "$other" ||
+    fail 'a write that waited through the pause has taken effect'
+[ "$failures" = 0 ]
