@@ -249,6 +249,19 @@ static void cuts(struct faults *faults, const struct fault *fault, bool on)
     }
 }
 
+// Holds what the node sends, or what it is sent. Gossip notices nothing, and no link breaks.
+static void packets_hold(struct faults *faults, const struct fault *fault, uint32_t node)
+{
+    uint64_t until_us = sim_now_us(faults->sim) + fault->length_us;
+    uint64_t others = fault->draw >> 9 & 1 ? UINT64_MAX : fault->draw >> 16;
+    bool is_outgoing = fault->draw >> 8 & 1;
+
+    for (uint32_t other = 0; other < faults->nodes; other++) {
+        if (other != node && others >> other & 1)
+            net_hold(faults->sim, is_outgoing ? node : other, is_outgoing ? other : node, until_us);
+    }
+}
+
 // ---- disks --------------------------------------------------------------------------------------
 
 // Where damage makes the next start fail the disk is emptied, and the node must be able to fill.
@@ -464,8 +477,11 @@ static void begin(struct faults *faults, struct fault *fault)
     uint32_t node = (uint32_t)(fault->draw % faults->nodes);
     uint32_t other = (uint32_t)((fault->draw >> 8) % faults->nodes);
 
-    if (fault->kind <= FAULT_PAUSE || fault->kind == FAULT_RESTART) {
+    if (fault->kind <= FAULT_PAUSE || fault->kind == FAULT_RESTART ||
+        fault->kind == FAULT_LONG_PAUSE) {
         begin_process(faults, fault, node);
+    } else if (fault->kind == FAULT_LATE) {
+        packets_hold(faults, fault, node);
     } else if (fault->kind <= FAULT_RING || fault->kind == FAULT_WAN_CUT ||
                fault->kind == FAULT_CUT_OFF) {
         cuts(faults, fault, true);
@@ -493,7 +509,7 @@ static void end(struct faults *faults, struct fault *fault)
     uint32_t node = (uint32_t)(fault->draw % faults->nodes);
     uint32_t other = (uint32_t)((fault->draw >> 8) % faults->nodes);
 
-    if (fault->kind == FAULT_PAUSE)
+    if (fault->kind == FAULT_PAUSE || fault->kind == FAULT_LONG_PAUSE)
         host_resume(sim, node);
     else if (fault->kind == FAULT_SLOW_LINK && node != other)
         net_slow(sim, node, other, 1);

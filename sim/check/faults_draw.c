@@ -82,6 +82,21 @@ static void cut_off_draw(struct faults *faults, struct rng *rng)
     faults->overtime_us = LONGER_US;
 }
 
+// These outlast a request's timeout, however short the other faults of the run are.
+static void long_faults_draw(struct faults *faults, enum fault_kind kind, uint64_t longest_us)
+{
+    enum { GAP_MS = 20000 };
+    uint64_t weight = faults->setup.knobs->at[KNOB_FAULT_KILL + (int)kind];
+    uint32_t first = faults->count;
+    struct rng rng;
+
+    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x1a7e) + longest_us);
+    if (weight)
+        series_draw(faults, &rng, GAP_MS / weight, 0, kind);
+    for (uint32_t i = first; i < faults->count; i++)
+        faults->list[i].length_us = longest_us / 6 + rng_below(&rng, longest_us / 6 * 5);
+}
+
 // Trees that hide records have a series of their own, behind the others: those keep their numbers.
 void faults_draw(struct faults *faults)
 {
@@ -104,4 +119,6 @@ void faults_draw(struct faults *faults)
     rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0xc0ff));
     if (at[KNOB_FAULT_CUT_OFF] && faults->count < FAULTS_MAX)
         cut_off_draw(faults, &rng);
+    long_faults_draw(faults, FAULT_LONG_PAUSE, LONG_PAUSE_US_MAX);
+    long_faults_draw(faults, FAULT_LATE, LONG_PAUSE_US_MAX / 2);
 }

@@ -4,6 +4,7 @@
 #include "sim/check/machines.h"
 #include "sim/check/quotas.h"
 #include "sim/check/regions.h"
+#include "sim/check/retriers.h"
 #include "sim/dynamo/workload.h"
 #include "sim/redis/workload.h"
 
@@ -13,6 +14,7 @@ static const struct {
 } workloads[] = {
     {KNOB_REDIS, &redis_workload},
     {KNOB_DYNAMO, &dynamo_workload},
+    {KNOB_RETRIERS, &retriers_workload},
     {KNOB_QUOTAS, &quotas_workload},
 };
 

@@ -52,6 +52,7 @@ static const struct {
     [KNOB_NATIVE] = {4, {0, 1, 1, 1}},
     [KNOB_REDIS] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
+    [KNOB_RETRIERS] = {8, {0, 0, 0, 0, 0, 0, 0, 4}},
     [KNOB_REDIS_WATCH] = {2, {0, 1}},
     [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
     [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},
@@ -401,6 +402,26 @@ static void suit_redis(struct knobs *knobs, uint64_t seed)
         fix(knobs, parted, sizeof parted / sizeof *parted);
 }
 
+// Timestamps order the writes of these clients, and older releases have no leases.
+static const struct fixed for_retriers[] = {
+    {KNOB_FAULT_CLOCK, 0}, {KNOB_FAULT_ROT, 0},  {KNOB_FAULT_ROLLBACK, 0},
+    {KNOB_FAULT_EMPTY, 0}, {KNOB_FAULT_HIDE, 0}, {KNOB_FAULT_REGION_LOST, 0},
+    {KNOB_BURY, 0},        {KNOB_QUOTAS, 0},     {KNOB_OLD, 0},
+    {KNOB_OLD_0_2, 0},     {KNOB_OLD_0_3, 0},    {KNOB_OLD_0_4, 0}};
+
+static void suit_retriers(struct knobs *knobs)
+{
+    fix(knobs, for_retriers, sizeof for_retriers / sizeof *for_retriers);
+    if (knobs->at[KNOB_SECONDS] > 20)
+        knobs->at[KNOB_SECONDS] = 20;
+}
+
+static void retriers_reconcile(uint64_t *at)
+{
+    for (size_t i = 0; i < sizeof for_retriers / sizeof *for_retriers; i++)
+        at[KNOB_RETRIERS] *= at[for_retriers[i].knob] == for_retriers[i].to;
+}
+
 static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 {
     for (int knob = 0; knob < KNOBS; knob++) {
@@ -413,10 +434,11 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     static const enum knob mixed[] = {
-        KNOB_NATIVE,        KNOB_REDIS,       KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
-        KNOB_OLD_0_3,       KNOB_EVERYWHERE,  KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
-        KNOB_FAULT_CUT_OFF, KNOB_LARGE,       KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE,
-        KNOB_REDIS_WATCH,   KNOB_COMPRESS_MS, KNOB_OLD_0_4,  KNOB_FINALIZED};
+        KNOB_NATIVE,           KNOB_REDIS,       KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
+        KNOB_OLD_0_3,          KNOB_EVERYWHERE,  KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
+        KNOB_FAULT_CUT_OFF,    KNOB_LARGE,       KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE,
+        KNOB_REDIS_WATCH,      KNOB_COMPRESS_MS, KNOB_OLD_0_4,  KNOB_FINALIZED, KNOB_RETRIERS,
+        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
@@ -424,6 +446,8 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
         knobs->at[mixed[i]] = 0;
     chosen = *knobs;
     set_apply(&chosen, set);
+    if (chosen.at[KNOB_RETRIERS])
+        suit_retriers(knobs);
     if (!knobs_use_frontend(&chosen))
         return;
     suit_frontend(knobs, seed);
@@ -477,6 +501,7 @@ enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set
         at[KNOB_PROCESSES] = 0;
     regions_reconcile(knobs, origin, set);
     reconcile(knobs);
+    retriers_reconcile(at);
     suit_large(knobs);
     for (int knob = 0; knob < KNOBS; knob++) {
         check(at[knob] >= rows[knob].least && at[knob] <= rows[knob].most);

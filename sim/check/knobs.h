@@ -38,6 +38,7 @@
     X(OPEN, "open", 0, 64, "how many of the clients do not wait for replies")                      \
     X(FIGHTERS, "fighters", 0, 64, "additional clients that use only compare-and-set")             \
     X(COUNTING, "counting", 0, 64, "clients that update counters and a set")                       \
+    X(RETRIERS, "retriers", 0, 8, "clients that retry a write and then write again")               \
     X(REDIS, "redis", 0, 16, "Redis clients")                                                      \
     X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients")                                                 \
     X(DYNAMO_BLIND, "dynamo-blind", 0, 1, "1: with dynamo, blind puts race transactions")          \
@@ -131,6 +132,8 @@
     X(REGION_DOWN, "region-down", "a region loses power")                                          \
     X(REGION_LOST, "region-lost", "a region loses all its disks")                                  \
     X(RESTART, "restart", "a process stops gracefully, and may return upgraded")                   \
+    X(LONG_PAUSE, "long-pause", "a process is paused for 2 to 12 s")                               \
+    X(LATE, "late", "a node's packets are held for 1 to 6 s, and then arrive")                     \
     X(CUT_OFF, "cut-off", "for over 15 s, a node reaches its clients but no peer")
 
 #define KNOB_OF_FAULT(name, text, what) KNOB_FAULT(name, text, what)
@@ -150,6 +153,8 @@ enum knob {
 #undef KNOB_FAULT
         KNOBS
 };
+
+enum { LONG_PAUSE_US_MAX = 12000000 };
 
 struct knobs {
     uint64_t at[KNOBS];

@@ -3,6 +3,7 @@
 
 #include "node/data/region.h"
 #include "sim/check/machines.h"
+#include "sim/check/retriers.h"
 #include "sim/world/host.h"
 #include "sim/world/net.h"
 
@@ -256,4 +257,40 @@ void liveness_check_rolling(struct running *run)
             restart_under_load(run, node);
     }
     machines_speed_up(&run->knobs, run->sim, false);
+}
+
+// ---- a silent node ------------------------------------------------------------------------------
+
+static void silence_set(struct running *run, uint32_t node, bool pauses, bool is_on)
+{
+    if (pauses)
+        (is_on ? host_pause : host_resume)(run->sim, node);
+    for (uint32_t other = 0; !pauses && other < sim_nodes(run->sim); other++) {
+        net_cut(run->sim, node, other, is_on);
+        net_cut(run->sim, other, node, is_on);
+    }
+}
+
+// The limits are those of the guarantees, plus what a new term and a write cost on these machines.
+void liveness_check_silence(struct running *run)
+{
+    enum { WRITE_US = 1500000, READ_US = 1000000, HOPS = 24 };
+    const uint64_t *at = run->knobs.at;
+    uint64_t slack_us = HOPS * (2 * at[KNOB_DELAY_US] + at[KNOB_WAN_US] + at[KNOB_DISK_US]) +
+                        (machines_keep_up(&run->knobs) ? 4 * at[KNOB_TAIL_US] : 0);
+    uint64_t draw = rng_mix(rng_mix(run->trial->seed) ^ 0x511e);
+    uint32_t node = (uint32_t)(draw % sim_nodes(run->sim));
+
+    if (run->moves.newest->replicas < 3)
+        return;
+    machines_speed_up(&run->knobs, run->sim, true);
+    running_settle(run);
+    sim_tell(run->sim, -1, "---- n%" PRIu32 " falls silent", node + 1);
+    probe_hit(run->sim, PROBE_SILENCED);
+    silence_set(run, node, draw >> 32 & 1, true);
+    retriers_check_waits(run->frontend, node,
+                         (struct retriers_limits){WRITE_US + slack_us, READ_US + slack_us});
+    silence_set(run, node, draw >> 32 & 1, false);
+    machines_speed_up(&run->knobs, run->sim, false);
+    running_settle(run);
 }

@@ -16,4 +16,7 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
 // Restarts nodes of a converged cluster gracefully, one at a time, while clients use the others.
 void liveness_check_rolling(struct running *run);
 
+// Pauses or cuts off one node of a converged cluster, and limits the waits of the retriers.
+void liveness_check_silence(struct running *run);
+
 #endif

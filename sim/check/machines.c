@@ -37,6 +37,8 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->calm_us = 1000 * (4 * at[KNOB_FAULT_LENGTH_MS] + 2 * at[KNOB_BREAK_MS] +
                            2 * at[KNOB_TIMEOUT_MS] + 2000) +
                    4 * at[KNOB_TAIL_US];
+    if (at[KNOB_FAULT_LONG_PAUSE] || at[KNOB_FAULT_LATE])
+        out->calm_us += 2 * LONG_PAUSE_US_MAX;
     out->repair_bytes_per_s = at[KNOB_REPAIR_KIB] << 10;
     out->repair_keys_per_s = at[KNOB_REPAIR_KEYS];
     out->fill_page_items_shared = (uint32_t)at[KNOB_PAGE_KEYS];
@@ -70,7 +72,7 @@ bool machines_keep_up(const struct knobs *knobs)
     const uint64_t *at = knobs->at;
     bool slow = at[KNOB_TREE_US] > 1000;
     uint64_t keys = at[KNOB_KEYS] + (at[KNOB_FIGHTERS] ? at[KNOB_FOUGHT] : 0);
-    bool has_more_keys = at[KNOB_COUNTING] || knobs_use_frontend(knobs);
+    bool has_more_keys = at[KNOB_COUNTING] || at[KNOB_RETRIERS] || knobs_use_frontend(knobs);
 
     return at[KNOB_TAIL_US] <= 100000 && at[KNOB_MEMTABLE_KIB] >= (slow ? 256 : 32) &&
 

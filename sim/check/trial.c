@@ -244,6 +244,10 @@ static void phase_converge(struct running *run)
         liveness_check_rolling(run);
         become_equal(run);
     }
+    if (run->knobs.at[KNOB_RETRIERS] && all_are_up(run) && !differences(run)) {
+        liveness_check_silence(run);
+        become_equal(run);
+    }
     count_once_more(run);
     running_settle(run);
     reaping_await(run);

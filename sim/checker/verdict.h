@@ -34,6 +34,7 @@
 //   S16 redis        Redis replies are true                    sim/redis
 //   S17 dynamodb     DynamoDB responses are true               sim/dynamo
 //   S18 feed         mirrors of the change feed are right      sim/check/watched.h
+//   S19 abandoned    an abandoned write undoes no later one    sim/check/retriers.h
 //   L1  diverged     owners become equal, rests and dot logs   states (states_converged)
 //                    empty
 //   L2  guest left   stand-ins give all back and forget it     states (states_converged)
@@ -47,7 +48,7 @@
 //   --  broken state the invariants of one replica             states (states_check), and
 //                                                              messages as they are sent
 //
-// S1..S18 and L1..L9 number the promises of a store of this kind; L3 (membership agrees) and L5
+// S1..S19 and L1..L9 number the promises of a store of this kind; L3 (membership agrees) and L5
 // (hand-over of ownership ends) are seen by neither histories nor replicas and are judged
 // elsewhere.
 #ifndef SIM_CHECKER_VERDICT_H
@@ -80,6 +81,7 @@
     X(VERDICT_REDIS, "S16 redis")                                                                  \
     X(VERDICT_DYNAMO, "S17 dynamodb")                                                              \
     X(VERDICT_FEED, "S18 feed")                                                                    \
+    X(VERDICT_ABANDONED, "S19 abandoned")                                                          \
     X(VERDICT_DIVERGED, "L1 diverged")                                                             \
     X(VERDICT_GUEST, "L2 guest left")                                                              \
     X(VERDICT_UNANSWERED, "L4 unanswered")                                                         \

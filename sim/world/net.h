@@ -13,6 +13,9 @@ void net_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut);
 // Messages take so many times as long (1: as ever).
 void net_slow(struct sim *sim, uint32_t from, uint32_t to, uint32_t factor);
 
+// What is sent from now on arrives no sooner than at this time, and in order.
+void net_hold(struct sim *sim, uint32_t from, uint32_t to, uint64_t until_us);
+
 struct net_limit {
     uint64_t bytes_per_s; // 0: no limit
     uint64_t queue_us;    // a message that would wait longer is dropped

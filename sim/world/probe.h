@@ -42,6 +42,8 @@
     X(ALL_DOWN, "all processes were down at once")                                                 \
     X(CORE_SERVED, "a healed quorum had to serve")                                                 \
     X(ROLLED, "no request was allowed to fail during a graceful restart")                          \
+    X(ABANDONED, "a key was read back after a write of it had been abandoned")                     \
+    X(SILENCED, "the waits of clients were limited while a node was silent")                       \
     X(FETCHED, "uncached pages were read")                                                         \
     X(SYNCED, "replicas synchronised")                                                             \
     X(SYNC_STALE, "a sync asked below the floor")                                                  \
