@@ -181,14 +181,14 @@ key's causal context. Colour and progress appear only on terminals.
 	_complete to_ time, and none from after its own time.
 
 *backup verify* DIR [*--against-cluster*]
-	Reads every file. Exit code 8 means that a file is corrupt or missing, and 1 that there is no
+	Reads every file. Exit code 8 means that a file is corrupt, unreadable or missing, and 1 that there is no
 	restore point. Damage is recorded, so that the next backup starts a new base. *--against-cluster*
 	also compares the newest point with quorum reads.
 
 *backup prune* DIR [*--before* TIME] [*--keep-daily*|*--keep-weekly*|*--keep-monthly* COUNT] [*--dry-run*]
 	Keeps the newest restore point, everything since the last point before TIME, and the last point
 	of each of COUNT days, weeks or months. All other points are removed. TIME is
-	a time with its zone, such as _2027-01-05T10:00:00Z_, or an age, such as _7d_.
+	a time with its zone, such as _2027-01-05T10:00:00Z_, or an age, such as _12h_, _7d_, _2w_, _6mo_ or _1y_.
 
 *restore* DIR [*--at* TIME] [*--overwrite*] [*--dry-run*] [*--continue-on-error*]
 	Restores the newest point, or the last one before TIME, into an empty cluster. The files are

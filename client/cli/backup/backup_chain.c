@@ -55,7 +55,7 @@ static int label_load(struct backup_chain *chain, bool *out_was_pruned)
         if (!err ||
             (err == ERR_IO && !backup_survey_refresh(set, out_was_pruned) && *out_was_pruned))
             return 0;
-        if (err != ERR_DAMAGED) {
+        if (!backup_set_can_skip(set, err)) {
             backup_set_complain(set, &set->files[i], set->store.why);
             return err_exit(err);
         }
@@ -70,6 +70,12 @@ int backup_chain_open(struct backup_chain *chain, const char *location, const st
     int error = 0, code;
 
     *chain = (struct backup_chain){0};
+    if (backup_location_is_foreign(location)) {
+        complain("backup: %s looks like a remote of rclone or rsync; give s3://BUCKET/PREFIX, or "
+                 "./%s for a new directory of that name",
+                 location, location);
+        return err_exit(ERR_INVALID);
+    }
     if (!backup_location_is_url(location))
         error = mkdir(location, S_IRWXU) ? errno : file_sync_parent(location);
     if (error && error != EEXIST) {

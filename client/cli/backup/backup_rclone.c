@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/cli/backup/backup_rclone.h"
 
+#include "base/text.h"
+#include "base/text_file.h"
 #include "client/cli/transfer/cli_sorter.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+enum { CONFIG_SIZE_MAX = 16 << 20 };
 
 static bool variable_translate(const char *from, const char *to)
 {
@@ -18,19 +23,55 @@ static bool variable_translate(const char *from, const char *to)
     return value && *value && setenv(to, value, false) == 0;
 }
 
+static const char *variable_or(const char *name, const char *fallback)
+{
+    const char *value = getenv(name);
+
+    return value && *value ? value : fallback;
+}
+
+// rclone takes credentials from an AWS profile, but ignores the profile's region.
+static void profile_region_translate(void)
+{
+    const char *profile = variable_or("AWS_PROFILE", "default");
+    struct buffer text = {0}, why = {0};
+    char path[PATH_MAX], value[256];
+    bool is_selected = false;
+    char *rest = NULL;
+
+    (void)snprintf(path, sizeof path, "%s/.aws/config", variable_or("HOME", ""));
+    if (text_file_read(variable_or("AWS_CONFIG_FILE", path), CONFIG_SIZE_MAX, &text, &why) == 0)
+        rest = (char *)text.data;
+    while (rest) {
+        const char *line = strsep(&rest, "\n");
+
+        if (sscanf(line, " [ profile %255[^]]", value) == 1 ||
+            sscanf(line, " [%255[^]]", value) == 1)
+            is_selected = slice_is(text_trim(slice_of_text(value)), profile);
+        else if (is_selected && sscanf(line, "region = %255[^ \t#;]", value) == 1)
+            (void)setenv("RCLONE_S3_REGION", value, false);
+    }
+    buffer_done(&text);
+    buffer_done(&why);
+}
+
+// With a KMS key, an ETag is not the MD5 of the object, so rclone must not compare the two. S3
+// still checks the Content-MD5 of each upload, and each file has a checksum of its own.
 void rclone_configure(void)
 {
     bool has_endpoint = variable_translate("AWS_ENDPOINT_URL_S3", "RCLONE_S3_ENDPOINT") ||
                         variable_translate("AWS_ENDPOINT_URL", "RCLONE_S3_ENDPOINT");
     const char *const defaults[][2] = {
-        {"RCLONE_CONFIG", "/dev/null"}, {"RCLONE_S3_PROVIDER", has_endpoint ? "Other" : "AWS"},
-        {"RCLONE_S3_ENV_AUTH", "true"}, {"RCLONE_S3_NO_CHECK_BUCKET", "true"},
-        {"RCLONE_TRANSFERS", "16"},     {"RCLONE_LOW_LEVEL_RETRIES", "3"},
-        {"RCLONE_CONTIMEOUT", "10s"},   {"RCLONE_TIMEOUT", "30s"},
+        {"RCLONE_CONFIG", "/dev/null"},     {"RCLONE_S3_PROVIDER", has_endpoint ? "Other" : "AWS"},
+        {"RCLONE_S3_ENV_AUTH", "true"},     {"RCLONE_S3_NO_CHECK_BUCKET", "true"},
+        {"RCLONE_TRANSFERS", "16"},         {"RCLONE_LOW_LEVEL_RETRIES", "3"},
+        {"RCLONE_CONTIMEOUT", "10s"},       {"RCLONE_TIMEOUT", "30s"},
+        {"RCLONE_IGNORE_CHECKSUM", "true"}, {"RCLONE_S3_USE_MULTIPART_ETAG", "false"},
     };
 
     (void)variable_translate("AWS_REGION", "RCLONE_S3_REGION");
     (void)variable_translate("AWS_DEFAULT_REGION", "RCLONE_S3_REGION");
+    profile_region_translate();
     if (variable_translate("AWS_CA_BUNDLE", "RCLONE_CA_CERT"))
         (void)unsetenv("AWS_CA_BUNDLE"); // the AWS SDK cannot apply it to rclone's transport
     for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
@@ -77,11 +118,13 @@ void rclone_start(struct rclone *rclone)
     (void)close(ends[1]);
 }
 
-// Each message begins with a date and a time, and can have several lines.
-static void last_message_read(FILE *messages, char *out, size_t size)
+// Each message begins with a date and a time, and can have several lines. The last error about
+// a file has the store's reason, which the summaries after it may lack.
+static void cause_read(FILE *messages, char *out, size_t size)
 {
     char line[1024];
     size_t used = 0;
+    bool has_cause = false, is_skipped = false;
 
     (void)fseek(messages, 0, SEEK_SET);
     while (fgets(line, sizeof line, messages)) {
@@ -89,6 +132,15 @@ static void last_message_read(FILE *messages, char *out, size_t size)
 
         line[strcspn(line, "\n")] = 0;
         (void)sscanf(line, "%*[0-9/] %*[0-9:] %n", &start);
+        if (start) {
+            bool is_cause =
+                strncmp(line + start, "ERROR", strlen("ERROR")) == 0 && !strstr(line, ": Attempt ");
+
+            is_skipped = has_cause && !is_cause;
+            has_cause |= is_cause;
+        }
+        if (is_skipped)
+            continue;
         used = start ? 0 : used;
         (void)snprintf(out + used, size - used, "%s%s",
                        start  ? "rclone: "
@@ -112,7 +164,12 @@ int rclone_finish(struct rclone *rclone, char *out_why, size_t size)
                        temporary_directory(), strerror(rclone->error));
     } else if (status) {
         (void)snprintf(out_why, size, "rclone failed without a message");
-        last_message_read(rclone->messages, out_why, size);
+        cause_read(rclone->messages, out_why, size);
+        if (getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") &&
+            strstr(out_why, "NoCredentialProviders"))
+            (void)snprintf(out_why, size,
+                           "rclone: NoCredentialProviders: this rclone is too old for EKS Pod "
+                           "Identity; upgrade it, or use other credentials");
     }
     if (rclone->messages)
         (void)fclose(rclone->messages);

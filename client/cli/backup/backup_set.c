@@ -143,26 +143,31 @@ void backup_set_close(struct backup_set *set)
 
 // ---- files --------------------------------------------------------------------------------------
 
-// Starting rclone costs more than downloading a small file, so its neighbours come with it.
-static int batch_fetch(struct backup_set *set, size_t index)
+// Starting rclone costs more than downloading a small file, so its neighbours in the same
+// generation come with it.
+static void batch_fetch(struct backup_set *set, size_t index)
 {
-    size_t batch = index / BATCH_FILES + 1;
+    size_t first = index, end = index + 1;
     struct buffer names = {0};
     uint64_t bytes = 0;
-    int err;
 
-    if (!set->store.is_remote || set->batch == batch)
-        return 0;
-    for (size_t i = (batch - 1) * BATCH_FILES; i < batch * BATCH_FILES && i < set->count; i++) {
+    if (!set->store.is_remote || set->files[index].size > SMALL_FILE)
+        return;
+    while (first % BATCH_FILES && !set->files[first].is_base)
+        first--;
+    if (set->batch == first + 1)
+        return;
+    while (end % BATCH_FILES && end < set->count && !set->files[end].is_base)
+        end++;
+    for (size_t i = first; i < end; i++) {
         if (set->files[i].size > SMALL_FILE || bytes >= BATCH_BYTES)
             continue;
         bytes += set->files[i].size;
         buffer_add_format(&names, "%s\n", backup_set_name(set, &set->files[i]).text);
     }
-    err = backup_store_prefetch(&set->store, buffer_slice(&names));
-    set->batch = err ? 0 : batch;
+    backup_store_prefetch(&set->store, buffer_slice(&names));
+    set->batch = first + 1;
     buffer_done(&names);
-    return err;
 }
 
 int backup_set_read(struct backup_set *set, size_t index, struct backup_label *label,
@@ -170,13 +175,18 @@ int backup_set_read(struct backup_set *set, size_t index, struct backup_label *l
 {
     const struct backup_entry *file = &set->files[index];
     struct backup_name name = backup_set_name(set, file);
-    int err = batch_fetch(set, index);
+    int err;
 
-    if (!err)
-        err = backup_label_read(&set->store, set->keys, name.text, file->size, label);
+    batch_fetch(set, index);
+    err = backup_label_read(&set->store, set->keys, name.text, file->size, label);
     if (!err && (label->number != file->number || file->is_base != !label->parent))
         err = backup_store_fail(&set->store, ERR_DAMAGED, "the file has been renamed");
     return err || !take ? err : backup_file_read(&set->store, name.text, label, take, data);
+}
+
+bool backup_set_can_skip(struct backup_set *set, int err)
+{
+    return err == ERR_DAMAGED || (err == ERR_IO && backup_store_responds(&set->store));
 }
 
 void backup_set_complain(const struct backup_set *set, const struct backup_entry *file,
@@ -276,10 +286,10 @@ int backup_set_find(struct backup_set *set, uint64_t time_ms, bool only_atomic, 
         uint64_t number = set->files[i].number;
         int err = backup_set_read(set, i, label, NULL, NULL);
 
-        if (err && err != ERR_DAMAGED) {
+        if (err && err != ERR_DAMAGED)
             backup_set_complain(set, &set->files[i], set->store.why);
+        if (err && !backup_set_can_skip(set, err))
             return err_exit(err);
-        }
         if (i + 1 < set->count && set->files[i + 1].number > number + 1 &&
             !set->files[i + 1].is_base)
             unreadable = number + 1;
@@ -336,14 +346,33 @@ static bool date_read(const char *text, uint64_t *out_ms)
     return seconds > 0 && parts.tm_mday == day;
 }
 
+// Months and years have their greatest length, so that prune never keeps too little.
+static bool age_read(const char *text, uint64_t *out_ms)
+{
+    static const struct {
+        const char *name;
+        uint64_t minutes;
+    } units[] = {{"min", 1}, {"w", 7 * 1440ULL}, {"mo", 31 * 1440ULL}, {"y", 366 * 1440ULL}};
+    size_t size = strspn(text, digits);
+
+    for (size_t i = 0; size && size < 7 && i < sizeof units / sizeof *units; i++) {
+        if (strcmp(text + size, units[i].name) == 0) {
+            *out_ms = strtoull(text, NULL, 10) * units[i].minutes * 60000;
+            return true;
+        }
+    }
+    return text[size] && text_read_ms(text, out_ms) == 0;
+}
+
 int backup_time_read(const struct option_row *row, void *at, const char *text, struct buffer *why)
 {
     uint64_t ms, now_ms = cli_wall_ms();
 
-    if (text[strspn(text, digits)] && text_read_ms(text, &ms) == 0)
+    if (age_read(text, &ms))
         return option_put(row, at, ms < now_ms ? now_ms - ms : 1);
     if (date_read(text, &ms))
         return option_put(row, at, ms);
-    return option_refuse(why, "give a time with its zone, like 2027-01-05T10:00:00Z or "
-                              "2027-01-05T11:00:00+01:00, or an age like 90s, 10m, 12h or 7d");
+    return option_refuse(
+        why, "give a time with its zone, like 2027-01-05T10:00:00Z or "
+             "2027-01-05T11:00:00+01:00, or an age like 90s, 10min, 12h, 7d, 2w, 6mo or 1y");
 }

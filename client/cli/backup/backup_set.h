@@ -21,9 +21,10 @@ struct backup_entry {
     bool is_base;
     bool is_marked; // as damaged
     // The rest is set by backup_survey.
-    bool is_corrupt; // the fault is in the file itself
-    bool is_intact;  // neither it nor a file that it needs has a fault
-    bool is_point;   // an intact restore point that no base has replaced
+    bool is_corrupt;    // the fault is in the file itself
+    bool is_unreadable; // the store refuses the file, whose contents may be intact
+    bool is_intact;     // neither it nor a file that it needs has a fault
+    bool is_point;      // an intact restore point that no base has replaced
     bool is_atomic;
     const char *fault; // NULL: none
     uint64_t id, records, from_ms, until_ms;
@@ -37,7 +38,7 @@ struct backup_set {
     size_t count;
     uint64_t last_number; // of any file or marker
     uint64_t digest;      // of the listing, and of the files that this process has added since
-    size_t batch;         // of prefetched files, from 1; 0: none
+    size_t batch;         // the first prefetched file, from 1; 0: none
     struct arena arena;   // for the faults
 };
 
@@ -68,6 +69,9 @@ struct backup_name backup_set_name(const struct backup_set *set, const struct ba
 // as in backup_store.h, and reports nothing.
 int backup_set_read(struct backup_set *set, size_t index, struct backup_label *label,
                     backup_line_take *take, void *data);
+
+// Whether an error of backup_set_read concerns only that file, so that others can still be read.
+bool backup_set_can_skip(struct backup_set *set, int err);
 
 // Prints what is wrong with a file.
 void backup_set_complain(const struct backup_set *set, const struct backup_entry *file,

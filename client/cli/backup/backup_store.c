@@ -6,6 +6,7 @@
 #include "client/cli/transfer/cli_sorter.h"
 #include "node/data/hash.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -35,11 +36,7 @@ static const char *path_of(struct backup_store *store, struct slice name)
     struct buffer *path = &store->path;
 
     path->size = 0;
-    buffer_add_format(path, "%s%s", store->is_remote ? ":s3:" : "",
-                      store->location + (store->is_remote ? strlen(scheme) : 0));
-    while (path->size && path->data[path->size - 1] == '/')
-        path->size--;
-    buffer_add_u8(path, '/');
+    buffer_add_slice(path, buffer_slice(&store->root));
     buffer_add_slice(path, name);
     buffer_add_u8(path, 0);
     return (const char *)path->data;
@@ -57,8 +54,7 @@ static int remote_finish(struct backup_store *store, struct rclone *rclone)
     if (status == RCLONE_NO_DIRECTORY)
         return backup_store_fail(store, ERR_INVALID, "the S3 bucket or object does not exist");
     if (status == RCLONE_NO_TRANSFER)
-        return backup_store_fail(store, ERR_PRECONDITION,
-                                 "the file exists; another process may be writing to this backup");
+        return ERR_PRECONDITION;
     return status ? ERR_IO : 0;
 }
 
@@ -68,12 +64,12 @@ static int remote_run(struct backup_store *store, struct rclone rclone)
     return remote_finish(store, &rclone);
 }
 
-// Runs a command for the named files. `target` may be NULL.
+// Runs a command for the named files. `target` may be NULL, and then `option` too.
 static int remote_batch(struct backup_store *store, const char *command, struct slice names,
-                        const char *target)
+                        const char *option, const char *target)
 {
-    struct rclone rclone = {.arguments = {command, "--no-traverse", "--files-from-raw=/dev/stdin",
-                                          root_of(store), target}};
+    struct rclone rclone = {
+        .arguments = {command, "--files-from-raw=/dev/stdin", root_of(store), option, target}};
     FILE *list = temporary_open();
     int err;
 
@@ -92,6 +88,16 @@ static int remote_batch(struct backup_store *store, const char *command, struct 
 bool backup_location_is_url(const char *location)
 {
     return strncmp(location + strcspn(location, ":/"), "://", 3) == 0;
+}
+
+bool backup_location_is_foreign(const char *location)
+{
+    const char *colon = location + strcspn(location, ":/");
+    bool is_time = *colon && colon > location && isdigit((unsigned char)colon[-1]) &&
+                   strspn(colon + 1, "0123456789") == 2;
+
+    return *colon == ':' && !is_time && !backup_location_is_url(location) &&
+           access(location, F_OK) != 0;
 }
 
 static int lock_take(struct backup_store *store, const char *job)
@@ -113,22 +119,62 @@ static int lock_take(struct backup_store *store, const char *job)
     return ERR_PRECONDITION;
 }
 
+// Ends the root with one slash. With `collapses`, it also drops the empty segments.
+static void root_set(struct backup_store *store, bool collapses)
+{
+    struct buffer *root = &store->root;
+
+    root->size = 0;
+    buffer_add_format(root, "%s", store->is_remote ? ":s3:" : "");
+    for (const char *at = store->location + (store->is_remote ? strlen(scheme) : 0); *at; at++) {
+        if (!collapses || *at != '/' || at[1] != '/')
+            buffer_add_u8(root, (uint8_t)*at);
+    }
+    while (root->size && root->data[root->size - 1] == '/')
+        root->size--;
+    buffer_add_u8(root, '/');
+}
+
+static void file_note(void *data, const char *name, uint64_t size)
+{
+    (void)name, (void)size;
+    *(bool *)data = true;
+}
+
+// Old versions of rclone drop an empty segment when they write, but not when they list. Newer
+// ones keep it, so a backup may already exist under the literal prefix.
+static int remote_open(struct backup_store *store)
+{
+    bool has_files = false;
+    int err = 0;
+
+    if (strstr(root_of(store), "/./") || strstr(root_of(store), "/../"))
+        return backup_store_fail(store, ERR_INVALID, "give an S3 prefix without . and ..");
+    rclone_configure();
+    if (strstr(root_of(store), "//"))
+        err = backup_store_list(store, file_note, &has_files);
+    root_set(store, !has_files);
+    return err;
+}
+
 int backup_store_open(struct backup_store *store, const char *location, const char *job)
 {
     *store =
         (struct backup_store){.location = location, .is_remote = backup_location_is_url(location)};
-    if (!store->is_remote && *location)
-        return job ? lock_take(store, job) : 0;
-    if (strncmp(location, scheme, strlen(scheme)) != 0 || !strcspn(location + strlen(scheme), "/"))
+    if (!*location || (store->is_remote && (strncmp(location, scheme, strlen(scheme)) != 0 ||
+                                            !strcspn(location + strlen(scheme), "/"))))
         return backup_store_fail(store, ERR_INVALID, "give a directory or s3://BUCKET/PREFIX");
-    rclone_configure();
-    return 0;
+    root_set(store, false);
+    if (store->is_remote)
+        return remote_open(store);
+    return job ? lock_take(store, job) : 0;
 }
 
 void backup_store_close(struct backup_store *store)
 {
     if (store->lock)
         (void)close(store->lock);
+    buffer_done(&store->root);
     buffer_done(&store->path);
     buffer_done(&store->temporary);
     table_done(&store->cache);
@@ -188,6 +234,18 @@ int backup_store_list(struct backup_store *store, backup_store_visit *visit, voi
     return errno_check(store, error) ? ERR_INVALID : 0;
 }
 
+// A listing of an empty prefix costs one request, however large the backup is.
+bool backup_store_responds(struct backup_store *store)
+{
+    struct rclone rclone = {.arguments = {"lsf", path_of(store, slice_of_text(".empty/"))}};
+    char why[sizeof store->why];
+
+    if (!store->is_remote)
+        return access(store->location, R_OK | X_OK) == 0;
+    rclone_start(&rclone);
+    return rclone_finish(&rclone, why, sizeof why) == 0;
+}
+
 // ---- reading ------------------------------------------------------------------------------------
 
 struct download {
@@ -212,22 +270,18 @@ static void download_take(void *data, const char *name, uint64_t size)
     (void)unlink(path);
 }
 
-int backup_store_prefetch(struct backup_store *store, struct slice names)
+void backup_store_prefetch(struct backup_store *store, struct slice names)
 {
     char directory[PATH_MAX];
-    int err;
 
     table_done(&store->cache);
     arena_reset(&store->arena);
-    if (!names.size)
-        return 0;
     (void)snprintf(directory, sizeof directory, "%s/quorate-backup-XXXXXX", temporary_directory());
-    if (!mkdtemp(directory))
-        return errno_check(store, errno);
-    err = remote_batch(store, "copy", names, directory);
+    if (!names.size || !mkdtemp(directory))
+        return;
+    (void)remote_batch(store, "copy", names, "--no-traverse", directory);
     (void)directory_list(directory, download_take, &(struct download){store, directory});
     (void)rmdir(directory);
-    return err;
 }
 
 void backup_stream_open(struct backup_stream *stream, struct backup_store *store, const char *name,
@@ -237,7 +291,7 @@ void backup_stream_open(struct backup_stream *stream, struct backup_store *store
     const char *path = path_of(store, slice_of_text(name));
     char option[32];
 
-    *stream = (struct backup_stream){0};
+    *stream = (struct backup_stream){.name = name};
     if (store->is_remote && !cached) {
         (void)snprintf(option, sizeof option, "--offset=%" PRIu64, offset);
         // A retry would print the file's beginning again.
@@ -272,6 +326,9 @@ int backup_stream_close(struct backup_stream *stream, struct backup_store *store
         (void)fclose(stream->file);
     if (!stream->has_failed) // rclone fails if the reader stops early
         return 0;
+    // Old versions of rclone print nothing and succeed if the store refuses to describe the file.
+    if (!err && stream->rclone.arguments[0])
+        err = remote_batch(store, "md5sum", slice_of_text(stream->name), "--no-traverse", NULL);
     if (err)
         return err;
     return backup_store_fail(store, stream->error == EIO ? ERR_DAMAGED : ERR_IO,
@@ -299,6 +356,28 @@ int backup_store_create(struct backup_store *store)
     return file;
 }
 
+// After an upload whose reply was lost, rclone's retry finds the file that it has stored itself.
+// The end of a file has a random ID and the checksum of the rest.
+static int existing_check(struct backup_store *store, int file, const char *name)
+{
+    uint8_t ours[1024], theirs[sizeof ours];
+    off_t size = lseek(file, 0, SEEK_END);
+    size_t count = size >= 0 && size < (off_t)sizeof ours ? (size_t)size : sizeof ours;
+    struct backup_stream stream;
+    bool is_ours;
+
+    if (pread(file, ours, count, size - (off_t)count) != (ssize_t)count)
+        return errno_check(store, EIO);
+    backup_stream_open(&stream, store, name, (uint64_t)size - count);
+    is_ours = backup_stream_read(&stream, theirs, count) && memcmp(ours, theirs, count) == 0;
+    if (backup_stream_close(&stream, store) && !backup_store_responds(store))
+        return ERR_IO;
+    return is_ours ? 0
+                   : backup_store_fail(
+                         store, ERR_PRECONDITION,
+                         "the file exists; another process may be writing to this backup");
+}
+
 // rclone opens the unlinked file through /dev/stdin, so it can send a checksum and retry.
 int backup_store_commit(struct backup_store *store, int file, const char *name)
 {
@@ -306,10 +385,12 @@ int backup_store_commit(struct backup_store *store, int file, const char *name)
     struct rclone upload = {.arguments = {"copyto", "--copy-links", "--ignore-existing",
                                           "--error-on-no-transfer", "/dev/stdin", path},
                             .input = file};
+    int err;
 
-    if (store->is_remote)
-        return remote_run(store, upload);
-    return errno_check(store, file_commit(file, (const char *)store->temporary.data, path));
+    if (!store->is_remote)
+        return errno_check(store, file_commit(file, (const char *)store->temporary.data, path));
+    err = remote_run(store, upload);
+    return err == ERR_PRECONDITION ? existing_check(store, file, name) : err;
 }
 
 void backup_store_release(struct backup_store *store, int file)
@@ -328,10 +409,11 @@ int backup_store_touch(struct backup_store *store, const char *name)
     return errno_check(store, file_replace(path, (struct slice){0}, S_IRUSR | S_IWUSR));
 }
 
+// rclone finds the files by a listing, which works even for files that it may not read.
 int backup_store_remove(struct backup_store *store, struct slice names)
 {
     if (store->is_remote && names.size)
-        return remote_batch(store, "delete", names, NULL);
+        return remote_batch(store, "delete", names, NULL, NULL);
     for (size_t start = 0, end = 0; end < names.size; end++) {
         if (names.data[end] != '\n')
             continue;

@@ -15,7 +15,7 @@ struct backup_store {
     char why[600];
     // private
     int lock; // 0: none
-    struct buffer path, temporary;
+    struct buffer root, path, temporary;
     struct table cache; // slices in the arena, by the hash of the file's name
     struct arena arena;
 };
@@ -27,6 +27,12 @@ void backup_store_close(struct backup_store *store);
 
 bool backup_location_is_url(const char *location);
 
+// Whether the location looks like the NAME:PATH of rclone or rsync, and is no existing directory.
+bool backup_location_is_foreign(const char *location);
+
+// Tells a file that cannot be read from a store that has failed. `why` does not change.
+bool backup_store_responds(struct backup_store *store);
+
 // Sets `why` and returns `err`.
 int backup_store_fail(struct backup_store *store, int err, const char *why);
 
@@ -35,10 +41,12 @@ typedef void backup_store_visit(void *data, const char *name, uint64_t size);
 int backup_store_list(struct backup_store *store, backup_store_visit *visit, void *data);
 
 // Downloads small files together, in place of the previous ones. Each name ends with a line feed.
-int backup_store_prefetch(struct backup_store *store, struct slice names);
+// A file that fails is left out, so that only a reader of that file sees the error.
+void backup_store_prefetch(struct backup_store *store, struct slice names);
 
 // Reads a file sequentially.
 struct backup_stream {
+    const char *name;
     FILE *file;
     struct rclone rclone;
     bool has_failed;

@@ -35,6 +35,7 @@ static int file_survey(struct backup_set *set, size_t index, bool reads_lines)
     int err = file_read(set, index, reads_lines, &label);
 
     file->is_corrupt = err == ERR_DAMAGED;
+    file->is_unreadable = err == ERR_IO;
     file->fault = err ? arena_text(&set->arena, "%s", set->store.why)
                       : backup_set_link_fault(set, index, &label, index ? file[-1].id : 0);
     file->is_intact = !file->fault && (file->is_base || file[-1].is_intact);
@@ -58,7 +59,7 @@ static int files_survey(struct backup_set *set, enum backup_survey_scope scope, 
         int err = file_survey(set, i, scope == SURVEY_LINES);
 
         *out_has_fault |= set->files[i].fault != NULL;
-        if (err && err != ERR_DAMAGED)
+        if (err && !backup_set_can_skip(set, err))
             return err;
     }
     return 0;

@@ -369,8 +369,8 @@ static int point_make(struct backup *backup, bool is_last)
 
     do {
         if (chain->is_broken)
-            code =
-                generation_start(backup, "a file of the newest generation is missing or corrupt");
+            code = generation_start(
+                backup, "a file of the newest generation is missing, corrupt or unreadable");
         else if (backup_chain_is_long(chain) && !is_signalled)
             code = generation_start(backup, "the changes have outgrown the previous one");
         if (!code)

@@ -125,8 +125,10 @@ static int verify_conclude(struct cli *cli, struct backup_set *set, bool *out_wa
     struct backup_comparison keys = {0};
     int code, compared = 0;
 
-    for (size_t i = 0; i < set->count; i++)
-        backup_set_mark(set, &set->files[i], set->files[i].is_corrupt);
+    for (size_t i = 0; i < set->count; i++) {
+        if (!set->files[i].is_unreadable)
+            backup_set_mark(set, &set->files[i], set->files[i].is_corrupt);
+    }
     code = survey_conclude(set);
     if (options.against_cluster && newest)
         compared = backup_compare(cli, set, (size_t)(newest - set->files), &keys);

@@ -24,9 +24,20 @@ static struct prune_options {
 
 #define AT(field) OPTION_AT(struct prune_options, field)
 
+// In other backup tools, 6m means six months.
+static int before_read(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    int err = backup_time_read(row, at, text, why);
+
+    if (!err && text[strlen(text) - 1] == 'm')
+        complain("--before %s means minutes; write %sin for minutes, or %so for months", text, text,
+                 text);
+    return err;
+}
+
 static const struct option_row rows[] = {
     {"before", "TIME", "Keep everything restorable since this time, or this long ago, such as 7d",
-     backup_time_read, AT(before_ms), .repeat = OPTION_ONCE},
+     before_read, AT(before_ms), .repeat = OPTION_ONCE},
     {"keep-daily", "COUNT", "Keep the last point of each of the last COUNT days that have one",
      option_number, AT(keep[PERIOD_DAY]), NULL, 0, KEEP_MAX, .later = true, .repeat = OPTION_LAST},
     {"keep-weekly", "COUNT", "The same for weeks, which begin on Monday", option_number,
@@ -47,6 +58,7 @@ struct pruning {
     size_t end;       // the files from here on are not touched
     bool *is_kept;    // by file: its restore point remains
     bool *is_removed; // by file; a file with both flags is merged into a base
+    bool *is_held;    // by file: its generation remains, because a file in it cannot be read
 };
 
 // ---- the plan -----------------------------------------------------------------------------------
@@ -64,6 +76,23 @@ static uint64_t period_of(enum period period, uint64_t time_ms)
     return (uint64_t)date.tm_year * 12 + (uint64_t)date.tm_mon;
 }
 
+// The time of an unreadable file is unknown, so it may be the last point of a period.
+static void generation_hold(struct pruning *pruning, size_t index)
+{
+    const struct backup_set *set = &pruning->set;
+    size_t i = backup_set_base(set, index);
+
+    if (pruning->is_held[index] || index >= pruning->end)
+        return;
+    backup_set_complain(set, &set->files[index],
+                        "keeping this file and its generation, which may have a point that a "
+                        "--keep option selects");
+    do {
+        pruning->is_held[i] = true;
+        pruning->is_kept[i] = set->files[i].is_point;
+    } while (++i < set->count && !set->files[i].is_base);
+}
+
 static void periods_keep(struct pruning *pruning, enum period period)
 {
     uint32_t left = options.keep[period];
@@ -72,6 +101,8 @@ static void periods_keep(struct pruning *pruning, enum period period)
     for (size_t i = pruning->set.count; left && i-- > 0;) {
         const struct backup_entry *file = &pruning->set.files[i];
 
+        if (file->is_unreadable)
+            generation_hold(pruning, i);
         if (!file->is_point || period_of(period, file->until_ms) == previous)
             continue;
         previous = period_of(period, file->until_ms);
@@ -90,7 +121,7 @@ static void stretch_plan(struct pruning *pruning, size_t first, size_t point)
     while (needed > first && !files[needed].is_base)
         merges |= files[--needed].is_point;
     for (size_t i = first; i <= point; i++)
-        pruning->is_removed[i] = merges || i < needed;
+        pruning->is_removed[i] = !pruning->is_held[i] && (merges || i < needed);
 }
 
 static void plan_make(struct pruning *pruning)
@@ -99,6 +130,7 @@ static void plan_make(struct pruning *pruning)
 
     pruning->is_kept = memory_new(set->count * sizeof(bool));
     pruning->is_removed = memory_new(set->count * sizeof(bool));
+    pruning->is_held = memory_new(set->count * sizeof(bool));
     for (size_t i = set->count; !pruning->end && i-- > 0;) {
         pruning->is_kept[i] = set->files[i].is_point;
         if (pruning->is_kept[i] &&
@@ -229,6 +261,8 @@ static int successors_prepare(struct pruning *pruning)
     int code = 0;
 
     for (size_t i = 0; !code && i < pruning->end; i++) {
+        if (pruning->is_held[i] && !set->files[i].is_intact)
+            continue;
         if (pruning->is_removed[i] && pruning->is_kept[i])
             code = point_merge(pruning, i, &line);
         else if (!pruning->is_removed[i] && follows_removal)
@@ -251,7 +285,8 @@ static int pruning_run(struct pruning *pruning)
         return err_exit(ERR_NOT_FOUND);
     }
     if (!code && !set->files[set->count - 1].is_intact) {
-        complain("backup prune: the newest generation is damaged; run quorate backup first");
+        complain("backup prune: the newest generation is damaged or unreadable; run quorate backup "
+                 "first");
         code = err_exit(ERR_DAMAGED);
     }
     if (!code)
@@ -289,6 +324,7 @@ int command_backup_prune(struct cli *cli)
         code = pruning_run(&pruning);
     free(pruning.is_kept);
     free(pruning.is_removed);
+    free(pruning.is_held);
     backup_set_close(&pruning.set);
     return code;
 }
