@@ -164,6 +164,19 @@ static enum source_step export_end(struct source *source)
     return SOURCE_WRONG;
 }
 
+void export_check_count(struct source *source, uint64_t distinct_keys)
+{
+    if (!source->export->has_manifest || distinct_keys == source->total)
+        return;
+    source->input.name = source->cli->arguments[0];
+    source_report_loss(source,
+                       "the manifest counts %" PRIu64 " items, but the data files have %" PRIu64
+                       " distinct keys: %s",
+                       source->total, distinct_keys,
+                       distinct_keys < source->total ? "fetch the missing files and load again"
+                                                     : "a file belongs to another export");
+}
+
 enum source_step export_take(struct source *source, bool may_wait)
 {
     struct export *export = source->export;

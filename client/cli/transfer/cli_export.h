@@ -15,4 +15,7 @@ void export_close(struct source *source);
 // flight are reported with the name of their own file.
 enum source_step export_take(struct source *source, bool may_wait);
 
+// Reports a loss unless the manifest, if there is one, counts this many items.
+void export_check_count(struct source *source, uint64_t distinct_keys);
+
 #endif

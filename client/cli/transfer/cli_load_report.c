@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/transfer/cli_definition.h"
+#include "client/cli/transfer/cli_export.h"
 #include "client/cli/transfer/cli_redis.h"
 #include "client/lib/result.h"
 #include "node/data/hash.h"
@@ -326,16 +327,18 @@ void load_report_key(struct load *load)
                          slice_of(&one, sizeof one));
 }
 
-// An export has each key once, so there a repetition means that the table has the wrong keys.
+// An export has each key once, so there a repetition means that the table has the wrong keys, or
+// that a file is present twice. Such a copy can make up for the lines of a missing file.
 static void repetitions_report(struct load *load)
 {
     struct occurrence one, previous = {0};
     struct sort_key key, previous_key = {0};
-    uint64_t count = 0, lines[2] = {0};
+    uint64_t count = 0, distinct = 0, lines[2] = {0};
     struct source *source = &load->source;
 
     for (struct slice payload; sorter_take(&load->keys, &key, &payload); previous_key = key) {
         memcpy(&one, payload.data, sizeof one);
+        distinct += !sort_key_equal(key, previous_key);
         if (sort_key_equal(key, previous_key) && one.value_hash != previous.value_hash &&
             !count++) {
             lines[0] = previous.line;
@@ -353,6 +356,8 @@ static void repetitions_report(struct load *load)
                            " items replaced other items with the same key: check that table %s "
                            "has the partition key and sort key of the exported table",
                            count, load_options.table);
+    } else if (source->export && !load->bad_lines) {
+        export_check_count(source, distinct);
     } else if (count) {
         complain("%s: %" PRIu64 " records repeat a key with another value, such as lines %" PRIu64
                  " and %" PRIu64,

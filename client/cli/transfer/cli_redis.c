@@ -370,10 +370,8 @@ static void server_end(struct source *source)
                            after.field_expiries);
     if (redis->master->slots && !has_same_slots(redis))
         source_report_loss(source, "slots were moving during the copy, so keys can be missing");
-    if (load_options.dry_run) {
-        redis_link_add(&redis->link, (struct slice){0}, "INFO commandstats");
-        redis_usage_report(source->input.name, redis_link_reply(&redis->link).text);
-    }
+    if (load_options.dry_run)
+        redis_usage_report(&redis->link, source->input.name);
     redis->master = NULL;
 }
 

@@ -318,6 +318,8 @@ static enum source_step tsv_read(struct source *source, struct slice line)
                  source->input.name, (unsigned long long)source->input.number);
     if (!record_read_tsv(line, &source->record, source->why)) {
         quotes_tell(source);
+        if (!load_options.header && source->cli->format != FORMAT_TSV)
+            table_title_note(source);
         return SOURCE_RECORD;
     }
     size = strlen(source->why);
@@ -366,6 +368,8 @@ enum source_step source_take(struct source *source, bool may_wait)
         struct slice line;
         enum source_step taken = source_take_line(source, may_wait, &line);
 
+        if (taken == SOURCE_ENDED && source->kind == SOURCE_TSV)
+            table_title_report(source);
         if (taken == SOURCE_ENDED)
             return source->kind == SOURCE_TABLE ? table_end(source) : SOURCE_ENDED;
         if (taken != SOURCE_RECORD)

@@ -44,6 +44,9 @@ struct source {
     bool has_quotes;    // and has been told so
     bool has_buckets;   // that a foreign record names, which has been reported
     struct marks marks; // of JSON lines
+    // the first records of a TSV file, see table_title_note
+    uint32_t sampled;
+    unsigned title_traits; // that set the first record apart; 0 once it has been reported
     // a table
     bool has_separator; // it was given, and is not guessed
     struct csv_fields fields;
@@ -104,6 +107,11 @@ char table_separator(struct slice line);
 
 // Whether these two can hardly be anything but the names of a key column and a value column.
 bool table_are_usual_names(struct slice key, struct slice value);
+
+// Follows the first records of a TSV file, and warns if the very first looks like a title.
+// table_title_report ends the sample early.
+void table_title_note(struct source *source);
+void table_title_report(struct source *source);
 
 // Refuses a file whose columns or heading were still unclear at its end.
 enum source_step table_end(struct source *source);

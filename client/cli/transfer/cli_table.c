@@ -124,6 +124,49 @@ static enum source_step bad(struct source *source, const char *why)
     return SOURCE_BAD;
 }
 
+// ---- titles of TSV files ------------------------------------------------------------------------
+
+enum { KEY_HAS_SPACE = 1, KEY_IS_TEXT = 2, VALUE_IS_EMPTY = 4, ONLY_WORDS = 8, ABOVE_HEADING = 16 };
+
+static unsigned traits_of(struct slice key, struct slice value)
+{
+    bool has_digit = false;
+
+    for (size_t i = 0; i < key.size; i++)
+        has_digit |= key.data[i] >= '0' && key.data[i] <= '9';
+    return (memchr(key.data, ' ', key.size) ? KEY_HAS_SPACE : 0U) |
+           (is_numeric(key) ? 0U : KEY_IS_TEXT) | (value.size ? 0U : VALUE_IS_EMPTY) |
+           (has_digit || is_numeric(value) ? 0U : ONLY_WORDS);
+}
+
+void table_title_report(struct source *source)
+{
+    if (source->title_traits && source->sampled > 2)
+        complain(
+            "%s: the first line looks like a title or a heading, but is read as a key and a "
+            "value; remove it from the file and delete its key, or confirm it with --format tsv",
+            source->input.name);
+    source->title_traits = 0;
+}
+
+// Any line with one tab is a valid record, so this only warns. The second line may be a heading.
+void table_title_note(struct source *source)
+{
+    struct slice key = slice_of_bytes(record_key(&source->record).key);
+    struct slice value = slice_of_bytes(record_value(&source->record, 0));
+
+    if (source->sampled == SAMPLE_ROWS)
+        return;
+    if (++source->sampled == 1)
+        source->title_traits = traits_of(key, value);
+    else if (source->sampled <= TITLES_MAX && table_are_usual_names(key, value))
+        source->title_traits |= ABOVE_HEADING;
+    else if (source->sampled > 2)
+        source->title_traits &= ~traits_of(key, value);
+    if (source->sampled == SAMPLE_ROWS)
+        table_title_report(source);
+}
+
 // ---- choosing -----------------------------------------------------------------------------------
 
 static enum source_step columns_unchosen(struct source *source)

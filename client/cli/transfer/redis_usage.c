@@ -53,14 +53,34 @@ static void line_classify(const char *line, struct buffer lists[FINDINGS])
     }
 }
 
-void redis_usage_report(const char *address, struct slice commandstats)
+static char *info_fetch(struct redis_link *link, const char *command, struct buffer *out)
+{
+    redis_link_add(link, (struct slice){0}, command);
+    out->size = 0;
+    buffer_add_slice(out, redis_link_reply(link).text);
+    buffer_add_u8(out, 0);
+    return (char *)out->data;
+}
+
+// A replica counts only the effects of its master's writes, and the reads of its own clients.
+static void replica_report(const char *address, const char *info)
+{
+    const char *fields = strstr(info, "\nmaster_host:");
+    char host[256], port[8];
+
+    if (fields && sscanf(fields, " master_host:%255[!-~] master_port:%7[0-9]", host, port) == 2)
+        complain("%s: this is a replica, so its statistics lack the commands that the application "
+                 "sends to the master; repeat --dry-run with --from-redis %s%s%s:%s",
+                 address, strchr(host, ':') ? "[" : "", host, strchr(host, ':') ? "]" : "", port);
+}
+
+void redis_usage_report(struct redis_link *link, const char *address)
 {
     struct buffer lists[FINDINGS] = {0}, text = {0};
     char *rest;
 
-    buffer_add_slice(&text, commandstats);
-    buffer_add_u8(&text, 0);
-    rest = (char *)text.data;
+    replica_report(address, info_fetch(link, "INFO replication", &text));
+    rest = info_fetch(link, "INFO commandstats", &text);
     if (!strstr(rest, "cmdstat_"))
         complain("%s: the server has no INFO commandstats, so its commands were not checked",
                  address);

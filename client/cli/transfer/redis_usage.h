@@ -3,9 +3,9 @@
 #ifndef CLIENT_CLI_TRANSFER_REDIS_USAGE_H
 #define CLIENT_CLI_TRANSFER_REDIS_USAGE_H
 
-#include "base/slice.h"
+#include "client/cli/transfer/redis_link.h"
 
-// Prints warnings for the reply of the server at `address` to INFO commandstats.
-void redis_usage_report(const char *address, struct slice commandstats);
+// Prints warnings about the statistics of the linked server, whose address is `address`.
+void redis_usage_report(struct redis_link *link, const char *address);
 
 #endif

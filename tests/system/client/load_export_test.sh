@@ -69,6 +69,18 @@ rm "$export/data/a.json.gz"
 says 2 load --table links "$export"
 has 'the manifest counts 302 items, but the data files have only 2'
 says 0 load --table links --partial "$export"
+# A copy of one file makes up for the lines of a missing one.
+mkdir -p "$TMPDIR/twice/data"
+echo '{"itemCount":20}' >"$TMPDIR/twice/manifest-summary.json"
+seq 10 | sed 's/.*/{"Item":{"code":{"S":"twice&"}}}/' >"$TMPDIR/twice/data/a.json"
+gzip -k "$TMPDIR/twice/data/a.json"
+says 2 load --table links "$TMPDIR/twice"
+has 'counts 20 items, but the data files have 10 distinct keys'
+echo '{"itemCount":10}' >"$TMPDIR/twice/manifest-summary.json"
+says 0 load --table links "$TMPDIR/twice"
+echo '{"Item":{"code":{"S":"stray"}}}' >"$TMPDIR/twice/data/b.json"
+says 2 load --table links "$TMPDIR/twice"
+has 'another export'
 says 2 load --table links "$export/data"
 has 'no manifest-summary.json'
 says 2 load --table links --dry-run "$export"

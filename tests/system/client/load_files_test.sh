@@ -96,6 +96,21 @@ check_headings() {
     says 1 get -b "b$files" sku
 }
 
+check_titles() {
+    local title
+    for title in 'Price list\tMay\na\tx\nb\ty' 'Report\t\nsku\tcity\na\tx' 'sku\tcity\n1\tx\n2\ty' \
+        'sku\tprice\na\t1\nb\t2' 'Report\tMay\nkey\tvalue\na\tx' "Report\tMay$(seq -f '\n%g\tx' 200 | tr -d '\n')"; do
+        printf '%b\n' "$title" >file
+        says 0 load -b titles file
+        has 'the first line looks like a title'
+    done
+    says 0 load -b titles file --format tsv
+    [[ $out != *title* ]] || fail "a warning despite --format tsv: $out"
+    printf 'New York\tx\nGraz\ty\nLinz\tz\nSan Jose\t\n' >file
+    says 0 load -b titles file
+    [[ $out != *title* ]] || fail "a warning about a record: $out"
+}
+
 check_endings() {
     printf 'a\t1\nb\t2' >file
     says 0 load -b endings file
@@ -167,6 +182,7 @@ done
 nodes_found 64
 check_tables
 check_headings
+check_titles
 check_endings
 check_lines
 check_foreign

@@ -91,6 +91,11 @@ has '301 written'
 [ "$(at "$port" DBSIZE)" = 152 ] || fail 'Redis has evicted keys'
 cmp <(seq 150000 && echo) <(at "$ours" GET book) || fail 'a string that was read in pieces differs'
 
+master=$port
+at "$master" CONFIG SET repl-diskless-sync yes repl-diskless-sync-delay 0 maxmemory 0 >/dev/null
+redis_start --replicaof 127.0.0.1 "$master" --dbfilename replica.rdb
+SOON_HAS="this is a replica*--from-redis 127.0.0.1:$master" soon 0 load --from-redis "127.0.0.1:$port" --dry-run
+
 # A quorate node cannot be a master, so this replica never synchronizes.
 redis_start --replicaof 127.0.0.1 "$ours"
 says 2 load --from-redis "127.0.0.1:$port"
