@@ -394,16 +394,56 @@ static const struct command *command_find(int argc, char **argv, int *out_words)
     return NULL;
 }
 
+// Appends the commands that a user of another store, or one who omits the group, may mean.
+static void suggestions_add(const char *word, struct buffer *out)
+{
+    static const char *const others[][2] = {{"members", "cluster status"},
+                                            {"member", "cluster status"},
+                                            {"nodes", "cluster status"},
+                                            {"health", "cluster status"},
+                                            {"info", "cluster status"},
+                                            {"delete", "del"},
+                                            {"rm", "del"},
+                                            {"remove", "del"},
+                                            {"ls", "keys"},
+                                            {"list", "keys"},
+                                            {"scan", "keys"},
+                                            {"buckets", "bucket list"},
+                                            {"incr", "counter add"},
+                                            {"import", "load"},
+                                            {"export", "dump"},
+                                            {"users", "user list"},
+                                            {"version", "--version"}};
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (strcmp(word, others[i][0]) == 0)
+            buffer_add_format(out, "quorate %s", others[i][1]);
+    }
+    for (int i = 0; i < COMMANDS; i++) {
+        const char *space = strchr(commands[i].name, ' ');
+
+        if (space && strcmp(space + 1, word) == 0)
+            buffer_add_format(out, "%squorate %s", out->size ? " or " : "", commands[i].name);
+    }
+}
+
 static _Noreturn void command_unknown(int argc, char **argv)
 {
     bool wants_help = argc == 2 && !strcmp(argv[1], "--help");
+    struct buffer meant = {0};
 
+    if (argc > 0)
+        suggestions_add(argv[0], &meant);
     if (argc == 0)
         usage(stderr);
     else if (group_usage(argv[0], wants_help ? stdout : stderr))
         exit(wants_help ? 0 : EXIT_USAGE);
+    else if (meant.size)
+        complain("unknown command %s; did you mean %.*s?", argv[0], (int)meant.size,
+                 (const char *)meant.data);
     else
         complain("unknown command %s; quorate --help lists the commands", argv[0]);
+    buffer_done(&meant);
     exit(EXIT_USAGE);
 }
 
@@ -479,6 +519,12 @@ int main(int argc, char **argv)
     streams_hold();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)atexit(stdio_end);
+    if (argc > 2 && !strcmp(argv[1], "help") && argv[2][0] != '-') {
+        static char help[] = "--help";
+
+        (void)memmove(argv + 1, argv + 2, (size_t)(argc - 2) * sizeof *argv);
+        argv[argc - 1] = help;
+    }
     if (argc > 1 && (!strcmp(argv[1], "--help") || !strcmp(argv[1], "help"))) {
         usage(stdout);
         return 0;

@@ -6,6 +6,7 @@
 #include "node/io/config/log_text.h"
 #include "node/io/config/places.h"
 #include "node/io/crash.h"
+#include "node/io/preflight.h"
 #include "node/io/service.h"
 #include "node/io/supervisor.h"
 #include "node/store/tree/lmdb_fault.h"
@@ -31,8 +32,15 @@ static void act_as_init(void)
 
 static int run(struct settings *settings)
 {
-    int code = settings->processes.count > 1 ? supervisor_run(settings) : SUPERVISOR_CHILD;
+    struct buffer why = {0};
+    int code, err = places_await_names(settings, &why);
 
+    if (err == ERR_CONNECT)
+        log_alarm("%.*s", (int)why.size, (const char *)why.data);
+    buffer_done(&why);
+    if (err)
+        return err == ERR_SHUTDOWN ? 0 : err_exit(ERR_IO);
+    code = settings->processes.count > 1 ? supervisor_run(settings) : SUPERVISOR_CHILD;
     return code == SUPERVISOR_CHILD ? service_run(settings) : code;
 }
 
@@ -40,7 +48,7 @@ int main(int argc, char **argv)
 {
     struct settings settings;
     struct buffer why = {0};
-    int code, err;
+    int code;
 
     signal(SIGPIPE, SIG_IGN); // a write to a closed connection is an error, not the end
     if (getpid() == 1)
@@ -50,12 +58,9 @@ int main(int argc, char **argv)
     settings_init(&settings);
     command_line_read(argc, argv, &settings);
     log_configure(settings.log_level, settings.log_json);
-    if (lmdb_version_check(&why))
+    if (lmdb_version_check(&why) || (settings.only_checks && preflight_run(&settings, &why)))
         option_fail("quorate-node", &why);
-    err = places_await_names(&settings, &why);
-    if (err == ERR_CONNECT)
-        log_alarm("%.*s", (int)why.size, (const char *)why.data);
-    code = !err ? run(&settings) : err == ERR_SHUTDOWN ? 0 : err_exit(ERR_IO);
+    code = settings.only_checks ? 0 : run(&settings);
     dev_clean_up();
     buffer_done(&why);
     settings_done(&settings);

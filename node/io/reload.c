@@ -79,14 +79,20 @@ static void apply(const struct reload *reload, const struct settings *fresh)
         if (!row->reloads)
             continue;
         buffer_add_format(&text, "%s%s = ", text.size ? ", " : "", row->name);
-        if (row->words)
-            buffer_add_format(&text, "%s", row->words[option_get(row, fresh)]);
-        else
-            option_add_value(row, option_get(row, fresh), &text);
+        settings_add_value(fresh, row, &text);
     }
-    log_always("SIGHUP: reloaded %s: %.*s; other settings require a restart",
-               reload->settings->config, (int)text.size, (const char *)text.data);
+    log_always("SIGHUP: reloaded %s: %.*s", reload->settings->config, (int)text.size,
+               (const char *)text.data);
     buffer_done(&text);
+}
+
+static void pending_report(const struct settings *running, const struct settings *fresh)
+{
+    for (size_t i = 0; settings_table[i].name; i++) {
+        if (!settings_table[i].reloads && running->digests[i] != fresh->digests[i])
+            log_forced(LOG_WARNING, "SIGHUP: %s has changed, which requires a restart",
+                       settings_table[i].name);
+    }
 }
 
 // A refusal is logged at every level: the operator is waiting for the outcome.
@@ -96,11 +102,13 @@ static void read_settings(const struct reload *reload)
     struct settings fresh;
 
     settings_init(&fresh);
-    if (command_line_read_again(reload->settings, &fresh, &why) == 0)
+    if (command_line_read_again(reload->settings, &fresh, &why) == 0) {
+        pending_report(reload->settings, &fresh);
         apply(reload, &fresh);
-    else
-        log_always("SIGHUP: %.*s; keeping the previous settings", (int)why.size,
+    } else {
+        log_forced(LOG_WARNING, "SIGHUP: %.*s; keeping the previous settings", (int)why.size,
                    (const char *)why.data);
+    }
     settings_done(&fresh);
     buffer_done(&why);
 }

@@ -12,6 +12,8 @@ quorate-node - a node of a quorate key-value cluster
 
 *quorate-node* --dev [_setting_]...
 
+*quorate-node* --check [_setting_]...
+
 *quorate-node* --data _DIR_ --rebuild [_setting_]...
 
 *quorate-node* --data _DIR_ --replace _NAME_ --join _HOST:PORT_ [_setting_]...
@@ -212,6 +214,9 @@ and may be followed by a comment, which begins with a space and _#_ or _;_.
 
 *--rebuild*, *--replace* and *--admin* are command-line options that apply to one start; see
 CORRUPT DATA, LOST MACHINES and SECURITY.
+
+*--check* reads the settings, keys and certificates, prints the settings that differ from the
+defaults, and exits with 0, or with 2 for an error. It opens neither the data nor a port.
 
 Limits, and what happens when they are reached:
 
@@ -419,7 +424,8 @@ To enable encryption in a running cluster, do three rolling restarts: with
 
 SIGHUP: the node reloads its keys and certificates, if it has any, and logs the
 result. From the configuration file it reloads *log-level*, *log-format*,
-*slow-threshold*, *repair-rate*, *repair-keys* and *wan-rate*. It does not reopen the log, which is standard error. Rotate the log by
+*slow-threshold*, *repair-rate*, *repair-keys* and *wan-rate*, and it names every other changed
+setting, which requires a restart. It does not reopen the log, which is standard error. Rotate the log by
 copying and truncating the file, or use the journal.
 
 SIGTERM and SIGINT: the node refuses new requests (SHUTDOWN), finishes the

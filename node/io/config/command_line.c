@@ -19,7 +19,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SETTINGS_MAX = 128 }; // rows of the table
 enum { FILE_SIZE_MAX = 16 << 20 };
 
 #define PROGRAM "quorate-node"
@@ -54,7 +53,6 @@ static int set_from_file(struct file *file, const char *name, const char *value)
         command_line_add_unknown(name, file->why);
         return ERR_INVALID;
     }
-    check(setting - settings_table < SETTINGS_MAX);
     if (file->seen[setting - settings_table] && setting->repeat != OPTION_EACH) {
         buffer_add_format(file->why, "%s is given twice", name);
         return ERR_INVALID;
@@ -330,6 +328,8 @@ static int list_settings(const struct option_row *row, void *into, const char *t
 static const struct option_row start_options[] = {
     {"dev", NULL, "Run a ready single node with all APIs; its data is temporary without --data",
      option_on, OPTION_AT(struct settings, dev), .later = true},
+    {"check", NULL, "Check and print the settings, and read the keys, without starting", option_on,
+     OPTION_AT(struct settings, only_checks), .later = true},
     {"rebuild", NULL, "Move the data aside, start empty and copy the shards from other replicas",
      option_on, OPTION_AT(struct settings, rebuild), .later = true},
     {"replace", "NAME", "Start with an empty directory and replace this permanently lost member",
@@ -343,7 +343,8 @@ static const struct option_row start_options[] = {
 // Also the beginning of an option's name stands for it; but nobody means --port-file by --port.
 static bool is_option(const char *name, size_t size, bool *takes_value)
 {
-    static const char *const flags[] = {"dev", "rebuild", "settings", "help", "usage", "version"};
+    static const char *const flags[] = {"dev",  "check", "rebuild", "settings",
+                                        "help", "usage", "version"};
     const struct option_row *row = settings_table;
     bool is_flag = false;
 
@@ -390,32 +391,33 @@ static struct option_line line_into(struct settings *settings)
                    {.rows = start_options, .into = settings}}};
 }
 
-// Only what can change is taken from the file. The environment and the command line are then read
-// on top of values that they have been read on before, so they cannot fail and end the process.
+// The command line is read last. It has been read before, so only too many gossip timings could
+// make it fail and end the process.
 int command_line_read_again(const struct settings *running, struct settings *fresh,
                             struct buffer *why)
 {
-    const struct option_line line = line_into(fresh);
-    struct settings file;
+    struct settings given;
+    const struct option_line line = line_into(fresh), given_line = line_into(&given);
     struct stat status;
     int err;
 
     if (stat(running->config, &status) == 0 && !S_ISREG(status.st_mode))
         return option_refuse(why, "%s is not a regular file", running->config);
-    settings_init(&file);
+    settings_init(&given);
+    (void)option_read_line(&given_line, running->argc, running->argv);
     if (running->dev)
-        dev_defaults(&file);
-    err = command_line_read_file(running->config, &file, why);
-    for (const struct option_row *row = settings_table; row->text; row++) {
-        if (row->reloads)
-            (void)option_put(row, (char *)fresh + row->at, option_get(row, &file));
-    }
-    settings_done(&file);
+        dev_defaults(fresh);
+    err = command_line_read_file(running->config, fresh, why);
     if (!err)
         err = command_line_read_environment(environ, fresh, why);
-    fresh->join_count = 0;
+    if (!err && fresh->knob_count + given.knob_count > SETTINGS_KNOBS_MAX)
+        err = option_refuse(why, "gossip-timing: give at most %d", SETTINGS_KNOBS_MAX);
+    if (given.join_count)
+        fresh->join_count = 0;
     if (!err)
         (void)option_read_line(&line, running->argc, running->argv);
+    settings_digest(fresh);
+    settings_done(&given);
     return err;
 }
 
@@ -445,6 +447,7 @@ void command_line_read(int argc, char **argv, struct settings *settings)
         (void)option_read_line(&line, argc, argv);
         settings_done(&given);
     }
+    settings_digest(settings);
     settings->argc = argc;
     settings->argv = argv;
     if (processes_resolve(settings, machine_processors(), &why) ||

@@ -148,12 +148,12 @@ void log_line(enum log_level level, const char *format, ...)
     va_end(arguments);
 }
 
-void log_always(const char *format, ...)
+void log_forced(enum log_level level, const char *format, ...)
 {
     va_list arguments;
 
     va_start(arguments, format);
-    put_line(LOG_INFO, format, arguments);
+    put_line(level, format, arguments);
     va_end(arguments);
 }
 

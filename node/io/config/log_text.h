@@ -27,8 +27,10 @@ void log_line(enum log_level level, const char *format, ...) __attribute__((form
 #define log_warning(...) log_line(LOG_WARNING, __VA_ARGS__)
 #define log_alarm(...)   log_line(LOG_ALARM, __VA_ARGS__) // a person must act
 
-// At level info, but written whatever the least level is.
-void log_always(const char *format, ...) __attribute__((format(printf, 1, 2)));
+// Written whatever the least level is.
+void log_forced(enum log_level level, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+#define log_always(...) log_forced(LOG_INFO, __VA_ARGS__)
 
 // For sentences that a stranger can provoke at will: true at most ten times a second, or in so many
 // seconds; what was left out is reported by the next that passes.

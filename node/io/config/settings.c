@@ -3,10 +3,12 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "node/data/hash.h"
 #include "node/data/process.h"
 #include "node/data/region.h"
 #include "node/io/config/log_text.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -482,6 +484,70 @@ const struct option_row *settings_find(const char *name)
         if (strcmp(setting->name, name) == 0)
             return setting;
     return NULL;
+}
+
+static void endpoint_add(const struct endpoint *endpoint, bool shows_port, struct buffer *out)
+{
+    buffer_add_format(out, strchr(endpoint->host, ':') ? "[%s]" : "%s", endpoint->host);
+    if (shows_port)
+        buffer_add_format(out, ":%u", endpoint->port);
+}
+
+static void list_add(const struct settings *settings, option_reader *read, struct buffer *out)
+{
+    for (size_t i = 0; read == add_join && i < settings->join_count; i++) {
+        buffer_add_format(out, "%s", i ? "," : "");
+        endpoint_add(&settings->join[i], true, out);
+    }
+    for (size_t i = 0; read == set_founders && i < settings->founder_count; i++)
+        buffer_add_format(out, "%s%s", i ? "," : "", settings->founders[i]);
+    for (size_t i = 0; read == add_knob && i < settings->knob_count; i++)
+        buffer_add_format(out, "%s%s=%u", i ? "," : "", settings->knobs[i].which->name,
+                          settings->knobs[i].value);
+}
+
+void settings_add_value(const struct settings *settings, const struct option_row *row,
+                        struct buffer *out)
+{
+    const void *at = (const char *)settings + row->at;
+    option_reader *read = row->read;
+
+    if (!row->size) {
+        list_add(settings, read, out);
+    } else if (strncmp(row->argument, "HOST", strlen("HOST")) == 0) {
+        const struct endpoint *endpoint = at;
+
+        if (endpoint->given)
+            endpoint_add(endpoint, endpoint->port || read != set_advertise, out);
+    } else if (read == set_path) {
+        buffer_add_format(out, "%s", *(char *const *)at ? *(char *const *)at : "");
+    } else if (read == set_label || read == set_region || read == set_counts) {
+        buffer_add_format(out, "%s", (const char *)at);
+    } else if (read == set_durability) {
+        buffer_add_format(out, "%s", settings->durability.text);
+    } else if (read == set_processes) {
+        buffer_add_format(out, settings->processes.is_auto ? "auto" : "%u",
+                          settings->processes.count);
+    } else if (row->words) {
+        buffer_add_format(out, "%s", row->words[option_get(row, settings)]);
+    } else {
+        check(read == option_number || read == option_size || read == option_ms);
+        option_add_value(row, option_get(row, settings), out);
+    }
+}
+
+void settings_digest(struct settings *settings)
+{
+    struct buffer text = {0};
+
+    static_assert(sizeof settings_table / sizeof *settings_table <= SETTINGS_MAX, "digests");
+    for (size_t i = 0; settings_table[i].name; i++) {
+        text.size = 0;
+        buffer_add_format(&text, "%s=", settings_table[i].name);
+        settings_add_value(settings, &settings_table[i], &text);
+        settings->digests[i] = hash_64(buffer_slice(&text));
+    }
+    buffer_done(&text);
 }
 
 static unsigned smaller(unsigned a, unsigned b)

@@ -12,6 +12,7 @@
 #include "node/store/engine.h"
 
 enum {
+    SETTINGS_MAX = 128,      // rows of the table
     SETTINGS_JOIN_MAX = 32,  // addresses to join by
     SETTINGS_LABEL_MAX = 63, // bytes of a name, zone or host label
     SETTINGS_HOST_MAX = 255,
@@ -136,6 +137,7 @@ struct settings {
     char *port_file;   // NULL: none
     // For one start: no rows, so that no configuration file has them.
     bool dev;            // --dev
+    bool only_checks;    // --check
     bool rebuild;        // --rebuild
     const char *replace; // --replace; NULL: nobody
     const char *admin;   // --admin; a file. NULL: none
@@ -172,10 +174,11 @@ struct settings {
     // The command line, to be read again on SIGHUP.
     int argc;
     char **argv;
+    uint64_t digests[SETTINGS_MAX]; // by row: of the value as given, before others are derived
 };
 
 // All rows, over struct settings. Those that are `rare` are shown by --settings, not by --help;
-// those with a `mark` may be given several times in a file.
+// those with OPTION_EACH may be given several times in a file.
 extern const struct option_row settings_table[];
 
 // Everything at its default.
@@ -183,6 +186,13 @@ void settings_init(struct settings *settings);
 void settings_done(struct settings *settings);
 
 const struct option_row *settings_find(const char *name);
+
+// Appends the value of a setting as one would type it.
+void settings_add_value(const struct settings *settings, const struct option_row *row,
+                        struct buffer *out);
+
+// Fills in `digests`.
+void settings_digest(struct settings *settings);
 
 // The known name that differs least, NULL when none is close.
 const char *settings_nearest(const char *name);

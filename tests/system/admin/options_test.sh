@@ -122,6 +122,16 @@ run 2 quorate dump -b orders --bucket users --help
 run 0 quorate-sim placement balance -s static --keys 100 --theta 0 -n 3 -n 7 --format json --format csv
 has ',7,'
 
+for pair in 'status:cluster status' 'members:cluster status' 'delete:del'; do
+    says 2 "${pair%:*}"
+    has "did you mean quorate ${pair#*:}"
+done
+for command in put cluster 'cluster status'; do
+    # shellcheck disable=SC2086
+    says 0 help $command
+    has "Usage: quorate $command "
+done
+
 says 0 put --ttl 3600 --help
 has '--ttl 3600 means 3600 milliseconds (3.6 s); for 3600 seconds, write --ttl 1h'
 says 0 put --ttl 3600s --help

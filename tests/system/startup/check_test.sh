@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# quorate-node --check, and what a reload says about settings that require a restart.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+# shellcheck source=tests/lib/processes.sh
+. tests/lib/processes.sh
+cd "$TMPDIR" || exit 1
+
+# checks CODE WORDS LINE...
+checks() {
+    printf '%s\n' 'data = data' "${@:3}" >check.conf
+    out=$(timeout 60 "$QUORATE_BIN/quorate-node" --config check.conf --check 2>&1)
+    [ $? = "$1" ] || fail "${*:3}: the exit code is not $1: $out"
+    has "$2"
+}
+
+checks 0 'The configuration is valid.' 'memory = 1024M' 'join = 127.0.0.1' 'join = 127.0.0.2:1'
+has 'memory = 1G'
+has 'join = 127.0.0.1:7401,127.0.0.2:1'
+[ ! -e data ] || fail 'the check has created the data directory'
+checks 2 'did you mean memory?' 'memroy = 1G'
+checks 2 'requires tls' 'client-cert = yes'
+checks 2 'listen and http both use port 7400' 'http = 0.0.0.0:7400'
+checks 2 absent.key 'gossip-key = absent.key'
+checks 2 absent.key 'cluster-key = absent.key'
+checks 2 absent.login 'bootstrap-admin = absent.login'
+checks 2 'TLS: ' 'tls = required' 'tls-ca = ca.crt' 'tls-cert = n1.pem'
+says 0 cert init
+says 0 cert node n1 127.0.0.1
+checks 0 'tls = required' 'tls = required' 'tls-ca = ca.crt' 'tls-cert = n1.pem'
+: >data
+checks 2 'Not a directory'
+
+# reloads NAMES LINE...: each process names exactly these settings.
+reloads() {
+    printf '%s\n' "${@:2}" >n1.conf
+    : >n1.log
+    kill -HUP "${supervisors[1]}"
+    await 'process 1 reloads' logged 1 '[1] SIGHUP: reloaded'
+    await 'process 2 reloads' logged 1 '[2] SIGHUP: reloaded'
+    for process in 1 2; do
+        out=$(sed -n "s/.*\[$process\] SIGHUP: \(.*\) has changed, which requires a restart/\1/p" n1.log | xargs)
+        [ "$out" = "$1" ] || fail "process $process names '$out' instead of '$1'"
+    done
+}
+
+first=('zone = a-long-name' 'feed-max = 8M' 'gossip-timing = probe-interval=500ms')
+printf '%s\n' "${first[@]}" >n1.conf
+start 1 --config n1.conf --processes 2
+out=$("$QUORATE_BIN/quorate-node" --data n1 --listen "$(address 1 client)" --check 2>&1) ||
+    fail "the check fails beside a running node: $out"
+# The command line overrides memory, and 8192K is 8M.
+reloads '' 'zone = a-long-name' 'feed-max = 8192K' "${first[2]}" 'memory = 1G' 'repair-rate = 1M'
+reloads 'zone gossip-key gossip-timing feed-max' 'zone = a' 'gossip-key = keys' 'log-level = alarm'
+reloads '' "${first[@]}"
+echo 'feed-max = plenty' >n1.conf
+kill -HUP "${supervisors[1]}"
+await 'the refusal is a warning' grep -i 'warn.*keeping the previous settings' n1.log
+stop 1
+[ "$failures" = 0 ]
