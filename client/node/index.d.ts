@@ -469,8 +469,11 @@ export interface ClientOptions extends BucketOptions {
     login?: { user: string; password: Bytes };
 }
 
-/** A client of one cluster. It works on the bucket "default"; `bucket` selects another. */
-export class Client extends Bucket {
+/**
+ * A client of one cluster. It keeps plain values in the bucket "default", and counters, sets and
+ * hashes in "$redis.0". `bucket` selects another.
+ */
+export class Client extends TypedBucket {
     /** `endpoints` is "host:port,host:port". Default: QUORATE_ENDPOINTS, or else 127.0.0.1:7400. */
     constructor(endpoints?: string | string[], options?: ClientOptions);
     bucket(name: `$redis.${string}`, options?: BucketOptions): TypedBucket;

@@ -279,25 +279,30 @@ class Bucket {
         return watch(this, optionsOf('watch', options), (result) => this.entryOf(result));
     }
 
+    // The bucket of the counters, sets and hashes.
+    get types() {
+        return this;
+    }
+
     async deleteWhole(key, options) {
-        return new Whole(this, key).change('delete', this.optionsOf('deleteWhole', options));
+        return new Whole(this.types, key).change('delete', this.optionsOf('deleteWhole', options));
     }
 
     async expireWhole(key, ttl, options) {
         const all = { ...this.optionsOf('expireWhole', options), ttl };
-        return new Whole(this, key).change('expire', all);
+        return new Whole(this.types, key).change('expire', all);
     }
 
     counter(key) {
-        return new Counter(this, key);
+        return new Counter(this.types, key);
     }
 
     set(key) {
-        return new Members(this, key);
+        return new Members(this.types, key);
     }
 
     hash(key) {
-        return new Hash(this, key);
+        return new Hash(this.types, key);
     }
 }
 
@@ -309,6 +314,10 @@ class Client extends Bucket {
 
     bucket(name, options) {
         return new Bucket(this.cluster, name, { ...this.options, ...options });
+    }
+
+    get types() {
+        return this.bucket('$redis.0');
     }
 
     async status(address, options) {

@@ -18,6 +18,7 @@ export async function use(): Promise<string> {
     for await (const key of client.keys({ prefix: 'a', limit: 10 }))
         await client.delete(key);
     const typed = client.bucket('$redis.0');
+    await client.counter('visits').add();
     const visits: number = await typed.counter('visits').add(2, { w: 'all' });
     if (visits > 2 && await typed.set('tags').add('red') && await typed.set('tags').has('red'))
         await typed.hash('ada').set('born', '1815');

@@ -326,13 +326,19 @@ class Client:
 
     # Counters, sets and hashes are stored in typed buckets, named "$redis.NAME". In such a bucket,
     # `get`, `put`, `delete` and `expire` work on strings and counters, which have no siblings.
-    # An operation on a key of another type raises KIND.
+    # An operation on a key of another type raises KIND. If no bucket has been selected, the methods
+    # below use "$redis.0", as the command line does.
 
     def add(self, key: Bytes, amount: int = 1, *, w: Level | None = None, pw: Level | None = None,
             strict: bool | None = None, timeout: Duration | None = None) -> int:
         """Adds to a counter, which starts at 0, and returns the total. Counting continues on both
         sides of a partition. After an Error with `unknown`, the amount may have been added."""
         return self._wait(self._calls.add(key, amount, w=w, pw=pw, strict=strict, timeout=timeout))
+
+    def counter_get(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                    strict: bool | None = None, timeout: Duration | None = None) -> int:
+        """Returns the total of a counter, or 0 if the key has no value."""
+        return self._wait(self._calls.counter_get(key, r=r, pr=pr, strict=strict, timeout=timeout))
 
     def set_add(self, key: Bytes, member: Bytes, *, w: Level | None = None, pw: Level | None = None,
                 strict: bool | None = None, timeout: Duration | None = None) -> bool:

@@ -108,6 +108,7 @@ class AsyncClient:
                                            Way(tls, login), discover, region))
         self._levels = options_of(r=r, w=w, pr=pr, pw=pw, strict=strict)
         self._bucket = b"default"
+        self._types_bucket = b"$redis.0"  # for counters, sets and hashes
         self._is_typed = False
         self._merge = merge
 
@@ -133,7 +134,7 @@ class AsyncClient:
                w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
                strict: bool | None = None) -> AsyncClient:
         other = self._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
-        other._bucket = bytes_of("bucket's name", name, 255, 1)
+        other._bucket = other._types_bucket = bytes_of("bucket's name", name, 255, 1)
         other._is_typed = is_typed(other._bucket)
         other._merge = merge or self._merge
         return other
@@ -342,8 +343,8 @@ class AsyncClient:
 
     async def _request(self, method: str, key: Bytes, part: tuple[bytes, Bytes], *others: Any,
                        timeout: Duration | None) -> dict[str, Any]:
-        check(self._bucket)
-        params = [self._bucket, record_of(key, *part), *others]
+        check(self._types_bucket)
+        params = [self._types_bucket, record_of(key, *part), *others]
         reply: dict[str, Any] = await self._send(method, params, timeout)
         return reply
 
@@ -353,6 +354,16 @@ class AsyncClient:
         options = options_of(w=w, pw=pw, strict=strict) | {"amount": amount}
         reply = await self._request("add", key, (b"", b""), options, timeout=timeout)
         return int(reply["number"])
+
+    async def counter_get(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
+                          strict: bool | None = None, timeout: Duration | None = None) -> int:
+        reply = await self._request("get", key, (b"", b""), options_of(r=r, pr=pr, strict=strict),
+                                    timeout=timeout)
+        values = shown(reply["values"])
+        try:
+            return int(values[0]["value"]) if values else 0
+        except ValueError:
+            raise Error("INVALID", "the value of the key is not a whole number") from None
 
     async def set_add(self, key: Bytes, member: Bytes, *, w: Level | None = None,
                       pw: Level | None = None, strict: bool | None = None,
@@ -445,7 +456,7 @@ class AsyncClient:
 
         async def change(item: dict[str, Any]) -> None:
             context = {"context": item["context"]} if method == "delete" else {}
-            params = [self._bucket, item["key"], options | context]
+            params = [self._types_bucket, item["key"], options | context]
             await self._send(method, params, timeout)
             done.add(item["key"])
 

@@ -248,6 +248,11 @@ static int set_variable(const struct option_row *setting, struct settings *setti
     return err;
 }
 
+// Some CI services can set the variables of a container, but not its command.
+static const char *const dev_words[] = {"no", "yes", NULL};
+static const struct option_row dev_variable = {"dev", "yes|no", .read = option_word,
+                                               OPTION_AT(struct settings, dev), .words = dev_words};
+
 static int set_from_environment(const char *name, const char *value, struct settings *settings,
                                 struct buffer *why)
 {
@@ -259,6 +264,8 @@ static int set_from_environment(const char *name, const char *value, struct sett
         return option_refuse(why, "it would apply to every start: give --%s once instead", name);
     if (strcmp(name, "replace") == 0) {
         settings->replace = value;
+    } else if (strcmp(name, "dev") == 0) {
+        return set_variable(&dev_variable, settings, value, why);
     } else if (!is_service_link(name, value)) {
         command_line_add_unknown(name, why);
         return ERR_INVALID;
@@ -430,11 +437,13 @@ void command_line_read(int argc, char **argv, struct settings *settings)
     refuse_unknown(argc, argv);
     (void)option_read_line(&line, argc, argv);
     if (settings->dev || settings->config || environment_has_settings()) {
-        const char *config = getenv(PREFIX "CONFIG");
+        const char *config = getenv(PREFIX "CONFIG"), *dev = getenv(PREFIX "DEV");
 
         if (!settings->config && config)
             settings->config = value_clean(settings_find("config"), config);
         config = settings->config;
+        if (!settings->dev && dev && set_variable(&dev_variable, settings, dev, &why))
+            option_fail(PROGRAM, &why);
         given = *settings;
         settings_init(settings);
         if (given.dev)

@@ -93,11 +93,13 @@ void dev_defaults(struct settings *settings)
 
 // With another client port, the other ports are any free ones, so that several nodes can run.
 static void endpoint_default(const struct settings *settings, struct endpoint *endpoint,
-                             uint16_t port)
+                             const char *host, uint16_t port)
 {
-    if (!endpoint->given)
-        *endpoint =
-            (struct endpoint){"127.0.0.1", settings->listen.port == PORT_CLIENT ? port : 0, true};
+    if (endpoint->given)
+        return;
+    *endpoint =
+        (struct endpoint){.port = settings->listen.port == PORT_CLIENT ? port : 0, .given = true};
+    (void)snprintf(endpoint->host, sizeof endpoint->host, "%s", host);
 }
 
 static bool knows_other_nodes(const char *data)
@@ -124,10 +126,10 @@ int dev_prepare(struct settings *settings, struct buffer *why)
                              "or give another --data DIR",
                              settings->data);
     memcpy(settings->founders[settings->founder_count++], settings->name, sizeof settings->name);
-    endpoint_default(settings, &settings->peer, 0);
-    endpoint_default(settings, &settings->gossip, PORT_GOSSIP);
-    endpoint_default(settings, &settings->http, PORT_HTTP);
-    endpoint_default(settings, &settings->redis, PORT_REDIS);
+    endpoint_default(settings, &settings->peer, "127.0.0.1", 0);
+    endpoint_default(settings, &settings->gossip, "127.0.0.1", PORT_GOSSIP);
+    endpoint_default(settings, &settings->http, settings->listen.host, PORT_HTTP);
+    endpoint_default(settings, &settings->redis, settings->listen.host, PORT_REDIS);
     return settings->data ? 0 : temporary_create(settings, why);
 }
 

@@ -8,6 +8,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/says.sh
 # shellcheck source=tests/lib/processes.sh
 . tests/lib/processes.sh
+root=$PWD
 cd "$TMPDIR" || exit 1
 
 # dev NUMBER [SETTING...]
@@ -48,6 +49,19 @@ has by-http
 says 0 put --if-absent k by-cli
 says 0 get k
 has by-cli
+if python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+    out=$({
+        sed -n "/^import quorate/,/^\`/{/^\`/d; s/127.0.0.1:7400/$QUORATE_ENDPOINTS/; p}" "$root/README.md"
+        echo 'print(db.counter_get("visits"), db.counter_get("none"), db.delete_whole("k"))'
+    } | PYTHONPATH=$root/client/python python3 -B - 2>&1)
+    [ "$out" = $'book\n1\n1 0 1' ] || fail "the example of the README prints: $out"
+fi
+if command -v node >/dev/null; then
+    says 0 counter add clicks 5
+    out=$(node -e 'const db = new (require(process.argv[1]).Client)();
+        db.counter("clicks").add().then((n) => console.log(String(n))).finally(() => db.close())' "$root/client/node" 2>&1)
+    [ "$out" = 6 ] || fail "a counter in Node.js: $out"
+fi
 [ "$(du -sm quorate-dev.* | cut -f 1)" -lt 64 ] || fail "too large: $(du -sm quorate-dev.*)"
 
 dev 2 --data kept # beside the first

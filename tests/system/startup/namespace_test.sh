@@ -16,6 +16,7 @@ fi
 . tests/lib/says.sh
 # shellcheck source=tests/lib/processes.sh
 . tests/lib/processes.sh
+root=$PWD
 cd "$TMPDIR" || exit 1
 
 ip -batch - <<END || exit 1
@@ -43,6 +44,36 @@ printf 'CLUSTER NODES\r\nQUIT\r\n' >&3
 out=$(cat <&3)
 has ' fd00::1:6379@'
 stop 1
+
+# --dev with the variables of the container image. A published port arrives at the container's
+# interface, and the clients cannot reach the address that the node advertises.
+mapfile -t image < <(sed -n 's/^ENV //p' "$root/client/package/container/Containerfile")
+env "${image[@]}" QUORATE_NODE_DEV=yes "$QUORATE_BIN/quorate-node" --data n3 --port-file ports3 \
+    --advertise 10.77.9.9 >/dev/null 2>n3.log &
+supervisors[3]=$!
+await 'the development node is ready' test -s ports3
+exec 3<>/dev/tcp/10.77.2.1/6379
+printf 'SET k by-redis\r\nGET k\r\nQUIT\r\n' >&3
+out=$(cat <&3)
+has by-redis
+exec 3<>/dev/tcp/10.77.2.1/7402
+printf 'GET /readyz HTTP/1.0\r\nHost: quorate:7402\r\n\r\n' >&3
+out=$(cat <&3)
+has ' 200 '
+export QUORATE_ENDPOINTS=10.77.2.1:7400
+says 0 put k by-cli
+says 0 keys
+if python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+    PYTHONPATH=$root/client/python python3 -B -c 'import quorate
+db = quorate.Client()
+assert [db.add("n") for _ in range(200)][-1] == 200' || fail 'the Python client'
+fi
+if command -v node >/dev/null; then
+    node -e 'const db = new (require(process.argv[1]).Client)();
+        (async () => { for (let i = 0; i < 200; i++) await db.counter("n").add(); db.close(); })()' \
+        "$root/client/node" || fail 'the Node.js client'
+fi
+stop 3
 
 # as_init [SETTING...]: the node is process 1, and inherits a child that ends when `release` is opened.
 as_init() {
