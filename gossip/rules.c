@@ -237,12 +237,19 @@ void rules_postpone(struct swim *swim, uint64_t ms)
     }
 }
 
+// A confirmation can shorten a suspicion to less than its age. If this node has been slow to read,
+// the refutation is waiting in the same socket, so the suspicion lasts long enough to read it.
 static void confirm(struct swim *swim, struct swim_member *member, const struct message *suspect)
 {
-    uint64_t accuser = members_hash(&swim->members, suspect->from);
+    struct suspicion *suspicion = &member->doubt->suspicion;
+    uint64_t earliest_ms = swim->now_ms + swim->settings.timing.probe_timeout_ms;
 
-    if (!suspicion_confirm(&member->doubt->suspicion, accuser))
+    if (earliest_ms > suspicion_deadline(suspicion))
+        earliest_ms = suspicion_deadline(suspicion);
+    if (!suspicion_confirm(suspicion, members_hash(&swim->members, suspect->from)))
         return;
+    if (suspicion_deadline(suspicion) < earliest_ms)
+        suspicion->start_ms += earliest_ms - suspicion_deadline(suspicion);
     // Not only we do not hear it.
     swim->accusations -= member->accused;
     member->accused = false;

@@ -195,6 +195,32 @@ static void test_confirmed(void **state)
     swim_free(swim);
 }
 
+// A member that has been slow to read finds old confirmations in front of the refutation.
+static void test_late_confirmations(void **state)
+{
+    static const char *const accusers[] = {"m2", "m3", "m4"};
+    struct message suspect = {
+        .type = MESSAGE_SUSPECT, .node = slice_of_text("m1"), .incarnation = 1};
+    struct swim *swim = start(false);
+    uint64_t now_ms = START_MS;
+
+    (void)state;
+    for (unsigned i = 1; i <= 50; i++)
+        add_member(swim, i);
+    for (size_t i = 0; i < 3; i++) {
+        suspect.from = slice_of_text(accusers[i]);
+        give(swim, now_ms, 99, &suspect);
+        while (swim_deadline(swim) <= START_MS + 10000)
+            swim_tick(swim, swim_deadline(swim));
+        now_ms = START_MS + 10000;
+    }
+    swim_tick(swim, now_ms + 499);
+    assert_int_equal(member(swim, 1)->state, MEMBER_SUSPECT);
+    swim_tick(swim, now_ms + 500);
+    assert_int_equal(member(swim, 1)->state, MEMBER_DEAD);
+    swim_free(swim);
+}
+
 // When a member answered itself, and how long that took.
 static void test_answer_is_noted(void **state)
 {
@@ -246,6 +272,7 @@ int main(void)
         cmocka_unit_test(test_death_of_whom_we_heard),
         cmocka_unit_test(test_many_silent),
         cmocka_unit_test(test_confirmed),
+        cmocka_unit_test(test_late_confirmations),
         cmocka_unit_test(test_answer_is_noted),
         cmocka_unit_test(test_phantoms),
     };
