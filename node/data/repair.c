@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 
-enum { PAGE_MORE = 1, PAGE_UPTO = 2 };
+enum { PAGE_MORE = 1, PAGE_UPTO = 2, PAGE_AHEAD = 8 };
 enum {
     OFFERS_ASK = 1,
     OFFERS_MET = 2,
@@ -209,9 +209,12 @@ static void item_encode(const struct page_item *item, struct buffer *out)
 void page_encode(const struct page *page, struct buffer *out)
 {
     buffer_add_varint(out, page->shard);
-    buffer_add_u8(out, (uint8_t)((page->more ? PAGE_MORE : 0) | (page->has_upto ? PAGE_UPTO : 0)));
+    buffer_add_u8(out, (uint8_t)((page->more ? PAGE_MORE : 0) | (page->has_upto ? PAGE_UPTO : 0) |
+                                 (page->ahead.count ? PAGE_AHEAD : 0)));
     clock_encode(&page->context, out);
     clock_encode(&page->start, out);
+    if (page->ahead.count)
+        clock_encode(&page->ahead, out);
     if (page->has_upto)
         buffer_add(out, page->upto, TREE_KEY_SIZE);
     buffer_add_varint(out, page->count);
@@ -257,11 +260,13 @@ int page_decode(struct reader *reader, struct arena *arena, struct page *out)
 
     *out = (struct page){.shard = read_u32(reader, SHARD_NAMES_MAX - 1)};
     flags = reader_u8(reader);
-    if (flags > (PAGE_MORE | PAGE_UPTO))
+    if (flags & ~(PAGE_MORE | PAGE_UPTO | PAGE_AHEAD))
         return ERR_PROTOCOL;
     out->more = flags & PAGE_MORE;
     out->has_upto = flags & PAGE_UPTO;
     if (read_clock(reader, arena, &out->context) || read_clock(reader, arena, &out->start))
+        return ERR_PROTOCOL;
+    if (flags & PAGE_AHEAD && (read_clock(reader, arena, &out->ahead) || !out->ahead.count))
         return ERR_PROTOCOL;
     if (out->has_upto)
         read_tree_key(reader, out->upto);

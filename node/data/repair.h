@@ -131,6 +131,7 @@ struct page {
     uint32_t shard;
     bool more;
     struct clock context; // the giver's clock as of reading: of every item
+    struct clock ahead;   // other dots whose effects the giver's keys can show (core/shard/ahead.h)
     // fill
     bool has_upto;
     struct clock start;
@@ -141,7 +142,8 @@ struct page {
 
 enum { PAGE_ITEMS_MAX = 1024 };
 
-//   varint shard, u8 flags (1 more, 2 upto), clock context, clock start, with 2: 16 bytes upto,
+//   varint shard, u8 flags (1 more, 2 upto, 4 ahead), clock context, clock start,
+//   with 4: clock ahead (from release 0.5 on), with 2: 16 bytes upto,
 //   varint count, per item:
 //          u8 bucket size, bucket, then with 0: 16 bytes tree key, else varint key size, key
 //          object (versions and rest), clock dots without those of the versions

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/check/recorder.h"
 
+#include "node/core/runtime/peers.h"
+#include "node/core/shard/ahead.h"
 #include "node/data/group.h"
 #include "node/store/feed/feed_log.h"
 #include "sim/world/host.h"
@@ -64,7 +66,7 @@ void recorder_topology(struct recorder *recorder, const struct topology *topolog
 }
 
 // A page from an unfinished transfer can carry the effects of dots that are in neither side's
-// clock.
+// clock. It names those dots only between nodes that run release 0.5.
 static void page_note(struct recorder *recorder, uint32_t from, uint32_t to,
                       const struct message *message)
 {
@@ -73,11 +75,11 @@ static void page_note(struct recorder *recorder, uint32_t from, uint32_t to,
     uint32_t shard =
         (uint32_t)(reader_varint(&reader) % store_shards(store)); // a page begins with it
     uint64_t slots = slots_of_shard(shard, store_shards(store));
-    struct store_shard state;
+    const struct node *source = host_node(recorder->sim, from);
 
-    store_shard(store, shard, &state);
     recorder->incidents.held[to] |= slots;
-    if (state.born && state.fills)
+    if (replica_is_ahead(source, shard) &&
+        !peer_has(source, host_member(recorder->sim, to)->id, FEATURE_0_5))
         note(recorder, INCIDENT_FILL_RELAYED, slots);
     if (message->kind == MESSAGE_FILLED && store_clock(store, shard)->count)
         note(recorder, INCIDENT_FILLED, slots);

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "node/core/shard/ahead.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
@@ -577,7 +578,9 @@ static const struct clock *replica_clock(const struct consumer *consumer, uint32
     if (!store || store_shards(store) != consumer->progress.shards)
         return NULL;
     store_shard(store, shard, &state);
-    return state.born && !state.filling && !state.fills ? store_clock(store, shard) : NULL;
+    return state.born && !replica_is_ahead(host_node(consumer->watched->setup.sim, node), shard)
+               ? store_clock(store, shard)
+               : NULL;
 }
 
 // Each call looks at another shard and node.

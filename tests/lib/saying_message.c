@@ -135,6 +135,7 @@ static void some_page(struct saying *saying, struct message *out)
     page->more = coin(saying);
     page->context = some_clock(saying);
     page->start = some_clock(saying);
+    page->ahead = some_clock(saying);
     page->has_upto = coin(saying);
     bytes_put_u64(page->upto, page->has_upto ? number(saying) : 0);
     page->count = below(saying, 4);

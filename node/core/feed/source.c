@@ -10,7 +10,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
-#include "node/core/shard/copies.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/topology/api.h"
 #include "node/data/expiry/lifetime.h"
@@ -54,13 +54,10 @@ static bool fold_contradicts(const struct clock *clock, const struct clock *show
     return fold && clock_size(&older) > clock->runs[0].last;
 }
 
-// A fill changes keys before the clock says so. A new disk is not yet named in the topology.
+// A new disk is not yet named in the topology.
 static bool may_serve(struct node *node, uint32_t shard)
 {
-    struct store_fill fill;
-
-    return !takeover_refusal(node, shard) && !store_fill_at(node->store, shard, 0, &fill) &&
-           !disk_is_new(node);
+    return !takeover_refusal(node, shard) && !replica_is_ahead(node, shard) && !disk_is_new(node);
 }
 
 static enum feed_outcome shard_admit(struct node *node, const struct feed_ask *ask,
@@ -284,7 +281,7 @@ static void clocks_give(struct node *node, struct feed_ask *ask)
         *place = cursor_place_in(&node->arena, CURSOR_LOG);
         clock_copy(&place->done, store_clock(node->store, shard->shard));
         clock_copy(&place->shown, &place->done);
-        fill_clocks_join(node, shard->shard, &place->done);
+        ahead_join(node, shard->shard, &place->done);
     }
 }
 

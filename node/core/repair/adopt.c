@@ -7,6 +7,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/reports.h"
@@ -122,7 +123,7 @@ static void fills_dead(struct node *node, const struct own_copy *own, struct clo
 {
     struct clock passed = clock_in(&node->arena);
 
-    fill_clocks_join(node, own->shard, &passed);
+    ahead_join(node, own->shard, &passed);
     dead_dots(node, own->shard, &passed, out);
 }
 
@@ -202,11 +203,9 @@ static void rests_adopt(struct node *node, struct own_copy *own)
 // feed would count them as delivered. Fill clocks are therefore adopted first, on all owners.
 static bool has_lost_fill(struct node *node, const struct own_copy *own)
 {
-    struct store_fill fill;
     struct clock dead;
 
-    if (!node->settings.feeds || !own->equal_us ||
-        !store_fill_at(node->store, own->shard, 0, &fill))
+    if (!node->settings.feeds || !own->equal_us || !replica_is_ahead(node, own->shard))
         return false;
     fills_dead(node, own, &dead);
     return dead.count > 0;

@@ -18,6 +18,7 @@
 #include "node/core/repair/window.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
 #include "node/core/shard/words.h"
@@ -380,8 +381,11 @@ static void page_use(struct node *node, struct pull *pull, const struct page *pa
     bool remote = member_is_remote(node, pull->node);
     bool fills = pull->kind == PULL_FILL;
     uint64_t backlog = remote ? 0 : wan_backlog(node, page->shard);
+    int err = ahead_inherit(node, page->shard, &page->ahead);
 
-    if (pull->kind == PULL_SYNC)
+    if (err)
+        pull_over(node, pull, err);
+    else if (pull->kind == PULL_SYNC)
         sync_taken(node, pull, page);
     else if (fills)
         fill_taken(node, pull, page);

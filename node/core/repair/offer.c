@@ -16,6 +16,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/greeted.h"
@@ -61,7 +62,7 @@ static void offer_now(const struct node *node, const struct own_copy *own, struc
         out->flags |= OFFER_SERVES;
     if (shard.born && takeover_waits(node, own->shard))
         out->flags |= OFFER_WAITS;
-    if (shard.rests || shard.fills)
+    if (shard.rests || replica_is_ahead(node, own->shard))
         out->flags |= OFFER_RESTS;
     if (acceptor_promised(node, own->shard))
         out->flags |= OFFER_TERMS;

@@ -4,7 +4,9 @@
 
 #include "node/core/repair/stall.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/wait.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
 
@@ -53,6 +55,9 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
     struct buffer bytes = {0};
 
     named.shard = shard_name(node, page->shard);
+    named.ahead = clock_in(&node->arena);
+    if (node->settings.feeds && peer_has(node, to, FEATURE_0_5))
+        ahead_join(node, page->shard, &named.ahead);
     page_encode(&named, &bytes);
     if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (catch_up.c)
         budget_spend(&node->replicas->budget, bytes.size, page->count);

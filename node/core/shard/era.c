@@ -26,6 +26,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/wait.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/greeted.h"
 #include "node/core/shard/state.h"
@@ -205,7 +206,7 @@ const char *era_hindrance(struct node *node, uint32_t shard)
     struct store_shard copy;
 
     store_shard(node->store, shard, &copy);
-    if (copy.fills) // it knows of dots that the clock lacks
+    if (replica_is_ahead(node, shard)) // it knows of dots that the clock lacks
         return "a full shard transfer is in progress, or was abandoned and is waiting for a minute "
                "without writes";
     if (copy.born != owner_is_self(node, shard))

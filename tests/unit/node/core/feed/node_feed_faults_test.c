@@ -646,10 +646,20 @@ static struct consumer *fill_source_lose(void)
     world_crash(world, 0);
     world_empty_disk(world, 0);
     world_restart(world, 0);
-    level_wait(world, UINT64_C(600) * SECOND_US);
+    return consumer;
+}
+
+static void expect_gap_after_adoption(struct consumer *consumer, bool doubles)
+{
+    level_wait(consumer->world, UINT64_C(600) * SECOND_US);
     truth_read(consumer, 1);
     assert_memory_not_equal(consumer->truth, consumer->mirror, sizeof consumer->truth);
-    return consumer;
+    if (doubles)
+        consumer_plan(consumer, "double");
+    consumer->request.feed.resync = true;
+    assert_int_equal(consumer_drain(consumer, 1), 0); // the new disk enters the topology
+    world_run(consumer->world, 5 * SECOND_US);
+    consumer_expect_mirror(consumer, 1);
 }
 
 static void deletes_of_a_fill_whose_source_was_lost_are_a_gap(void **state)
@@ -658,13 +668,33 @@ static void deletes_of_a_fill_whose_source_was_lost_are_a_gap(void **state)
     for (int doubles = 0; doubles < 2; doubles++) {
         struct consumer *consumer = fill_source_lose();
 
+        expect_gap_after_adoption(consumer, doubles);
+        assert_int_equal(consumer->reason, FEED_TRIMMED);
+        consumer_free(consumer);
+    }
+}
+
+// Node 0 has copied the deletes from node 1, which is then lost too. Only node 0 can still know
+// that its keys are ahead of its clock.
+static void deletes_that_were_copied_from_an_unfinished_fill_are_a_gap(void **state)
+{
+    (void)state;
+    for (int doubles = 0; doubles < 2; doubles++) {
+        struct consumer *consumer = fill_source_lose();
+        struct world *world = consumer->world;
+
+        world_run(world, 10 * SECOND_US);
         if (doubles)
             consumer_plan(consumer, "double");
-        consumer->request.feed.resync = true;
-        assert_int_equal(consumer_drain(consumer, 1), 0); // the new disk enters the topology
-        world_run(consumer->world, 5 * SECOND_US);
-        consumer_expect_mirror(consumer, 1);
-        assert_int_equal(consumer->reason, FEED_TRIMMED);
+        restart(consumer, 0);
+        for (int i = 0; i < 2; i++) {
+            (void)consumer_drain(consumer, 0);
+            world_run(world, 2 * SECOND_US);
+        }
+        world_crash(world, 1);
+        world_empty_disk(world, 1);
+        world_restart(world, 1);
+        expect_gap_after_adoption(consumer, false);
         consumer_free(consumer);
     }
 }
@@ -696,6 +726,7 @@ int main(void)
         cmocka_unit_test(a_record_that_was_deleted_while_hidden_does_not_return),
         cmocka_unit_test(a_delete_by_read_repair_has_an_event),
         cmocka_unit_test(deletes_of_a_fill_whose_source_was_lost_are_a_gap),
+        cmocka_unit_test(deletes_that_were_copied_from_an_unfinished_fill_are_a_gap),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
