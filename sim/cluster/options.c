@@ -99,6 +99,9 @@ static const struct option_row rows[] = {
     {"partitions", "LIST", "Number of partitions: ring-equal (V x nodes), ring-token-equal (1024)",
      take_wholes, AT(shared.partitions), NULL, 1, SCHEME_PARTITIONS_MAX, .letter = 'Q',
      .repeat = OPTION_LAST},
+    {"owners", "FILE",
+     "Also compare your own placement: a line of owners for each shard, such as n1 n4 n7",
+     option_text, AT(shared.owners_path), .later = true, .repeat = OPTION_ONCE},
     {.text = "Workload"},
     {"workload", "NAMES", "uniform, zipf, zipf-scrambled, hotspot, latest, trace",
      .read = choose_workloads, .fallback = "zipf", .repeat = OPTION_ONCE},
@@ -207,7 +210,14 @@ static int finish(struct cluster_options *options, struct buffer *why)
             why,
             "--clients would never finish, because requests take no time: set --client-leg, or "
             "--service-us above 0");
-    return choose_finish(&options->shared, why);
+    if (choose_finish(&options->shared, why))
+        return ERR_INVALID;
+    if (options->shared.nodes.values[0] > SIM_NODES_MAX ||
+        options->shared.tables.replicas > REPLICAS_MAX)
+        return option_refuse(why,
+                             "--owners: a simulated cluster has at most %d nodes and %d replicas",
+                             SIM_NODES_MAX, REPLICAS_MAX);
+    return 0;
 }
 
 static void begin(struct cluster_options *options)

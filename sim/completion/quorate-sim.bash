@@ -70,7 +70,7 @@ _quorate_sim() {
     --table) words='planner successive' ;;
     --bound-on) words='load keys' ;;
     --r | --w) words='one quorum all' ;;
-    --trace | --script | --csv | --each | --report)
+    --trace | --owners | --script | --csv | --each | --report)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;

@@ -144,6 +144,11 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 *split*
 	Ranges that split and move by size and load.
 
+*custom*
+	Your own table of owners, which *--owners* _FILE_ adds to the comparison. Each line
+	lists the owners of one shard, such as _n1 n4 n7_. docs/reference/placement-models.md
+	describes the file.
+
 # OPTIONS
 
 A _LIST_ is comma-separated numbers, such as 5,10,20 or 0,0.99. Numbers may be

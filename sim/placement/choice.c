@@ -2,9 +2,11 @@
 #include "sim/placement/choice.h"
 
 #include "base/check.h"
+#include "base/lines.h"
 #include "sim/number/number.h"
+#include "sim/placement/effect.h"
 
-enum { WORDS_MAX = 64 };
+enum { WORDS_MAX = 64, OWNERS_FILE_MAX = 64 << 20 };
 
 // The index of a text in a list; its count when it is not there.
 static unsigned text_find(const char *const *texts, unsigned count, const char *text)
@@ -65,7 +67,8 @@ int choose_schemes(const struct option_row *row, void *into, const char *text, s
     for (size_t i = 0; options->every_scheme && scheme_kinds[i]; i++)
         options->schemes[options->scheme_count++] = scheme_kinds[i];
     for (unsigned i = 0; !options->every_scheme && i < count; i++) {
-        const struct scheme_kind *kind = scheme_find(words[i]);
+        const struct scheme_kind *kind =
+            strcmp(words[i], scheme_custom.name) == 0 ? &scheme_custom : scheme_find(words[i]);
 
         if (!kind)
             return unknown_scheme(words[i], why);
@@ -347,11 +350,39 @@ static int legs_read(struct options *options, struct leg_choice *legs, struct bu
     return err;
 }
 
+// Adds the scheme custom. Its first table gives the default numbers of nodes and replicas.
+static int owners_read(struct options *options, struct buffer *why)
+{
+    struct buffer text = {0}, cause = {0};
+    int err = lines_read_all(options->owners_path, OWNERS_FILE_MAX, &text, why);
+    unsigned at = 0;
+
+    if (!err && (err = owner_tables_read(buffer_slice(&text), &options->tables, &cause)))
+        buffer_add_format(why, "%s: %.*s", options->owners_path, (int)cause.size,
+                          (const char *)cause.data);
+    buffer_done(&text);
+    buffer_done(&cause);
+    if (err)
+        return ERR_INVALID;
+    if (!options_given(options, "nodes"))
+        options->nodes = (struct list){.count = 1, .values = {options->tables.list[0].nodes}};
+    if (!options_given(options, "replicas"))
+        options->replicas = (struct list){.count = 1, .values = {options->tables.replicas}};
+    while (at < options->scheme_count && options->schemes[at] != &scheme_custom)
+        at += 1;
+    check(at < SCHEMES_MAX);
+    options->schemes[at] = &scheme_custom;
+    options->scheme_count += at == options->scheme_count;
+    return 0;
+}
+
 int choose_finish(struct options *options, struct buffer *why)
 {
     bool custom = false;
     double mean;
 
+    if (options->owners_path && owners_read(options, why))
+        return ERR_INVALID;
     for (unsigned leg = 0; leg < LEGS; leg++)
         custom = custom || options->leg_text[leg];
     if (custom && options->leg_count > 1)

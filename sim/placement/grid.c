@@ -317,7 +317,8 @@ static void trial_fill(const struct grid *grid, const struct options *options,
                   .boost_shards = boosted        ? boosted
                                   : shards < 100 ? 1
                                                  : shards / 100,
-                  .successive = options->successive},
+                  .successive = options->successive,
+                  .tables = options->owners_path ? &options->tables : NULL},
         .nodes = (uint32_t)options->nodes.values[digit[AXIS_NODES]],
         .weights = options->weight_count ? options->weights : NULL,
         .weight_count = options->weight_count,
@@ -363,6 +364,9 @@ static bool refuses_endless(const struct trial *trial, const char *question, str
 
 static bool refuses_steps(const struct trial *trial, struct buffer *why)
 {
+    if (trial->kind == &scheme_custom)
+        return option_refuse(why,
+                             "growth cannot follow a table of owners: use movement --event add");
     if (workload_only_drawn(trial->workload))
         return option_refuse(
             why, "growth needs each key's expected load, which %s does not provide: use zipf",

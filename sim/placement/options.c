@@ -116,6 +116,9 @@ static const struct option_row rows[] = {
      .read = choose_weights, .repeat = OPTION_LAST},
     {"zones", "LIST", "Number of zones to spread the nodes over; 0: none", take_wholes, AT(zones),
      "0", 0, SCHEME_NODES_MAX, .repeat = OPTION_LAST},
+    {"owners", "FILE",
+     "Also compare your own placement: a line of owners for each shard, such as n1 n4 n7",
+     option_text, AT(owners_path), .later = true, .repeat = OPTION_ONCE},
     {.text = "Workload"},
     {"workload", "NAMES", "uniform, zipf, zipf-scrambled, hotspot, latest, trace",
      .read = choose_workloads, .fallback = "zipf", .alias = "distribution", .repeat = OPTION_ONCE},
@@ -353,6 +356,7 @@ void sim_options_done(struct options *options)
     for (unsigned i = 0; i < options->staleness.pair_count; i++)
         delay_done(&options->staleness.pairs[i].delay);
     delay_done(&options->latency.service);
+    owner_tables_done(&options->tables);
     buffer_done(&options->command);
     arena_done(&options->texts);
 }

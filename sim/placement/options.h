@@ -10,6 +10,7 @@
 #include "sim/question/latency.h"
 #include "sim/question/question.h"
 #include "sim/question/staleness.h"
+#include "sim/scheme/custom.h"
 
 enum {
     QUESTIONS_MAX = 8,
@@ -45,7 +46,9 @@ struct options {
     unsigned asked_count;
     const struct scheme_kind *schemes[SCHEMES_MAX];
     unsigned scheme_count;
-    bool every_scheme; // "all": those that cannot do what is asked are left out, with a word
+    bool every_scheme;       // "all": those that cannot do what is asked are left out, with a word
+    const char *owners_path; // NULL: none
+    struct owner_tables tables;
     struct list nodes, replicas, shards, vnodes, partitions, bound, boost_copies, boost_shards;
     struct list zones, keys, theta, operations, read_share;
     struct levels r, w;

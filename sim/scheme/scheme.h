@@ -51,6 +51,8 @@ enum {
     SCHEME_DOUBLES = 256  // can have twice the shards, partitions or else tokens
 };
 
+struct owner_tables;
+
 struct scheme_setup {
     uint64_t seed; // of the cluster: the keys' hashes, tokens, tables
     const struct scheme_node *nodes;
@@ -66,6 +68,7 @@ struct scheme_setup {
     uint32_t boost_copies; // how many copies more each of them gets
     // Of static: shard s on nodes s, s+1, ... mod n, in place of the node's planner.
     bool successive;
+    const struct owner_tables *tables; // of custom; NULL: none
 };
 
 struct scheme;

@@ -133,6 +133,37 @@ mkdir folder && : >folder/empty.txt && printf 'a\nb\na\n' >trace.txt
 refused 2 empty.txt -- --trace folder/empty.txt
 refused 2 folder -- --trace folder
 
+# ---- a table of owners: n1 has half of the hash space, and then gives half of that to n4
+printf 'nodes 3\r\nn1 size=2 # hot\r\n2\r\n\r\nn3\r\nnodes 4\r\nn1\r\nn4\r\nn2\r\nn3' >owners.txt
+"$sim" placement balance movement --owners owners.txt --scheme static --keys inf --repetitions 2 >out ||
+    fail 'a table of owners'
+grep -qE '^your table +1\.50$' out || fail "its balance: $(cat out)"
+grep -qE '^adding a node .* 25\.0% +25\.0%$' out || fail "what it moves: $(cat out)"
+grep -q 'Setup: 3 nodes, N=1,' out || fail "the table does not set the defaults: $(cat out)"
+printf '1,2\n1,3\n1,4\n' >star.csv
+"$sim" cluster --owners star.csv --scheme custom --theta 0 --keys 300 --rate 1k --seconds 0.3 --probes 0 \
+    --repetitions 1 --format csv >out || fail 'a cluster with a table of owners'
+grep -qE '^cluster,custom,4,2,.*,replicated,,peak/average,,,(2|1\.9|2\.0)[0-9.]*,' out ||
+    fail 'the node that owns every shard does not do half of the work'
+wrong_owners() {
+    printf '%b' "$1" >wrong.txt
+    refused 2 wrong.txt "${@:2}" -- --owners wrong.txt
+}
+wrong_owners '0 1 2\n' 'line 1: 0: expected a node'
+wrong_owners 'shard,owner\n' 'line 1: shard: expected a node'
+wrong_owners '1 2\n2 n2\n' 'line 2: n2: ' twice
+wrong_owners '1 2\n3\n' 'line 2' 'needs 2 owners'
+wrong_owners 'nodes 2\n1 3\n' 'line 2: 3: ' 'fewer nodes'
+wrong_owners 'nodes 2\n1\nnodes 2\n' 'line 3' already
+wrong_owners 'nodes 2\n' 'no shards'
+wrong_owners '1 size=0\n' 'above 0'
+wrong_owners '# nothing\n' 'no shards'
+refused 2 'no table for this number' -- --owners owners.txt --nodes 5
+refused 2 --replicas -- --owners owners.txt --replicas 2
+refused 2 growth movement -- growth --owners owners.txt --keys 100
+refused 2 --owners -- --scheme custom
+refused 2 absent.txt -- --owners absent.txt
+
 # ---- traces
 "$sim" placement --trace trace.txt --scheme static --format csv >file.csv || fail 'a trace'
 "$sim" placement --trace - --scheme static --format csv <trace.txt >stdin.csv || fail 'a trace on -'
