@@ -6,7 +6,7 @@
 # says which charts are not those of docs/reference/study. The tables of costs are measured, so they
 # differ from run to run. $QUORATE_SIM is the program, build/release/bin/quorate-sim if unset.
 #
-# It takes 500 s of processor time here, on all cores. The same seed gives the same bytes anywhere.
+# It takes 530 s of processor time here, on all cores. The same seed gives the same bytes anywhere.
 set -eu
 
 usage='usage: sim/study.sh FOLDER'
@@ -270,6 +270,16 @@ for subject in load keys; do
 done
 run drift growth --scheme $aware --keys 100k --theta 1.2 --repetitions 20 \
     --steps 'nodes 10; drift 10%; drift 100%; add'
+
+# 10. Hot keys that drift.
+run timer drift --repetitions 10
+chart timer drift-peak
+for metric in peak/average worst; do
+    table timer at subject=load metric=$metric
+done
+for metric in moved peak/average; do
+    table timer at subject=keys metric=$metric
+done
 
 for figure in "$here"/../docs/reference/study/*.svg; do
     cmp -s "$figure" "$out/${figure##*/}" || echo "${figure##*/} is not as in docs/reference/study"

@@ -94,8 +94,13 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 	last write, as a function of the time between them. Also gives read and write
 	latencies.
 
+*drift*
+	A timer balances the cluster while the hot keys change, *--changes* times per
+	interval (_at_ in CSV and JSON). Gives the busiest node's load as a mean over time
+	and at its worst, and the replicas moved per change.
+
 *all*
-	All of these.
+	All of these except *drift*.
 
 # SCHEMES
 

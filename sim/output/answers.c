@@ -72,6 +72,10 @@ static void movement(const struct view *view, struct answer *answer)
     answer->heading = "Share of all replicas that move, and the minimum for an even spread";
     comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
     answer->sentence = comparison_verdict(&comparison, measures, &words);
+    for (size_t i = 0; i < comparison.count; i++) {
+        if (!(entrant_mean(&comparison.entrants[i], measures) >= 0))
+            answer->notes = "A dash marks an event that the scheme does not support.";
+    }
 }
 
 static void growth(const struct view *view, struct answer *answer)
@@ -123,6 +127,30 @@ static void latency(const struct view *view, struct answer *answer)
             answer->notes = "At the highest loads a node is saturated. Its queue then keeps "
                             "growing, so those figures depend on --requests.";
     }
+}
+
+static const char *rate_name(struct arena *arena, const char *at)
+{
+    return arena_text(arena, "%s change%s per interval", at, strcmp(at, "1") == 0 ? "" : "s");
+}
+
+static void drift(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "mean", {.subject = "load", .metric = "peak/average"}, ANSWER_RATIO, 0},
+        {"", "worst", {.metric = "worst"}, ANSWER_RATIO, 2},
+        {"", "moved", {.metric = "moved"}, ANSWER_PERCENT, 1}};
+    static const struct verdict_words words = {"the mean load of the busiest node",
+                                               " times the average", "is more even than",
+                                               "is the most even"};
+    struct comparison comparison = comparison_by(view, &measures[0].spot, LABEL_AT, rate_name);
+
+    answer->heading =
+        "Load of the busiest node over the average, and replicas moved per change of the hot keys";
+    comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &words);
+    answer->notes = "A timer balances once per interval, and the moves take half an interval. The "
+                    "mean and the worst are over time. The load does not include copying.";
 }
 
 static void cost(const struct view *view, struct answer *answer)
@@ -185,9 +213,9 @@ struct answer answer_of(const struct view *view)
     static const struct {
         const char *question;
         void (*make)(const struct view *view, struct answer *answer);
-    } questions[] = {{"balance", balance},         {"movement", movement}, {"growth", growth},
-                     {"latency", latency},         {"cost", cost},         {"cluster", cluster},
-                     {"staleness", quorums_answer}};
+    } questions[] = {{"balance", balance},          {"movement", movement}, {"growth", growth},
+                     {"latency", latency},          {"cost", cost},         {"cluster", cluster},
+                     {"staleness", quorums_answer}, {"drift", drift}};
     struct answer answer = {"", {.arena = view->arena}, "", "", ""};
     const char *caption = view_caption(view);
 

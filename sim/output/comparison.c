@@ -109,6 +109,7 @@ struct comparison comparison_by(const struct view *view, const struct spot *spot
     struct comparison cases = comparison_of(view, false);
     struct comparison comparison = comparison_new(view, cases.count * count);
 
+    comparison.is_curve = label == LABEL_AT && cases.condition_count == 1;
     for (size_t i = 0; i < cases.count * count; i++) {
         struct entrant entrant = cases.entrants[i / count];
         const char *value = values[i % count];
@@ -334,30 +335,40 @@ static const char *range_of(const struct comparison *comparison, const struct me
                       ranking.low->conditions, high, words->unit, ranking.high->conditions);
 }
 
-// Names the conditions of each verdict if they are few, and counts them otherwise.
+// Where the clause of the condition `first` holds. Conditions are named
+// if they are few or form a range, and are counted otherwise.
+static const char *where_of(const struct comparison *comparison, const char **clauses, size_t first)
+{
+    struct arena *arena = comparison->view->arena;
+    size_t count = comparison->condition_count, same = 0, last = first;
+    const char *names = "";
+
+    for (size_t i = first; i < count; i++) {
+        if (strcmp(clauses[i], clauses[first]) != 0)
+            continue;
+        same += 1;
+        last = i;
+        if (count <= NAMED_CONDITIONS_MAX || same == 1)
+            names = joined(arena, names, " and for ", comparison->conditions[i]);
+    }
+    if (same == count)
+        return count == 1 ? "" : "in every case";
+    if (count <= NAMED_CONDITIONS_MAX || (comparison->is_curve && same == 1))
+        return arena_text(arena, "for %s", names);
+    if (comparison->is_curve && last - first + 1 == same)
+        return arena_text(arena, "from %s to %s", names, comparison->conditions[last]);
+    return arena_text(arena, "in %zu of the %zu cases", same, count);
+}
+
 static const char *clauses_join(const struct comparison *comparison, const char **clauses)
 {
     struct arena *arena = comparison->view->arena;
-    size_t count = comparison->condition_count;
     const char *text = "";
 
-    for (size_t i = 0; i < count; i++) {
-        const char *where = "";
-        size_t same = 0;
-
-        if (name_index(clauses, count, clauses[i]) < i)
-            continue;
-        for (size_t k = i; k < count; k++) {
-            same += strcmp(clauses[k], clauses[i]) == 0;
-            if (strcmp(clauses[k], clauses[i]) == 0 && count <= NAMED_CONDITIONS_MAX)
-                where = joined(arena, where, " and for ", comparison->conditions[k]);
-        }
-        if (same == count)
-            return count == 1 ? clauses[i] : arena_text(arena, "in every case, %s", clauses[i]);
-        where = count <= NAMED_CONDITIONS_MAX
-                    ? arena_text(arena, "for %s", where)
-                    : arena_text(arena, "in %zu of the %zu cases", same, count);
-        text = joined(arena, text, "; ", arena_text(arena, "%s, %s", where, clauses[i]));
+    for (size_t i = 0; i < comparison->condition_count; i++) {
+        if (name_index(clauses, i, clauses[i]) == i)
+            text = joined(arena, text, "; ",
+                          joined(arena, where_of(comparison, clauses, i), ", ", clauses[i]));
     }
     return text;
 }

@@ -26,6 +26,7 @@ struct comparison {
     size_t count;
     const char **schemes, **conditions; // each name once, in order of appearance
     size_t scheme_count, condition_count;
+    bool is_curve; // the conditions are the points of one curve
 };
 
 // An entrant for each case. With `hides_quorum`, N, R and W are not part of the conditions.

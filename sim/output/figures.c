@@ -471,6 +471,7 @@ static void trade_off(struct figures *figures, const struct figure *figure)
 #define EVEN     "peak / average (1 is even)"
 #define CAPACITY "share of the cluster's capacity"
 #define CERTAIN  "Probability that a read sees the last write"
+#define CHANGES  "changes of the hot keys per timer interval"
 #define LATER    "t, ms between the write and the read"
 
 #define SPOTS(...)                                                                                 \
@@ -536,6 +537,13 @@ static const struct {
      FIGURE(SPOTS({.subject = "load", .metric = "peak/average"}), NULL, NULL, 1, "growth-peak",
             "Load of the busiest node after each step", "step", "step", EVEN, .even_line = true,
             .counts_x = true)},
+    {"drift", figures_curve,
+     FIGURE(SPOTS(ONE("load", "peak/average")), NULL, NULL, 1, "drift-peak",
+            "Load of the busiest node, mean over time", "changes", CHANGES, EVEN, .even_line = true,
+            .ticks_at_points = true)},
+    {"drift", figures_curve,
+     FIGURE(METRIC("moved"), NULL, NULL, 1, "drift-moved", "Replicas moved per change", "changes",
+            CHANGES, "share of all replicas", .ticks_at_points = true)},
     {"latency", figures_curve,
      FIGURE(SPOTS(TAILS("reads")), tails, NULL, 3, "latency-reads", "Read latency", "load",
             "load (" CAPACITY ")", "ms", "ms", .log_y = true, .ticks_at_points = true)},

@@ -239,6 +239,7 @@ static const struct {
 } titles[] = {{"balance", "Balance: how evenly are keys and load spread?"},
               {"movement", "Movement: how much data does a topology change move?"},
               {"growth", "Growth: what does each step cost?"},
+              {"drift", "Drift: does balancing keep up with hot keys that change?"},
               {"latency", "Latency: how long do requests queue?"},
               {"staleness", "Staleness: how stale can a read be?"},
               {"cost", "Cost: how much memory and time does the map need?"},

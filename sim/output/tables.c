@@ -413,6 +413,19 @@ static void growth(const struct writing *writing)
     steps_write(writing->view, writing->setup, writing->out);
 }
 
+static void drift(const struct writing *writing)
+{
+    static const struct form_metric metrics[] = {
+        {{.subject = "load", .metric = "peak/average"}, "peak load", "mean", 0, NULL},
+        {{.metric = "worst"}, "peak load", "worst", 2, NULL},
+        {{.metric = "moved"}, "", "moved", 1, NULL},
+        {{.subject = "keys", .metric = "peak/average"}, "", "peak keys", 3, NULL},
+    };
+
+    lines(writing, NULL, metrics, COUNT(metrics),
+          &(struct by){LABEL_AT, "moved", "changes", false});
+}
+
 static void cost(const struct writing *writing)
 {
     static const struct form_metric metrics[] = {
@@ -489,7 +502,7 @@ void tables_write(const struct view *view, const struct table_setup *setup, stru
         void (*write)(const struct writing *writing);
     } questions[] = {{"balance", balance}, {"movement", movement},   {"growth", growth},
                      {"latency", latency}, {"staleness", staleness}, {"cost", cost},
-                     {"cluster", cluster}};
+                     {"cluster", cluster}, {"drift", drift}};
     void (*write)(const struct writing *) = other;
 
     for (size_t i = 0; i < COUNT(questions); i++) {

@@ -269,6 +269,8 @@ const char *view_pair(const struct view *view, const struct view_case *one, enum
         return text;
     if (label == LABEL_NODES && same(text, "1"))
         return "1 node";
+    if (label == LABEL_CLIENTS && same(text, "1"))
+        return "1 client";
     return arena_text(view->arena, "%.*s%s%s", (int)(hole - pair), pair, text, hole + 1);
 }
 

@@ -51,6 +51,7 @@ bool options_given(const struct options *options, const char *name)
     X(NEED_R, "no selected question depends on it")                                                \
     X(NEED_W, "no selected question waits for writes")                                             \
     X(NEED_MOVEMENT, "it applies only to the movement question")                                   \
+    X(NEED_DRIFT, "it applies only to the drift question")                                         \
     X(NEED_LATENCY, "it applies only to the latency question")                                     \
     X(NEED_STALENESS, "it applies only to the staleness question")
 
@@ -92,6 +93,7 @@ static const struct effect {
     {"operations", NEED_DRAWN},
     {"event", NEED_MOVEMENT},
     {"to", NEED_MOVEMENT},
+    {"changes", NEED_DRIFT},
     {"load", NEED_LATENCY},
     {"service", NEED_LATENCY},
     {"reads", NEED_LATENCY},
@@ -147,8 +149,10 @@ static unsigned question_needs(const struct question *question)
     static const struct {
         const char *name;
         enum need need;
-    } own[] = {
-        {"movement", NEED_MOVEMENT}, {"latency", NEED_LATENCY}, {"staleness", NEED_STALENESS}};
+    } own[] = {{"movement", NEED_MOVEMENT},
+               {"latency", NEED_LATENCY},
+               {"staleness", NEED_STALENESS},
+               {"drift", NEED_DRIFT}};
     unsigned needs = (question->uses & QUESTION_USES_OPERATIONS ? BIT(NEED_DRAWN) : 0) |
                      (question->uses & QUESTION_USES_R ? BIT(NEED_R) : 0) |
                      (question->uses & QUESTION_USES_W ? BIT(NEED_W) : 0);

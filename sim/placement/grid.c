@@ -330,6 +330,7 @@ static void trial_fill(const struct grid *grid, const struct options *options,
         .r = level_number(options->r.values[digit[AXIS_R]], replicas),
         .w = level_number(options->w.values[digit[AXIS_W]], replicas),
         .growth = &options->growth,
+        .drifting = &options->drifting,
         .latency = grid->latency,
         .staleness = &grid->staleness[digit[AXIS_LEGS]],
         .clock_ns = options->clock_ns,
@@ -356,7 +357,7 @@ static bool refuses_endless(const struct trial *trial, const char *question, str
         (strcmp(question, "movement") == 0 || (strcmp(question, "balance") == 0 && !even)))
         return option_refuse(why, "%s has no ranges to measure: give a finite number of --keys",
                              kind->name);
-    if (strcmp(question, "latency") && strcmp(question, "growth"))
+    if (strcmp(question, "latency") && strcmp(question, "growth") && strcmp(question, "drift"))
         return false;
     return option_refuse(why, "%s places keys individually: give a finite number of --keys",
                          question);
@@ -372,6 +373,18 @@ static bool refuses_steps(const struct trial *trial, struct buffer *why)
             why, "growth needs each key's expected load, which %s does not provide: use zipf",
             workload_word(workload_setup(trial->workload)->kind));
     return !growth_fits(trial->growth, trial->nodes, trial->setup.replicas, why);
+}
+
+static bool refuses_drift(const struct trial *trial, struct buffer *why)
+{
+    const struct workload_setup *setup = workload_setup(trial->workload);
+
+    if (workload_only_drawn(trial->workload))
+        return option_refuse(
+            why, "drift needs each key's expected load, which %s does not provide: use zipf",
+            workload_word(setup->kind));
+    return setup->keys > DRIFTING_KEYS_MAX &&
+           option_refuse(why, "drift takes at most %d keys", DRIFTING_KEYS_MAX);
 }
 
 // Why the scheme cannot be made so, or not be asked this.
@@ -398,6 +411,8 @@ static bool refuses_scheme(const struct experiment *experiment, struct buffer *w
                              trial->kind->name, LOOKUP_COPIES_MAX / setup.replicas, setup.replicas);
     if (experiment->question->uses & QUESTION_USES_STEPS)
         return refuses_steps(trial, why);
+    if (experiment->question->uses & QUESTION_USES_CHANGES)
+        return refuses_drift(trial, why);
     if (strcmp(question, "movement"))
         return false;
     for (uint32_t i = 0; i < trial->event_count; i++) {

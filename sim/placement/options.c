@@ -152,6 +152,10 @@ static const struct option_row rows[] = {
      .repeat = OPTION_ONCE},
     {"move", "RATE", "Bandwidth per node, in each direction, for moving data", take_rate,
      AT(growth.bytes_second), "100MB/s", 1, 1e15, .later = true, .repeat = OPTION_LAST},
+    {.text = "drift (alone, it defaults to -s static,static-balanced --theta 1.2 --keys 100k)"},
+    {"changes", "LIST", "Changes of the hot keys per interval of the balancing timer",
+     take_ascending, AT(drifting), "0.05,0.1,0.2,0.5,1,2", 0.001, 100, .later = true,
+     .repeat = OPTION_LAST},
     {.text = "latency"},
     {"load", "LIST", "Offered load, as fractions of cluster capacity", take_some, AT(latency.loads),
      "0.3,0.5,0.7,0.8,0.9", 0.0001, 10, .repeat = OPTION_LAST},
@@ -265,7 +269,7 @@ static void help_write(struct buffer *out)
         "Compares placement schemes: how evenly they spread keys and load, how much data moves "
         "when "
         "the cluster grows, how long requests queue, and how stale reads can be.\vQuestions (the "
-        "default is balance; all selects every question):\n");
+        "default is balance; all selects every question except drift):\n");
     for (size_t i = 0; questions[i].name; i++)
         add_entry(out, questions[i].name, questions[i].text);
     buffer_add_format(out, "\nSchemes:\n");

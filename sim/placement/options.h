@@ -6,6 +6,7 @@
 
 #include "base/arena.h"
 #include "sim/placement/list.h"
+#include "sim/question/drifting.h"
 #include "sim/question/growth.h"
 #include "sim/question/latency.h"
 #include "sim/question/question.h"
@@ -68,6 +69,7 @@ struct options {
     unsigned event_count;
     bool events_default; // nobody asked for them: those that do not fit are left out
     struct growth_setup growth;
+    struct drifting_rates drifting;
     struct latency_setup latency;
     const char *service_text;
     struct staleness_setup staleness; // legs: of each leg_choice

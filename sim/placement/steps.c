@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/placement/steps.h"
 
+#include "sim/placement/effect.h"
+
 int choose_steps(const struct option_row *row, void *into, const char *text, struct buffer *why)
 {
     struct options *options = into;
@@ -37,11 +39,23 @@ static uint32_t fewest_nodes(const struct options *options)
     return fewest;
 }
 
+static void drift_suit(struct options *options)
+{
+    if (!options_given(options, "scheme"))
+        options->schemes[1] = scheme_find("static-balanced");
+    if (!options_given(options, "keys"))
+        options->keys.values[0] = 100000;
+    if (!(options->given & GIVEN_THETA))
+        options->theta = (struct list){.count = 1, .values = {1.2}};
+}
+
 void steps_suit(struct options *options)
 {
     bool alone = options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_STEPS;
     uint32_t fewest = fewest_nodes(options);
 
+    if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_CHANGES)
+        drift_suit(options);
     if (!alone)
         return;
     if (!(options->given & GIVEN_REPLICAS) && fewest > 0 && fewest < options->replicas.values[0])

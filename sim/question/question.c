@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/question/question.h"
 
+#include "sim/question/drifting.h"
 #include "sim/question/growth.h"
 #include "sim/question/latency.h"
 #include "sim/question/staleness.h"
@@ -22,5 +23,8 @@ const struct question questions[] = {
      QUESTION_USES_SCHEME, question_cost},
     {"staleness", "probabilistically bounded staleness (PBS) of reads",
      QUESTION_USES_R | QUESTION_USES_W | QUESTION_USES_LEGS, question_staleness},
+    {"drift", "load and data moved when hot keys change and a timer balances",
+     QUESTION_USES_SCHEME | QUESTION_USES_WORKLOAD | QUESTION_USES_R | QUESTION_USES_CHANGES,
+     question_drift},
     {0},
 };

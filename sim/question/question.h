@@ -14,7 +14,8 @@ enum {
     QUESTION_USES_W = 8,
     QUESTION_USES_LEGS = 16,
     QUESTION_USES_OPERATIONS = 32,
-    QUESTION_USES_STEPS = 64
+    QUESTION_USES_STEPS = 64,
+    QUESTION_USES_CHANGES = 128 // such a question is slow, and is not part of "all"
 };
 
 struct question {

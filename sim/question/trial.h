@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 
+struct drifting_rates;
 struct growth_setup;
 struct latency_setup;
 struct staleness_setup;
@@ -33,6 +34,7 @@ struct trial {
     uint32_t w;                // and that confirm a write
     const struct drift *drift; // how popularity has changed; NULL: not at all
     const struct growth_setup *growth;
+    const struct drifting_rates *drifting;
     const struct latency_setup *latency;
     const struct staleness_setup *staleness;
     const struct cluster_setup *cluster; // of `quorate-sim cluster`

@@ -77,6 +77,14 @@ grep -q 'N=2' out || fail 'more copies than nodes'
 "$sim" placement growth "${small[@]}" --scheme all --threads 3 --format csv >five.csv
 cmp one.csv five.csv || fail 'threads change a history'
 
+# ---- balancing pays while the hot keys outlast the timer, and only moves data once they do not
+"$sim" placement drift --keys 2000 --changes 0.1,4 --repetitions 4 --details >out || fail drift
+awk '/^0.1 changes/ { slow = $5 > 1.4 && $7 == "0%" && $8 < 1.15 && $9 > 1.4 && $10 + 0 > 1 }
+     /^4 changes/ { fast = $8 > $5 - 0.05 && $10 + 0 > 0 }
+     END { exit !(slow && fast) }' out || fail "drift: $(cat out)"
+refused 2 --keys -- drift --keys inf
+refused 2 2000000 -- drift --keys 3M
+
 # ---- all forms
 for format in table csv json; do
     "$sim" placement all --scheme static,ring "${small[@]}" --format $format >out 2>err ||
