@@ -198,6 +198,8 @@ static int finish(struct cluster_options *options, struct buffer *why)
 {
     if (options->rate.count && options->clients.count)
         return option_refuse(why, "give either --rate (open loop) or --clients (closed loop)");
+    if (options->setup.regions.count && options->shared.owners_path)
+        return option_refuse(why, "--owners does not place replicas by region: omit --copies");
     if (options->setup.regions.count)
         options->shared.replicas =
             (struct list){.values = {regions_copies(&options->setup.regions)}, .count = 1};

@@ -81,7 +81,9 @@ static const char answer[] =
     ".answer thead th{position:static;font-size:13px}.answer .name{text-align:left}"
     ".answer th[scope]:not(.name){text-align:right}.answer th:first-child{min-width:0}"
     ".answer th[colspan]{box-shadow:none}.answer .group{text-align:right;color:var(--ink);"
-    "font-weight:650}.answer p{margin:12px 0 0;max-width:860px;color:var(--soft);font-size:13px}\n";
+    "font-weight:650}.answer p{margin:12px 0 0;max-width:860px;color:var(--soft);font-size:13px}\n"
+    "@media (max-width:520px){.answer table{font-size:13px}.answer td,.answer th{padding:5px}"
+    ".answer th,.answer .name{white-space:normal}}\n";
 
 static const char paper[] =
     "@media print{@page{margin:16mm 14mm}body{padding:0;max-width:none;font-size:10.5pt}"

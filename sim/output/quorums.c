@@ -173,7 +173,7 @@ static void table_add(const struct sweep *sweep, struct sheet *sheet)
         {"write, ms", "p50", SHEET_NUMBERS, 3, 0},
         {"write, ms", "p99", SHEET_NUMBERS, 0, 0},
         {"stale reads", "after a write", SHEET_NUMBERS, 0, 0},
-        {"stale reads", "of all", SHEET_NUMBERS, 1, 0},
+        {"stale reads", "of all reads", SHEET_NUMBERS, 1, 0},
         {"stale reads", "other model", SHEET_NUMBERS, 1, 0},
         {"failures tolerated", "by reads", SHEET_NUMBERS, 2, 0},
         {"failures tolerated", "by writes", SHEET_NUMBERS, 2, 0},
@@ -192,18 +192,23 @@ static void table_add(const struct sweep *sweep, struct sheet *sheet)
 
 // ---- the sentence -------------------------------------------------------------------------------
 
+// Leaves out what was not measured, such as the writes of a workload that only reads.
 static const char *setting_told(const struct sweep *sweep, const struct setting *setting)
 {
     struct arena *arena = sweep->view->arena;
+    const char *stale = cell(sweep, staleness(sweep, setting), ANSWER_PERCENT);
+    const char *read = cell(sweep, setting->read_ms[1], ANSWER_NUMBER);
+    const char *write = cell(sweep, setting->write_ms[1], ANSWER_NUMBER);
 
-    return arena_text(arena,
-                      "with %s, %s of the reads%s%s are stale, and the p99 is %s ms for reads and "
-                      "%s ms for writes",
-                      quorum_name(sweep, setting),
-                      answer_number(arena, staleness(sweep, setting), ANSWER_PERCENT),
-                      sweep->when ? " " : "", sweep->when ? sweep->when : "",
-                      answer_number(arena, setting->read_ms[1], ANSWER_NUMBER),
-                      answer_number(arena, setting->write_ms[1], ANSWER_NUMBER));
+    if (*stale)
+        stale = arena_text(arena, "%s of the reads%s%s are stale, and ", stale,
+                           sweep->when ? " " : "", sweep->when ? sweep->when : "");
+    return arena_text(arena, "with %s, %sthe p99 is %s%s%s%s%s", quorum_name(sweep, setting), stale,
+                      read,
+                      *read    ? " ms for reads"
+                      : *write ? ""
+                               : "unknown",
+                      *read && *write ? " and " : "", write, *write ? " ms for writes" : "");
 }
 
 static double tolerated(const struct setting *setting)
@@ -230,12 +235,7 @@ static const char *sentence_of(const struct sweep *sweep)
     }
     text = setting_told(sweep, least);
     if (safe && safe != least)
-        text = arena_text(
-            arena, "%s; with %s, whose quorums overlap, these figures are %s, %s ms and %s ms",
-            text, quorum_name(sweep, safe),
-            answer_number(arena, staleness(sweep, safe), ANSWER_PERCENT),
-            answer_number(arena, safe->read_ms[1], ANSWER_NUMBER),
-            answer_number(arena, safe->write_ms[1], ANSWER_NUMBER));
+        text = arena_text(arena, "%s; %s", text, setting_told(sweep, safe));
     return *sweep->subject_name ? arena_text(arena, "for %s %s", sweep->subject_name, text) : text;
 }
 

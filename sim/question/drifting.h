@@ -14,9 +14,9 @@ struct drifting_rates {
     double values[DRIFTING_RATES_MAX]; // changes of the hot keys per interval, ascending
 };
 
-// For each rate as `at`, with copies "all". Subject "load": "peak/average", as a mean over time, and
-// "worst", the highest at any time. Subject "keys": "moved", the share of all replicas that moves
-// per change of the hot keys, and "peak/average" at the end.
+// For each rate as `at`, with copies "all". Subject "load": "peak/average", as a mean over time,
+// and "worst", the highest at any time. Subject "keys": "moved", the share of all replicas that
+// moves per change of the hot keys, and "peak/average" at the end.
 void question_drift(const struct trial *trial, uint64_t seed, struct findings *out);
 
 #endif

@@ -46,9 +46,10 @@ said=$("$sim" placement "${stale[@]}" --coordinator replica | tr -s ' \n' ' ')
 # ---- a sweep of N, R and W has a line and a point for each possible combination
 "$sim" cluster --scheme static --theta 0.99 --nodes 4 --keys 100 --rate 1k --seconds 0.3 --repetitions 1 \
     --t 0 --replicas 1,3,5 --r 1,2 --w 1,2 --charts sweep >out 2>err || fail "a sweep: $(cat err)"
-[ "$(grep -E '^[0-9]  [0-9]  [0-9] ' out | awk '{ print $1 $2 $3 ":" ($8 == "0%") $10 $11 }' | xargs)" = \
-    '111:100 311:022 312:021 321:012 322:111' ] || fail "the lines of the sweep: $(cat out)"
-grep -q '^With N=3 R=1 W=1, .* of the reads right after a write are stale' out || fail "$(cat out)"
+[ "$(grep -E '^[0-9]  [0-9]  [0-9] ' out | awk '{ print $1 $2 $3 ":" $10 $11 }' | xargs)" = \
+    '111:00 311:22 312:21 321:12 322:11' ] || fail "the lines of the sweep: $(cat out)"
+[[ $(tr '\n' ' ' <out) = *'With N=3 R=1 W=1, '[4-8]?.?'% of the reads right after'*'N=3 R=2 W=2, 0% of'* ]] ||
+    fail "the sentence of the sweep: $(cat out)"
 [ "$(cut -d : -f 1 err | paste -sd ,)" = 'skipped N=1 with R or W above 1,skipped 5 replicas on 4 nodes' ] ||
     fail "what the sweep skipped: $(cat err)"
 [ "$(grep -c '>N=. R=. W=.</text>' sweep/cluster-quorums.svg)" = 5 ] || fail 'not five points in the chart'

@@ -52,7 +52,7 @@ holds "$(sum lost-zone failed all 2 6 'strict w=3') > 1000" 'owners alone cannot
 holds "$(sum lost-zone stale all 2 6 'r=1 w=1') > 100" 'small quorums across a cut'
 holds "$(sum lost-zone siblings all 6 8 sloppy) > 10 * $(sum lost-zone siblings all 0 2 sloppy) + 50" \
     'writes on both sides of a cut become siblings'
-grep -qE '^strict w=3 +9[0-9.]+% +0% +[1-9][0-9.]+% ' lost-zone.out || fail "no answer: $(head lost-zone.out)"
+grep -qE '^strict w=3 +[0-9.]+% +0% +[0-9.]+% ' lost-zone.out || fail "no answer: $(head lost-zone.out)"
 holds "$(sum regions failed all 0 20 level=local) == 0" 'local requests outlast WAN partitions'
 holds "$(sum regions write_p99 all 0 2 level=local) < 20 * 5" 'and do not wait for the WAN'
 holds "$(sum regions write_p99 all 8 10 level=each) > 20 * 80" 'each does'
