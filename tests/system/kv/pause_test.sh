@@ -13,11 +13,19 @@ need python3
 clients=$PWD/tests/system/kv/pause_clients.py
 cd "${TMPDIR:?}" || exit 1
 
+# Leases must not depend on equal monotonic clocks. Where it is permitted, each node gets its own.
+for n in 1 2 3; do
+    shifted="unshare --time --monotonic $((n % 3 * 5000))"
+    $shifted true 2>/dev/null || shifted=
+    printf '#!/bin/sh\nexec %s "%s" "$@"\n' "$shifted" "$QUORATE_BIN/quorate-node" >"node$n"
+    chmod +x "node$n"
+done
+
 port() { "$QUORATE_BIN/../tests/system/free_port_main"; }
 http=$(port) redis=$(port) other=$(port)
-node_start 1 "$QUORATE_BIN/quorate-node" --http "127.0.0.1:$http" --redis "127.0.0.1:$redis"
-node_start 2 "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:$other"
-node_start 3 "$QUORATE_BIN/quorate-node"
+node_start 1 ./node1 --http "127.0.0.1:$http" --redis "127.0.0.1:$redis"
+node_start 2 ./node2 --redis "127.0.0.1:$other"
+node_start 3 ./node3
 nodes_found 8
 soon 0 cluster status
 python3 -B "$clients" "${node_pids[1]}" "${node_clients[1]}" "$http" "$redis" "$other" ||
