@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records a cluster. After each step of the simulator, it notes what arrived and looks at every
-// node. A node is described as it sees itself, by its own topology and its own view of the members.
+// Records a cluster. After each step of the simulator, it notes what arrived and looks at the node
+// that took the step. A node is described as it sees itself, by its own topology and its own view of the members.
 #include "sim/story/stage.h"
 
 #include "base/err.h"
@@ -219,11 +219,16 @@ static void stepped(void *data, uint32_t node, const struct happening *happening
     struct recording *recording = stage->recording;
     uint64_t replies = sim_counts(stage->sim)->traffic[SIM_TRAFFIC_REPLY].count;
 
+    if (happening && happening->kind == HAPPEN_MESSAGE && !is_shown(happening->message) &&
+        !recording->events.size && recording->replies == replies)
+        return;
     if (happening)
         arrival_add(stage, happening);
     for (; recording->replies < replies; recording->replies++)
         recording_message(recording, &(struct recorded_message){.kind = "reply", .from = node + 1});
-    capture_flush(stage);
+    if (!recording->excess)
+        node_add(stage, node);
+    recording_frame(recording, sim_now_us(stage->sim));
 }
 
 void capture_begin(struct stage *stage)

@@ -18,6 +18,7 @@ struct gossip_pool {
     bool cut[RECORDING_NODES_MAX][RECORDING_NODES_MAX];
     struct recording *recording;
     struct buffer log; // changes of views that have not been printed yet
+    bool has_notice;   // in the current step
     uint32_t awaited;  // the node and the goal of gossip_pool_until
     enum gossip_pool_goal goal;
 };
@@ -83,7 +84,14 @@ void gossip_pool_flush(struct gossip_pool *pool)
 
 static void stepped(struct swarm *swarm)
 {
-    gossip_pool_flush((struct gossip_pool *)swarm);
+    struct gossip_pool *pool = (struct gossip_pool *)swarm;
+
+    // Views change only with a notice.
+    if (pool->has_notice)
+        gossip_pool_flush(pool);
+    else
+        recording_frame(pool->recording, swarm->now_ms * 1000);
+    pool->has_notice = false;
 }
 
 // Returns the kind of a packet, and appends the member that it probes or the rumours in it.
@@ -148,8 +156,10 @@ static void noticed(struct swarm *swarm, size_t index, const struct swim_action 
                                                         [SWIM_ALIVE] = "alive",
                                                         [SWIM_SUSPECT] = "suspect",
                                                         [SWIM_DEAD] = "dead"};
-    struct buffer *log = &((struct gossip_pool *)swarm)->log;
+    struct gossip_pool *pool = (struct gossip_pool *)swarm;
+    struct buffer *log = &pool->log;
 
+    pool->has_notice = true;
     if (action->notice == SWIM_REFUTED)
         buffer_add_format(log, "n%zu refutes a rumour about itself\n", index + 1);
     else if (verbs[action->notice])

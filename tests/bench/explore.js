@@ -5,6 +5,7 @@
 // actions, and the server runs the whole scenario again for each. Fails if any takes over 200 ms.
 'use strict';
 
+const fs = require('fs');
 const {Explorer} = require('../lib/explorer.js');
 
 const LIMIT_MS = 200;
@@ -20,6 +21,16 @@ async function timeClick(id) {
     return performance.now() - started;
 }
 
+// The CPU time of the page's thread and of the server's finished workers, in ms. Unlike the times
+// above, it hardly depends on what else the machine is doing.
+async function cpuTimes(page) {
+    const {metrics} = await page.call('Performance.getMetrics');
+    const stat = fs.readFileSync(`/proc/${page.server.pid}/stat`, 'utf8').split(' ');
+
+    return [1000 * metrics.find(({name}) => name === 'ThreadTime').value,
+        10 * (Number(stat[15]) + Number(stat[16]))];
+}
+
 async function main() {
     const page = new Explorer('chromium'), times = [];
 
@@ -27,11 +38,18 @@ async function main() {
         await page.start(process.argv[2] || 'build/release/bin/quorate-sim');
         await page.choose('lesson', 'free');
         await page.choose('node', 'n3');
+        await page.call('Performance.enable');
+        const before = await cpuTimes(page);
+
         for (let i = 0; i < ROUNDS * ROUND.length; i++) {
             times.push(await page.run(timeClick, ROUND[i % ROUND.length]));
             if (await page.text('error'))
                 throw new Error(await page.text('error'));
         }
+        const [browser, server] = (await cpuTimes(page)).map(
+            (ms, i) => Math.round((ms - before[i]) / times.length));
+
+        console.log(`mean CPU time of an action: page ${browser} ms, server ${server} ms`);
     } finally {
         await page.close();
     }

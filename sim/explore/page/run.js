@@ -85,8 +85,9 @@ function messageWeight(message, frame, run) {
 }
 
 function frameWeight(frame, run) {
-    const changed = (...names) => frame.nodes.some((node, i) => names.some(
-        (name) => JSON.stringify(node[name]) !== JSON.stringify(frame.before[i]?.[name])));
+    const changed = (...names) => frame.nodes.some((node, i) => node !== frame.before[i] &&
+        names.some((name) =>
+            JSON.stringify(node[name]) !== JSON.stringify(frame.before[i]?.[name])));
     const weights = [frame.arrived, ...frame.sent].map((message) => message?.weight);
 
     if (frame.begins || frame.replies.length || weights.includes('major') ||

@@ -140,7 +140,9 @@ async function lessonsMatchStory() {
         }, 0);
         if (i === 2 && process.env.PICTURES) {
             await page.choose('position', sentences.findIndex((text) => /as siblings/.test(text)));
+            await page.choose('speed', 1);
             await page.takePicture(path.join(folder, 'README.png'));
+            await page.choose('speed', 'Infinity');
             await page.choose('position', sentences.length);
         }
         await page.click('next');
@@ -161,6 +163,26 @@ async function tabTo(id) {
         assert.ok(i < 60, `Tab does not reach ${id}`);
         await press('Tab', 9);
     }
+}
+
+// At normal speeds, playback passes through the frames and moves the messages in between.
+async function playbackIsAnimated() {
+    await page.choose('lesson', 0);
+    await page.choose('speed', 0.5);
+    await page.click('play');
+    await page.run(() => new Promise((resolve) => {
+        const places = new Set();
+
+        new MutationObserver(() => {
+            places.add(document.querySelector('#messages text')?.getAttribute('x'));
+            if (places.size > 3)
+                resolve();
+        }).observe(document.getElementById('messages'), {childList: true});
+    }));
+    assert.strictEqual(await page.text('play'), 'Pause');
+    await page.click('play');
+    assert.strictEqual(await page.text('play'), 'Play');
+    await page.choose('speed', 'Infinity');
 }
 
 async function keyboardSuffices() {
@@ -318,8 +340,9 @@ async function serverLimitsRuns() {
 async function main() {
     try {
         await page.start(simulator);
-        for (const test of [lessonsMatchStory, keyboardSuffices, actionsInterruptRequests,
-            freePlayMatchesStory, savedRunsReplay, placementMatches, serverLimitsRuns]) {
+        for (const test of [lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
+            actionsInterruptRequests, freePlayMatchesStory, savedRunsReplay, placementMatches,
+            serverLimitsRuns]) {
             await test().catch((error) => {
                 page.problems.push(error);
                 return page.takePicture(path.join(folder, `${test.name}.png`));
