@@ -35,6 +35,23 @@ function shape(tag, attributes = {}, ...children) {
     return fill(document.createElementNS($('stage').namespaceURI, tag), attributes, children);
 }
 
+// Sets the content of an element. Children that would not change stay in place, which saves layout
+// and keeps a screen reader from repeating them.
+function update(id, ...content) {
+    const parent = $(id);
+
+    content.forEach((item, i) => {
+        const child = typeof item === 'string' ? new Text(item) : item, old = parent.childNodes[i];
+
+        if (!old)
+            parent.append(child);
+        else if (!old.isEqualNode(child))
+            old.replaceWith(child);
+    });
+    while (parent.childNodes.length > content.length)
+        parent.lastChild.remove();
+}
+
 // ---- geometry
 
 // The cards stand on an ellipse, with the client at the top. Messages use a port on the side that
@@ -137,8 +154,8 @@ function drawNodes(frame, run, keyIndex, choose) {
                 cuts.push(shape('path', {d: curve(places[number], places[other]).d}));
         }
     });
-    $('cards').replaceChildren(...cards);
-    $('cuts').replaceChildren(...cuts);
+    update('cards', ...cards);
+    update('cuts', ...cuts);
 }
 
 // ---- messages
@@ -191,7 +208,7 @@ function drawMessages(frame, run, beat, showsRoutine) {
         if (!hasArrived)
             markers.push(shape('g', style, ...marker(message, at(progress), taken)));
     }
-    $('messages').replaceChildren(...lines, ...markers);
+    update('messages', ...lines, ...markers);
 }
 
 // ---- replicas
@@ -209,6 +226,6 @@ function drawReplicas(frame, run, keyIndex) {
                 element('code', {}, replica.clock)));
     });
 
-    $('replicas').replaceChildren(...rows);
+    update('replicas', ...rows);
     $('no-key').hidden = rows.length > 0;
 }

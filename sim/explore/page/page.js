@@ -2,8 +2,8 @@
 //
 // The controls. An action appends commands to the scenario, the server runs the whole scenario
 // again, and the page plays the new part. Runs are deterministic, so the old part stays the same.
-/* global $, element, readRun, scenarioUpTo, describe, drawNodes, drawMessages, drawReplicas */
-/* global showPlacement */
+/* global $, element, update, drawNodes, drawMessages, drawReplicas */
+/* global readRun, scenarioUpTo, describe, showPlacement */
 'use strict';
 
 const BEAT_MS = 1300;
@@ -44,7 +44,7 @@ function attempt(task) {
         stop();
         return error.message;
     }).then((message) => {
-        $('error').textContent = message;
+        update('error', message);
         state.waiting -= 1;
         document.body.setAttribute('aria-busy', state.waiting > 0);
     });
@@ -103,6 +103,11 @@ function lastIndex() {
 }
 
 function moveTo(index) {
+    const {command} = state.run.frames[index];
+
+    // The selected key follows the requests.
+    if (command !== state.frame?.command && state.run.keys.includes(command.options.get('key')))
+        state.key = command.options.get('key');
     state.frame = state.run.frames[index];
     state.beat = state.frame.beat;
     draw();
@@ -110,7 +115,7 @@ function moveTo(index) {
 
 function stop() {
     state.goal = null;
-    $('play').textContent = 'Play';
+    update('play', 'Play');
     if (state.frame)
         drawLesson();
 }
@@ -140,7 +145,7 @@ function playTo(goal) {
     };
 
     state.goal = goal;
-    $('play').textContent = 'Pause';
+    update('play', 'Pause');
     drawLesson();
     advance();
 }
@@ -213,20 +218,21 @@ function drawLesson() {
     const steps = lessonSteps(), step = currentStep(), {epilogue, commands} = state.run;
     const number = steps.findIndex((one) => one.first === step?.first) + 1;
     const [title, ...introduction] = paragraphsOf(commands[0].prose);
-    const hasNextLesson = $('lesson').selectedIndex + 1 < $('lesson').length;
+    const following = $('lesson').options[$('lesson').selectedIndex + 1];
     const ending = paragraphsOf(epilogue).length ? epilogue : steps.at(-1)?.prose;
     const paragraphs = state.hasDeviated && steps.length
         ? ['You have left the lesson, and the cluster is yours. Restart returns to the lesson.']
         : [...number === 1 || !steps.length ? introduction : [],
             ...paragraphsOf(step?.prose || ending || [])];
 
-    $('title').textContent = title || 'Scenario';
-    if ($('prose').textContent !== paragraphs.join(''))
-        $('prose').replaceChildren(...paragraphs.map((text) => element('p', {}, text)));
-    $('next').hidden = !step && !hasNextLesson;
-    $('next').textContent = !step ? 'Next lesson' : state.goal === null ? 'Run this step'
-        : 'Skip ahead';
-    $('progress').textContent = step && !state.hasDeviated ? `${number} of ${steps.length}` : '';
+    update('title', title || 'Scenario');
+    update('prose', ...paragraphs.map((text) => element('p', {}, text)));
+    $('next').hidden = !step && !following;
+    if (step)
+        update('next', state.goal === null ? 'Run this step' : 'Skip ahead');
+    else
+        update('next', following?.value === 'free' ? 'Free play' : 'Next lesson');
+    update('progress', step && !state.hasDeviated ? `${number} of ${steps.length}` : '');
 }
 
 function next() {
@@ -248,34 +254,33 @@ function next() {
 
 // ---- drawing
 
-function drawLog() {
-    const {run, frame} = state, log = $('log');
-
-    if (log.run !== run) {
-        log.replaceChildren(...run.commands.map((command) => element('li', {}, element('button',
-            {tabindex: -1, onclick() {
-                stop();
-                moveTo(command.last);
-            }}, command.text, element('samp')))));
-    }
-    log.run = run;
-    run.commands.forEach((command, i) => {
-        const button = log.children[i].firstChild, output = button.lastChild;
-
-        button.className = command.first > frame.index ? 'future' : '';
-        button.setAttribute('aria-current', command === frame.command);
-        output.textContent = command.answered <= frame.index ? command.reply : '';
-        output.className = /^([A-Z_]+:|nobody|n\d is gone)/.test(command.reply) ? 'failed' : '';
-    });
-    const current = log.children[run.commands.indexOf(frame.command)];
+function scrollLog() {
+    const log = $('log'), current = log.querySelector('[aria-current=true]');
 
     log.scrollTop = current.offsetTop + current.offsetHeight / 2 - log.clientHeight / 2;
+}
+
+function drawLog() {
+    const {run, frame} = state;
+
+    update('log', ...run.commands.map((command, i) => {
+        const reply = command.answered <= frame.index ? command.reply : '';
+        const hasFailed = /^([A-Z_]+:|nobody|n\d is gone)/.test(reply);
+
+        return element('li', {}, element('button', {tabindex: -1,
+            class: command.first > frame.index ? 'future' : '',
+            'aria-current': command === frame.command, onclick() {
+                stop();
+                moveTo(state.run.commands[i].last);
+            }}, command.text, element('samp', {class: hasFailed ? 'failed' : ''}, reply)));
+    }));
+    requestAnimationFrame(scrollLog);
 }
 
 function drawKeys(chosen) {
     const {keys} = state.run;
 
-    if ($('keys').textContent !== keys.join('')) {
+    if ([...$('keys').children].map((key) => key.textContent).join(' ') !== keys.join(' ')) {
         $('keys').replaceChildren(...keys.map((key) => element('button', {onclick() {
             state.key = $('key').value = key;
             draw();
@@ -317,10 +322,10 @@ function drawControls() {
     offer('other', names.filter((name) => name !== $('node').value));
     const node = chosenNode('node');
 
-    $('power').textContent = node.state === 'down' ? 'Restart' : 'Kill';
-    $('pause').textContent = node.state === 'paused' ? 'Resume' : 'Pause';
-    $('link').textContent = node.cut.includes(chosenNode('other')?.node) ? 'Mend' : 'Cut';
-    $('token').textContent = contextOf($('key').value)?.[2] || '(none yet)';
+    update('power', node.state === 'down' ? 'Restart' : 'Kill');
+    update('pause', node.state === 'paused' ? 'Resume' : 'Pause');
+    update('link', node.cut.includes(chosenNode('other')?.node) ? 'Mend' : 'Cut');
+    update('token', contextOf($('key').value)?.[2] || '(none yet)');
     enable('pause', node.state !== 'down');
     enable('heal', nodes.some((one) => one.cut.length));
     enable('add', nodes.some((one) => one.state === 'spare'));
@@ -340,13 +345,13 @@ function draw() {
     drawLesson();
     drawLog();
     drawControls();
-    $('sentence').textContent = sentence;
-    $('why').textContent = why || '';
+    update('sentence', sentence);
+    update('why', why || '');
     $('position').max = lastIndex();
     $('position').value = frame.index;
-    $('time').textContent = `${(frame.us / 1e6).toFixed(4)} s`;
-    $('model').textContent = run.isGossip ? 'This is the real gossip code, in virtual time.'
-        : 'Real node code. Membership is a model, not real gossip.';
+    update('time', `${(frame.us / 1e6).toFixed(4)} s`);
+    update('model', run.isGossip ? 'This is the real gossip code, in virtual time.'
+        : 'Real node code. Membership is a model, not real gossip.');
 }
 
 // ---- actions
@@ -369,7 +374,6 @@ function request(verb) {
         `save=c${(keys.includes(key) ? keys.indexOf(key) : keys.length) + 1}`,
         isPaused && 'async'].filter(Boolean).join(' ');
 
-    state.key = key;
     return isPaused ? [command, 'pass 1s'] : [command];
 }
 
@@ -485,7 +489,7 @@ function connectControls() {
         moveTo(Number($('position').value));
     };
     document.onkeydown = keyPressed;
-    window.onresize = drawLog;
+    window.onresize = scrollLog;
 }
 
 attempt(async () => {

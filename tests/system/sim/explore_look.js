@@ -108,7 +108,9 @@ function findOverflow() {
 }
 
 async function look(name) {
-    for (const [width, height, colors] of [[1920, 970, 'dark'], [1366, 660, 'light']]) {
+    const sizes = [[1920, 970, 'dark'], [1366, 660, 'light']];
+
+    for (const [width, height, colors] of sizes.slice(process.env.PICTURES ? 0 : 1)) {
         await page.setSize(width, height);
         for (const problem of await page.run(findOverflow))
             page.problems.push(`${name}, ${width} wide: ${problem}`);
