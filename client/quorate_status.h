@@ -93,6 +93,9 @@ struct quorate_status {
     const char *stalled_why;  /* the first of them, its source and the error */
     uint64_t moves_idle_ms;   /* for which a rebalancing has made no progress on this node */
     uint64_t disk_waits;      /* requests and peer messages that waited for uncached pages */
+    /* Releases before 0.5 report 0. */
+    uint32_t disk_stalled; /* 1 while the disk is hung or very slow */
+    uint64_t disk_stalls;  /* times that it has become so since the node started */
 };
 
 #endif

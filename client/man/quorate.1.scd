@@ -297,6 +297,8 @@ key's causal context. Colour and progress appear only on terminals.
 	_config_ names a zone, host or weight that a member was started with but that is not in effect, and
 	the commands that apply it.
 
+	_disk_ names a member whose disk is hung or very slow.
+
 	_repair_ shows a member that lacks writes or holds writes for other members: for how long, how many,
 	and the state of anti-entropy. _backlog_ counts the writes that some owner lacks.
 

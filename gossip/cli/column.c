@@ -128,6 +128,7 @@ void column_write(enum column column, const struct row *row, bool exact, struct 
     case COLUMN_STATE:
         write_text(exact ? member_state_text(row->seen->state) : state_word(row->seen->state), out);
         write_text(row->seen->disputed ? "?" : "", out);
+        write_text(!exact && row_is_stalled(row) ? ", disk stalled" : "", out);
         break;
     case COLUMN_ZONE:
         write_text(row_zone(row), out);
@@ -261,6 +262,9 @@ static void write_verdict(const struct report *report, struct buffer *out)
     if (report->absent)
         buffer_add_format(out, "%" PRIu64 " owner%s down; ", report->absent,
                           plural(report->absent));
+    if (report->stalled_disks)
+        buffer_add_format(out, "%zu disk%s stalled; ", report->stalled_disks,
+                          plural(report->stalled_disks));
     buffer_add_format(out, "%zu member%s, %zu alive", report->count, plural(report->count),
                       report->counts[MEMBER_ALIVE]);
     for (int state = MEMBER_SUSPECT; state <= MEMBER_LEFT; state++) {
@@ -341,7 +345,9 @@ void grid_write(const struct report *report, const struct grid_look *look, struc
             if (text.size)
                 cells[i].text = arena_text(&arena, "%.*s", (int)text.size, (char *)text.data);
         }
-        cells[COLUMN_STATE].colour = colors[report->shown[at]->seen->state];
+        cells[COLUMN_STATE].colour =
+            colors[row_is_stalled(report->shown[at]) ? MEMBER_SUSPECT
+                                                     : report->shown[at]->seen->state];
     }
     sheet_write(&sheet,
                 &(struct sheet_look){.columns = (unsigned)look->width,

@@ -25,6 +25,8 @@ static void add_node(struct buffer *out, const struct node_meta *meta)
     json_number(out, "weight", meta->weight);
     if (meta->processes)
         json_number(out, "processes", meta->processes);
+    if (meta->disk_stalled)
+        json_bool(out, "disk_stalled", true);
 }
 
 static void add_load(struct buffer *out, const struct node_load *load)

@@ -33,6 +33,11 @@ const char *row_build(const struct row *row)
     return row->observer ? tag_or_none(row, "build", NULL) : row->meta.build;
 }
 
+bool row_is_stalled(const struct row *row)
+{
+    return row->seen->state == MEMBER_ALIVE && row->meta.disk_stalled;
+}
+
 static void take_view(struct row *row, const struct node_view *view)
 {
     if (!row->has_age) {
@@ -140,13 +145,14 @@ static void count_rows(struct report *report)
         report->counts[row->seen->state]++;
         report->observers += row->observer;
         report->disputed += row->seen->disputed;
+        report->stalled_disks += row_is_stalled(row);
         count_epoch(report, row, &first);
     }
     report->epochs_differ = report->epoch_min != report->epoch_max;
     report->healthy = report->survey->answered == report->survey->count && report->count > 0 &&
                       report->counts[MEMBER_SUSPECT] == 0 && report->counts[MEMBER_DEAD] == 0 &&
                       report->absent == 0 && report->disputed == 0 && !report->epochs_differ &&
-                      !report->digests_differ;
+                      !report->digests_differ && report->stalled_disks == 0;
 }
 
 // --- Choosing ------------------------------------------------------------------------------------
@@ -175,7 +181,7 @@ static int compare_rows(const void *left, const void *right)
 
 static bool is_well(const struct row *row)
 {
-    return row->seen->state == MEMBER_ALIVE && !row->seen->disputed;
+    return row->seen->state == MEMBER_ALIVE && !row->seen->disputed && !row_is_stalled(row);
 }
 
 static bool is_well_process_of(const struct row *first, const struct row *row)

@@ -41,6 +41,7 @@ struct report {
     size_t counts[MEMBER_LEFT + 1]; // by state
     size_t observers;
     size_t disputed;
+    size_t stalled_disks;
     size_t wanted; // shown, alive, undisputed, and known to all who answered
     bool epochs_differ;
     bool digests_differ; // two topologies with one epoch
@@ -60,6 +61,9 @@ void report_done(struct report *report);
 const char *row_name(const struct row *row);
 const char *row_zone(const struct row *row);
 const char *row_build(const struct row *row);
+
+// Whether the member is alive and reports that its disk is hung or very slow.
+bool row_is_stalled(const struct row *row);
 
 // A teller by its name if the member is known, else by its address.
 const char *report_teller_name(const struct report *report, const struct teller *teller);

@@ -34,7 +34,8 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 |[ *NAME*
 :< the node name, or the gossip name of any other member
 |  *STATE*
-:< alive, suspect (not answering, but not yet declared dead), dead, or stopped (_left_ in JSON and plain output)
+:< alive, suspect (not answering, but not yet declared dead), dead, or stopped (_left_ in JSON and plain output);
+   the table adds _disk stalled_ for a node whose disk is hung or very slow
 |  *ADDRESS*
 :< gossip address
 |  *REGION*
@@ -117,8 +118,8 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 |  2
 :< usage error
 |  3
-:< degraded: a member is suspect or dead, an owner is down, epochs or views differ, or an
-   address does not answer
+:< degraded: a member is suspect or dead, an owner is down, a disk is stalled, epochs or views
+   differ, or an address does not answer
 |  5
 :< no address answers
 

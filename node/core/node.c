@@ -31,6 +31,7 @@
 #include "node/core/repair/horizon.h"
 #include "node/core/repair/repair.h"
 #include "node/core/request.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/machine.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -85,6 +86,7 @@ void node_settings_init(struct node_settings *settings)
 static void subsystems_new(struct node *node)
 {
     shares_new(node);
+    disk_watch_new(node);
     pool_new(node);
     clocks_new(node);
     auth_new(node);
@@ -106,6 +108,7 @@ static void subsystems_done(struct node *node)
     census_done(node);
     quotas_done(node);
     shares_done(node);
+    disk_watch_done(node);
     clocks_done(node);
     auth_done(node);
     cluster_done(node);
@@ -206,12 +209,26 @@ static void name_message(struct node *node, uint64_t from, const struct message 
         damaged_named(node, from, message);
 }
 
+// These messages say whether their sender coordinates requests.
+static void phase_message(struct node *node, uint64_t from, const struct message *message)
+{
+    if (message->kind != MESSAGE_DISK)
+        shutdown_message(node, from, message);
+    else if (disk_watch_message(node, from, message))
+        locks_hand_over(node);
+}
+
+static void apply_message(struct node *node, uint64_t from, const struct message *message)
+{
+    if (replica_apply(node, from, message) == ERR_OVERLOADED)
+        gate_keep_write(node, from, message);
+}
+
 static void message_step(struct node *node, uint64_t from, const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_APPLY:
-        if (replica_apply(node, from, message) == ERR_OVERLOADED)
-            gate_keep_write(node, from, message);
+        apply_message(node, from, message);
         break;
     case MESSAGE_READ:
     case MESSAGE_RANGE:
@@ -239,7 +256,8 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_DRAIN:
     case MESSAGE_DRAINED:
     case MESSAGE_RESUME:
-        shutdown_message(node, from, message);
+    case MESSAGE_DISK:
+        phase_message(node, from, message);
         break;
     case MESSAGE_ACCESS:
         users_told(node, from, message);
@@ -322,6 +340,9 @@ static void upkeep(struct node *node)
     node->next_upkeep_us = node->now_us + UPKEEP_US;
     unsent_expire(node);
     pace_turn(&node->pace, node->now_us);
+    if (disk_watch_upkeep(node))
+        locks_hand_over(node);
+    terms_upkeep(node);
     clocks_upkeep(node);
     cluster_upkeep(node);
     cluster_init_upkeep(node);

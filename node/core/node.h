@@ -56,6 +56,7 @@ struct node_settings {
     // Keeps what the change feed relies on: every repair has a dot, and departures are remembered.
     // Only tests and simulations without a feed turn it off.
     bool feeds;
+    bool probes_disk;       // writes to an idle disk every few seconds, to notice a hang
     bool finalizes;         // a cluster that it forms of nodes of this release starts finalized
     uint32_t features;      // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;      // kept by reference
@@ -179,6 +180,10 @@ bool node_is_starting(const struct node *node);
 // Whether this node reaches neither half of all members nor a majority of those in its region, so
 // that clients should use another node.
 bool node_is_cut_off(const struct node *node);
+
+// Whether this node's disk is hung or very slow; whether those of most other members are.
+bool node_disk_is_stalled(const struct node *node);
+bool node_peers_are_stalled(const struct node *node);
 
 // Begins a graceful shutdown, and makes a tick due. The node refuses new client requests with
 // ERR_SHUTDOWN and asks its peers to choose other coordinators, but still serves as a replica.

@@ -155,6 +155,8 @@ static bool coordinates(struct node *node, const struct origin *origin,
 
     if (asked && peer_knows_shutdown(node, origin->peer))
         return false;
+    if (self_steps_aside(node, key->shard) && forward_possible(node, request, key->shard))
+        return false;
     if (!request_is_led(request))
         return node_holds(node, key->shard) && (asked || !first_is_elsewhere(node, request, key));
     return asked ? node_serves(node, key->shard) : leader_is_self(node, key->shard);

@@ -528,6 +528,16 @@ void store_sync_soon(struct store *store);
 // The end of the last position given out: what is read now depends on nothing behind it.
 uint64_t store_end(const struct store *store);
 
+// Disk work in the background, without which the store soon refuses writes.
+enum store_job_kind { STORE_JOB_CHECKPOINT, STORE_JOB_SEGMENT, STORE_JOBS };
+
+struct store_job {
+    uint64_t step; // changes whenever the job makes progress; 0: none is running
+    bool blocks_writes;
+};
+
+struct store_job store_job(const struct store *store, enum store_job_kind kind);
+
 // Drops versions whose expiry has passed. Looks at no more than items_max records, going round the
 // shards in which something expires; returns how many versions went. Called now and then; costs
 // nothing when nothing has an expiry.

@@ -568,7 +568,8 @@ enum {
     X(USAGE, "usage", PAYLOAD, false)            /* of buckets with quotas (core/admin/quota.c) */ \
     X(EXTEND, "extend", PAYLOAD, false)          /* new leases of forwards (core/kv/lease.c) */    \
     X(RETRACT, "retract", PAYLOAD, false)        /* delete the put that was forwarded as op */     \
-    X(RETRACTED, "retracted", NONE, false)       /* it is gone (core/kv/retract.c) */
+    X(RETRACTED, "retracted", NONE, false)       /* it is gone (core/kv/retract.c) */              \
+    X(DISK, "disk", NONE, false)                 /* IO: the sender's disk is stalled */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };

@@ -88,7 +88,9 @@
     X(shards_stalled, U32, "", REPAIR, "shards whose repair has kept failing for 30 seconds")      \
     X(stalled_why, TEXT, "", REPAIR, "the first of those shards, its source and the error")        \
     X(moves_idle_ms, U64, "ms", NONE, "that a rebalancing has made no progress on this node")      \
-    X(disk_waits, TOTAL, "", NONE, "requests and peer messages that waited for uncached pages")
+    X(disk_waits, TOTAL, "", NONE, "requests and peer messages that waited for uncached pages")    \
+    X(disk_stalled, U32, "", NODE, "1 while the disk is hung or very slow")                        \
+    X(disk_stalls, TOTAL, "", NONE, "times that the disk has become hung or very slow")
 
 enum { STATUS_PING = 6 };
 

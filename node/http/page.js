@@ -107,6 +107,7 @@ const TROUBLES = {
     'no answer': 'did not answer within a second',
     'cut off': 'cannot connect to some members; quorate cluster status says why',
     'answers': 'answers, but gossip does not report it as alive',
+    'disk stalled': 'has a disk that is hung or very slow',
     'stalled': 'makes no progress with repair or a move; quorate cluster status says why',
     'filling': 'is receiving its replicas',
     'waits': 'has new replicas that are waiting for their other owners',

@@ -205,11 +205,22 @@ static int report_ready(struct service *service)
     return service->code;
 }
 
+static void announce_disk(struct service *service)
+{
+    const struct node *node = service->loop.turn.node;
+
+    if (!node || service->meta.disk_stalled == node_disk_is_stalled(node))
+        return;
+    service->meta.disk_stalled = node_disk_is_stalled(node);
+    ring_set_meta(&service->ring, &service->meta);
+}
+
 static void on_sweep(void *data)
 {
     struct service *service = data;
 
     inbound_sweep(&service->inbound);
+    announce_disk(service);
     ring_sweep(&service->ring);
     admin_sweep(&service->admin);
     access_keys_sweep(&service->logins.keys);
@@ -496,6 +507,7 @@ static int start_machine(struct service *service)
     wanted.hedge_us_min = settings->hedge_min_ms * 1000;
     wanted.features = service->hello.features;
     wanted.finalizes = true;
+    wanted.probes_disk = true;
     wanted.build = version_text();
     wanted.bootstrap = admin_bootstrap(&service->admin, settings);
     wanted.durability = settings->durability.text;

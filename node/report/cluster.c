@@ -93,6 +93,8 @@ static const char *trouble_of(const struct cluster_member *member, uint64_t epoc
     // A node that is cut off calls the healthy ones dead; their broken links explain that view.
     if (member->view.state != MEMBER_ALIVE && !member->reach.broken)
         return "answers";
+    if (status->disk_stalled)
+        return "disk stalled";
     if (status->shards_stalled && !status->refusal && !status->unknown)
         return "stalled";
     if (status->shards_born + status->shards_waiting < status->shards_owned)

@@ -10,12 +10,12 @@
 
 enum {
     META_VERSION = 1,
-    META_FIELDS = 19,
+    META_FIELDS = 20,
     META_VALUES_MAX = 128, // room for what later versions add
     TOLD_VALUES_MAX = META_VIEWS_MAX * 16 + META_VALUES_MAX,
     // What the limits allow at worst: keys of 3 bytes, integers of 9 or 5, texts with a length of
     // up to 3 in front. The build gets what is left.
-    WORST = 3 + META_FIELDS * 3 + 1 + 6 * 9 + 5 * 5 + 3 * (3 + META_NAME_MAX) +
+    WORST = 3 + META_FIELDS * 3 + 2 + 6 * 9 + 5 * 5 + 3 * (3 + META_NAME_MAX) +
             2 * (3 + META_ADDRESS_MAX) + 1 + META_REGION_MAX + 3
 };
 static_assert((int)WORST <= (int)META_SIZE_MAX, "the meta fits what gossip carries");
@@ -59,6 +59,7 @@ static const struct number meta_numbers[] = {
     {"tl", offsetof(struct node_meta, tls), UINT32_MAX},
     {"np", offsetof(struct node_meta, processes), UINT32_MAX},
     {"bs", offsetof(struct node_meta, bootstrap), UINT32_MAX},
+    {"ds", offsetof(struct node_meta, disk_stalled), UINT32_MAX},
     {"st", offsetof(struct node_meta, disk), UINT64_MAX},
     {NULL, 0, 0},
 };

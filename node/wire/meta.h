@@ -13,6 +13,7 @@
 //      sh  shards owned        bu  build               st  id of the disk's store
 //      tl  takes TLS           re  region
 //      np  processes of its node                       bs  summary of the bootstrap settings
+//      ds  its disk is stalled
 //
 // A member whose meta is something else (a Go program, a Serf agent) is an observer: it takes part
 // in gossip and never holds data.
@@ -42,13 +43,14 @@ struct node_meta {
     char client_address[META_ADDRESS_MAX + 1]; // "host:port"; empty: none
     char peer_address[META_ADDRESS_MAX + 1];
     uint32_t weight;
-    uint64_t epoch;     // of the topology the node follows; 0: none
-    uint64_t digest;    // of that topology record
-    uint32_t shards;    // shard copies it owns
-    uint32_t tls;       // 1: other nodes may connect to it with TLS
-    uint32_t processes; // that its node runs; 0: one
-    uint32_t bootstrap; // summary of its bootstrap settings; 0: it has none
-    uint64_t disk;      // the id of its store: the disk's, whatever runs on it
+    uint64_t epoch;        // of the topology the node follows; 0: none
+    uint64_t digest;       // of that topology record
+    uint32_t shards;       // shard copies it owns
+    uint32_t tls;          // 1: other nodes may connect to it with TLS
+    uint32_t processes;    // that its node runs; 0: one
+    uint32_t bootstrap;    // summary of its bootstrap settings; 0: it has none
+    uint32_t disk_stalled; // 1: hung or very slow
+    uint64_t disk;         // the id of its store: the disk's, whatever runs on it
     char build[META_BUILD_MAX + 1];
 };
 

@@ -445,6 +445,10 @@ static void begin_disk(struct faults *faults, const struct fault *fault, uint32_
     case FAULT_STALL:
         host_stall_disk(sim, node, sim_now_us(sim) + fault->length_us);
         break;
+    case FAULT_HANG:
+        faults->hung = UINT64_C(1) << node;
+        host_hang_disk(sim, node, fault->draw >> 8 & 3 ? HANG_ALL : HANG_CHECKPOINTS);
+        break;
     case FAULT_FULL:
         incident_note(faults, INCIDENT_LOG_TRIMMED, node);
         host_fill_disk(sim, node, (uint32_t)(fault->draw >> 8) % 3);
@@ -586,6 +590,13 @@ void faults_end(struct faults *faults)
             start_at(faults, node, sim_now_us(sim) + 1);
         }
     }
+}
+
+void faults_end_hang(struct faults *faults)
+{
+    if (faults->hung)
+        host_hang_disk(faults->sim, (uint32_t)__builtin_ctzll(faults->hung), HANG_NONE);
+    faults->hung = 0;
 }
 
 bool faults_explain_alarms(const struct faults *faults, bool doubled)

@@ -67,6 +67,7 @@ struct faults {
     uint64_t calm_until_us; // until then no fault begins
     uint64_t overtime_us; // for which faults go on after all clients but the watchers have stopped
     uint64_t upgraded;    // the nodes that run the current release from their next start
+    uint64_t hung;        // the node whose disk hangs, as a bit
     bool ended;
     uint64_t happened;
     uint64_t down_until_us[SIM_NODES_MAX];
@@ -86,6 +87,9 @@ void faults_begin(struct faults *faults);
 // No more happen, and those under way end: everything passes, disks have room, clocks are right,
 // processes go on. Those that are down come back soon, if they are not held.
 void faults_end(struct faults *faults);
+
+// A hung disk outlasts faults_end, until this call.
+void faults_end_hang(struct faults *faults);
 
 // A held node is stopped now and not started until it is let go.
 void faults_hold(struct faults *faults, uint32_t node, bool hold);

@@ -97,6 +97,15 @@ static void long_faults_draw(struct faults *faults, enum fault_kind kind, uint64
         faults->list[i].length_us = longest_us / 6 + rng_below(&rng, longest_us / 6 * 5);
 }
 
+// It outlasts the phase: see faults_end_hang.
+static void hang_draw(struct faults *faults, struct rng *rng)
+{
+    struct fault fault = {.kind = FAULT_HANG, .draw = rng_u64(rng)};
+
+    fault.at_us = rng_below(rng, faults->setup.knobs->at[KNOB_SECONDS] * SECOND_US);
+    faults->list[faults->count++] = fault;
+}
+
 // Trees that hide records have a series of their own, behind the others: those keep their numbers.
 void faults_draw(struct faults *faults)
 {
@@ -121,4 +130,7 @@ void faults_draw(struct faults *faults)
         cut_off_draw(faults, &rng);
     long_faults_draw(faults, FAULT_LONG_PAUSE, LONG_PAUSE_US_MAX);
     long_faults_draw(faults, FAULT_LATE, LONG_PAUSE_US_MAX / 2);
+    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x4a96));
+    if (at[KNOB_FAULT_HANG] && faults->count < FAULTS_MAX)
+        hang_draw(faults, &rng);
 }

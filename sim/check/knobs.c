@@ -126,6 +126,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     for (const char *at = rows[knob].name; *at; at++)
         name = rng_mix(name + (uint8_t)*at);
     rng_init(&rng, rng_mix(seed) ^ name);
+    if (knob == KNOB_FAULT_HANG) // it leaves less room for other faults
+        return rng_below(&rng, 4) == 0;
     if (rows[knob].fault)
         return rng_below(&rng, 2) ? 1 + rng_below(&rng, 3) : 0;
     switch (knob) {
@@ -434,11 +436,11 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     static const enum knob mixed[] = {
-        KNOB_NATIVE,           KNOB_REDIS,       KNOB_DYNAMO,   KNOB_PROCESSES, KNOB_OLD_0_2,
-        KNOB_OLD_0_3,          KNOB_EVERYWHERE,  KNOB_SPEED_UP, KNOB_ROLLING,   KNOB_FAULT_RESTART,
-        KNOB_FAULT_CUT_OFF,    KNOB_LARGE,       KNOB_LINK_KIB, KNOB_THIN_KIB,  KNOB_BALANCE,
-        KNOB_REDIS_WATCH,      KNOB_COMPRESS_MS, KNOB_OLD_0_4,  KNOB_FINALIZED, KNOB_RETRIERS,
-        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE};
+        KNOB_NATIVE,           KNOB_REDIS,       KNOB_DYNAMO,    KNOB_PROCESSES, KNOB_OLD_0_2,
+        KNOB_OLD_0_3,          KNOB_EVERYWHERE,  KNOB_SPEED_UP,  KNOB_ROLLING,   KNOB_FAULT_RESTART,
+        KNOB_FAULT_CUT_OFF,    KNOB_LARGE,       KNOB_LINK_KIB,  KNOB_THIN_KIB,  KNOB_BALANCE,
+        KNOB_REDIS_WATCH,      KNOB_COMPRESS_MS, KNOB_OLD_0_4,   KNOB_FINALIZED, KNOB_RETRIERS,
+        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,  KNOB_FAULT_HANG};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -2,6 +2,7 @@
 #include "sim/check/liveness.h"
 
 #include "node/data/region.h"
+#include "node/store/engine.h"
 #include "sim/check/machines.h"
 #include "sim/check/retriers.h"
 #include "sim/world/host.h"
@@ -117,17 +118,51 @@ static void await_refill(struct running *run)
     running_settle(run);
 }
 
+// A node whose disk hangs stays up, as the only one outside the core, if the core can spare it.
+// Returns its bit, or ends the hang and returns 0.
+static uint64_t hang_choose(struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    uint64_t hung = run->faults->hung;
+    int victim = faults_victim(run->faults);
+    bool is_used = at[KNOB_REDIS] && at[KNOB_LOCAL_DEFAULT] && hung & run->frontend->setup.nodes;
+
+    if (at[KNOB_REPLICAS] == at[KNOB_W] || at[KNOB_REPLICAS] == at[KNOB_R] || is_used ||
+        at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || at[KNOB_OLD_0_4] ||
+        run->faults->lost || (victim >= 0 && hung != UINT64_C(1) << victim))
+        faults_end_hang(run->faults);
+    return run->faults->hung;
+}
+
+// L4. A node notices that its disk hangs, even if only a checkpoint does and no client writes.
+static void hang_await(struct running *run, uint32_t node)
+{
+    enum { NOTICE_US = 40000000 };
+    uint64_t until_us = sim_now_us(run->sim) + NOTICE_US;
+
+    if (!host_node(run->sim, node) || !node_topology(host_node(run->sim, node)))
+        return;
+    store_checkpoint(host_store(run->sim, node));
+    while (!node_disk_is_stalled(host_node(run->sim, node)) && sim_step(run->sim, until_us))
+        continue;
+    if (!node_disk_is_stalled(host_node(run->sim, node)))
+        verdict_add(&run->verdict, VERDICT_UNANSWERED,
+                    "n%" PRIu32 " does not notice that its disk hangs", node + 1);
+    pass(run, MARGIN_US + 2 * (run->knobs.at[KNOB_TAIL_US] + run->knobs.at[KNOB_WAN_US]));
+}
+
 void liveness_check_core(struct running *run)
 {
     const uint64_t *at = run->knobs.at;
-    uint64_t core = core_choose(run);
+    uint64_t hung = hang_choose(run);
+    uint64_t core = hung ? ((UINT64_C(1) << at[KNOB_NODES]) - 1) & ~hung : core_choose(run);
     bool must_serve = at[KNOB_SPEED_UP] || (!at[KNOB_MOVES_MS] && machines_keep_up(&run->knobs));
 
     if (at[KNOB_REDIS] && at[KNOB_LOCAL_DEFAULT]) // the clients need their regions
         core |= run->frontend->setup.nodes;
     sim_tell(run->sim, -1, "---- a core is healed");
     for (uint32_t node = 0; node < at[KNOB_NODES]; node++) {
-        if (!(core >> node & 1))
+        if (!((core | hung) >> node & 1))
             faults_hold(run->faults, node, true);
     }
     faults_end(run->faults);
@@ -136,6 +171,8 @@ void liveness_check_core(struct running *run)
     settle_after_faults(run);
     if (faults_victim(run->faults) >= 0 || run->faults->lost)
         await_refill(run);
+    if (hung)
+        hang_await(run, (uint32_t)__builtin_ctzll(hung));
     frontend_restrict(run->frontend, core);
     frontend_enter(run->frontend, FRONTEND_CORE);
     frontend_restrict(run->frontend, UINT64_MAX);
@@ -145,15 +182,16 @@ void liveness_check_core(struct running *run)
         pass(run, CORE_US);
         natives_stop(run);
     }
+    faults_end_hang(run->faults);
     machines_speed_up(&run->knobs, run->sim, false);
 }
 
-// NULL if the member is down or was declared dead.
+// NULL if the member is down, has a hung disk, or was declared dead.
 static const struct store *store_of(const struct running *run, const struct member *member)
 {
     for (uint32_t node = 0; member->role != ROLE_DEAD && node < sim_nodes(run->sim); node++) {
         if (host_member(run->sim, node)->id == member->id)
-            return host_store(run->sim, node);
+            return run->faults->hung >> node & 1 ? NULL : host_store(run->sim, node);
     }
     return NULL;
 }

@@ -22,6 +22,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->nodes_0_3 = at[KNOB_OLD_0_3];
     out->nodes_0_4 = at[KNOB_OLD_0_4];
     out->finalizes = at[KNOB_FINALIZED] || at[KNOB_BALANCE] == 1 || at[KNOB_QUOTAS];
+    out->probes_disks = at[KNOB_FAULT_HANG];
     out->compress_ms = at[KNOB_COMPRESS_MS];
     out->segment_bytes = at[KNOB_SEGMENT_KIB] << 10;
     out->memtable_bytes = at[KNOB_MEMTABLE_KIB] << 10;

@@ -12,11 +12,25 @@
 
 #include <inttypes.h>
 
+// A node stays on probation for a while after its disk has recovered.
+static void disks_await(struct running *run)
+{
+    enum { LOOK_US = 500000, PROBATION_US_MAX = 45000000 };
+    uint64_t until_us = sim_now_us(run->sim) + PROBATION_US_MAX;
+
+    for (uint32_t node = 0; run->faults && node < sim_nodes(run->sim); node++) {
+        while (!(run->faults->hung >> node & 1) && host_node(run->sim, node) &&
+               node_disk_is_stalled(host_node(run->sim, node)) && sim_now_us(run->sim) < until_us)
+            sim_run(run->sim, sim_now_us(run->sim) + LOOK_US);
+    }
+}
+
 void running_settle(struct running *run)
 {
     const uint64_t *at = run->knobs.at;
     uint64_t ms = 2 * at[KNOB_DETECT_MS] + 2 * at[KNOB_BREAK_MS] + 4 * at[KNOB_GOSSIP_MS] + 8000;
 
+    disks_await(run);
     sim_run(run->sim, sim_now_us(run->sim) + ms * 1000 +
                           4 * (at[KNOB_TAIL_US] + at[KNOB_TREE_US] + at[KNOB_WAN_US]));
 }

@@ -292,6 +292,9 @@ static void check_gauges(struct running *run)
         snprintf(names[1], sizeof names[1], "n%" PRIu32 ": dots kept", node + 1);
         snprintf(names[2], sizeof names[2], "n%" PRIu32 ": memtables", node + 1);
         gauges_check(gauges, 3, &run->verdict);
+        if (node_disk_is_stalled(host_node(run->sim, node)))
+            verdict_add(&run->verdict, VERDICT_STATE,
+                        "n%" PRIu32 " reports a healthy disk as stalled", node + 1);
     }
     if (run->users->asked.count)
         verdict_add(&run->verdict, VERDICT_UNANSWERED, "%zu requests never ended",

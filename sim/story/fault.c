@@ -107,10 +107,12 @@ void scene_heal(struct stage *stage, struct phrase *words)
 void scene_slow(struct stage *stage, struct phrase *words)
 {
     uint32_t from = stage_node(stage, phrase_next(words));
-    uint32_t to = stage_node(stage, phrase_next(words));
+    uint32_t factor = (uint32_t)stage_number(stage, phrase_value(words, "factor", "10"), 100000);
 
-    net_slow(stage->sim, from, to,
-             (uint32_t)stage_number(stage, phrase_value(words, "factor", "10"), 100000));
+    if (phrase_flag(words, "disk"))
+        host_slow_disk(stage->sim, from, factor);
+    else
+        net_slow(stage->sim, from, stage_node(stage, phrase_next(words)), factor);
 }
 
 // slander n1 n2 for=10s: n1 is told that n2 is dead, which it is not.
@@ -221,6 +223,15 @@ void scene_stall(struct stage *stage, struct phrase *words)
     uint64_t us = stage_time(stage, phrase_next(words));
 
     host_stall_disk(stage->sim, node, sim_now_us(stage->sim) + us);
+}
+
+// hang n1, hang n1 checkpoints, hang n1 over
+void scene_hang(struct stage *stage, struct phrase *words)
+{
+    uint32_t node = stage_node(stage, phrase_next(words));
+    enum hang hang = phrase_flag(words, "checkpoints") ? HANG_CHECKPOINTS : HANG_ALL;
+
+    host_hang_disk(stage->sim, node, phrase_flag(words, "over") ? HANG_NONE : hang);
 }
 
 // rot n1 draw=7: flips a bit somewhere in the log, where the number says.

@@ -176,7 +176,8 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
         return;
     caught_note(stage, from, to, message);
     capture_message(stage, from, to, message);
-    if (message->kind == MESSAGE_CLOCK_GET || message->kind == MESSAGE_CLOCK)
+    if (message->kind == MESSAGE_CLOCK_GET || message->kind == MESSAGE_CLOCK ||
+        message->kind == MESSAGE_DISK)
         return; // all the time
     if (message->kind == MESSAGE_OFFER && !wire->cut) {
         offer_note(stage, from, to);

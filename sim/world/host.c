@@ -235,22 +235,20 @@ void host_tick(struct sim *sim, struct host *host)
 }
 
 // Looks now and then whether a stall is over: it may end sooner than was planned.
-static bool is_stalled(struct sim *sim, struct host *host)
+static void look_again(struct sim *sim, struct host *host, enum happening_kind kind)
 {
-    struct happening *happening;
+    struct happening *happening = happening_new(sim, kind, host->index);
 
-    if (sim->now_us >= host->stalled_until_us)
-        return false;
-    happening = happening_new(sim, HAPPEN_DISK, host->index);
     happening->number = host->life;
     happening_add(sim, happening, sim->now_us + STALL_LOOK_US);
-    return true;
 }
 
 void host_disk_done(struct sim *sim, struct host *host)
 {
-    if (is_stalled(sim, host))
+    if (host_disk_waits(sim, host)) {
+        look_again(sim, host, HAPPEN_DISK);
         return;
+    }
     host->disk_busy = false;
     disk_memory_complete(host->disk, 1);
     host_turn_end(sim, host);
@@ -258,6 +256,10 @@ void host_disk_done(struct sim *sim, struct host *host)
 
 void host_tree_done(struct sim *sim, struct host *host)
 {
+    if (host->hang) {
+        look_again(sim, host, HAPPEN_TREE);
+        return;
+    }
     host->tree_busy = false;
     tree_memory_complete(host->tree);
     host_turn_end(sim, host);
@@ -324,8 +326,8 @@ static int open_store(struct sim *sim, struct host *host)
     disk_memory_eager(host->disk, true);
     tree_memory_eager(host->tree, true);
     err = store_open(&settings, host->disk, host->tree, &host->turn.store, &found);
-    disk_memory_eager(host->disk, has_instant_disks(sim));
-    tree_memory_eager(host->tree, sim->settings.is_scripted);
+    disk_memory_eager(host->disk, has_instant_disks(sim) && !host->hang);
+    tree_memory_eager(host->tree, sim->settings.is_scripted && !host->hang);
     if (err) {
         memcpy(host->why, found.error, sizeof host->why);
         probe_hit(sim, err == ERR_DAMAGED ? PROBE_RESTART_DAMAGED : PROBE_RESTART_FAILED);
@@ -368,6 +370,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.finalizes = sim->settings.finalizes;
+    settings.probes_disk = sim->settings.probes_disks;
     settings.fold_lives = sim->settings.fold_lives;
     settings.feeds = sim->settings.feed_bytes > 0;
     settings.siblings_max = sim->settings.siblings_max;

@@ -71,6 +71,10 @@ void host_slow_disk(struct sim *sim, uint32_t node, uint32_t factor);
 // Nothing is written before then.
 void host_stall_disk(struct sim *sim, uint32_t node, uint64_t until_us);
 
+// Nothing of that kind completes until the next call, even after a restart or with a new disk.
+enum hang { HANG_NONE, HANG_CHECKPOINTS, HANG_ALL };
+void host_hang_disk(struct sim *sim, uint32_t node, enum hang hang);
+
 // Room for so many log segments more, or as much for the tree; 0 extra: full. Starts change nothing
 // about it; host_room_disk makes room.
 void host_fill_disk(struct sim *sim, uint32_t node, uint32_t extra);

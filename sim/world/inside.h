@@ -116,6 +116,7 @@ struct host {
     bool cache_busy;
     uint64_t drain_end_us; // after host_terminate; otherwise 0
     uint64_t stalled_until_us;
+    enum hang hang;
     uint32_t disk_slow;     // factor; 0 and 1: none
     uint32_t slow;          // the same, of messages and requests that it handles
     uint64_t busy_until_us; // with what has come before
@@ -190,6 +191,7 @@ void host_place_disk(struct host *host, uint64_t room);
 void host_tree_done(struct sim *sim, struct host *host);
 
 // medium.c: the page cache of a process that starts, and the disk's work for it
+bool host_disk_waits(const struct sim *sim, const struct host *host); // it is stalled or hung
 void host_cache_begin(struct sim *sim, struct host *host);
 void host_cache_arm(struct sim *sim, struct host *host);
 void host_cache_done(struct sim *sim, struct host *host);

@@ -30,6 +30,27 @@ void host_stall_disk(struct sim *sim, uint32_t node, uint64_t until_us)
     sim_tell(sim, (int)node, "the disk stalls for %" PRIu64 " ms", (until_us - sim->now_us) / 1000);
 }
 
+void host_hang_disk(struct sim *sim, uint32_t node, enum hang hang)
+{
+    static const char *const texts[] = {[HANG_NONE] = "the disk works again",
+                                        [HANG_CHECKPOINTS] = "checkpoints hang",
+                                        [HANG_ALL] = "the disk hangs"};
+    struct host *host = &sim->hosts[node];
+
+    host->hang = hang;
+    sim_mark(sim, 'd' << 8 | 'g', node, hang);
+    sim_tell(sim, (int)node, "%s", texts[hang]);
+    if (!host->turn.node || !hang)
+        return;
+    disk_memory_eager(host->disk, false);
+    tree_memory_eager(host->tree, false);
+}
+
+bool host_disk_waits(const struct sim *sim, const struct host *host)
+{
+    return sim->now_us < host->stalled_until_us || host->hang == HANG_ALL;
+}
+
 void host_cache_begin(struct sim *sim, struct host *host)
 {
     host->cache_busy = false;
@@ -51,8 +72,7 @@ void host_cache_arm(struct sim *sim, struct host *host)
     host->cache_busy = true;
     happening = happening_new(sim, HAPPEN_FETCH, host->index);
     happening->number = host->life;
-    happening_add(sim, happening,
-                  sim->now_us + (sim->now_us < host->stalled_until_us ? STALL_LOOK_US : us));
+    happening_add(sim, happening, sim->now_us + (host_disk_waits(sim, host) ? STALL_LOOK_US : us));
 }
 
 // The reads are in flight together: mostly all of them have completed, and otherwise the oldest.
@@ -61,7 +81,7 @@ void host_cache_done(struct sim *sim, struct host *host)
     bool all = rng_below(&host->cache.rng, 4) > 0;
 
     host->cache_busy = false;
-    while (sim->now_us >= host->stalled_until_us && cache_memory_complete(&host->cache) && all)
+    while (!host_disk_waits(sim, host) && cache_memory_complete(&host->cache) && all)
         continue;
     probe_hit(sim, PROBE_FETCHED);
 }

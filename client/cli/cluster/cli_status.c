@@ -256,6 +256,15 @@ static const char *stalled_note(const struct cluster_report *report,
                : NULL;
 }
 
+static const char *disk_note(const struct cluster_report *report,
+                             const struct cluster_member *member)
+{
+    (void)report;
+    return member->status.disk_stalled ? "hung or very slow; other owners take over its requests "
+                                         "where they have a quorum; check the disk"
+                                       : NULL;
+}
+
 static const char *clock_note(const struct cluster_report *report,
                               const struct cluster_member *member)
 {
@@ -378,6 +387,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     links_text(report, output);
     notes_text(report, (struct note_kind){"gossip", gossip_note, NULL}, output);
     notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
+    notes_text(report, (struct note_kind){"disk", disk_note, NULL}, output);
     notes_text(report, (struct note_kind){"repair", repair_note, repair_figures}, output);
     notes_text(report, (struct note_kind){"stalled", stalled_note, NULL}, output);
     if (report->backlog) {

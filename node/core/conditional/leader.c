@@ -588,8 +588,18 @@ static bool is_due_elsewhere(const struct node *node, const struct task *task,
         return true;
     return leading && leading->phase == TERM_YIELDS &&
            (!task->dot.counter || moved_successor(node, task)) &&
-           (origin->kind != ORIGIN_PEER || peer_knows_shutdown(node, origin->peer)) &&
+           (origin->kind != ORIGIN_PEER || peer_knows_shutdown(node, origin->peer) ||
+            self_steps_aside(node, task->poll.key.shard)) &&
            !leader_is_self(node, task->poll.key.shard);
+}
+
+// A leader with a stalled disk cannot even finish a write that is decided. The next term finds that
+// write open and applies it.
+static bool is_handed_over(const struct node *node, const struct task *task)
+{
+    uint32_t shard = task->poll.key.shard;
+
+    return self_steps_aside(node, shard) && is_due_elsewhere(node, task, term_find(node, shard));
 }
 
 // A read has left the line of its key. The next term may begin with a write of that key, whose
@@ -613,7 +623,8 @@ static void task_follow(struct node *node, struct task *task)
         task->ahead = false;
         task->state = TASK_QUEUED;
     }
-    if (task->state < TASK_WAITS || (task->state == TASK_APPLIES && !fails) ||
+    if (task->state < TASK_WAITS ||
+        (task->state == TASK_APPLIES && !fails && !is_handed_over(node, task)) ||
         (task->state != TASK_WAITS && leads))
         return;
     task->number = 0;
@@ -674,7 +685,11 @@ static void turn_take(struct node *node, struct task *task)
 {
     if (task->room.queue || (task->ahead && !task_is_first(task)))
         task_settle(node, &task->poll.op);
-    else if (task_is_first(task) && !task_goes_on(node, task) && task->state == TASK_QUEUED)
+    else if (!task_is_first(task) || task_goes_on(node, task) || task->state != TASK_QUEUED)
+        return;
+    else if (is_handed_over(node, task))
+        task_elsewhere(node, task);
+    else
         task_start(node, task);
 }
 

@@ -41,7 +41,7 @@ static bool stays_open(struct node *node, uint32_t shard)
 // One of an earlier era holds up a fold, and does not wait for that.
 static bool is_ours_to_decide(struct node *node, uint32_t shard)
 {
-    if (!node_serves(node, shard))
+    if (!node_serves(node, shard) || self_steps_aside(node, shard))
         return false;
     return stays_open(node, shard) || leader_is_self(node, shard) ||
            (era_is_closing(node) && era_has_open_write(node, shard));

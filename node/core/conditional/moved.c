@@ -12,7 +12,10 @@ enum { SUCCESSOR_US = 250000 }; // between the reads that a stopping leader send
 
 uint64_t moved_successor(const struct node *node, const struct task *task)
 {
-    return node->draining ? first_owner(node, task->poll.key.shard, UINT32_MAX) : 0;
+    uint32_t shard = task->poll.key.shard;
+
+    return node->draining || self_steps_aside(node, shard) ? first_owner(node, shard, UINT32_MAX)
+                                                           : 0;
 }
 
 void moved_ask(struct node *node, struct task *task)

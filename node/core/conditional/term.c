@@ -26,6 +26,7 @@
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/first.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -222,6 +223,17 @@ void term_yield(struct node *node, struct leading *leading, uint64_t number)
     phase_set(node, leading, TERM_YIELDS);
     op_look_at(node, &leading->poll.op,
                node->now_us + leading->pause_us + rng_below(&node->rng, leading->pause_us));
+}
+
+void terms_upkeep(struct node *node)
+{
+    for (uint32_t shard = 0;
+         node->counts.disk_stalled && node->topology && shard < node->topology->shards; shard++) {
+        struct leading *leading = term_find(node, shard);
+
+        if (leading && leading->phase != TERM_FAILED && self_steps_aside(node, shard))
+            term_yield(node, leading, 0);
+    }
 }
 
 void term_fail(struct node *node, struct leading *leading)

@@ -43,6 +43,9 @@ struct leading *term_begin(struct node *node, uint32_t shard, int *out_err, cons
 // Somebody has promised a newer one, with this number.
 void term_yield(struct node *node, struct leading *leading, uint64_t number);
 
+// Yields the shards that this node leaves to others because its disk is stalled.
+void terms_upkeep(struct node *node);
+
 // A majority cannot be reached any more.
 void term_fail(struct node *node, struct leading *leading);
 

@@ -15,6 +15,7 @@
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -23,6 +24,7 @@
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/first.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
@@ -378,16 +380,19 @@ static bool credit_pays(struct node *node)
 
 bool get_pay_hedge(struct node *node, uint64_t late)
 {
-    return peer_is_silent(node, late, SILENT_US) || credit_pays(node);
+    return peer_is_silent(node, late, SILENT_US) || disk_is_stalled(node, late) ||
+           credit_pays(node);
 }
 
 // Pays for a question that should not be needed; false when that must wait.
 static bool hedge_is_paid(struct node *node, const struct poll *poll)
 {
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        uint64_t id = poll->answers[rank].node;
+
         if (poll->answers[rank].state == ANSWER_WAITING &&
-            poll->answers[rank].node != node->settings.self.id &&
-            peer_is_silent(node, poll->answers[rank].node, SILENT_US))
+            (disk_is_stalled(node, id) ||
+             (id != node->settings.self.id && peer_is_silent(node, id, SILENT_US))))
             return true;
     }
     return credit_pays(node);
@@ -608,7 +613,8 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
     get_begin(node, get, wanted[0], wanted[1]);
 }
 
-// Whether the region's majority depends on an owner that has restarted and may be unable to reply.
+// Whether the region's majority depends on an owner that may be unable to reply, because it has
+// restarted or its disk is stalled.
 static bool region_is_restarting(const struct node *node, uint32_t shard)
 {
     uint64_t owners[REPLICAS_MAX];
@@ -616,7 +622,7 @@ static bool region_is_restarting(const struct node *node, uint32_t shard)
     uint32_t restarting = 0;
 
     for (uint32_t rank = 0; rank < count; rank++)
-        restarting |= (uint32_t)(peer_phase_of(node, owners[rank]) == PEER_RESTARTING) << rank;
+        restarting |= (uint32_t)(owner_phase(node, shard, owners[rank]) == PEER_RESTARTING) << rank;
     return local & restarting && 2 * owners_reachable_among(node, shard, local & ~restarting) <=
                                      (uint32_t)__builtin_popcount(local);
 }

@@ -17,6 +17,7 @@
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -243,7 +244,8 @@ void put_send_again(struct node *node, struct put *put)
 static void silent_replace(struct node *node, struct put *put, uint32_t rank, struct message *delta)
 {
     struct answer *answer = &put->poll.answers[rank];
-    bool silent = peer_is_silent(node, answer->node, node->put_hedge.delay_us / 2);
+    bool silent = peer_is_silent(node, answer->node, node->put_hedge.delay_us / 2) ||
+                  disk_is_stalled(node, answer->node);
 
     if (answer->state != ANSWER_WAITING || answer->replaced ||
         !answer_is_replaceable(node, &put->poll, rank) ||

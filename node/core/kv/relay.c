@@ -179,7 +179,7 @@ static struct answer *forward_choose(const struct node *node, struct forward *fo
         if (answer->state == ANSWER_UNASKED && answer->node != node->settings.self.id &&
             node_reachable(node, answer->node) &&
             forward_is_understood(node, &forward->request, answer->node))
-            by_phase[peer_phase_of(node, answer->node)] |= 1u << rank;
+            by_phase[owner_phase(node, poll->key.shard, answer->node)] |= 1u << rank;
     }
     ranks = by_phase[PEER_RUNNING] ? by_phase[PEER_RUNNING] : by_phase[PEER_RESTARTING];
     if (!request_is_led(&forward->request))

@@ -73,8 +73,9 @@ struct peer {
     char link_why[160];         // why there is no link, as the driver last reported; may be empty
     bool has_exited;            // its port refuses connections
     enum peer_phase phase;
-    uint64_t drain_sent_us; // when this node first announced its shutdown to the peer; 0: never
-    bool has_drained;       // the peer has confirmed that it awaits no reply from this node
+    uint64_t drain_sent_us;    // when this node first announced its shutdown to the peer; 0: never
+    bool has_drained;          // the peer has confirmed that it awaits no reply from this node
+    uint64_t stalled_until_us; // until when its disk counts as stalled (disk_watch.c)
     // Silence (peers.c) and leases (kv/lease.c).
     uint64_t patience_us;     // added to both, because its replies have been slow; it decays
     uint64_t returned_us;     // when it last spoke again after it was stuck; 0: never
@@ -283,7 +284,8 @@ struct node {
     struct status counts; // the rows that are counted as things happen; a status begins as a copy
 
     // The state of each subsystem. Only files in its folder can see the definition.
-    struct pool *pool; // quorum/
+    struct disk_watch *disk_watch; // runtime/
+    struct pool *pool;             // quorum/
     struct time_state *time;
     struct auth_state *auth;
     struct shard_state *shards;

@@ -6,13 +6,41 @@
 // a partition each side has a first owner.
 #include "node/core/shard/first.h"
 
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
+
+bool owner_steps_aside(const struct node *node, uint32_t shard, uint64_t id)
+{
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count, healthy = 0;
+
+    if (!disk_is_stalled(node, id) || !cluster_runs(node, RELEASE_0_5))
+        return false;
+    count = owners_list(node, shard, owners);
+    for (uint32_t rank = 0; rank < count; rank++) {
+        uint64_t other = owners[rank];
+
+        healthy += node_reachable(node, other) && !member_is_dead(node, other) &&
+                   !disk_is_stalled(node, other) &&
+                   (other == node->settings.self.id ? node_serves(node, shard)
+                                                    : owner_serves(node, shard, other));
+    }
+    return healthy > count / 2;
+}
+
+enum peer_phase owner_phase(const struct node *node, uint32_t shard, uint64_t id)
+{
+    enum peer_phase phase = peer_phase_of(node, id);
+
+    return phase == PEER_RUNNING && owner_steps_aside(node, shard, id) ? PEER_RESTARTING : phase;
+}
 
 static bool owner_is_there(const struct node *node, uint32_t shard, uint64_t id)
 {
-    if (peer_phase_of(node, id) != PEER_RUNNING)
+    if (owner_phase(node, shard, id) != PEER_RUNNING)
         return false;
     if (id == node->settings.self.id)
         return node_holds(node, shard);
@@ -45,7 +73,7 @@ bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ra
 static bool may_lead(const struct node *node, uint32_t shard, uint64_t owner)
 {
     return node_reachable(node, owner) && !member_is_dead(node, owner) &&
-           !peer_is_avoided(node, owner) && peer_phase_of(node, owner) == PEER_RUNNING &&
+           !peer_is_avoided(node, owner) && owner_phase(node, shard, owner) == PEER_RUNNING &&
            owner_serves(node, shard, owner);
 }
 
@@ -54,7 +82,8 @@ bool leader_is_self(const struct node *node, uint32_t shard)
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
 
-    if (!node_serves(node, shard) || node->draining)
+    if (!node_serves(node, shard) ||
+        owner_phase(node, shard, node->settings.self.id) != PEER_RUNNING)
         return false;
     for (uint32_t i = 0; i < count && owners[i] != node->settings.self.id; i++) {
         if (may_lead(node, shard, owners[i]))

@@ -97,6 +97,12 @@ static bool lacks_a_process(const struct board *board)
     return false;
 }
 
+// If shared storage slows all nodes down, a load balancer must still have some to use.
+static bool is_slower_than_peers(const struct node *node)
+{
+    return node_disk_is_stalled(node) && !node_peers_are_stalled(node);
+}
+
 // Ready is who can coordinate requests. Whether all copies are there is another question: where a
 // node fills, the others answer through it.
 static void ready_finish(struct web_conn *conn, const struct reply *reply)
@@ -113,6 +119,9 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
     else if (node_is_cut_off(conn->web->port.loop->turn.node))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "this node reaches fewer than half of the members");
+    else if (is_slower_than_peers(conn->web->port.loop->turn.node))
+        web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
+                   "the disk of this node is stalled");
     else
         say_ok(conn);
 }

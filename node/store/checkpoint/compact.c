@@ -118,6 +118,7 @@ static void step_submit(struct store *store)
 
     compact->rests = store->tree->pause && !checkpoint_due(store);
     store->checkpoint.is_copying = true;
+    store->checkpoint.moved_ms = store->now_ms;
     store->tree->calls->submit(store->tree, &compact->job);
 }
 

@@ -7,6 +7,7 @@
 enum {
     LOOK_MS = 1000,
     IDLE_LOOKS = 10,
+    IDLE_BYTES = 64, // between two looks; an idle node still tests its disk with tiny writes
     KEY_BYTES = 128, // of the data file for a record, besides its value
 };
 
@@ -45,7 +46,7 @@ static void log_look(struct store *store, struct reclaim *reclaim)
 {
     uint64_t end = log_end(&store->log);
 
-    reclaim->idle_looks = end == reclaim->position ? reclaim->idle_looks + 1 : 0;
+    reclaim->idle_looks = end - reclaim->position <= IDLE_BYTES ? reclaim->idle_looks + 1 : 0;
     reclaim->position = end;
     if (reclaim->idle_looks == IDLE_LOOKS && end - store->covered > store->settings.segment_bytes)
         store->checkpoint.requested = true;

@@ -189,6 +189,18 @@ int room_trouble(const struct store *store)
                : store_refusal(store);
 }
 
+struct store_job store_job(const struct store *store, enum store_job_kind kind)
+{
+    const struct checkpoint_status *checkpoint = &store->checkpoint;
+    bool is_running = checkpoint->state == CHECKPOINT_RUNNING || checkpoint->is_copying;
+
+    if (kind == STORE_JOB_SEGMENT)
+        return (struct store_job){store->log.preparing ? store->log.next_id : 0,
+                                  log_is_short(&store->log)};
+    return (struct store_job){is_running ? checkpoint->moved_ms + 1 : 0,
+                              store_refusal(store) == ERR_OVERLOADED};
+}
+
 int store_admit(const struct store *store, enum log_use use)
 {
     int refusal = store_refusal(store);

@@ -65,6 +65,11 @@ static uint64_t log_pending(const struct log *log)
     return log->filling.size + log->flying.size - log->flying_sent;
 }
 
+bool log_is_short(const struct log *log)
+{
+    return log_pending(log) + log->group_bytes > log_room(log, LOG_USE_PUT);
+}
+
 // ---------------------------------------------------------------- filling
 
 static void group_open(struct log *log)

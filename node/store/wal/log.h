@@ -123,6 +123,9 @@ enum log_use {
 int log_append(struct log *log, const struct log_record *record, enum log_use use,
                uint64_t *out_position);
 
+// Whether the prepared segments have no room for a group of puts.
+bool log_is_short(const struct log *log);
+
 // Closes the open group and gives the buffer to the writer if it is idle; keeps segments prepared.
 void log_submit(struct log *log, uint64_t now_ms);
 

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// Detects that this node's disk is stalled, which means hung or very slow, and tells the peers.
+// shard/first.c decides what follows for routing.
+#ifndef NODE_CORE_RUNTIME_DISK_WATCH_H
+#define NODE_CORE_RUNTIME_DISK_WATCH_H
+
+#include "node/core/runtime/machine.h"
+
+void disk_watch_new(struct node *node);
+void disk_watch_done(struct node *node);
+
+// Both return whether a disk has stalled or recovered. The second handles MESSAGE_DISK.
+bool disk_watch_upkeep(struct node *node);
+bool disk_watch_message(struct node *node, uint64_t from, const struct message *message);
+
+// Of a peer, as it last reported, or of this node.
+bool disk_is_stalled(const struct node *node, uint64_t id);
+
+#endif
