@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records a cluster. After each step of the simulator, it notes what arrived and looks at the node
-// that took the step. A node is described as it sees itself, by its own topology and its own view of the members.
+// that took the step. A node is described as it sees itself, by its own topology and its own view
+// of the members.
 #include "sim/story/stage.h"
 
 #include "base/err.h"
