@@ -7,6 +7,7 @@
 
 #include "node/core/kv/api.h"
 #include "node/core/kv/ask.h"
+#include "node/core/kv/lease.h"
 #include "node/core/kv/lock.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
@@ -441,6 +442,30 @@ static uint64_t far_late_us(const struct node *node, const struct poll *poll)
     return first_us;
 }
 
+// A read that may leave its region does not wait for a silent owner there. Returns whether it has
+// given up on one, and has therefore settled.
+static bool region_is_silent(struct node *node, struct get *get)
+{
+    struct poll *poll = &get->poll;
+
+    if (!get->may_leave_region || !poll->quorum.remote || !op_left_us(node, &poll->op))
+        return false;
+    op_look_at(node, &poll->op, node->now_us + FORWARD_LOOK_US);
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (answer->state != ANSWER_WAITING || op_age_us(node, &poll->op) < FORWARD_LOOK_US)
+            continue;
+        coordinator_probe(node, answer->node);
+        if (peer_is_stuck(node, answer->node)) {
+            answer_fail(poll, rank, ERR_TIMEOUT);
+            settle(node, get);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void get_look(struct node *node, struct op *op)
 {
     struct poll *poll = (struct poll *)op;
@@ -455,6 +480,8 @@ static void get_look(struct node *node, struct op *op)
             get_renewed(node, op);
         return;
     }
+    if (region_is_silent(node, (struct get *)op))
+        return;
     if (node->now_us < late_us) {
         op_look_at(node, op, late_us);
         return;
