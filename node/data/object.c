@@ -13,7 +13,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/expiry/renewal.h"
+#include "node/data/counter.h"
 #include "node/data/hash.h"
 
 enum { VERSION_SIZE_MIN = 8 + 1 + 8 + 1 + 1 }; // bytes of an encoded version
@@ -132,8 +132,11 @@ uint32_t object_expire(struct object *object, uint64_t wall_ms)
     uint32_t count = object->count;
 
     for (uint32_t i = 0; i < object->count; i++) {
-        if (version_is_renewal(&object->versions[i]))
+        if (version_is_renewal(&object->versions[i]) ||
+            (count > 1 && counter_host(object, &object->versions[i]))) {
             renewals_resolve(object, wall_ms);
+            break;
+        }
     }
     for (uint32_t i = 0; i < object->count; i++) {
         uint64_t expires_ms = object->versions[i].expires_ms;

@@ -3,8 +3,10 @@
 
 #include "base/buffer.h"
 #include "base/err.h"
+#include "node/data/counter.h"
+#include "node/data/era.h"
 
-enum { VALUE_TEXT, VALUE_SUM };
+enum { VALUE_TEXT };
 
 void typed_write_text(struct slice text, struct buffer *out)
 {
@@ -14,7 +16,7 @@ void typed_write_text(struct slice text, struct buffer *out)
 
 void typed_write_sum(const struct typed_sum *sum, struct buffer *out)
 {
-    buffer_add_u8(out, VALUE_SUM);
+    buffer_add_u8(out, SUM_TAG);
     buffer_add_u64(out, sum->text.actor);
     buffer_add_varint(out, sum->text.counter);
     buffer_add_u64(out, sum->node);
@@ -24,15 +26,16 @@ void typed_write_sum(const struct typed_sum *sum, struct buffer *out)
 int typed_read_sum(struct slice value, struct typed_sum *out)
 {
     struct reader reader = reader_of(value);
+    uint8_t tag = reader_u8(&reader);
     struct typed_sum sum;
 
-    if (reader_u8(&reader) != VALUE_SUM)
+    if (tag != SUM_TAG && tag != SERIES_TAG)
         return ERR_INVALID;
     sum.text.actor = reader_u64(&reader);
     sum.text.counter = reader_varint(&reader);
     sum.node = reader_u64(&reader);
     sum.amount = (int64_t)reader_u64(&reader);
-    if (!reader_finished(&reader))
+    if (tag == SUM_TAG ? !reader_finished(&reader) : reader.failed)
         return ERR_INVALID;
     *out = sum;
     return 0;
@@ -63,31 +66,20 @@ bool typed_is_text(struct slice value)
     return value.size && value.data[0] == VALUE_TEXT;
 }
 
-static const struct version *newest_text(const struct version *versions, uint32_t count)
-{
-    const struct version *newest = NULL;
-
-    for (uint32_t i = 0; i < count; i++) {
-        // By dot the later one of equal stamps.
-        if (typed_is_text(versions[i].value) && (!newest || versions[i].stamp >= newest->stamp))
-            newest = &versions[i];
-    }
-    return newest;
-}
-
 struct dot typed_base(const struct version *versions, uint32_t count)
 {
-    const struct version *text = newest_text(versions, count);
+    const struct version *text = counter_text(versions, count);
 
     return text ? text->dot : (struct dot){0};
 }
 
 void typed_view(const struct version *versions, uint32_t count, struct typed_view *out)
 {
-    const struct version *text = newest_text(versions, count);
-    struct dot base = text ? text->dot : (struct dot){0};
+    const struct version *text = counter_text(versions, count);
+    const struct object object = {.versions = (struct version *)(uintptr_t)versions,
+                                  .count = count};
     struct typed_view view = {0};
-    struct typed_sum sum;
+    int64_t amount;
     int wraps = 0; // how often the running total has passed a bound, upwards less downwards
 
     if (text) {
@@ -98,15 +90,15 @@ void typed_view(const struct version *versions, uint32_t count, struct typed_vie
         typed_integer(view.text, &view.number);
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (typed_read_sum(versions[i].value, &sum) || dot_compare(sum.text, base) != 0)
+        if (!counter_share(&object, text, &versions[i], &amount))
             continue;
         if (!view.kind || (!text && !versions[i].expires_ms))
             view.expires_ms = versions[i].expires_ms;
         if (!text && versions[i].stamp > view.stamp)
             view.stamp = versions[i].stamp;
         view.kind = TYPED_NUMBER;
-        if (__builtin_add_overflow(view.number, sum.amount, &view.number))
-            wraps += sum.amount > 0 ? 1 : -1;
+        if (__builtin_add_overflow(view.number, amount, &view.number))
+            wraps += amount > 0 ? 1 : -1;
     }
     if (wraps)
         view.number = wraps > 0 ? INT64_MAX : INT64_MIN;
@@ -115,30 +107,34 @@ void typed_view(const struct version *versions, uint32_t count, struct typed_vie
 
 // ---- adding -------------------------------------------------------------------------------------
 
-static bool is_folded(const struct typed_adder *adder, const struct version *version,
-                      const struct typed_sum *sum, struct typed_addition *addition)
+// A sum that has been reset stays as it is, so that the reset keeps its meaning.
+static bool may_fold(const struct object *object, const struct version *version,
+                     const struct typed_adder *adder, struct typed_addition *addition)
 {
-    if (era_actor_is_of(version->dot.actor, adder->actor))
-        return version->dot.counter >= adder->from;
-    if (sum->node != adder->node)
+    struct typed_sum sum;
+
+    if (typed_read_sum(version->value, &sum) || dot_compare(sum.text, addition->sum.text) != 0 ||
+        sum_is_reset(object, version))
         return false;
-    addition->unsettled |= !adder->settled;
-    return adder->settled;
+    addition->unsettled |= !adder->settled && sum.node == adder->node &&
+                           !era_actor_is_of(version->dot.actor, adder->actor);
+    return sum_is_own(adder, version);
 }
 
 int typed_add(struct version *versions, uint32_t *count, const struct typed_adder *adder,
               int64_t amount, struct typed_addition *out)
 {
-    const struct version *text = newest_text(versions, *count);
+    const struct version *text = counter_text(versions, *count);
     struct dot base = text ? text->dot : (struct dot){0};
     struct typed_addition addition = {.sum = {base, adder->node, amount}};
     struct typed_view view;
+    const struct object object = {.versions = versions, .count = *count};
     struct typed_sum sum;
     uint32_t kept = 0;
 
     typed_view(versions, *count, &view);
     if (adder->base && dot_compare(*adder->base, base) != 0) {
-        addition.sum.text = base = *adder->base;
+        addition.sum.text = *adder->base;
         view = (struct typed_view){0};
         text = NULL;
     }
@@ -148,16 +144,18 @@ int typed_add(struct version *versions, uint32_t *count, const struct typed_adde
         return ERR_TOO_LARGE;
     addition.fresh = view.kind == TYPED_NOTHING;
     for (uint32_t i = 0; i < *count; i++) {
-        bool folded = typed_read_sum(versions[i].value, &sum) == 0 &&
-                      dot_compare(sum.text, base) == 0 &&
-                      is_folded(adder, &versions[i], &sum, &addition);
+        struct version version = versions[i];
+        bool folded = may_fold(&object, &version, adder, &addition) &&
+                      typed_read_sum(version.value, &sum) == 0;
         int64_t both;
 
         // The total fits, but two sums together may not. They then stay separate.
-        if (folded && !__builtin_add_overflow(addition.sum.amount, sum.amount, &both))
+        if (folded && !__builtin_add_overflow(addition.sum.amount, sum.amount, &both)) {
             addition.sum.amount = both;
-        else
-            versions[kept++] = versions[i];
+        } else {
+            versions[i] = versions[kept];
+            versions[kept++] = version;
+        }
     }
     *count = kept;
     *out = addition;

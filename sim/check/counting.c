@@ -22,8 +22,10 @@ enum {
     PAGE = 5,         // members in a page
     OF_COUNTERS = 70, // percent of operations
     READS = 25,
-    SETS = 8,    // of those that write to a counter that may be set
-    REMOVES = 35 // of those that write to a set
+    SETS = 8,         // of those that write to a counter that may be set
+    CREATES = 50,     // the same, for its first write
+    CONDITIONAL = 30, // of its puts and deletes at a majority
+    REMOVES = 35      // of those that write to a set
 };
 
 // Theirs, among the tickets of the world.
@@ -37,9 +39,10 @@ struct asking {
     uint32_t player; // PLAYERS_NONE: the look at the end
     uint32_t node;
     bool reads;
-    uint32_t key;         // counter; of the set: COUNTERS_MAX
-    uint32_t op;          // in its list; of the set: in `writes` of the member
-    uint32_t member;      // of the set
+    uint32_t key;    // counter; of the set: COUNTERS_MAX
+    uint32_t op;     // in its list; of the set: in `writes` of the member
+    uint32_t member; // of the set
+    enum condition condition;
     uint64_t found;       // read of the set: members so far, as bits
     struct counted_op at; // read
     struct slice after;   // heap; of the next page
@@ -76,6 +79,8 @@ static struct slice key_of(const struct asking *asking, struct buffer *out)
     snprintf(group, sizeof group, asking->key == COUNTERS_MAX ? "set" : "n%" PRIu32, asking->key);
     if (asking->key == COUNTERS_MAX && !asking->reads)
         snprintf(rest, sizeof rest, "s%" PRIu32, asking->member);
+    if (asking->key < COUNTERS_MAX && asking->key % 2) // the field of a hash
+        snprintf(rest, sizeof rest, "hf");
     group_encode(slice_of_text(group), slice_of_text(rest), out);
     return buffer_slice(out);
 }
@@ -131,6 +136,10 @@ static void ask(struct counting *counting, struct asking *asking)
         request.write.amount = counter_amount(asking->op);
     *(asking->reads ? &request.r : &request.w) = firm ? LEVEL_QUORUM : LEVEL_ONE;
     request.strict = firm;
+    if (asking->condition) {
+        request.write.condition = asking->condition;
+        request.w = LEVEL_DEFAULT;
+    }
     if (method == METHOD_GROUP) {
         request.list.items_max = PAGE;
         request.list.after = asking->after;
@@ -161,7 +170,8 @@ static void launch(struct counting *counting, struct asking *asking)
 
 // ---- choosing -----------------------------------------------------------------------------------
 
-// Every third counter is only added to; others are set as well, or deleted.
+// Every third counter is only added to. The others are also set and deleted, and half of them are
+// created by a put.
 static uint32_t counter_new(struct counting *counting)
 {
     uint32_t key = counting->counter_count++;
@@ -203,8 +213,12 @@ static bool counter_choose(struct counting *counting, struct asking *asking)
     asking->op = counter->count++;
     op = &counter->ops[asking->op];
     op_begin(counting, op);
-    if (!counter->plain && percent(counting, SETS))
-        op->method = counter->key % 3 == 1 ? COUNTED_SET : COUNTED_DELETE;
+    if (counter->plain || !percent(counting, asking->op ? SETS : CREATES))
+        return true;
+    op->method = !asking->op || percent(counting, counter->key % 3 == 1 ? 80 : 20) ? COUNTED_SET
+                                                                                   : COUNTED_DELETE;
+    if (op->firm && !counting->knobs->at[KNOB_OLD] && percent(counting, CONDITIONAL))
+        asking->condition = asking->op ? CONDITION_PRESENT : CONDITION_ABSENT;
     return true;
 }
 

@@ -157,13 +157,13 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_RECLAIM:
     case KNOB_TENANTS:
     case KNOB_QUOTAS:
-    case KNOB_FINALIZED:
     case KNOB_BOOTSTRAP: // only on request
     case KNOB_DYNAMO_BLIND:
         return 0;
     case KNOB_THIN_KIB: // it costs as much as two runs
         return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);
     case KNOB_BURST:
+    case KNOB_FINALIZED:
         return rng_below(&rng, 2);
     case KNOB_W: // 0: a majority
         return rng_below(&rng, 4) ? 0 : 1 + rng_below(&rng, 5);

@@ -3,6 +3,7 @@
 
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/ahead.h"
+#include "node/data/counter.h"
 #include "node/data/group.h"
 #include "node/store/feed/feed_log.h"
 #include "sim/world/host.h"
@@ -132,20 +133,23 @@ static void coordinator_note(struct recorder *recorder, const struct key *key, u
 static void writes_note(struct recorder *recorder, const struct key *key, const struct delta *delta)
 {
     struct record_writes *writes = table_find(&recorder->records, key->high);
+    bool deletes = delta_deletes(delta);
 
     if (!writes) {
         writes = arena_new(&recorder->incidents.arena, sizeof *writes);
         writes->versions = clock_in(&recorder->incidents.arena);
         table_set(&recorder->records, key->high, writes);
     }
-    writes->was_deleted |= !delta->count;
-    if (!delta->count && !clock_covers(&delta->context, &writes->versions))
+    writes->was_deleted |= deletes;
+    if (deletes && !clock_covers(&delta->context, &writes->versions))
         note_key(recorder, INCIDENT_DELETE_MISSED, key);
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct version *version = &delta->versions[i];
 
-        if (clock_contains(&writes->versions, version->dot))
+        if (version_is_reset(version) || clock_contains(&writes->versions, version->dot))
             continue;
+        if (version->value.size && version->value.data[0] == SUM_TAG)
+            note_key(recorder, INCIDENT_OLD_SUM, key);
         (void)clock_add(&writes->versions, version->dot);
         incidents_add_version(&recorder->incidents, key->low, version->dot,
                               sim_now_us(recorder->sim));
@@ -188,7 +192,7 @@ void recorder_applied(struct recorder *recorder, uint32_t node, const struct key
     if (!bucket_is_redis(key->bucket))
         return;
     writes_note(recorder, key, delta);
-    if (delta->count &&
+    if (!delta_deletes(delta) &&
         (!recorder_is_owner(recorder, node, key) || !store_is_born(store, key->shard)))
         note_key(recorder, INCIDENT_FALLBACK, key);
 }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "node/core/shard/ahead.h"
+#include "node/data/counter.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
@@ -111,11 +112,11 @@ void watched_applied(struct watched *watched, const struct key *key, const struc
     }
 }
 
-// An event shows a renewal only beside a value, whose expiry time then includes it.
+// An event shows a renewal or a reset only beside a value, whose expiry time then includes it.
 static bool is_shown_renewal(const struct key *key, const struct version *version)
 {
     return bucket_is_redis(key->bucket) && version->value.size &&
-           version->value.data[0] == RENEWAL_TAG;
+           (version->value.data[0] == RENEWAL_TAG || version->value.data[0] == RESET_TAG);
 }
 
 static bool node_stores(const struct watched_setup *setup, uint32_t node, struct key key,
@@ -459,6 +460,8 @@ static bool key_differs(struct comparison *comparison, const struct object *stor
     comparison->expired_ms = expired_ms;
     object_copy(&comparison->arena, stored, &resolved);
     object_expire(&resolved, 0);
+    if (bucket_is_redis(comparison->key->bucket))
+        counter_flatten(&comparison->arena, &resolved);
     stored = &resolved;
     if (!shows_types(comparison->consumer))
         return versions_compare(comparison, stored, mirrored);

@@ -49,34 +49,109 @@ static bool miss_is_exempt(uint64_t hash, const struct counted_op *write,
            verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK);
 }
 
-// Of two puts, the later timestamp wins. An increment counts only with the put that it was added
-// to.
-static bool base_is_exempt(const struct counter *counter, const struct counted_op *write,
-                           int64_t total, struct verdict *verdict)
+static bool counts(int64_t total, uint32_t op)
 {
-    if (write->method == COUNTED_SET)
-        return incidents_on_key(verdict->incidents, INCIDENT_STAMP_INVERTED, counter->hash, 0,
-                                TIME_NEVER) &&
-               verdict_exempts(verdict, EXEMPT_STAMP_INVERTED);
-    for (uint32_t i = 0; i < counter->count; i++) {
-        if (counter->ops[i].method == COUNTED_SET && (write->total ^ total) & counter_amount(i))
-            return verdict_exempts(verdict, EXEMPT_STALE_INCREMENT);
+    return (uint64_t)total >> DIGIT_BITS * op & DIGIT;
+}
+
+static bool exempts(const struct counter *counter, unsigned incidents, enum exemption exemption,
+                    struct verdict *verdict)
+{
+    return incidents_on_key(verdict->incidents, incidents, counter->hash, 0, TIME_NEVER) &&
+           verdict_exempts(verdict, exemption);
+}
+
+// An increment is concurrent with a put that its coordinator lacks, if it continues a series of
+// increments that began before that put had ended. The increment's reply shows both.
+static bool is_discarded(const struct counter *counter, const struct counted_op *add, int64_t total)
+{
+    for (uint32_t put = 0; put < counter->count; put++) {
+        if (counter->ops[put].method != COUNTED_SET || !counts(total, put) ||
+            counts(add->total, put))
+            continue;
+        for (uint32_t i = 0; i < counter->count; i++) {
+            if (counter->ops[i].method == COUNTED_ADD && counts(add->total, i) &&
+                !has_ended_before(&counter->ops[put], counter->ops[i].began))
+                return true;
+        }
     }
     return false;
 }
 
-// Whoever adds to a text has seen it: it was there when the addition began to be carried out.
-static void judge_replaced(const struct counter *counter, uint64_t total, uint32_t set,
+// Timestamps order a put and the writes that have not seen it.
+static bool loss_is_allowed(const struct counter *counter, const struct counted_op *write,
+                            int64_t total, struct verdict *verdict)
+{
+    bool has_put = false;
+
+    for (uint32_t i = 0; i < counter->count; i++)
+        has_put |= counter->ops[i].method == COUNTED_SET && counts(write->total ^ total, i);
+    if (write->method == COUNTED_ADD && !has_put)
+        return false;
+    if (write->method == COUNTED_ADD &&
+        (is_discarded(counter, write, total) ||
+         exempts(counter, INCIDENT_OLD_SUM, EXEMPT_COUNTER_UNFINALIZED, verdict)))
+        return true;
+    return exempts(counter, INCIDENT_STAMP_INVERTED, EXEMPT_STAMP_INVERTED, verdict);
+}
+
+// An increment that a put has not seen stays in its coordinator's sum, if that node adds to the sum
+// again before it receives the put.
+static bool outlasts_put(const struct counter *counter, int64_t total, uint32_t add,
+                         const struct counted_op *put, struct verdict *verdict)
+{
+    const struct counted_op *write = &counter->ops[add];
+    bool is_continued = false;
+
+    for (uint32_t i = 0; i < counter->count; i++) {
+        const struct counted_op *op = &counter->ops[i];
+
+        is_continued |= op->method == COUNTED_ADD && counts(total, i) &&
+                        !has_ended_before(op, put->began) &&
+                        (op->outcome != HISTORY_ACKNOWLEDGED || counts(op->total, add));
+    }
+    if (is_continued &&
+        (incidents_delivered(verdict->incidents, counter->hash, write->began, write->ended) >=
+             put->began ||
+         incidents_on_key(verdict->incidents,
+                          INCIDENT_FALLBACK | INCIDENT_FILLED | INCIDENT_MOVED | INCIDENT_DISK_LOST,
+                          counter->hash, write->began, TIME_NEVER)))
+        return true;
+    return exempts(counter, INCIDENT_STAMP_INVERTED, EXEMPT_STAMP_INVERTED, verdict);
+}
+
+static void judge_replaced(const struct counter *counter, int64_t total, uint32_t set,
                            struct verdict *verdict)
 {
     for (uint32_t i = 0; i < counter->count; i++) {
-        bool counted = total >> DIGIT_BITS * i & DIGIT;
-
-        if (i != set && counted && has_ended_before(&counter->ops[i], counter->ops[set].began))
+        if (i != set && counts(total, i) &&
+            has_ended_before(&counter->ops[i], counter->ops[set].began) &&
+            !outlasts_put(counter, total, i, &counter->ops[set], verdict))
             verdict_add(verdict, VERDICT_COUNTED,
                         "counter %" PRIu32 ": write %" PRIu32 " ended before the key was set by "
                         "write %" PRIu32 ", and is added to that",
                         counter->key, i, set);
+    }
+}
+
+// A delete at a majority has seen every write that a majority had acknowledged before.
+static void judge_deleted(const struct counter *counter, uint32_t op, const struct counted_op *read,
+                          struct verdict *verdict)
+{
+    const struct counted_op *write = &counter->ops[op];
+
+    for (const struct counted_op *at = counter->ops; at < counter->ops + counter->count; at++) {
+        if (at->method != COUNTED_DELETE || !at->firm || !write->firm ||
+            !has_ended_before(write, at->began) || !must_see(read, at) ||
+            exempts(counter, INCIDENT_OLD_SUM, EXEMPT_COUNTER_UNFINALIZED, verdict) ||
+            exempts(counter, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD, EXEMPT_QUORUM_LOST_DISK,
+                    verdict))
+            continue;
+        verdict_add(verdict, VERDICT_COUNTED,
+                    "counter %" PRIu32 ": write %" PRIu32 " was deleted at %" PRIu64
+                    " us, and is counted at %" PRIu64 " us",
+                    counter->key, op, at->began, read->began);
+        return;
     }
 }
 
@@ -97,7 +172,7 @@ static void judge_digit(const struct counter *counter, uint32_t op, int64_t tota
                     counter->key, op);
     if (!times && write->method != COUNTED_DELETE && must_see(read, write) &&
         is_irreplaceable(counter->ops, counter->count, write) &&
-        !base_is_exempt(counter, write, total, verdict) &&
+        !loss_is_allowed(counter, write, total, verdict) &&
         !miss_is_exempt(counter->hash, write, read, verdict))
         verdict_add(verdict, VERDICT_COUNTED,
                     "counter %" PRIu32 ": write %" PRIu32 " was acknowledged, and is not counted "
@@ -119,8 +194,10 @@ void counter_judge(const struct counter *counter, int64_t total, const struct co
         uint64_t times = digits >> DIGIT_BITS * i & DIGIT;
 
         judge_digit(counter, i, total, read, verdict);
+        if (times)
+            judge_deleted(counter, i, read, verdict);
         if (times && counter->ops[i].method == COUNTED_SET)
-            judge_replaced(counter, digits, i, verdict);
+            judge_replaced(counter, total, i, verdict);
     }
 }
 

@@ -22,8 +22,10 @@
     X(LATE_EXPIRY, "late-expiry", DESIGN, "a value outlives its expiry after a clock was wrong")   \
     X(STAMP_INVERTED, "stamp-inverted", DESIGN,                                                    \
       "an earlier write wins after a wrong clock has reversed the key's timestamps")               \
-    X(STALE_INCREMENT, "stale-increment", DESIGN,                                                  \
-      "an increment is applied to an outdated value of its key")                                   \
+    X(COORDINATOR_TOTAL, "coordinator-total", DESIGN,                                              \
+      "the reply to an increment or SADD misses a write after a fault has reached its key")        \
+    X(COUNTER_UNFINALIZED, "counter-unfinalized", DESIGN,                                          \
+      "an increment is lost or returns after one was made before `cluster finalize`")              \
     X(REPLICA_MOVED, "replica-moved", DESIGN,                                                      \
       "a replica is incomplete, or has lost writes, after its shard has changed owners")           \
     X(REPLICA_DAMAGED, "replica-damaged", DESIGN,                                                  \

@@ -31,10 +31,11 @@ enum incident {
     // unreachable; a fallback node was asked; or the key's writes changed their coordinator.
     INCIDENT_DISTURBED = 1 << 15,
     INCIDENT_LISTING_DISTURBED = 1 << 16, // the same for a listing of the shard
-    INCIDENT_CLOCK_USED = 1 << 17 // a Redis request for the key involved a node with a wrong clock
+    INCIDENT_CLOCK_USED = 1 << 17, // a Redis request for the key involved a node with a wrong clock
+    INCIDENT_OLD_SUM = 1 << 18     // a node that was not finalized for 0.5 added to the key
 };
 
-enum { INCIDENT_KINDS = 18, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
+enum { INCIDENT_KINDS = 19, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
 
 #define ALL_SLOTS UINT64_MAX
 

@@ -86,10 +86,10 @@ static bool resets_ttl(const struct redis_op *op)
 
 static bool allows(const struct sight *sight, enum exemption exemption)
 {
-    bool needs_disturbance = exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
-                             exemption == EXEMPT_REDIS_REWRITE_RACE ||
-                             exemption == EXEMPT_REDIS_UNFINALIZED ||
-                             exemption == EXEMPT_STALE_INCREMENT;
+    bool needs_disturbance =
+        exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
+        exemption == EXEMPT_REDIS_REWRITE_RACE || exemption == EXEMPT_REDIS_UNFINALIZED ||
+        exemption == EXEMPT_COORDINATOR_TOTAL || exemption == EXEMPT_COUNTER_UNFINALIZED;
 
     if (needs_disturbance && !sight->is_disturbed)
         return false;
@@ -113,6 +113,12 @@ static bool element_had(const struct sight *sight, unsigned incidents, uint64_t 
 {
     return incidents_on_key(sight->incidents, incidents, sight->key->element_hashes[sight->element],
                             from, to);
+}
+
+static bool has_old_sums(const struct sight *sight)
+{
+    return allows(sight, EXEMPT_COUNTER_UNFINALIZED) &&
+           element_had(sight, INCIDENT_OLD_SUM, 0, sight->by->ended);
 }
 
 static bool listing_was_disturbed(const struct redis_key *key, const struct incidents *incidents,
@@ -252,7 +258,7 @@ static bool must_see(const struct sight *sight, const struct redis_op *write)
     const struct redis_op *by = sight->by;
 
     return write->ended < by->began && !may_miss(sight, by, write) &&
-           !(is_blind(by) && allows(sight, EXEMPT_STALE_INCREMENT)) &&
+           !(is_blind(by) && allows(sight, EXEMPT_COORDINATOR_TOTAL)) &&
            !(sight->has_two_types && !by->is_final && allows(sight, EXEMPT_REDIS_TWO_TYPES));
 }
 
@@ -269,8 +275,8 @@ static bool may_race(const struct sight *sight, const struct redis_op *rewrite,
 
 // ---- may ----------------------------------------------------------------------------------------
 
-// Under faults, a write that read the element before a removal can bring the old value back. A
-// counter also counts on both sides of a partition, where the removal may not have arrived.
+// Under faults, a write that read the element before a removal can bring the old value back. An
+// increment keeps its coordinator's earlier ones that a put has not seen.
 static bool may_be_undone(const struct sight *sight, const struct redis_op *removal,
                           const struct redis_op *write)
 {
@@ -281,7 +287,8 @@ static bool may_be_undone(const struct sight *sight, const struct redis_op *remo
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (!rewrites(op) || !touches(sight, op) || op->ended < removal->began ||
             op->began > sight->by->ended ||
-            (op->action.verb == VERB_EXPIRE && !copies_value(sight, op)))
+            (op->action.verb == VERB_EXPIRE && !copies_value(sight, op)) ||
+            (is_increment(op) && removal->action.verb == VERB_REMOVE && !has_old_sums(sight)))
             continue;
         if (op->began <= removal->ended || is_increment(op) ? may_race(sight, op, removal)
                                                             : may_miss(sight, op, removal))
@@ -366,9 +373,21 @@ static bool may_be_unordered(const struct sight *sight, const struct redis_op *i
            key_had(sight, INCIDENT_FALLBACK | INCIDENT_DECLARED_DEAD, 0, increment->ended);
 }
 
-// An increment is added to the value that its coordinator has. Under faults that value may already
-// have been replaced, deleted or given a new expiry, and then the increment is lost with it. The
-// increment's reply reveals the first two cases.
+// Whether the increment overlaps the put, or may continue a series of increments that began before.
+static bool is_concurrent(const struct sight *sight, const struct redis_op *increment,
+                          const struct redis_op *put)
+{
+    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
+        if (is_increment(op) && touches(sight, op) && op->began <= put->ended &&
+            (op == increment || op->action.amount == 1 || op->action.amount == -1 ||
+             increment->outcome != OUTCOME_ANSWERED || counts(sight, increment, op)))
+            return true;
+    }
+    return false;
+}
+
+// A put discards the concurrent increments whose replies show that they have not seen it. Until the
+// cluster is finalized, an increment is lost with any value that was replaced, deleted or copied.
 //
 // A script's increment replaces nothing. An expiry replaces only what it has read from a majority,
 // which includes every increment that the owners had acknowledged before it began.
@@ -379,12 +398,13 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
         return false;
     if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
         return copies_value(sight, op) && may_be_unordered(sight, increment, op);
-    if (is_increment(op) || !allows(sight, EXEMPT_STALE_INCREMENT))
+    if (is_increment(op) || !sight->is_disturbed)
         return false;
     if (op->action.verb == VERB_REMOVE)
-        return counts_removed(sight, increment, op);
+        return has_old_sums(sight) && counts_removed(sight, increment, op);
     return !counts(sight, increment, op) && counts(sight, sight->by, op) &&
-           (op->began <= increment->ended || may_miss(sight, op, increment));
+           (op->began <= increment->ended || may_miss(sight, op, increment)) &&
+           (is_concurrent(sight, increment, op) || has_old_sums(sight));
 }
 
 // EXPIRE keeps the timestamp of a string, so it cannot win over a later put. But a counter that was

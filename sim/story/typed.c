@@ -7,7 +7,7 @@
 #include "sim/story/stage.h"
 
 #include "base/text.h"
-#include "node/data/expiry/renewal.h"
+#include "node/data/counter.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
 
@@ -71,6 +71,8 @@ void say_value(const struct stage *stage, struct slice value, struct buffer *out
     }
     if (value.size && value.data[0] == RENEWAL_TAG)
         value = slice_of_text("renewal");
+    if (value.size && value.data[0] == RESET_TAG)
+        value = slice_of_text("reset");
     text_add_shown(out, typed_is_text(value) ? slice_of(value.data + 1, value.size - 1) : value);
 }
 

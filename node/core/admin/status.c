@@ -22,6 +22,7 @@
 #include "node/core/shard/takeover.h"
 #include "node/core/time/api.h"
 #include "node/core/topology/api.h"
+#include "node/data/counter.h"
 #include "node/data/standing.h"
 
 static const struct op_form scan_form; // at the end of this file
@@ -223,6 +224,8 @@ static void scan_item(struct node *node, uint32_t shard, const struct store_item
     struct object object = object_seen(node, shard, &dated);
 
     object_expire(&object, node->expiry_ms);
+    if (bucket_is_typed(from->bucket))
+        counter_flatten(&node->arena, &object);
     *to = (struct scan_item){.bucket = from->bucket,
                              .key = from->key,
                              .versions = object.versions,

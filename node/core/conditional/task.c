@@ -257,6 +257,14 @@ void task_write(struct node *node, struct task *task, const struct object *merge
         delta.versions = left.versions;
         delta.count = left.count;
         delta_renew(&node->arena, &delta, version, node->expiry_ms);
+    } else {
+        // This node may add to its own sums before the write is decided, so they need a reset too.
+        struct counter_removal removal = {
+            .stored = merged, .dot = task->dot, .stamp = version.stamp};
+
+        removal.dot.counter += puts;
+        if (resets_add(node, &task->poll.key, removal, &delta))
+            store_skip(node->store, task->poll.key.shard, removal.dot.counter);
     }
     task->expires_ms = version.expires_ms;
     task->write.size = 0;

@@ -3,6 +3,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/data/counter.h"
 #include "node/data/feed/feed_ask.h"
 #include "node/data/typed_text.h"
 
@@ -114,6 +115,8 @@ static void key_show(struct node *node, struct feed_record *record, bool raw,
     struct feed_event *event = &record->event;
     struct object object = object_unexpired(node, &record->object);
 
+    if (bucket_is_typed(event->bucket))
+        counter_flatten(&node->arena, &object);
     event->versions = object.versions;
     event->version_count = object.count;
     if (!raw && bucket_class_of(event->bucket)->has_kinds)

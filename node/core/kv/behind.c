@@ -26,6 +26,7 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
@@ -180,6 +181,18 @@ static bool needs_majority(const struct node *node, const struct request *reques
            (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas_count(node)) > 1);
 }
 
+// A delete can reset only the sums that its coordinator has (node/data/counter.h).
+static bool lacks_deleted(struct node *node, const struct request *request, const struct key *key)
+{
+    struct clock seen = clock_in(&node->arena);
+
+    return request->method == METHOD_DELETE && cluster_finalized(node, RELEASE_0_5) &&
+           bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) != GROUP_SET &&
+           node_holds(node, key->shard) &&
+           !token_decode(request->write.token, key->bucket, key->key, &seen) &&
+           !clock_covers(store_clock(node->store, key->shard), &seen);
+}
+
 bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct bucket_properties *properties)
@@ -195,13 +208,16 @@ bool behind_read_first(struct node *node, const struct origin *origin,
         return true;
     }
     // A token says itself what was seen.
-    if (!bucket_is_typed(key->bucket) || request->write.has_token)
+    if (!bucket_is_typed(key->bucket) ||
+        (request->write.has_token && (origin->has_read || !lacks_deleted(node, request, key))))
         return false;
     locality = locality_of(node, request, key->shard);
     is_local = locality.allowed != RANKS_ALL;
     line = table_find(&node->kv->behind, line_name(key, is_local));
-    must_read = !origin->has_read && needs_majority(node, request, properties);
-    if (!line && !must_read && (origin->has_read || !wants_read(node, key, properties, locality)))
+    must_read =
+        !origin->has_read && !request->write.has_token && needs_majority(node, request, properties);
+    if (!line && !must_read && !request->write.has_token &&
+        (origin->has_read || !wants_read(node, key, properties, locality)))
         return false;
     is_first = !line;
     if (is_first) {

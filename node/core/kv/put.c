@@ -131,10 +131,13 @@ static int context_make(struct node *node, struct write *write, const struct obj
     *context = clock_in(&node->arena);
     if (write->params->has_token) {
         err = token_decode(write->params->token, write->key->bucket, write->key->key, context);
-        return err ? err : token_plausible(node, write) ? 0 : ERR_TOKEN;
+        if (err || !token_plausible(node, write))
+            return err ? err : ERR_TOKEN;
     }
-    if (write_overwrites(write)) {
-        clock_copy(context, store_clock(node->store, write->key->shard));
+    // A sum cannot be split, so a delete that has seen a part of one removes all that is here.
+    if (write_overwrites(write) ||
+        (write->deletes && write_is_typed(write) && counter_seen_partly(stored, context))) {
+        clock_join(context, store_clock(node->store, write->key->shard));
         clock_join(context, &stored->rest);
     }
     return 0;
@@ -229,7 +232,8 @@ static void field_delta_finish(struct write *write)
 static bool field_has_renewal(const struct write *write)
 {
     for (uint32_t i = 0; i < write->undated.count; i++) {
-        if (version_is_renewal(&write->undated.versions[i]))
+        if (version_is_renewal(&write->undated.versions[i]) &&
+            !version_is_reset(&write->undated.versions[i]))
             return true;
     }
     return false;
@@ -245,8 +249,6 @@ static void version_make(struct node *node, struct write *write)
     write->version = (struct version){.stamp = write->params->stamp,
                                       .expires_ms = ttl_ms ? node->begin_ms + ttl_ms : 0,
                                       .value = write->params->value};
-    if (write->request->method == METHOD_ADD)
-        write->version.value = write->found.value;
     if (!write->params->ttl_ms && write->request->method != METHOD_EXPIRE &&
         write->found.expires_ms)
         write->version.expires_ms = write->found.expires_ms;
@@ -256,6 +258,18 @@ static void version_make(struct node *node, struct write *write)
         write->version.expires_ms = write->found.expires_ms;
     if (!write->version.stamp)
         write->version.stamp = stamp_next(&node->stamp, node->stamp_us);
+}
+
+static void removal_finish(struct node *node, struct write *write, const struct object *stored)
+{
+    struct typed_adder adder = lives_adder(node, write->key->shard);
+    struct counter_removal removal = {.stored = stored,
+                                      .adder = &adder,
+                                      .dot = write->version.dot,
+                                      .stamp = write->version.stamp};
+
+    removal.dot.counter += !write->deletes; // the text has the first dot
+    (void)resets_add(node, write->key, removal, &write->delta);
 }
 
 static void delta_make(struct node *node, struct write *write, const struct object *stored)
@@ -277,6 +291,8 @@ static void delta_make(struct node *node, struct write *write, const struct obje
         write->delta.versions = &write->version;
         write->delta.count = 1;
     }
+    if (write_is_typed(write) && write->request->method != METHOD_ADD && !write->renewed)
+        removal_finish(node, write, stored);
     if (write->renewed || write->found.renews) {
         struct version renewal = write->version;
 

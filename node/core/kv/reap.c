@@ -47,10 +47,15 @@ static void lifetime_delete(struct node *node, const struct poll *poll)
 static void member_delete(struct node *node, const struct scan_item *item)
 {
     struct clock seen = clock_in(&node->arena);
+    struct store_view own;
     struct key key;
 
-    if (!key_locate(node, item->bucket, item->key, &key) &&
-        !token_decode(item->token, item->bucket, item->key, &seen))
+    if (key_locate(node, item->bucket, item->key, &key) ||
+        token_decode(item->token, item->bucket, item->key, &seen) ||
+        store_read(node->store, &key, &node->arena, &own))
+        return;
+    // Resets alone are left to resets_reap.
+    if (!delta_deletes(&(struct delta){.versions = own.object.versions, .count = own.object.count}))
         (void)minted_delete(node, &key, &seen);
 }
 
@@ -104,6 +109,10 @@ uint32_t reap_start(struct node *node)
 
         if (!may_reap(node, at))
             continue;
+        if (!at->records) {
+            records += resets_reap(node, &at->key);
+            continue;
+        }
         range.has_after = at->key.high && record_is_member(at->key.bucket, at->key.key);
         key_tree(&before, range.after);
         table_set(&node->kv->reaping, at->key.high, node);

@@ -4,6 +4,7 @@
 #define NODE_CORE_TYPES_API_H
 
 #include "node/core/quorum/poll.h"
+#include "node/data/counter.h"
 
 struct own_copy;
 
@@ -87,6 +88,15 @@ int range_scan(struct node *node, const struct key *key, struct store_scan *scan
 // Merges what has been answered, without the versions that have expired by wall_ms.
 void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
+// ---- resets.c -----------------------------------------------------------------------------------
+
+// counter_remove for any put or delete, in a cluster that is finalized for 0.5.
+bool resets_add(struct node *node, const struct key *key, struct counter_removal removal,
+                struct delta *delta);
+
+// Deletes the resets of a record that can no longer be needed. Returns whether there were any.
+bool resets_reap(struct node *node, const struct key *key);
+
 // ---- settled.c ----------------------------------------------------------------------------------
 
 // The turn of repair: true when that is wanted, and the owners have agreed for long enough. When
@@ -94,6 +104,9 @@ void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
 bool lives_calm(struct node *node, struct own_copy *own);
 
 void lives_end(const struct node *node, struct own_copy *own);
+
+// This node, as the coordinator of a write to a counter.
+struct typed_adder lives_adder(const struct node *node, uint32_t shard);
 
 // ---- shown.c ------------------------------------------------------------------------------------
 
@@ -136,22 +149,23 @@ bool put_renews(const struct request *request);
 // ---- typed_write.c ------------------------------------------------------------------------------
 
 struct found {
-    const char *refusal; // the sentence, where nothing may be written
-    bool replaced;       // there was a value
-    uint64_t expires_ms; // of the new version, unless the request says when
-    bool keeps_expiry;   // even if the request says when: a script adds to a field that exists
-    bool has_expired;    // add: some of the stored versions have
-    bool renews;         // add: a script also changes the expiry of the counter
-    int64_t total;       // add: what the key then holds
-    struct slice value;  // add: the new version's
-    struct object left;  // add: the versions that stay beside it
+    const char *refusal;  // the sentence, where nothing may be written
+    bool replaced;        // there was a value
+    uint64_t expires_ms;  // of the new version, unless the request says when
+    bool keeps_expiry;    // even if the request says when: a script adds to a field that exists
+    bool has_expired;     // add: some of the stored versions have
+    bool renews;          // add: a script also changes the expiry of the counter
+    int64_t total;        // add: what the key then holds
+    struct typed_sum sum; // add: the new version's
+    struct object folded; // add: the sums that it replaces
+    struct object left;   // add: the versions that stay beside it
 };
 
 // Looks at what our replica holds. After an error nothing may be written.
 int found_look(struct node *node, const struct request *request, const struct key *key,
                const struct object *stored, struct found *out);
 
-// The versions of the delta of an addition, the new one among them; sorted.
+// The versions of the delta of an addition, sorted. The new one gets its value here.
 void addition_join(struct node *node, const struct found *found, const struct version *version,
                    struct delta *delta);
 

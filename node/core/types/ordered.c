@@ -187,6 +187,7 @@ static void item_add(struct merge *merge, const struct side *first, struct reply
     if (record_is_member(item->bucket, item->key))
         merged = lifetime_apply(&node->arena, &merge->lifetime, &merged);
     object_expire(&merged, node->expiry_ms);
+    counter_flatten(&node->arena, &merged);
     typed_view(merged.versions, merged.count, &view);
     if (view.kind != TYPED_NOTHING && !merge->is_disputed)
         reply->scan.items[reply->scan.item_count++] =

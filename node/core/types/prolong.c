@@ -2,15 +2,20 @@
 // The writes of an expiry register (node/data/expiry/lifetime.h). A renewal merges with an open
 // period, so most registers have one. After a closed period, members with other deadlines may have
 // come and expired, so the two stay apart until the register has grown.
+//
+// The merged period then begins with the later one, which can revive no member on any replica. If a
+// member still depends on the earlier one, the merge waits until all owners have this replica's
+// writes, because only then does a member that is absent here exist nowhere.
 #include "node/core/types/api.h"
 
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/shard/copies.h"
 
 enum {
-    PAGE_ITEMS = 64,
-    PAGE_BYTES = 64 << 10,
+    SCAN_ITEMS = 64,
+    SCAN_BYTES = 64 << 10,
     PERIODS_MANY = 8, // beyond which closed periods are merged, unless that changes a member
     PERIODS_MAX = 256 // beyond which a renewal that adds a period is refused
 };
@@ -32,7 +37,7 @@ static bool member_differs(const struct store_item *item, const struct lifetime 
 static bool may_coalesce(struct node *node, const struct key *key, const struct lifetime *apart,
                          const struct lifetime *merged)
 {
-    struct store_scan scan = {key->shard, NULL, PAGE_ITEMS, PAGE_BYTES};
+    struct store_scan scan = {key->shard, NULL, SCAN_ITEMS, SCAN_BYTES};
     uint8_t tree_key[TREE_KEY_SIZE], after[TREE_KEY_SIZE];
     struct store_page page = {.more = true};
     bool differs = false;
@@ -67,6 +72,32 @@ static uint64_t present_ms(const struct node *node)
     return node->expiry_ms ? node->expiry_ms : node->wall_ms;
 }
 
+static bool owners_have_all(const struct node *node, uint32_t shard)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+
+    for (uint32_t i = 0; own && i < own->other_count; i++) {
+        if (!own->others[i]->actor ||
+            !clock_covers(&own->others[i]->offer.clock, store_clock(node->store, shard)))
+            return false;
+    }
+    return own;
+}
+
+// `merged` is the result of lifetime_coalesce for a closed period, and may be changed.
+static bool closed_coalesce(struct node *node, const struct key *key, const struct lifetime *apart,
+                            struct lifetime *merged)
+{
+    struct period *last = &merged->periods[merged->count - 1];
+    uint64_t earlier_ms = last->since_ms;
+
+    last->since_ms = apart->periods[apart->count - 1].since_ms;
+    if (may_coalesce(node, key, apart, merged))
+        return true;
+    last->since_ms = earlier_ms;
+    return owners_have_all(node, key->shard) && may_coalesce(node, key, apart, merged);
+}
+
 bool prolong_version(struct node *node, const struct key *key, const struct object *previous,
                      struct version *version)
 {
@@ -80,7 +111,7 @@ bool prolong_version(struct node *node, const struct key *key, const struct obje
                                     .seen = previous->rest});
     while (lifetime_coalesce(&node->arena, &lifetime, &merged) &&
            (!lifetime.periods[lifetime.count - 2].closed ||
-            (stored_count > PERIODS_MANY && may_coalesce(node, key, &lifetime, &merged))))
+            (stored_count > PERIODS_MANY && closed_coalesce(node, key, &lifetime, &merged))))
         lifetime = merged;
     lifetime_prune(&lifetime);
     if (lifetime.count > PERIODS_MAX && lifetime.count > stored_count)

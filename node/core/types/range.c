@@ -305,6 +305,7 @@ static void item_merge(struct node *node, struct merge *merge, const struct side
     if (record_is_member(item->bucket, item->key))
         merged = lifetime_apply(&node->arena, lifetime_of(node, merge, item), &merged);
     object_expire(&merged, merge->wall_ms);
+    counter_flatten(&node->arena, &merged);
     *out = (struct scan_item){.bucket = item->bucket,
                               .key = item->key,
                               .versions = merged.versions,

@@ -12,11 +12,19 @@
 #include "node/core/types/api.h"
 
 // `settled` is the first dot that counted then: when the copy is erased all begins anew.
-bool lives_settled(const struct node *node, uint32_t shard)
+static bool lives_settled(const struct node *node, uint32_t shard)
 {
     const struct own_copy *own = own_copy_find(node, shard);
 
     return own && own->settled == store_minted_from(node->store, shard);
+}
+
+struct typed_adder lives_adder(const struct node *node, uint32_t shard)
+{
+    return (struct typed_adder){.node = node->settings.self.id,
+                                .actor = store_life(node->store),
+                                .from = store_minted_from(node->store, shard),
+                                .settled = lives_settled(node, shard)};
 }
 
 void lives_settle(struct node *node, uint32_t shard)

@@ -6,8 +6,6 @@
 
 #include "node/core/runtime/machine.h"
 
-bool lives_settled(const struct node *node, uint32_t shard);
-
 // Somebody wants to know: from now on it is looked at, until it is so.
 void lives_settle(struct node *node, uint32_t shard);
 

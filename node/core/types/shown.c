@@ -27,6 +27,7 @@ struct object object_there(struct node *node, const struct key *key, const struc
 
     if (!bucket_is_typed(key->bucket))
         return there;
+    counter_flatten(&node->arena, &there);
     typed_view(there.versions, there.count, &view);
     there.count = view.kind == TYPED_NOTHING ? 0 : there.count;
     return there;

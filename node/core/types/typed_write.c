@@ -45,17 +45,13 @@ static bool is_as_read(const struct request *request, const struct typed_additio
 static int add_look(struct node *node, const struct request *request, const struct key *key,
                     const struct object *stored, struct found *found)
 {
-    struct typed_adder adder = {.node = node->settings.self.id,
-                                .actor = store_life(node->store),
-                                .from = store_minted_from(node->store, key->shard),
-                                .base = base_named(node, request),
-                                .settled = lives_settled(node, key->shard)};
+    struct typed_adder adder = lives_adder(node, key->shard);
     bool is_text = group_kind_of(key->key) == GROUP_TEXT;
     struct typed_addition addition;
-    struct buffer value = {0};
     int err;
 
-    found->left = object_surviving(node, stored, node->expiry_ms);
+    adder.base = base_named(node, request);
+    found->folded = found->left = object_surviving(node, stored, node->expiry_ms);
     found->has_expired = found->left.count < stored->count;
     err = typed_add(found->left.versions, &found->left.count, &adder, request->write.amount,
                     &addition);
@@ -74,9 +70,9 @@ static int add_look(struct node *node, const struct request *request, const stru
         lives_settle(node, key->shard);
     found->total = addition.total;
     found->keeps_expiry = request->write.follows_read && !is_text && !addition.fresh;
-    typed_write_sum(&addition.sum, &value);
-    found->value = arena_copy(&node->arena, buffer_slice(&value));
-    buffer_done(&value);
+    found->sum = addition.sum;
+    found->folded.versions += found->left.count;
+    found->folded.count -= found->left.count;
     return 0;
 }
 
@@ -116,6 +112,16 @@ int found_look(struct node *node, const struct request *request, const struct ke
     return request->method == METHOD_ADD ? add_look(node, request, key, stored, out) : 0;
 }
 
+static struct slice sum_encode(struct node *node, const struct found *found,
+                               const struct version *version)
+{
+    if (cluster_finalized(node, RELEASE_0_5))
+        return counter_continue(&node->arena, &found->sum, &found->folded, version);
+    node->scratch.size = 0;
+    typed_write_sum(&found->sum, &node->scratch);
+    return arena_copy(&node->arena, buffer_slice(&node->scratch));
+}
+
 void addition_join(struct node *node, const struct found *found, const struct version *version,
                    struct delta *delta)
 {
@@ -128,6 +134,7 @@ void addition_join(struct node *node, const struct found *found, const struct ve
         at += 1;
     }
     delta->versions[at] = *version;
+    delta->versions[at].value = sum_encode(node, found, version);
     for (uint32_t i = at; i < left->count; i++)
         delta->versions[i + 1] = left->versions[i];
     delta->count = left->count + 1;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/data/expiry/lifetime.h"
 
-#include "node/data/expiry/renewal.h"
-#include "node/data/typed.h"
+#include "node/data/counter.h"
 
 enum { LIFETIME_TAG = 3, PERIOD_SIZE_MIN = 8 + 4 };
 
@@ -127,8 +126,8 @@ static uint64_t periods_apply(const struct lifetime *lifetime, uint32_t from, ui
     return deadline_ms;
 }
 
-static uint64_t value_deadline(const struct lifetime *lifetime, const struct object *member,
-                               const struct version *version)
+static uint64_t own_deadline(const struct lifetime *lifetime, const struct object *member,
+                             const struct version *version)
 {
     uint32_t count = lifetime->count, next = 0;
     struct renewed renewed = renewals_apply(member, version);
@@ -142,6 +141,17 @@ static uint64_t value_deadline(const struct lifetime *lifetime, const struct obj
         (next == count || period_covers(&lifetime->periods[next], version)))
         deadline_ms = renewed.deadline_ms;
     return periods_apply(lifetime, next, count, version, deadline_ms);
+}
+
+static uint64_t value_deadline(const struct lifetime *lifetime, const struct object *member,
+                               const struct version *version)
+{
+    const struct version *host = counter_host(member, version);
+    uint64_t deadline_ms = own_deadline(lifetime, member, host ? host : version);
+
+    if (host && !deadline_outlasts(deadline_ms, version->stamp >> STAMP_LOGICAL_BITS))
+        return own_deadline(lifetime, member, version);
+    return deadline_ms;
 }
 
 // A renewal ends with the last value of its record. Without any value, it has already expired.
@@ -165,6 +175,8 @@ static uint64_t renewal_deadline(const struct lifetime *lifetime, const struct o
 uint64_t lifetime_deadline(const struct lifetime *lifetime, const struct object *member,
                            const struct version *version)
 {
+    if (version_is_reset(version))
+        return version->expires_ms;
     return version_is_renewal(version) ? renewal_deadline(lifetime, member, version)
                                        : value_deadline(lifetime, member, version);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/data/expiry/renewal.h"
 
+#include "node/data/counter.h"
 #include "node/data/expiry/lifetime.h"
-#include "node/data/typed.h"
 
 #define DROPPED UINT64_MAX
 
@@ -53,6 +53,14 @@ static bool belongs_to_text(const struct version *version, struct dot text)
     return dot_compare(sum.text, text) == 0;
 }
 
+// A sum whose text was deleted belongs to a counter without a text.
+static bool renewal_applies(const struct object *object, const struct version *version,
+                            struct dot text)
+{
+    return belongs_to_text(version, text) || (!text.counter && version_is_series(version) &&
+                                              !counter_text(object->versions, object->count));
+}
+
 static bool is_newer(const struct version *a, const struct version *b)
 {
     return a->stamp != b->stamp ? a->stamp > b->stamp : dot_compare(a->dot, b->dot) > 0;
@@ -66,8 +74,8 @@ static const struct version *renewal_after(const struct object *object, const st
     for (uint32_t i = 0; i < object->count; i++) {
         const struct version *version = &object->versions[i];
 
-        if (version_is_renewal(version) && (!after || is_newer(version, after)) &&
-            (!next || is_newer(next, version)))
+        if (version_is_renewal(version) && !version_is_reset(version) &&
+            (!after || is_newer(version, after)) && (!next || is_newer(next, version)))
             next = version;
     }
     return next;
@@ -113,7 +121,7 @@ struct renewed renewals_apply(const struct object *object, const struct version 
     for (const struct version *at = NULL; (at = renewal_after(object, at));) {
         struct renewal renewal = renewal_decode(at);
 
-        if (!belongs_to_text(version, renewal.text) ||
+        if (!renewal_applies(object, version, renewal.text) ||
             !deadline_outlasts(reach_ms, renewal.since_ms))
             continue;
         // Only its timestamp shows that a sum without a text was created after the deadline.
@@ -130,19 +138,38 @@ struct renewed renewals_apply(const struct object *object, const struct version 
 
 uint64_t renewed_deadline(const struct object *object, const struct version *version)
 {
-    return version_is_renewal(version) ? own_deadline(object, version)
-                                       : renewals_apply(object, version).deadline_ms;
+    const struct version *host = counter_host(object, version);
+    uint64_t stamp_ms = version->stamp >> STAMP_LOGICAL_BITS, deadline_ms;
+
+    if (version_is_reset(version)) // it never expires, but the sweep is to report it
+        return reset_is_needed(object, version) ? 0 : EXPIRES_LIFETIME | stamp_ms;
+    if (version_is_renewal(version))
+        return own_deadline(object, version);
+    if (host && deadline_outlasts(deadline_ms = renewals_apply(object, host).deadline_ms, stamp_ms))
+        return deadline_ms;
+    return renewals_apply(object, version).deadline_ms;
 }
 
-// Gives the expired renewals, or values, the expiry DROPPED. Returns whether any of them remains.
-static bool expired_mark(struct object *object, bool renewals, uint64_t wall_ms)
+// The deadline of a sum can depend on a text, and that of any value on the renewals. Changes of
+// `expires_ms` in place must therefore follow this order.
+enum role { ROLE_SERIES, ROLE_VALUE, ROLE_RENEWAL };
+
+static enum role role_of(const struct version *version)
+{
+    if (version_is_renewal(version))
+        return ROLE_RENEWAL;
+    return version_is_series(version) ? ROLE_SERIES : ROLE_VALUE;
+}
+
+// Gives the expired versions of one role the expiry DROPPED. Returns whether any of them remains.
+static bool expired_mark(struct object *object, enum role role, uint64_t wall_ms)
 {
     bool any_remains = false;
 
     for (uint32_t i = 0; i < object->count; i++) {
         struct version *version = &object->versions[i];
 
-        if (version_is_renewal(version) != renewals)
+        if (role_of(version) != role)
             continue;
         if (deadline_outlasts(version_deadline(object, version), wall_ms))
             any_remains = true;
@@ -152,7 +179,6 @@ static bool expired_mark(struct object *object, bool renewals, uint64_t wall_ms)
     return any_remains;
 }
 
-// The values are judged first, because their deadlines depend on the renewals.
 uint32_t object_drop_expired(struct object *object, uint64_t wall_ms)
 {
     uint32_t count = object->count;
@@ -162,11 +188,13 @@ uint32_t object_drop_expired(struct object *object, uint64_t wall_ms)
         object->count = deadline_outlasts(object->versions->expires_ms, wall_ms);
         return !object->count;
     }
-    has_value = expired_mark(object, false, wall_ms);
-    expired_mark(object, true, wall_ms);
+    has_value = expired_mark(object, ROLE_SERIES, wall_ms);
+    has_value |= expired_mark(object, ROLE_VALUE, wall_ms);
+    expired_mark(object, ROLE_RENEWAL, wall_ms);
     object->count = 0;
-    for (uint32_t i = 0; has_value && i < count; i++) {
-        if (object->versions[i].expires_ms != DROPPED)
+    for (uint32_t i = 0; i < count; i++) {
+        if (has_value ? object->versions[i].expires_ms != DROPPED
+                      : version_is_reset(&object->versions[i]))
             object->versions[object->count++] = object->versions[i];
     }
     return count - object->count;
@@ -177,16 +205,20 @@ void renewals_resolve(struct object *object, uint64_t wall_ms)
     struct version *versions = object->versions;
     bool has_value = false;
 
-    for (uint32_t i = 0; i < object->count; i++) {
-        if (version_is_renewal(&versions[i]))
-            continue;
-        versions[i].expires_ms = renewed_deadline(object, &versions[i]);
-        has_value |= deadline_outlasts(versions[i].expires_ms, wall_ms);
+    for (int role = ROLE_SERIES; role <= ROLE_VALUE; role++) {
+        for (uint32_t i = 0; i < object->count; i++) {
+            if ((int)role_of(&versions[i]) != role)
+                continue;
+            versions[i].expires_ms = renewed_deadline(object, &versions[i]);
+            has_value |= deadline_outlasts(versions[i].expires_ms, wall_ms);
+        }
     }
     if (!has_value)
         object->count = 0;
     for (uint32_t i = 0; i < object->count; i++) {
-        if (version_is_renewal(&versions[i]))
+        if (version_is_reset(&versions[i]))
+            versions[i].expires_ms = 0;
+        else if (version_is_renewal(&versions[i]))
             versions[i].expires_ms = renewal_decode(&versions[i]).deadline_ms;
     }
 }
@@ -211,7 +243,9 @@ void delta_renew(struct arena *arena, struct delta *delta, struct version wanted
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct version *version = &delta->versions[i];
 
-        if (!belongs_to_text(version, renewal.text))
+        if (version_is_reset(version))
+            versions[count++] = *version;
+        if (!belongs_to_text(version, renewal.text) && !version_is_series(version))
             continue;
         if (since_needed(version) < renewal.since_ms)
             renewal.since_ms = since_needed(version);

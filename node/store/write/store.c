@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/expect.h"
+#include "node/data/counter.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/recount.h"
@@ -75,7 +76,7 @@ static bool dots_fit(const struct store *store, const struct change *change)
 // items of a sync for several or for older ones.
 static enum log_use delta_use(const struct delta *delta)
 {
-    bool put = delta->count == 1 && clock_size(&delta->dots) == 1 &&
+    bool put = delta->count == 1 && !delta_deletes(delta) && clock_size(&delta->dots) == 1 &&
                clock_contains(&delta->dots, delta->versions[0].dot);
 
     return put ? LOG_USE_PUT : LOG_USE_RESERVE;
@@ -94,7 +95,7 @@ static int apply_admit(const struct store *store, const struct change *change,
         return ERR_TOO_LARGE;
     if (!dots_fit(store, change))
         return ERR_OVERLOADED;
-    err = delta->count > 0 ? room_refusal(store) : 0; // also what comes from other owners
+    err = delta_deletes(delta) ? 0 : room_refusal(store); // also what comes from other owners
     if (err)
         return err;
     return delta_use(delta) == LOG_USE_PUT ? room_admit_put(store, change->key.bucket)

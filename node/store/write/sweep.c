@@ -3,8 +3,8 @@
 #include "node/store/write/sweep.h"
 
 #include "base/err.h"
+#include "node/data/counter.h"
 #include "node/data/expiry/lifetime.h"
-#include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
@@ -89,6 +89,8 @@ static uint64_t member_deadline(const struct lifetime *lifetime, const struct ob
     for (uint32_t i = 0; i < member->count; i++) {
         uint64_t deadline_ms = lifetime_deadline(lifetime, member, &member->versions[i]);
 
+        if (version_is_reset(&member->versions[i]))
+            continue;
         if (!deadline_ms)
             return 0;
         last_ms = deadline_ms > last_ms ? deadline_ms : last_ms;
@@ -112,7 +114,8 @@ static bool group_has_members(struct store *store, const struct store_item *item
 static void lapsed_note(struct write_state *state, struct store_lapsed record, size_t bytes,
                         bool is_due)
 {
-    bool continues = state->lapsed && state->lapsed->key.low == record.key.low;
+    bool continues = record.records && state->lapsed && state->lapsed->records &&
+                     state->lapsed->key.low == record.key.low;
 
     if (state->lapsed_bytes > LAPSED_BYTES_MAX || !(continues || is_due))
         return;
@@ -124,19 +127,44 @@ static void lapsed_note(struct write_state *state, struct store_lapsed record, s
         state->lapsed = arena_alloc(&state->lapsed_arena, sizeof record);
         *state->lapsed = record;
     }
-    state->lapsed->records += 1;
+    state->lapsed->records += continues;
+}
+
+// A reset that a wrong clock has dated far ahead is due as well.
+static void resets_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
+{
+    struct replica *replica = replica_of(store, item->tree_key);
+    struct store_lapsed record = {.key = key_of_tree(item->tree_key, store->shards)};
+
+    record.key.bucket = item->bucket;
+    record.key.key = item->key;
+    for (uint32_t i = 0; i < item->object.count; i++) {
+        const struct version *version = &item->object.versions[i];
+        uint64_t stamp_ms = version->stamp >> STAMP_LOGICAL_BITS;
+
+        if (!version_is_reset(version) || reset_is_needed(&item->object, version))
+            continue;
+        if (stamp_ms + STORE_LOCKABLE_DELAY_MS < replica->seen_due_ms)
+            replica->seen_due_ms = stamp_ms + STORE_LOCKABLE_DELAY_MS;
+        if (stamp_ms + STORE_LOCKABLE_DELAY_MS > wall_ms && stamp_ms < wall_ms + RECHECK_MS)
+            continue;
+        record.deadline_ms = stamp_ms;
+        lapsed_note(store->writes, record, item->key.size + sizeof record, true);
+        return;
+    }
 }
 
 // Returns false for a record that this replica may drop by itself.
 static bool lapsed_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
     struct replica *replica = replica_of(store, item->tree_key);
-    struct store_lapsed record = {.key = key_of_tree(item->tree_key, store->shards)};
+    struct store_lapsed record = {.key = key_of_tree(item->tree_key, store->shards), .records = 1};
     uint64_t due_ms = time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
     struct lifetime lifetime;
 
     record.key.bucket = item->bucket;
     record.key.key = item->key;
+    resets_check(store, item, wall_ms);
     if (record_is_lifetime(item->bucket, item->key)) {
         record.deadline_ms = item->object.count && !group_has_members(store, item) ? due_ms : 0;
     } else if (!record_is_member(item->bucket, item->key)) {

@@ -54,11 +54,26 @@ static void a_text_replaces(void **state)
     expect(&counter, 0x14, VERDICT_COUNTED, 0);
     expect(&counter, 0x15, VERDICT_COUNTED, 1); // what was there before is added to it
     expect(&counter, 0x11, VERDICT_COUNTED, 1); // the put is lost
-    expect(&counter, 0x04, VERDICT_COUNTED, 0); // the increment had missed the put
+    expect(&counter, 0x04, VERDICT_COUNTED, 1); // the increment is lost, though it missed the put
+    counter.ops[2].total = 0x11;
+    expect(&counter, 0x04, VERDICT_COUNTED, 0); // it continued a series that began before the put
     counter.ops[2].total = 0x14;
     expect(&counter, 0x04, VERDICT_COUNTED, 1);
     counter.ops[0].ended = 3;
     expect(&counter, 0x15, VERDICT_COUNTED, 0); // it may have come behind it
+}
+
+static void deleted_increments_stay_deleted(void **state)
+{
+    struct counter counter = {.ops = {DONE(ADD, 1, 2), DONE(DELETE, 3, 4), DONE(ADD, 5, 6)},
+                              .count = 3};
+
+    (void)state;
+    expect(&counter, 0x10, VERDICT_COUNTED, 0);
+    expect(&counter, 0x11, VERDICT_COUNTED, 1);
+    expect(&counter, 0x00, VERDICT_COUNTED, 1);
+    counter.ops[0].firm = false; // the delete may not have seen it
+    expect(&counter, 0x11, VERDICT_COUNTED, 0);
 }
 
 static uint64_t members(const struct counted_op *ops, uint32_t count, bool found)
@@ -91,6 +106,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(counters),
         cmocka_unit_test(a_text_replaces),
+        cmocka_unit_test(deleted_increments_stay_deleted),
         cmocka_unit_test(sets),
     };
 

@@ -202,7 +202,8 @@ static void field_lapse(struct world *world, uint32_t node, int number)
     world_run(world, 20000);
 }
 
-// A field expires after each renewal, and stays on disk because node 2 is down.
+// Each renewal saves a field that is about to expire, so no period can begin later. Another field
+// expires after it, and stays on disk because node 2 is down, so none can begin earlier.
 static struct world *world_with_periods(int count)
 {
     struct world *world = world_new(&(struct world_settings){
@@ -214,6 +215,12 @@ static struct world *world_with_periods(int count)
     world_crash(world, 2);
     world_tell_members(world, 2);
     for (int i = 0; i < count; i++) {
+        char name[24];
+
+        snprintf(name, sizeof name, "hsaved%d", i);
+        put = typed_put("h", name, "1");
+        put.write.ttl_ms = 19;
+        ask_ok(world, 0, &put);
         assert_int_equal(hash_renew(world), 0);
         field_lapse(world, 0, i);
     }

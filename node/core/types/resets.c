@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// The resets of counters (node/data/counter.h). The first owner needs none for its own sums, so the
+// puts and deletes of a healthy cluster leave nothing behind.
+//
+// A reset that applies to no sum is deleted once no such sum can appear. A node that has the reset
+// no longer continues the series. It is therefore enough that all owners have offered the reset,
+// that this replica has everything in those offers, and that no fallback node has a replica.
+#include "node/core/types/api.h"
+
+#include "node/core/quorum/minted.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/release.h"
+#include "node/core/shard/copies.h"
+#include "node/core/shard/reports.h"
+#include "node/data/counter.h"
+
+static bool has_reset(const struct object *object)
+{
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (version_is_reset(&object->versions[i]))
+            return true;
+    }
+    return false;
+}
+
+// Whether the cluster is finalized. Its counters can arrive before that news.
+static bool may_reset(const struct node *node, const struct object *stored)
+{
+    for (uint32_t i = 0; i < stored->count; i++) {
+        if (version_is_series(&stored->versions[i]))
+            return true;
+    }
+    return cluster_finalized(node, RELEASE_0_5) || has_reset(stored);
+}
+
+bool resets_add(struct node *node, const struct key *key, struct counter_removal removal,
+                struct delta *delta)
+{
+    if (!bucket_is_typed(key->bucket) || !may_reset(node, removal.stored))
+        return false;
+    removal.is_fallback = !node_holds(node, key->shard);
+    return counter_remove(&node->arena, &removal, delta);
+}
+
+static bool owners_have(struct node *node, const struct own_copy *own, struct dot dot)
+{
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        if (!other->actor || !other->owner || !(other->offer.flags & OFFER_SERVES) ||
+            !clock_contains(&other->offer.clock, dot) ||
+            !clock_covers(store_clock(node->store, own->shard), &other->offer.clock))
+            return false;
+    }
+    return true;
+}
+
+bool resets_reap(struct node *node, const struct key *key)
+{
+    const struct own_copy *own = own_copy_find(node, key->shard);
+    struct clock unneeded = clock_in(&node->arena);
+    struct store_view stored;
+
+    if (!repair_all_well(node)) {
+        repair_ask_all(node);
+        return false;
+    }
+    if (!own || store_read(node->store, key, &node->arena, &stored))
+        return false;
+    for (uint32_t i = 0; i < stored.object.count; i++) {
+        const struct version *version = &stored.object.versions[i];
+
+        if (version_is_reset(version) && !reset_is_needed(&stored.object, version) &&
+            owners_have(node, own, version->dot))
+            clock_add(&unneeded, version->dot);
+    }
+    return unneeded.count && minted_delete(node, key, &unneeded) == 0;
+}

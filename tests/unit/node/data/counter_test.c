@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// The scenarios tests/scenario/types/counter-*.txt show these rules in a cluster.
+#include "node/data/counter.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static const struct slice hundred = {(const uint8_t *)"\000100", 4};
+
+// The first sum of a series, on no text.
+static struct version series_of(struct arena *arena, struct dot dot, uint64_t stamp, int64_t amount)
+{
+    struct version sum = {dot, stamp, 0, {0}};
+
+    sum.value = counter_continue(arena, &(struct typed_sum){.node = dot.actor, .amount = amount},
+                                 &(struct object){0}, &sum);
+    return sum;
+}
+
+// Clients compute the same total from the flattened versions, which have no new kind of sum.
+static void total_expect(struct arena *arena, struct object object, int64_t total)
+{
+    struct typed_view view;
+
+    typed_view(object.versions, object.count, &view);
+    assert_int_equal(view.number, total);
+    counter_flatten(arena, &object);
+    for (uint32_t i = 0; i < object.count; i++)
+        assert_false(version_is_series(&object.versions[i]));
+    typed_view(object.versions, object.count, &view);
+    assert_int_equal(view.number, total);
+}
+
+// The versions that a delete of everything leaves.
+static struct object deleted(struct arena *arena, const struct object *stored, struct dot dot)
+{
+    struct delta delta = {.context = clock_in(arena), .dots = clock_in(arena)};
+
+    for (uint32_t i = 0; i < stored->count; i++)
+        clock_add(&delta.context, stored->versions[i].dot);
+    assert_true(
+        counter_remove(arena, &(struct counter_removal){.stored = stored, .dot = dot}, &delta));
+    assert_true(delta_deletes(&delta));
+    return (struct object){.versions = delta.versions, .count = delta.count};
+}
+
+static void released_sums_keep_their_totals(void **state)
+{
+    struct arena arena = {0};
+    struct buffer old = {0};
+    struct version versions[] = {{{1, 1}, 10, 0, hundred}, {{2, 1}, 20, 0, {0}}};
+    const struct object both = {.versions = versions, .count = 2};
+
+    (void)state;
+    typed_write_sum(&(struct typed_sum){.node = 2, .amount = 1}, &old);
+    versions[1].value = buffer_slice(&old);
+    total_expect(&arena, both, 100);
+    versions[1] = series_of(&arena, (struct dot){2, 1}, 20, 1);
+    total_expect(&arena, both, 101);
+    versions[1] = series_of(&arena, (struct dot){2, 1}, 5, 1);
+    total_expect(&arena, both, 100);
+    buffer_done(&old);
+    arena_done(&arena);
+}
+
+static void a_released_sum_can_be_reset(void **state)
+{
+    struct arena arena = {0};
+    struct buffer bytes = {0};
+    struct version old = {{1, 7}, 10, 0, {0}},
+                   versions[] = {{{1, 9}, 20, 0, {0}}, {{0}, 0, 0, {0}}};
+    const struct object before = {.versions = &old, .count = 1};
+
+    (void)state;
+    typed_write_sum(&(struct typed_sum){.node = 1, .amount = 100}, &bytes);
+    old.value = buffer_slice(&bytes);
+    versions[0].value =
+        counter_continue(&arena, &(struct typed_sum){.node = 1, .amount = 101}, &before, versions);
+    versions[1] = *deleted(&arena, &before, (struct dot){2, 1}).versions;
+    total_expect(&arena, (struct object){.versions = versions, .count = 2}, 1);
+    buffer_done(&bytes);
+    arena_done(&arena);
+}
+
+static void resets_do_not_pile_up(void **state)
+{
+    struct arena arena = {0};
+    struct version versions[2];
+    struct object stored = {.versions = versions, .count = 1}, left;
+
+    (void)state;
+    for (uint64_t round = 1; round <= 100; round++, stored.count = 2) {
+        versions[0] = series_of(&arena, (struct dot){1, round}, round, 5);
+        left = deleted(&arena, &stored, (struct dot){2, round});
+        assert_int_equal(left.count, 1);
+        versions[1] = *left.versions;
+    }
+    arena_done(&arena);
+}
+
+// The expiry of versions is computed without their bucket.
+static void a_copied_sum_in_another_bucket_keeps_its_own_expiry(void **state)
+{
+    struct arena arena = {0};
+    struct version versions[] = {{{1, 1}, 10, 5000, hundred},
+                                 series_of(&arena, (struct dot){2, 1}, 20, 1)};
+    const struct object both = {.versions = versions, .count = 2};
+
+    (void)state;
+    assert_int_equal(version_deadline(&both, &versions[1]), 5000);
+    versions[1].dot.actor = 3;
+    assert_int_equal(version_deadline(&both, &versions[1]), 0);
+    arena_done(&arena);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(released_sums_keep_their_totals),
+        cmocka_unit_test(a_released_sum_can_be_reset),
+        cmocka_unit_test(resets_do_not_pile_up),
+        cmocka_unit_test(a_copied_sum_in_another_bucket_keeps_its_own_expiry),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
