@@ -42,7 +42,8 @@ async function showLoad() {
     $('load').hidden = false;
     for (const [kind, nameOf] of Object.entries(LOAD_NAMES))
         showBusiest($(`busiest-${kind}`), load[kind], nameOf);
-    say($('advice'), (missing.length ? `Requests sent to ${missing.join(', ')} are not included. ` : '') +
+    say($('advice'),
+        (missing.length ? `Requests sent to ${missing.join(', ')} are not included. ` : '') +
         load.advice_text);
 }
 
