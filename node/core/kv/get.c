@@ -442,8 +442,25 @@ static uint64_t far_late_us(const struct node *node, const struct poll *poll)
     return first_us;
 }
 
-// A read that may leave its region does not wait for a silent owner there. Returns whether it has
-// given up on one, and has therefore settled.
+// Probes the other owners, and returns whether one of them has answered or is answering.
+static bool other_owner_responds(struct node *node, const struct poll *poll, uint32_t silent)
+{
+    enum { RECENT_US = 200000 };
+    bool responds = false;
+
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (rank == silent || !node_reachable(node, answer->node))
+            continue;
+        coordinator_probe(node, answer->node);
+        responds |= answer->state == ANSWER_OK || !peer_is_silent(node, answer->node, RECENT_US);
+    }
+    return responds;
+}
+
+// A read of the node's own in its region treats a silent owner as one that is down, if another
+// owner can take its place. Returns whether it has done so, and has therefore settled.
 static bool region_is_silent(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
@@ -457,8 +474,9 @@ static bool region_is_silent(struct node *node, struct get *get)
         if (answer->state != ANSWER_WAITING || op_age_us(node, &poll->op) < FORWARD_LOOK_US)
             continue;
         coordinator_probe(node, answer->node);
-        if (peer_is_stuck(node, answer->node)) {
-            answer_fail(poll, rank, ERR_TIMEOUT);
+        if (peer_is_overdue(node, answer->node, COORDINATOR_LATE_US) &&
+            other_owner_responds(node, poll, rank) && peer_is_stuck(node, answer->node)) {
+            answer_fail(poll, rank, ERR_CLOSED);
             settle(node, get);
             return true;
         }
