@@ -5,6 +5,7 @@
 
 #include "node/core/auth/users.h"
 #include "node/core/kinds.h"
+#include "node/core/kv/bucket.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/shutdown.h"
 #include "node/core/repair/offer.h"
@@ -23,6 +24,8 @@ static void peer_came_or_went(struct node *node, struct peer *peer)
 {
     peer->changed_us = node->now_us;
     repair_link(node, peer->id, node_reachable(node, peer->id));
+    if (node_reachable(node, peer->id))
+        buckets_doubt(node);
 }
 
 void peer_member(struct node *node, const struct event *event)

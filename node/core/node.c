@@ -150,6 +150,7 @@ int node_new(const struct node_settings *settings, struct store *store, uint64_t
         node_free(node);
         return err;
     }
+    buckets_load(node);
     *out = node;
     return 0;
 }
@@ -351,6 +352,7 @@ static void upkeep(struct node *node)
     past_upkeep(node);
     met_upkeep(node);
     users_upkeep(node);
+    buckets_save(node);
     release_store(node);
     moves_upkeep(node);
     fold_upkeep(node, tasks_have_old_write(node));

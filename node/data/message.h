@@ -598,6 +598,7 @@ const char *message_name(enum message_kind kind);
 struct replica_params {
     struct slice bucket, key;
     bool guest;               // the receiver acts as a fallback node
+    bool is_survey;           // read of bucket properties: any member answers with what it knows
     uint32_t items_max;       // range
     struct slice after;       // range: a tree key, or empty
     uint64_t generation;      // of the shard, as the sender knows it; 0 is 1

@@ -60,6 +60,7 @@
 //      4   read: the term of the leader (varint number, not 0; u64 actor)
 //      8   apply: the owners to relay it to (u8 count, 1..REPLICAS_MAX - 1; u64 ids)
 //      16  apply, not with 8: the coordinator, which gets the answer (u64 id, not 0)
+//      32  read: a survey of bucket properties
 
 enum {
     ROLE_GUEST = 1,
@@ -67,7 +68,8 @@ enum {
     ROLE_TERM = 4,
     ROLE_RELAY = 8,
     ROLE_RELAYED = 16,
-    ROLES = 31
+    ROLE_SURVEY = 32,
+    ROLES = 63
 };
 
 static void role_encode(const struct replica_params *role, struct buffer *out)
@@ -78,7 +80,8 @@ static void role_encode(const struct replica_params *role, struct buffer *out)
     bool relayed = role->coordinator;
 
     buffer_add_u8(out, (uint8_t)(role->guest * ROLE_GUEST | generation * ROLE_GENERATION |
-                                 term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED));
+                                 term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED |
+                                 role->is_survey * ROLE_SURVEY));
     if (generation)
         buffer_add_varint(out, role->generation);
     if (term) {
@@ -120,6 +123,7 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     uint8_t role = reader_u8(reader);
 
     out->replica.guest = role & ROLE_GUEST;
+    out->replica.is_survey = role & ROLE_SURVEY;
     out->replica.generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
     if (role & ROLE_TERM) {
         out->replica.term.number = reader_varint(reader);
@@ -132,6 +136,7 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     if (role > ROLES || (role & ROLE_GENERATION && out->replica.generation < 2) ||
         (role & ROLE_TERM && (!out->replica.term.number || out->kind != MESSAGE_READ)) ||
         (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY) ||
+        (role & ROLE_SURVEY && out->kind != MESSAGE_READ) ||
         (role & ROLE_RELAYED && (role & ROLE_RELAY || !out->replica.coordinator)))
         reader->failed = true;
 }

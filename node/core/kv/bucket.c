@@ -10,12 +10,15 @@
 
 #include "node/core/kv/api.h"
 #include "node/core/kv/state.h"
+#include "node/core/kv/survey.h"
+#include "node/core/quorum/answer.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/greeted.h"
 
 #include <stdlib.h>
 
@@ -25,14 +28,19 @@ enum {
     BUCKET_STALE_US = 60000000, // older than this: not used before that has been tried
     BUCKET_RETRY_US = 250000,   // between failed reads of properties that are known to have changed
     BUCKETS_MAX = 4096,
+    SAVED_BYTES_MAX = 256 << 10,
+    SAVE_UNSET_US = 60000000, // until it is saved that a bucket has no properties
+    SAVE_US_PER_BYTE = 10,    // the pause after the cache has been written to disk
 };
+
+static const char buckets_meta[] = "buckets";
 
 // What stands under the name of a bucket, or that nothing does; and the same of the defaults.
 struct bucket {
     struct slice name; // heap
     struct bucket_properties properties;
-    struct buffer token; // of the read that brought them: what a change has seen
-    struct dot dot;      // of the version that this read found; a counter of 0: it found none
+    struct buffer object; // the versions and context that were read, encoded; empty: none yet
+    struct dot dot;       // of the latest version; a counter of 0: there is none
     uint64_t fetched_us;
     uint64_t read_us;      // when the read began that brought them; 0: it was a local one
     uint64_t tried_us;     // when they were last asked for
@@ -41,9 +49,11 @@ struct bucket {
     uint64_t tried_far_us;
     uint64_t retry_us; // when the read after a change is repeated; 0: it has not failed
     bool known;
-    bool set;      // somebody has set them: else the cluster's defaults hold
-    bool stale;    // changed since they were read
-    bool outdated; // changed while it was being fetched
+    bool is_in_survey; // `fetching` is a survey
+    bool is_confirmed; // an owner has supplied them since this node started
+    bool set;          // somebody has set them: else the cluster's defaults hold
+    bool stale;        // changed since they were read
+    bool outdated;     // changed while it was being fetched
 };
 
 int bucket_key(const struct node *node, struct slice name, struct key *out)
@@ -72,7 +82,7 @@ static void bucket_free(struct bucket *bucket)
     if (!bucket)
         return;
     free((void *)(uintptr_t)bucket->name.data);
-    buffer_done(&bucket->token);
+    buffer_done(&bucket->object);
     free(bucket);
 }
 
@@ -131,37 +141,169 @@ static struct bucket *bucket_take(struct node *node, const struct key *key)
     return bucket;
 }
 
-// Whether a read has missed a change that is cached already. Only a minority can miss one.
-static bool read_is_behind(struct node *node, const struct bucket *bucket, const struct poll *poll,
-                           const struct object *merged)
+static int bucket_decode(struct node *node, struct slice encoded, struct object *out)
 {
-    struct clock seen = clock_in(&node->arena);
-    int latest = object_latest(merged);
+    struct reader reader = reader_of(arena_copy(&node->arena, encoded));
 
-    if (!bucket->known || quorum_count(&poll->quorum) > replicas_count(node) / 2)
+    return object_decode(&reader, &node->arena, out);
+}
+
+bool bucket_merge_cached(struct node *node, const struct key *key, struct object *object)
+{
+    const struct bucket *bucket = bucket_find(node, key);
+    struct object cached;
+
+    if (!bucket || !bucket->object.size)
         return false;
-    if (bucket->dot.counter)
-        return !clock_contains(&merged->rest, bucket->dot);
-    return latest >= 0 &&
-           token_decode(buffer_slice(&bucket->token), slice_of_text(BUCKET_PROPERTIES),
-                        bucket->name, &seen) == 0 &&
-           clock_contains(&seen, merged->versions[latest].dot);
+    check(bucket_decode(node, buffer_slice(&bucket->object), &cached) == 0);
+    answer_merge_into(node, &cached, object);
+    *object = cached;
+    return true;
+}
+
+static void bucket_keep(struct bucket *bucket, const struct object *object)
+{
+    int latest = object_latest(object);
+
+    bucket->dot = latest >= 0 ? object->versions[latest].dot : (struct dot){0};
+    bucket->object.size = 0;
+    object_encode(object, &bucket->object);
 }
 
 static void bucket_learn(struct node *node, struct bucket *bucket, const struct object *merged)
 {
     int latest = object_latest(merged);
+    bool is_new = !bucket->object.size;
+    struct dot before = bucket->dot;
 
-    bucket->dot = latest >= 0 ? merged->versions[latest].dot : (struct dot){0};
+    bucket_keep(bucket, merged);
     bucket->properties = bucket_properties_default;
     bucket->set = latest >= 0 && bucket_properties_decode(merged->versions[latest].value,
                                                           &bucket->properties) == 0;
     if (latest >= 0 && !bucket->set)
         node_log(node, LOG_WARNING, "a bucket's properties are malformed; using the defaults");
-    bucket->token.size = 0;
-    token_encode(slice_of_text(BUCKET_PROPERTIES), bucket->name, &merged->rest, &bucket->token);
     bucket->known = true;
     node->has_quotas |= quota_is_set(&bucket->properties.quota);
+    if (dot_compare(before, bucket->dot) != 0)
+        node->kv->buckets_due_us = node->now_us;
+    else if (is_new && !node->kv->buckets_due_us) // no request waits behind a write for this
+        node->kv->buckets_due_us = node->now_us + SAVE_UNSET_US;
+}
+
+// ---- the cache on disk --------------------------------------------------------------------------
+//
+// u64 cluster ID, then for each bucket: u8 size, name, varint size, object.
+
+static void bucket_encode(const struct bucket *bucket, struct buffer *out)
+{
+    if (!bucket || !bucket->object.size || out->size + bucket->object.size > SAVED_BYTES_MAX)
+        return;
+    buffer_add_u8(out, (uint8_t)bucket->name.size);
+    buffer_add_slice(out, bucket->name);
+    buffer_add_varint(out, bucket->object.size);
+    buffer_add_slice(out, buffer_slice(&bucket->object));
+}
+
+static void buckets_encode(const struct node *node, bool has_properties, struct buffer *out)
+{
+    const struct bucket *bucket;
+    size_t at = 0;
+
+    while ((bucket = table_next(&node->kv->buckets, &at))) {
+        if ((bucket->dot.counter != 0) == has_properties)
+            bucket_encode(bucket, out);
+    }
+}
+
+void buckets_save(struct node *node)
+{
+    struct kv_state *kv = node->kv;
+    struct buffer bytes = {0};
+    uint64_t position;
+
+    if (!kv->buckets_due_us || store_refusal(node->store) ||
+        (!node->draining &&
+         (node->now_us < kv->buckets_due_us || node->now_us < kv->buckets_pause_us)))
+        return;
+    buffer_add_u64(&bytes, node->topology->cluster);
+    bucket_encode(kv->defaults, &bytes);
+    buckets_encode(node, true, &bytes); // these first, in case not all fit
+    buckets_encode(node, false, &bytes);
+    if (store_meta_put(node->store, buckets_meta, buffer_slice(&bytes), &position) == 0)
+        kv->buckets_due_us = 0;
+    kv->buckets_pause_us = node->now_us + bytes.size * SAVE_US_PER_BYTE;
+    buffer_done(&bytes);
+}
+
+void buckets_load(struct node *node)
+{
+    struct buffer bytes = {0};
+    struct reader reader;
+    bool is_valid;
+
+    (void)store_meta_get(node->store, buckets_meta, &bytes);
+    reader = reader_of(buffer_slice(&bytes));
+    is_valid = node->topology && reader_u64(&reader) == node->topology->cluster;
+    while (is_valid && reader_left(&reader)) {
+        struct slice name = reader_slice(&reader, reader_u8(&reader));
+        struct slice encoded = reader_slice(&reader, reader_varint(&reader));
+        struct object object;
+        struct key key;
+
+        is_valid = !reader.failed && !bucket_key(node, name, &key) &&
+                   !bucket_decode(node, encoded, &object);
+        if (is_valid)
+            bucket_keep(bucket_take(node, &key), &object);
+    }
+    buffer_done(&bytes);
+}
+
+// ---- reading ------------------------------------------------------------------------------------
+
+static void bucket_wake(struct node *node, const struct poll *poll, bool is_known)
+{
+    parked_wake(node, poll->op.id, is_known ? 0 : ERR_UNAVAILABLE,
+                "cannot read the bucket's properties: too few of their replicas answered; nothing "
+                "was done, try again");
+}
+
+// The result stays stale, so the owners are asked again while the bucket is in use.
+static void bucket_surveyed(struct node *node, const struct poll *poll, int err,
+                            const struct object *merged)
+{
+    struct bucket *bucket = bucket_find(node, &poll->key);
+
+    if (bucket && bucket->fetching == poll->op.id) {
+        bucket->fetching = 0;
+        bucket->is_in_survey = false;
+        if (!err && !bucket->is_confirmed) {
+            bucket_learn(node, bucket, merged);
+            bucket->stale = true;
+        }
+        bucket->retry_us = bucket->stale && !bucket->outdated ? node->now_us + BUCKET_RETRY_US : 0;
+    }
+    bucket_wake(node, poll, !err || (bucket && bucket->known));
+}
+
+// A node that has just started must first have had time to connect to the other members.
+static bool bucket_may_survey(const struct node *node, const struct bucket *bucket)
+{
+    return !bucket->is_confirmed && !greeted_listens(node) && cluster_runs(node, RELEASE_0_5);
+}
+
+static void bucket_confirm(struct node *node, struct bucket *bucket, const struct poll *poll,
+                           struct object merged)
+{
+    // A minority of the owners may have missed a change that is cached already.
+    if (quorum_count(&poll->quorum) <= replicas_count(node) / 2)
+        (void)bucket_merge_cached(node, &poll->key, &merged);
+    bucket_learn(node, bucket, &merged);
+    bucket->is_confirmed = true;
+    bucket->stale = bucket->outdated;
+    if (bucket->outdated)
+        bucket->tried_us = 0;
+    bucket->fetched_us = node->now_us;
+    bucket->read_us = poll->quorum.remote ? 0 : poll->op.started_us;
 }
 
 static void bucket_fetched(struct node *node, const struct poll *poll, int err,
@@ -172,23 +314,20 @@ static void bucket_fetched(struct node *node, const struct poll *poll, int err,
 
     if (is_far || (bucket && bucket->fetching == poll->op.id)) {
         *(is_far ? &bucket->fetching_far : &bucket->fetching) = 0;
-        bucket->retry_us = err && bucket->stale ? node->now_us + BUCKET_RETRY_US : 0;
+        if (err && !is_far && bucket_may_survey(node, bucket)) {
+            bucket->fetching = survey_start(node, &poll->key, FETCH_TIMEOUT_MS, bucket_surveyed);
+            bucket->is_in_survey = true;
+        } else {
+            bucket->retry_us = err && bucket->stale ? node->now_us + BUCKET_RETRY_US : 0;
+        }
         if (!err) {
-            if (!read_is_behind(node, bucket, poll, merged))
-                bucket_learn(node, bucket, merged);
-            bucket->stale = bucket->outdated;
-            if (bucket->outdated)
-                bucket->tried_us = 0;
-            bucket->fetched_us = node->now_us;
-            bucket->read_us = poll->quorum.remote ? 0 : poll->op.started_us;
+            bucket_confirm(node, bucket, poll, *merged);
             bucket->tried_far_us = is_far ? poll->op.started_us : 0;
         }
-        if (bucket->known)
-            err = 0; // what was known before stays good enough
+        if (bucket->known || (bucket->fetching && !is_far))
+            err = 0; // requests use what was known before, or wait for the survey
     }
-    parked_wake(node, poll->op.id, err ? ERR_UNAVAILABLE : 0,
-                "cannot read the bucket's properties: too few of their replicas answered; nothing "
-                "was done, try again");
+    bucket_wake(node, poll, !err);
 }
 
 // May finish before it returns, when the answer is at hand.
@@ -200,7 +339,8 @@ static void bucket_fetch(struct node *node, struct bucket *bucket, const struct 
                        (struct internal_read){.fetched = bucket_fetched,
                                               .timeout_ms = FETCH_TIMEOUT_MS,
                                               .is_local = true,
-                                              .may_leave_region = true},
+                                              .may_leave_region = true,
+                                              .is_impatient = bucket_may_survey(node, bucket)},
                        &bucket->fetching);
 }
 
@@ -351,9 +491,10 @@ enum properties_source bucket_source(const struct node *node, const struct key *
 struct slice bucket_token(struct node *node, const struct key *key)
 {
     const struct bucket *bucket = bucket_find(node, key);
+    struct object object;
 
-    check(bucket && bucket->token.size);
-    return arena_copy(&node->arena, buffer_slice(&bucket->token));
+    check(bucket && bucket_decode(node, buffer_slice(&bucket->object), &object) == 0);
+    return context_token(node, slice_of_text(BUCKET_PROPERTIES), bucket->name, &object.rest);
 }
 
 void bucket_remember(struct node *node, struct slice name)
@@ -364,6 +505,29 @@ void bucket_remember(struct node *node, struct slice name)
     (void)bucket_lookup(node, name, &properties, &waits_for);
 }
 
+static void bucket_expire(struct bucket *bucket)
+{
+    bucket->outdated = true;
+    bucket->stale = true;
+    bucket->tried_us = bucket->retry_us = 0;
+}
+
+static void bucket_doubt(struct bucket *bucket)
+{
+    if (bucket && !bucket->is_confirmed && (bucket->known || bucket->is_in_survey))
+        bucket_expire(bucket);
+}
+
+void buckets_doubt(struct node *node)
+{
+    struct bucket *bucket;
+    size_t at = 0;
+
+    bucket_doubt(node->kv->defaults);
+    while ((bucket = table_next(&node->kv->buckets, &at)))
+        bucket_doubt(bucket);
+}
+
 void bucket_forget(struct node *node, struct slice name)
 {
     struct bucket *bucket;
@@ -371,14 +535,9 @@ void bucket_forget(struct node *node, struct slice name)
 
     if (!node->topology || bucket_key(node, name, &key))
         return;
-    // A new quota must also reach the nodes that have not used the bucket yet.
-    bucket =
-        cluster_finalized(node, RELEASE_0_4) ? bucket_take(node, &key) : bucket_find(node, &key);
-    if (!bucket)
-        return;
-    bucket->outdated = true;
-    bucket->stale = true;
-    bucket->tried_us = bucket->retry_us = 0;
+    // Quotas and surveys rely on the nodes that have not used the bucket yet, too.
+    bucket = bucket_take(node, &key);
+    bucket_expire(bucket);
     // Read at once: later this node may be alone, and what it knew must do then.
     if (!bucket->fetching)
         bucket_fetch(node, bucket, &key);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Properties of buckets, cached. They are read from owners only: a stand-in that holds nothing
 // would answer "nothing", and the defaults would silently apply. While their owners are away those
-// last known here go on, however old; a node that knows none refuses.
+// last known here go on, however old. A node that has not read them since its start asks the other
+// members (survey.h), and refuses if none of them knows the properties.
 //
 // A bucket that nobody has set has the cluster's defaults, which stand beside the buckets and are
 // learned and forgotten like them. An empty name means the defaults, in all that follows.
@@ -14,6 +15,16 @@ void bucket_forget(struct node *node, struct slice name);
 // Its properties were written, or removed.
 void bucket_changed(struct node *node, const struct poll *poll, bool is_set, struct reply *reply);
 void buckets_done(struct node *node);
+
+// The cache is kept on disk. After a restart its entries count only as answers to a survey.
+void buckets_load(struct node *node);
+void buckets_save(struct node *node); // if it has changed
+
+// A member has become reachable, and may know newer properties than the last survey found.
+void buckets_doubt(struct node *node);
+
+// Merges the cached versions and context into `object`, in the arena. False: there are none.
+bool bucket_merge_cached(struct node *node, const struct key *key, struct object *object);
 
 // Reads the properties in the background, unless they are fresh.
 void bucket_remember(struct node *node, struct slice name);

@@ -34,6 +34,7 @@
 
 enum {
     TIME_LOOK_US = 10000,
+    IMPATIENT_US = 250000,
     SILENT_US = 20000 // whoever has said nothing for so long is asked past freely
 };
 
@@ -41,6 +42,7 @@ struct get {
     struct poll poll;
     bool replied;          // it stays for late answers
     bool may_leave_region; // if no replica in it can answer
+    bool is_impatient;     // see struct internal_read
     bool awaits_time;      // see time_await
     struct buffer merged;  // what was replied, for those
     get_fetched *fetched;  // of the node itself: who wants it
@@ -506,6 +508,10 @@ static void get_look(struct node *node, struct op *op)
     }
     // Those may go on saying "soon" while another one that was asked is silent.
     busy = busy_ask(node, poll);
+    if (busy && ((struct get *)op)->is_impatient && op_age_us(node, op) > IMPATIENT_US) {
+        get_fail(node, (struct get *)op, ERR_UNAVAILABLE);
+        return;
+    }
     early = busy && op_age_us(node, op) < node->get_hedge.delay_us;
     if (busy && (early || rank < 0 || !hedge_is_paid(node, poll))) {
         if (!op->look.item.place)
@@ -686,6 +692,7 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
         read.is_local = false;
     get->fetched = read.fetched;
     get->may_leave_region = read.may_leave_region;
+    get->is_impatient = read.is_impatient;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;

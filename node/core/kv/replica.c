@@ -7,6 +7,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
@@ -188,12 +189,33 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
     answer_when_durable(node, from, &answer, view.position);
 }
 
+// Only a complete replica or an earlier read can show that a bucket has no properties.
+static void survey_answer(struct node *node, uint64_t from, const struct message *message)
+{
+    struct message answer = {.kind = MESSAGE_OBJECT, .op = message->op, .err = ERR_NOT_SERVING};
+    struct store_view view = {0};
+    struct key key;
+
+    answer.object.rest = clock_in(&node->arena);
+    if (node->topology && bucket_key(node, message->replica.key, &key) == 0) {
+        if (replica_born(node, key.shard) && !store_read(node->store, &key, &node->arena, &view)) {
+            answer.object = object_seen(node, key.shard, &view.object);
+            answer.err = 0;
+        }
+        if (bucket_merge_cached(node, &key, &answer.object))
+            answer.err = 0;
+    }
+    answer_when_durable(node, from, &answer, view.position);
+}
+
 void replica_read(struct node *node, uint64_t from, const struct message *message)
 {
     if (message->kind == MESSAGE_CONFIRM)
         confirm_asked(node, from, message);
     else if (message->kind == MESSAGE_RANGE || message->kind == MESSAGE_TALLY)
         group_read(node, from, message);
+    else if (message->replica.is_survey)
+        survey_answer(node, from, message);
     else
         key_read(node, from, message);
 }

@@ -6,9 +6,11 @@
 #include "node/core/runtime/machine.h"
 
 struct kv_state {
-    struct table buckets;    // hash of name -> struct bucket
-    struct bucket *defaults; // the cluster's; NULL: not asked for yet
-    struct bucket *recent;   // of the others the one that was last looked up; NULL: none
+    struct table buckets;      // hash of name -> struct bucket
+    struct bucket *defaults;   // the cluster's; NULL: not asked for yet
+    struct bucket *recent;     // of the others the one that was last looked up; NULL: none
+    uint64_t buckets_due_us;   // when the cache is to be written to disk; 0: it has not changed
+    uint64_t buckets_pause_us; // the earliest time for that
 
     struct buffer gathered;   // ids of operations that are asked at the end of the turn (confirm.c)
     uint64_t order;           // decides which of equally fast owners is asked (ask.c)

@@ -127,6 +127,21 @@ void answer_fail(struct poll *poll, uint32_t rank, int err)
     check_slow(poll_valid(poll));
 }
 
+bool answer_take(struct node *node, struct poll *poll, uint64_t from, const struct message *message)
+{
+    int rank = poll_rank(poll, from);
+
+    if (rank < 0 || poll->answers[rank].state != ANSWER_WAITING)
+        return false;
+    if (message->err) {
+        answer_fail(poll, (uint32_t)rank, message->err);
+    } else {
+        answer_keep(node, poll, (uint32_t)rank, message->payload);
+        answer_ok(node, poll, (uint32_t)rank);
+    }
+    return true;
+}
+
 void poll_peer_gone(struct node *node, struct op *op, uint64_t peer)
 {
     struct poll *poll = (struct poll *)op;

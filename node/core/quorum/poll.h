@@ -79,6 +79,9 @@ uint64_t answer_soon_us(const struct node *node, const struct poll *poll);
 // A replica has answered; it has failed, or said why not.
 void answer_ok(struct node *node, struct poll *poll, uint32_t rank);
 void answer_fail(struct poll *poll, uint32_t rank, int err);
+// Records a replica's object or error. False if no answer was awaited from that replica.
+bool answer_take(struct node *node, struct poll *poll, uint64_t from,
+                 const struct message *message);
 // The `peer_gone` handler of a poll: fails the answer that the peer owes, and settles the poll.
 void poll_peer_gone(struct node *node, struct op *op, uint64_t peer);
 

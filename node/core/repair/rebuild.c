@@ -396,18 +396,8 @@ static void rebuild_settle(struct node *node, struct op *op)
 static void rebuild_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
 {
-    struct poll *poll = (struct poll *)op;
-    int rank = poll_rank(poll, from);
-
-    if (rank < 0 || poll->answers[rank].state != ANSWER_WAITING)
-        return;
-    if (message->err) {
-        answer_fail(poll, (uint32_t)rank, message->err);
-    } else {
-        answer_keep(node, poll, (uint32_t)rank, message->payload);
-        answer_ok(node, poll, (uint32_t)rank);
-    }
-    rebuild_settle(node, op);
+    if (answer_take(node, (struct poll *)op, from, message))
+        rebuild_settle(node, op);
 }
 
 static const struct op_form rebuild_form = {

@@ -135,6 +135,7 @@ enum op_kind {
     OP_PUT, // and delete
     OP_FORWARD,
     OP_REBUILD,
+    OP_SURVEY, // the members are asked for a bucket's properties (survey.c)
     OP_TERM,   // this node leads a shard, or is about to (term.c)
     OP_TASK,   // .. and does this request as its leader (leader.c)
     OP_PARKED, // a request that waits for another operation to end, then starts again

@@ -56,11 +56,12 @@ static void count_reads(void *data, uint32_t from, uint32_t to, const struct mes
     *reads += message->kind == MESSAGE_READ && slice_is(message->replica.bucket, BUCKET_PROPERTIES);
 }
 
-static struct world *world_of(uint64_t seed, uint32_t *reads)
+static struct world *world_with(uint64_t seed, bool finalizes, uint32_t *reads)
 {
     struct world_settings settings = {.nodes = NODES,
                                       .seed = seed,
                                       .delay_us_max = 500,
+                                      .finalizes = finalizes,
                                       .watch = count_reads,
                                       .watch_data = reads};
     struct world *world = world_new(&settings);
@@ -69,6 +70,11 @@ static struct world *world_of(uint64_t seed, uint32_t *reads)
     assert_int_equal(world_init(world, 16, 3), 0);
     world_run(world, 1000000);
     return world;
+}
+
+static struct world *world_of(uint64_t seed, uint32_t *reads)
+{
+    return world_with(seed, false, reads);
 }
 
 static void they_hold_for_each_bucket_that_was_never_set(void **state)
@@ -322,6 +328,135 @@ static void an_owner_that_missed_a_change_does_not_undo_it(void **state)
     }
 }
 
+// The three owners of the defaults, and then the two other nodes.
+static void roles_find(struct world *world, uint32_t out[NODES])
+{
+    uint32_t owner_count = 0, other_count = 0;
+    bool owners[NODES];
+
+    owners_find(world, BUCKET_DEFAULTS, owners);
+    for (uint32_t node = 0; node < NODES; node++)
+        out[owners[node] ? owner_count++ : 3 + other_count++] = node;
+}
+
+static void restart(struct world *world, uint32_t node)
+{
+    world_crash(world, node);
+    world_restart(world, node);
+    world_run(world, 4000000);
+}
+
+static void a_restarted_node_keeps_what_it_knew(void **state)
+{
+    uint32_t reads, nodes[NODES];
+    struct world *world = world_with(9, true, &reads);
+
+    (void)state;
+    roles_find(world, nodes);
+    set_conflict(world, nodes[0], "", CONFLICT_LWW);
+    world_run(world, 1000000);
+    for (uint32_t i = 0; i < 4; i++)
+        world_crash(world, nodes[i]);
+    restart(world, nodes[4]);
+    assert_int_equal(shown(world, nodes[4]), CONFLICT_LWW);
+    assert_int_equal(
+        ask_bucket(world, nodes[4], "", BUCKET_SET_TTL, &(struct bucket_properties){0}).err,
+        ERR_UNAVAILABLE);
+    world_free(world);
+}
+
+// Leaves one owner, which has been copied to an empty disk and awaits a watermark.
+static void leave_waiting_owner(struct world *world, const uint32_t nodes[NODES])
+{
+    world_crash(world, nodes[0]);
+    world_crash(world, nodes[1]);
+    world_empty_disk(world, nodes[1]);
+    world_restart(world, nodes[1]);
+    world_run(world, 5000000);
+    world_crash(world, nodes[2]);
+}
+
+static void a_waiting_replica_supplies_what_no_member_has_read(void **state)
+{
+    uint32_t reads, nodes[NODES];
+    struct world *world = world_of(10, &reads);
+
+    (void)state;
+    roles_find(world, nodes);
+    world_set_mute(world, MESSAGE_PROPERTIES, true);
+    set_conflict(world, nodes[0], "", CONFLICT_LWW);
+    leave_waiting_owner(world, nodes);
+    assert_int_equal(shown(world, nodes[4]), CONFLICT_LWW);
+    world_free(world);
+}
+
+// An owner and another node are down during a change or a reset. Afterwards the only replica and
+// that node's saved cache are outdated, and only the fifth node, which restarts too, knows better.
+static void any_member_that_has_seen_a_change_supplies_it(void **state)
+{
+    (void)state;
+    for (int resets = 0; resets < 2; resets++) {
+        enum conflict_rule before = resets ? CONFLICT_LWW : CONFLICT_SIBLINGS;
+        enum conflict_rule now = resets ? CONFLICT_SIBLINGS : CONFLICT_LWW;
+        uint32_t reads, nodes[NODES];
+        struct world *world = world_with(11, true, &reads);
+
+        roles_find(world, nodes);
+        set_conflict(world, nodes[0], "", before);
+        world_run(world, 1000000);
+        world_crash(world, nodes[3]);
+        world_crash(world, nodes[0]);
+        world_crash(world, nodes[1]);
+        world_empty_disk(world, nodes[1]);
+        world_restart(world, nodes[1]);
+        world_run(world, 5000000);
+        world_crash(world, nodes[1]);
+        world_restart(world, nodes[0]);
+        world_run(world, 4000000);
+        if (resets)
+            reset(world, nodes[0], "", now);
+        else
+            set_conflict(world, nodes[0], "", now);
+        world_run(world, 1000000);
+        for (uint32_t i = 0; i < NODES; i += 2)
+            world_crash(world, nodes[i]);
+        world_restart(world, nodes[1]);
+        world_restart(world, nodes[3]);
+        world_run(world, 4000000);
+        assert_int_equal(shown(world, nodes[3]), before);
+        world_restart(world, nodes[4]);
+        world_run(world, MOMENT_US);
+        assert_int_equal(shown(world, nodes[3]), now); // at the first attempt
+        assert_int_equal(shown(world, nodes[1]), now);
+        world_free(world);
+    }
+}
+
+static void a_node_that_may_yet_reach_others_does_not_trust_its_saved_cache(void **state)
+{
+    uint32_t reads, nodes[NODES];
+    struct world *world = world_with(12, true, &reads);
+
+    (void)state;
+    roles_find(world, nodes);
+    expect(world, "", CONFLICT_SIBLINGS, PROPERTIES_OF_CLUSTER);
+    world_run(world, 61000000);
+    world_crash(world, nodes[4]);
+    set_conflict(world, nodes[0], "", CONFLICT_LWW);
+    world_restart(world, nodes[4]);
+    for (uint32_t i = 0; i < 4; i++)
+        world_cut(world, nodes[4], nodes[i], true);
+    assert_int_equal(ask_bucket(world, nodes[4], "", 0, NULL).err, ERR_UNAVAILABLE);
+    world_heal(world);
+    world_set_mute(world, MESSAGE_READ, true); // the members are connected, but silent
+    for (int i = 0; i < 4; i++)
+        assert_int_not_equal(ask_bucket(world, nodes[4], "", 0, NULL).err, 0);
+    world_set_mute(world, MESSAGE_READ, false);
+    world_run(world, 5000000);
+    assert_int_equal(shown(world, nodes[4]), CONFLICT_LWW);
+    world_free(world);
+}
+
 static void names_and_numbers_are_checked(void **state)
 {
     struct bucket_properties to = {.w = 4};
@@ -348,6 +483,10 @@ int main(void)
         cmocka_unit_test(the_writer_applies_a_change_that_it_cannot_read_back),
         cmocka_unit_test(a_failed_read_of_a_change_is_repeated_without_delaying_requests),
         cmocka_unit_test(an_owner_that_missed_a_change_does_not_undo_it),
+        cmocka_unit_test(a_restarted_node_keeps_what_it_knew),
+        cmocka_unit_test(a_waiting_replica_supplies_what_no_member_has_read),
+        cmocka_unit_test(any_member_that_has_seen_a_change_supplies_it),
+        cmocka_unit_test(a_node_that_may_yet_reach_others_does_not_trust_its_saved_cache),
         cmocka_unit_test(names_and_numbers_are_checked),
     };
 
