@@ -5,7 +5,7 @@
 //
 // Where we have just got a place, requests wait until we have what its last owner had. That is
 // little (moves.c), and must not stand behind the fills of other shards: it is asked for at once,
-// whatever the budget says.
+// whatever the budget says, even if it takes a full transfer.
 #include "node/core/repair/catch_up.h"
 
 #include "node/core/repair/compare.h"
@@ -54,7 +54,7 @@ static void pull_ask(struct node *node, struct pull *pull)
         pull_over(node, pull, ERR_CLOSED);
         return;
     }
-    pull->urgent = pull->kind == PULL_SYNC && requests_wait(node, pull->shard);
+    pull->urgent = pull->kind != PULL_COMPARE && requests_wait(node, pull->shard);
     if (!pull->urgent && !budgets_allow(node, pull))
         return;
     wait_us = other->pull_wait_us > AGAIN_US_MIN ? other->pull_wait_us : AGAIN_US_MIN;
@@ -331,23 +331,37 @@ static void work_look(struct node *node, uint32_t shards_max, uint32_t but, bool
         *cursor = waiting;
 }
 
+// The source of the writes that a handoff awaits; NULL if there is none now.
+static struct peer_copy *word_source(struct node *node, struct own_copy *own, enum pull_kind *out)
+{
+    struct peer_copy *other = source_of(node, own, word_has_more);
+
+    *out = PULL_SYNC;
+    if (other)
+        return other;
+    sources_renew(node, own);
+    *out = work_of(node, own, &other);
+    return *out == PULL_FILL ? other : NULL;
+}
+
 void words_pull(struct node *node)
 {
     struct repair *repair = node->repair;
     struct replica_table *table = node->replicas;
 
     for (uint32_t shard = 0; shard < table->shards; shard++) {
-        const struct own_copy *own = table->copies[shard];
-        const struct peer_copy *other =
-            own && requests_wait(node, shard) ? source_of(node, own, word_has_more) : NULL;
+        struct own_copy *own = table->copies[shard];
+        const struct peer_copy *other;
+        enum pull_kind kind;
         struct pull *pull;
 
-        if (!other || pull_of_shard(repair, shard))
+        if (!own || !requests_wait(node, shard) || pull_of_shard(repair, shard) ||
+            !(other = word_source(node, own, &kind)))
             continue;
         pull = pull_free(repair, PULLS_PLAIN + PULLS_WAN, PULLS_MAX);
         if (!pull)
             return;
-        *pull = (struct pull){.kind = PULL_SYNC, .shard = shard, .node = other->node};
+        *pull = (struct pull){.kind = kind, .shard = shard, .node = other->node};
         pull_ask(node, pull);
     }
 }

@@ -20,7 +20,7 @@ int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole)
     if (!replica_born(node, shard) && (whole || owner_is_self(node, shard)))
         return ERR_NOT_SERVING;
     // Requests wait for the little that a new owner lacks (catch_up.c).
-    if (!budget_allows(&node->replicas->budget) && (whole || !owner_takes_over(node, shard, from)))
+    if (!budget_allows(&node->replicas->budget) && !owner_takes_over(node, shard, from))
         return ERR_OVERLOADED;
     if (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max)
         return ERR_OVERLOADED;

@@ -155,6 +155,8 @@ void sync_taken(struct node *node, struct pull *pull, const struct page *page)
     bool some = clock_size(store_clock(node->store, pull->shard)) > before;
     bool skips = page->more && clock_size(&pull->skipped) > skipped;
 
+    if (other)
+        other->has_synced = true;
     if (!pull->skipped_why && (some || (!err && page->count)))
         stall_note(node, own_copy_find(node, pull->shard), pull->node, 0);
     if (err == ERR_TOO_LARGE) {

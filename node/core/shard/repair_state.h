@@ -42,6 +42,7 @@ struct peer_copy {
     uint64_t pull_wait_us;
     uint64_t pulled_us; // when it was last asked
     bool below;         // it has let go of dots that we lack (ERR_STALE): only a fill helps
+    bool has_synced;    // it has answered a sync, so its dot log had all that we lacked then
     bool too_old;       // it does not cover the start clock of our fill
     // backlog; 0: none
     uint64_t it_lacks_us; // since when it lacks something of ours

@@ -32,13 +32,16 @@ enum {
 
 // ---- what is due --------------------------------------------------------------------------------
 
+// Few writes can still take a full transfer, if they have left the other replica's dot log. That
+// happens to a former owner that still has its replica. A corrupt record can hold them back too.
 static bool lacks_little(struct node *node, uint32_t shard, const struct peer_copy *other)
 {
     struct clock missing = clock_in(&node->arena);
 
     clock_copy(&missing, &other->offer.clock);
     clock_subtract(&missing, store_clock(node->store, shard));
-    return clock_size(&missing) < DOTS_LEFT;
+    return !missing.count || (clock_size(&missing) < DOTS_LEFT && other->has_synced &&
+                              !other->below && !other->offer.unknown);
 }
 
 // Nobody is taking over. One that is dead never will: who follows it needs those words in its
@@ -104,7 +107,8 @@ static bool may_give_up(struct node *node, uint32_t shard)
         clock_subtract(&missing, &other->offer.clock);
         ready = !other->owner ||
                 (is_there(node, other) && !other->offer.unknown &&
-                 owner_serves(node, shard, other->node) && clock_size(&missing) < DOTS_LEFT);
+                 owner_serves(node, shard, other->node) && clock_size(&missing) < DOTS_LEFT &&
+                 !clock_overlaps(&missing, store_floor(node->store, shard)));
     }
     return ready;
 }

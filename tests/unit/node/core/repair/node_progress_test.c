@@ -139,16 +139,126 @@ static void an_unsendable_key_is_skipped_and_reported(void **state)
     world_free(world);
 }
 
+static void commit(struct world *world, const char *steps)
+{
+    struct request plan;
+
+    request_init(&plan, METHOD_PLAN);
+    plan.plan.action = PLAN_COMMIT;
+    plan.plan.steps = slice_of_text(steps);
+    assert_int_equal(query(world, 0, &plan).err, 0);
+}
+
+static void put_many(struct world *world, uint32_t node, const char *prefix, uint32_t count)
+{
+    char key[16];
+
+    for (uint32_t i = 0; i < count; i++) {
+        (void)snprintf(key, sizeof key, "%s%u", prefix, i);
+        put_sized(world, node, key, 1);
+    }
+}
+
+// Three nodes, of which the first two own the shard, with 600 keys and a small dot log.
+static struct world *world_to_move(void)
+{
+    struct world *world = world_new(&(struct world_settings){.nodes = 3,
+                                                             .seed = 1,
+                                                             .delay_us_max = 500,
+                                                             .finalizes = true,
+                                                             .dot_log_bytes = 4096,
+                                                             .page_items = 64});
+
+    assert_int_equal(world_init(world, 1, 2), 0);
+    put_many(world, 0, "k", 600);
+    level_wait(world, 10 * second);
+    assert_int_equal(query_stranger(world, "k"), 2);
+    return world;
+}
+
+static void repair_slowly(struct world *world)
+{
+    for (uint32_t i = 0; i < 3; i++) {
+        struct node *node = world_node(world, i)->turn.node;
+        struct node_settings settings = *node_settings_of(node);
+
+        settings.repair_keys_per_s = settings.repair_keys_idle_per_s = 30;
+        node_retune(node, &settings);
+    }
+}
+
+static void await_stranger(struct world *world, uint32_t node)
+{
+    uint64_t end_us = world_now_us(world) + 120 * second;
+
+    while (query_stranger(world, "k") != node) {
+        assert_true(world_now_us(world) < end_us);
+        world_run(world, 200);
+    }
+}
+
+static void expect_both_owners_serve(struct world *world)
+{
+    struct request get = query_get("k0");
+
+    get.strict = true;
+    assert_int_equal(query(world, 0, &get).err, 0);
+}
+
+// The former owner keeps its complete replica, but misses writes that then leave the dot logs.
+static void a_former_owner_catches_up_before_it_takes_the_shard_back(void **state)
+{
+    struct world *world = world_to_move();
+
+    (void)state;
+    commit(world, "move 0 n2 n3\n");
+    await_stranger(world, 1);
+    world_set_mute(world, MESSAGE_OFFER, true);
+    put_many(world, 0, "new", 10);
+    world_set_mute(world, MESSAGE_OFFER, false);
+    world_cut(world, 0, 1, false);
+    world_run(world, 5 * second);
+    world_crash(world, 1);
+    world_run(world, 5 * second);
+    commit(world, "move 0 n3 n2\n");
+    world_heal(world);
+    world_restart(world, 1);
+    assert_int_equal(status_of(world, 1).keys, 600);
+    repair_slowly(world);
+    await_stranger(world, 2);
+    assert_int_equal(status_of(world, 1).keys, 610);
+    expect_both_owners_serve(world);
+    world_free(world);
+}
+
+// The previous owner's dot log overflows just before the replica changes owner.
+static void a_transfer_that_a_handoff_awaits_bypasses_the_budget(void **state)
+{
+    struct world *world = world_to_move();
+
+    (void)state;
+    commit(world, "move 0 n2 n3\n");
+    world_set_mute(world, MESSAGE_PROMISE, true);
+    world_run(world, 5 * second);
+    repair_slowly(world);
+    world_set_mute(world, MESSAGE_APPLY, true);
+    world_set_mute(world, MESSAGE_OFFER, true);
+    put_many(world, 1, "new", 300);
+    world_set_mute(world, MESSAGE_PROMISE, false);
+    await_stranger(world, 1);
+    world_set_mute(world, MESSAGE_OFFER, false);
+    world_run(world, 3 * second);
+    expect_both_owners_serve(world);
+    assert_int_equal(status_of(world, 2).keys, 900);
+    world_free(world);
+}
+
 static void a_move_without_progress_is_reported(void **state)
 {
     struct world *world = world_of(3, 2);
-    struct request plan;
 
     (void)state;
-    request_init(&plan, METHOD_PLAN);
-    plan.plan.action = PLAN_COMMIT;
-    plan.plan.steps = slice_of_text("copies 3\n");
-    assert_int_equal(query(world, 0, &plan).err, 0);
+    commit(world, "copies 3\n");
     world_set_mute(world, MESSAGE_PROMISE, true);
     world_run(world, 30 * second);
     assert_int_equal(stalled_count(world), 0);
@@ -211,6 +321,8 @@ int main(void)
         cmocka_unit_test(siblings_beyond_a_segment_replicate),
         cmocka_unit_test(pages_wait_for_room_in_the_log),
         cmocka_unit_test(an_unsendable_key_is_skipped_and_reported),
+        cmocka_unit_test(a_former_owner_catches_up_before_it_takes_the_shard_back),
+        cmocka_unit_test(a_transfer_that_a_handoff_awaits_bypasses_the_budget),
         cmocka_unit_test(a_move_without_progress_is_reported),
         cmocka_unit_test(a_feed_adapts_to_a_slow_link),
         cmocka_unit_test(catch_up_adapts_to_slow_links),
