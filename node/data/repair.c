@@ -4,7 +4,8 @@
 #include "base/check.h"
 #include "base/err.h"
 
-enum { PAGE_MORE = 1, PAGE_UPTO = 2, PAGE_AHEAD = 8 };
+enum { PAGE_MORE = 1, PAGE_UPTO = 2, PAGE_PART = 4, PAGE_AHEAD = 8 };
+enum { NEED_AFTER = 1, NEED_PARTS = 2 };
 enum {
     OFFERS_ASK = 1,
     OFFERS_MET = 2,
@@ -134,9 +135,11 @@ void need_encode_fill(const struct need *need, struct buffer *out)
     buffer_add_varint(out, need->shard);
     buffer_add_u8(out, (uint8_t)need->mode);
     clock_encode(&need->start, out);
-    buffer_add_u8(out, need->has_after);
+    buffer_add_u8(out, (uint8_t)(need->has_after * NEED_AFTER | need->takes_parts * NEED_PARTS));
     if (need->has_after)
         buffer_add(out, need->after, TREE_KEY_SIZE);
+    if (need->takes_parts)
+        clock_encode(&need->have, out);
 }
 
 int need_decode_sync(struct reader *reader, struct arena *arena, struct need *out)
@@ -158,19 +161,22 @@ static void read_tree_key(struct reader *reader, uint8_t out[TREE_KEY_SIZE])
 int need_decode_fill(struct reader *reader, struct arena *arena, struct need *out)
 {
     uint8_t mode;
-    uint8_t after;
+    uint8_t flags;
 
     *out = (struct need){.shard = read_u32(reader, SHARD_NAMES_MAX - 1)};
     mode = reader_u8(reader);
     if (mode > FILL_COMPARE || read_clock(reader, arena, &out->start))
         return ERR_PROTOCOL;
     out->mode = (enum fill_mode)mode;
-    after = reader_u8(reader);
-    if (after > 1)
+    flags = reader_u8(reader);
+    if (flags > (NEED_AFTER | NEED_PARTS))
         return ERR_PROTOCOL;
-    out->has_after = after;
-    if (after)
+    out->has_after = flags & NEED_AFTER;
+    out->takes_parts = flags & NEED_PARTS;
+    if (out->has_after)
         read_tree_key(reader, out->after);
+    if (out->takes_parts && read_clock(reader, arena, &out->have))
+        return ERR_PROTOCOL;
     return reader->failed ? ERR_PROTOCOL : 0;
 }
 
@@ -210,6 +216,7 @@ void page_encode(const struct page *page, struct buffer *out)
 {
     buffer_add_varint(out, page->shard);
     buffer_add_u8(out, (uint8_t)((page->more ? PAGE_MORE : 0) | (page->has_upto ? PAGE_UPTO : 0) |
+                                 (page->is_part ? PAGE_PART : 0) |
                                  (page->ahead.count ? PAGE_AHEAD : 0)));
     clock_encode(&page->context, out);
     clock_encode(&page->start, out);
@@ -260,10 +267,11 @@ int page_decode(struct reader *reader, struct arena *arena, struct page *out)
 
     *out = (struct page){.shard = read_u32(reader, SHARD_NAMES_MAX - 1)};
     flags = reader_u8(reader);
-    if (flags & ~(PAGE_MORE | PAGE_UPTO | PAGE_AHEAD))
+    if (flags & ~(PAGE_MORE | PAGE_UPTO | PAGE_PART | PAGE_AHEAD))
         return ERR_PROTOCOL;
     out->more = flags & PAGE_MORE;
     out->has_upto = flags & PAGE_UPTO;
+    out->is_part = flags & PAGE_PART;
     if (read_clock(reader, arena, &out->context) || read_clock(reader, arena, &out->start))
         return ERR_PROTOCOL;
     if (flags & PAGE_AHEAD && (read_clock(reader, arena, &out->ahead) || !out->ahead.count))

@@ -99,17 +99,19 @@ enum fill_mode {
 struct need {
     uint32_t shard;
     // sync
-    struct clock have; // the asker's clock now
+    struct clock have; // the asker's clock now; also of a fill with `takes_parts`
     struct clock want; // what it was offered
     // fill
     enum fill_mode mode;
     struct clock start;           // of the fill that goes on; empty: a new one begins
     bool has_after;               // false: from the first key on
     uint8_t after[TREE_KEY_SIZE]; // the page begins behind this key
+    bool takes_parts;             // the asker accepts pages with `is_part`; from release 0.5 on
 };
 
 //   sync:  varint shard, clock have, clock want
-//   fill:  varint shard, u8 mode, clock start, u8 0 or 1, then with 1: 16 bytes
+//   fill:  varint shard, u8 mode, clock start, u8 flags (1 after, 2 takes parts), with 1: 16 bytes,
+//          with 2: clock have
 void need_encode_sync(const struct need *need, struct buffer *out);
 void need_encode_fill(const struct need *need, struct buffer *out);
 int need_decode_sync(struct reader *reader, struct arena *arena, struct need *out);
@@ -133,6 +135,7 @@ struct page {
     struct clock context; // the giver's clock as of reading: of every item
     struct clock ahead;   // other dots whose effects the giver's keys can show (core/shard/ahead.h)
     // fill
+    bool is_part; // some siblings of a large key, to be applied as in a sync
     bool has_upto;
     struct clock start;
     uint8_t upto[TREE_KEY_SIZE]; // with has_upto: the keys up to here are decided by this page
@@ -142,9 +145,8 @@ struct page {
 
 enum { PAGE_ITEMS_MAX = 1024 };
 
-//   varint shard, u8 flags (1 more, 2 upto, 4 ahead), clock context, clock start,
-//   with 4: clock ahead (from release 0.5 on), with 2: 16 bytes upto,
-//   varint count, per item:
+//   varint shard, u8 flags (1 more, 2 upto; from release 0.5 on: 4 part, 8 ahead), clock context,
+//   clock start, with 8: clock ahead, with 2: 16 bytes upto, varint count, per item:
 //          u8 bucket size, bucket, then with 0: 16 bytes tree key, else varint key size, key
 //          object (versions and rest), clock dots without those of the versions
 void page_encode(const struct page *page, struct buffer *out);

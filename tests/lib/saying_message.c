@@ -107,6 +107,9 @@ static const struct need *some_need(struct saying *saying, enum message_kind kin
     }
     need->mode = coin(saying) ? FILL_COMPARE : FILL_WHOLE;
     need->start = some_clock(saying);
+    need->takes_parts = coin(saying);
+    if (need->takes_parts)
+        need->have = some_clock(saying);
     need->has_after = coin(saying);
     bytes_put_u64(need->after, need->has_after ? number(saying) : 0);
     return need;
@@ -136,6 +139,7 @@ static void some_page(struct saying *saying, struct message *out)
     page->context = some_clock(saying);
     page->start = some_clock(saying);
     page->ahead = some_clock(saying);
+    page->is_part = coin(saying);
     page->has_upto = coin(saying);
     bytes_put_u64(page->upto, page->has_upto ? number(saying) : 0);
     page->count = below(saying, 4);

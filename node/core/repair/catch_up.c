@@ -399,7 +399,7 @@ static void page_use(struct node *node, struct pull *pull, const struct page *pa
 
     if (err)
         pull_over(node, pull, err);
-    else if (pull->kind == PULL_SYNC)
+    else if (pull->kind == PULL_SYNC || (fills && page->is_part))
         sync_taken(node, pull, page);
     else if (fills)
         fill_taken(node, pull, page);

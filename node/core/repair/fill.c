@@ -24,6 +24,7 @@
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
@@ -53,6 +54,11 @@ void fill_ask(struct node *node, struct pull *pull)
         if (fill.cursor)
             memcpy(need->after, fill.cursor, TREE_KEY_SIZE);
     }
+    // The source will rely on this clock, so it must not be that of a replica which can be erased.
+    need->takes_parts = own->owned && peer_has(node, pull->node, FEATURE_0_5);
+    need->have = clock_in(&node->arena);
+    if (need->takes_parts)
+        clock_copy(&need->have, store_clock(node->store, pull->shard));
     pull->has_after = need->has_after;
     memcpy(pull->after, need->after, TREE_KEY_SIZE);
     node_send(node, pull->node, &message);
@@ -138,6 +144,7 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
                             .after = need->has_after ? need->after : NULL,
                             .items_max = fill_items_max(node, from, ours),
                             .bytes_max = PAGE_BYTES};
+    bool is_oversized;
     int err;
 
     page->shard = need->shard;
@@ -152,13 +159,17 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
         return ERR_STALE;
     if (effects.unknown && need->mode == FILL_WHOLE)
         return ERR_DAMAGED;
-    if (effects_oversized(node, &effects))
+    is_oversized = effects_isolate_oversized(node, &effects);
+    if (is_oversized && (!need->takes_parts || need->mode != FILL_WHOLE))
         return ERR_TOO_LARGE;
     page_of_effects(node, &effects, page);
     page->has_upto = effects.more;
     if (effects.more)
         memcpy(page->upto, effects.reached, TREE_KEY_SIZE);
     page_add_fills(node, need, page);
+    // The cursor may pass a large key only with its last part.
+    if (is_oversized && page->count && page_shrink(node, need, false, page))
+        page->is_part = page->more = true;
     // Damaged keys are left out: such a page tells what is here, and of nothing that it is not.
     if (effects.unknown)
         page->context = clock_in(&node->arena);

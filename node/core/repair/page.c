@@ -2,7 +2,6 @@
 // Pages of records, as they are given to other replicas and as they come from them.
 #include "node/core/repair/page.h"
 
-#include "node/core/repair/stall.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/wait.h"
@@ -76,18 +75,67 @@ int page_item_key(const struct node *node, uint32_t shard, struct page_item *ite
     return out->shard == shard ? 0 : ERR_PROTOCOL;
 }
 
-const struct store_effect *effects_oversized(struct node *node, const struct store_effects *effects)
+bool effects_isolate_oversized(const struct node *node, struct store_effects *effects)
 {
     for (uint32_t i = 0; i < effects->count; i++) {
-        const struct store_item *item = &effects->items[i].item;
-        struct key key;
+        const struct object *object = &effects->items[i].item.object;
+        uint32_t count = i ? i : 1;
 
-        if (versions_size(item->object.versions, item->object.count) <=
-            node->settings.key_bytes_max)
+        if (versions_size(object->versions, object->count) <= node->settings.key_bytes_max)
             continue;
-        if (key_locate(node, item->bucket, item->key, &key) == 0)
-            stall_name_key(node, &key, ERR_TOO_LARGE);
-        return &effects->items[i];
+        effects->more |= count < effects->count;
+        effects->count = count;
+        memcpy(effects->reached, effects->items[count - 1].item.tree_key, TREE_KEY_SIZE);
+        return i == 0;
     }
-    return NULL;
+    return false;
+}
+
+// A compacted clock cannot give up single dots of earlier eras, so it then gives up all of them.
+static void context_omit(struct node *node, struct clock *context, const struct clock *omitted)
+{
+    struct clock fold = clock_in(&node->arena);
+
+    clock_subtract(context, omitted);
+    if (!clock_overlaps(omitted, context))
+        return;
+    clock_add_run(&fold, context->runs[0]);
+    clock_subtract(context, &fold);
+    check(!clock_overlaps(omitted, context));
+}
+
+// A version that the asker has seen needs no value, because a merge never takes it from a delta.
+// Versions that do not fit are omitted from the context too, so that they can follow. The rest of
+// the context stays, so a dot still arrives together with its effect.
+bool page_shrink(struct node *node, const struct need *need, bool is_sync, struct page *page)
+{
+    struct page_item *item = page->items;
+    const struct object whole = item->object;
+    struct object *part = &item->object;
+    struct clock omitted = clock_in(&node->arena);
+    bool has_more = false;
+    size_t bytes = 0;
+
+    check(page->count == 1);
+    part->versions = arena_alloc(&node->arena, whole.count * sizeof *whole.versions);
+    part->count = 0;
+    for (uint32_t i = 0; i < whole.count; i++) {
+        struct version version = whole.versions[i];
+        bool is_wanted = !is_sync || clock_contains(&need->want, version.dot);
+
+        if (clock_contains(&need->have, version.dot)) {
+            version.value.size = 0;
+        } else if (!is_wanted ||
+                   (bytes && bytes + version.value.size > node->settings.key_bytes_max)) {
+            clock_add(&omitted, version.dot);
+            has_more |= is_wanted;
+            continue;
+        }
+        part->versions[part->count++] = version;
+        bytes += version.value.size;
+    }
+    context_omit(node, &page->context, &omitted);
+    context_omit(node, &part->rest, &omitted);
+    clock_subtract(&item->dots, &omitted);
+    return has_more;
 }

@@ -13,8 +13,12 @@ int page_item_key(const struct node *node, uint32_t shard, struct page_item *ite
 int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole);
 void page_of_effects(struct node *node, const struct store_effects *effects, struct page *page);
 
-// The item that is too large for any message, or NULL. Its key is logged.
-const struct store_effect *effects_oversized(struct node *node,
-                                             const struct store_effects *effects);
+// A key that is too large for one message gets pages of its own. Ends the effects before the first
+// such key, or returns true and leaves only that key.
+bool effects_isolate_oversized(const struct node *node, struct store_effects *effects);
+
+// Makes the page's only item fit into a message. Returns whether it had to omit versions that the
+// asker wants: those that need->have lacks, and for a sync need->want has.
+bool page_shrink(struct node *node, const struct need *need, bool is_sync, struct page *page);
 
 #endif

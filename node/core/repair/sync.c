@@ -37,32 +37,17 @@ void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
     node_send(node, pull->node, &message);
 }
 
-// Leaves out keys that no message can carry; ERR_TOO_LARGE if only those are missing.
-static int effects_read(struct node *node, uint32_t shard, struct clock *missing,
-                        struct store_effects *out)
-{
-    struct store_ask ask = {.shard = shard,
-                            .clock = missing,
-                            .items_max = node->settings.repair_page_items,
-                            .bytes_max = PAGE_BYTES};
-    const struct store_effect *oversized;
-    int err;
-
-    while (!(err = store_missing(node->store, &ask, &node->arena, out)) &&
-           (oversized = effects_oversized(node, out))) {
-        clock_subtract(missing, &oversized->dots);
-        if (!missing->count)
-            return ERR_TOO_LARGE;
-    }
-    return err;
-}
-
 void sync_asked(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_SYNCED, .op = message->op};
     struct page *page = arena_new(&node->arena, sizeof *page);
     struct store_effects effects;
     struct clock missing = clock_in(&node->arena);
+    struct store_ask ask = {.shard = message->need->shard,
+                            .clock = &missing,
+                            .items_max = node->settings.repair_page_items,
+                            .bytes_max = PAGE_BYTES};
+    bool is_oversized;
 
     page->shard = message->need->shard;
     answer.err = giver_allows(node, from, page->shard, false);
@@ -71,7 +56,7 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
         // "Concise Server-Wide Causality Management", DAIS 2015).
         clock_copy(&missing, &message->need->want);
         clock_subtract(&missing, &message->need->have);
-        answer.err = effects_read(node, page->shard, &missing, &effects);
+        answer.err = store_missing(node->store, &ask, &node->arena, &effects);
     }
     if (!answer.err && effects.below_floor)
         answer.err = ERR_STALE;
@@ -79,7 +64,10 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
         node_send(node, from, &answer);
         return;
     }
+    is_oversized = effects_isolate_oversized(node, &effects);
     page_of_effects(node, &effects, page);
+    if (is_oversized)
+        page->more |= page_shrink(node, message->need, true, page);
     page_answer(node, from, &answer, page, store_end(node->store));
 }
 
@@ -155,7 +143,7 @@ void sync_taken(struct node *node, struct pull *pull, const struct page *page)
     bool some = clock_size(store_clock(node->store, pull->shard)) > before;
     bool skips = page->more && clock_size(&pull->skipped) > skipped;
 
-    if (other)
+    if (other && !page->is_part)
         other->has_synced = true;
     if (!pull->skipped_why && (some || (!err && page->count)))
         stall_note(node, own_copy_find(node, pull->shard), pull->node, 0);

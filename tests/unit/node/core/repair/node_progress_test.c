@@ -10,6 +10,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -110,32 +111,6 @@ static void pages_wait_for_room_in_the_log(void **state)
     assert_int_equal(status_of(world, 1).keys, KEYS);
     assert_in_range(world_sent_bytes(world, MESSAGE_FILLED), KEYS * SIZE, KEYS * SIZE * 5 / 4);
     assert_in_range(world_sent_bytes(world, MESSAGE_SYNCED), KEYS * SIZE, KEYS * SIZE * 5 / 4);
-    world_free(world);
-}
-
-static void an_unsendable_key_is_skipped_and_reported(void **state)
-{
-    struct world *world = world_of(2, 2);
-    struct node *source = world_node(world, 0)->turn.node;
-    struct node_settings settings = *node_settings_of(source);
-    struct request removal = query_delete("big");
-
-    (void)state;
-    settings.key_bytes_max = LARGE - 1;
-    node_retune(source, &settings);
-    world_cut(world, 0, 1, true);
-    put_sized(world, 0, "big", LARGE);
-    put_sized(world, 0, "small", 1);
-    world_heal(world);
-    world_run(world, 5 * second);
-    assert_int_equal(status_of(world, 1).keys, 1);
-    assert_int_equal(stalled_count(world), 0);
-    world_run(world, 40 * second);
-    assert_int_equal(stalled_count(world), 1);
-    removal.write.blind = BLIND_OVERWRITE;
-    assert_int_equal(query(world, 0, &removal).err, 0);
-    level_wait(world, 20 * second);
-    assert_int_equal(stalled_count(world), 0);
     world_free(world);
 }
 
@@ -253,6 +228,112 @@ static void a_transfer_that_a_handoff_awaits_bypasses_the_budget(void **state)
     world_free(world);
 }
 
+enum { SIBLINGS = 5, SIBLING_SIZE = 1000 };
+
+static void watch_page_size(void *data, uint32_t from, uint32_t to, const struct message *message)
+{
+    (void)data;
+    (void)from;
+    (void)to;
+    if (message->kind == MESSAGE_SYNCED || message->kind == MESSAGE_FILLED)
+        assert_in_range(message->payload.size, 0, 3 * SIBLING_SIZE);
+}
+
+// Two siblings fit into a message.
+static void limit_messages(struct world *world, uint32_t index)
+{
+    struct node *node = world_node(world, index)->turn.node;
+    struct node_settings settings = *node_settings_of(node);
+
+    settings.key_bytes_max = 2 * SIBLING_SIZE;
+    node_retune(node, &settings);
+}
+
+// The first node alone gets siblings of "big", which replace an earlier value, among small keys.
+static struct world *world_with_oversized_key(void)
+{
+    struct world *world = world_new(&(struct world_settings){.nodes = 2,
+                                                             .seed = 1,
+                                                             .delay_us_max = 500,
+                                                             .calm_us = 3 * second,
+                                                             .feed_bytes = 1 << 20,
+                                                             .watch = watch_page_size});
+    struct request request = query_put("big", "");
+    uint8_t value[SIBLING_SIZE];
+
+    assert_int_equal(world_init(world, 1, 2), 0);
+    query_put_ok(world, 0, "big", "replaced");
+    world_cut(world, 0, 1, true);
+    put_many(world, 0, "before", 4);
+    request.w = 1;
+    request.write.value = slice_of(value, sizeof value);
+    for (int i = 0; i < SIBLINGS; i++) {
+        memset(value, 'a' + i, sizeof value);
+        request.write.blind = i ? BLIND_SIBLINGS : BLIND_OVERWRITE;
+        assert_int_equal(query(world, 0, &request).err, 0);
+    }
+    put_many(world, 0, "after", 4);
+    limit_messages(world, 0);
+    return world;
+}
+
+static void expect_oversized_key(struct world *world, uint32_t node)
+{
+    struct arena arena = {0};
+    struct store_view view;
+
+    level_wait(world, 20 * second);
+    assert_int_equal(status_of(world, node).keys, 9);
+    assert_int_equal(world_read(world, node, "big", &arena, &view), 0);
+    assert_int_equal(view.object.count, SIBLINGS);
+    for (int i = 0; i < SIBLINGS; i++) {
+        assert_int_equal(view.object.versions[i].value.size, SIBLING_SIZE);
+        assert_int_equal(view.object.versions[i].value.data[SIBLING_SIZE - 1], 'a' + i);
+    }
+    arena_done(&arena);
+}
+
+static void expect_after_power_loss(struct world *world)
+{
+    expect_oversized_key(world, 1);
+    world_crash(world, 1);
+    world_restart(world, 1);
+    expect_oversized_key(world, 1);
+}
+
+static void an_oversized_key_is_synced_in_parts(void **state)
+{
+    struct world *world = world_with_oversized_key();
+
+    (void)state;
+    world_heal(world);
+    expect_after_power_loss(world);
+    assert_int_equal(world_sent(world, MESSAGE_FILLED), 0);
+    world_free(world);
+}
+
+// The second time, clock compaction has covered the dots of the siblings.
+static void an_oversized_key_is_transferred_in_parts(void **state)
+{
+    struct world *world = world_with_oversized_key();
+
+    (void)state;
+    for (int is_folded = 0; is_folded < 2; is_folded++) {
+        if (is_folded) {
+            commit(world, "fold\n");
+            world_run(world, 60 * second);
+            assert_true(clock_folded(store_clock(world_node(world, 0)->turn.store, 0)));
+        }
+        world_crash(world, 1);
+        world_empty_disk(world, 1);
+        world_heal(world);
+        world_restart(world, 1);
+        expect_after_power_loss(world);
+        world_run(world, 10 * second);
+    }
+    world_free(world);
+}
+
 static void a_move_without_progress_is_reported(void **state)
 {
     struct world *world = world_of(3, 2);
@@ -320,7 +401,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(siblings_beyond_a_segment_replicate),
         cmocka_unit_test(pages_wait_for_room_in_the_log),
-        cmocka_unit_test(an_unsendable_key_is_skipped_and_reported),
+        cmocka_unit_test(an_oversized_key_is_synced_in_parts),
+        cmocka_unit_test(an_oversized_key_is_transferred_in_parts),
         cmocka_unit_test(a_former_owner_catches_up_before_it_takes_the_shard_back),
         cmocka_unit_test(a_transfer_that_a_handoff_awaits_bypasses_the_budget),
         cmocka_unit_test(a_move_without_progress_is_reported),
