@@ -183,19 +183,26 @@ static bool nothing_is_final(struct node *node, const struct damaged *damaged)
 }
 
 // No replica may be left to supply the name, but corruption usually spares it.
+static bool name_recover(struct node *node, const uint8_t *tree_key, struct key *out)
+{
+    struct key names = store_unknown_names(node->store, tree_key);
+    struct key hashed = key_locate_tree(node, tree_key);
+
+    return key_is_named(&names) && key_locate(node, names.bucket, names.key, out) == 0 &&
+           out->low == hashed.low && out->high == hashed.high;
+}
+
 static void corruption_warn(struct node *node, uint64_t from, const struct key *hashed,
                             const uint8_t *tree_key)
 {
-    struct key names, key;
-    bool is_named;
+    struct key key;
 
     if (!node_once_in(node, &node->repair->key_warned_us, ALARM_US))
         return;
-    names = store_unknown_names(node->store, tree_key);
-    is_named = key_is_named(&names) && key_locate(node, names.bucket, names.key, &key) == 0 &&
-               key.low == hashed->low && key.high == hashed->high;
     node_log(node, LOG_WARNING, "shard %" PRIu32 ": %s is corrupt both on this node and on %s",
-             hashed->shard, is_named ? key_title(node, &key) : "a key whose name is unreadable",
+             hashed->shard,
+             name_recover(node, tree_key, &key) ? key_title(node, &key)
+                                                : "a key whose name is unreadable",
              node_name_of(node, from));
 }
 
@@ -206,6 +213,7 @@ static void nothing_reported(struct node *node, uint64_t from, struct damaged *d
 {
     int rank = owner_rank(node, damaged->shard, from);
     struct clock none = clock_in(&node->arena);
+    struct key key;
 
     if (rank < 0)
         return;
@@ -213,6 +221,8 @@ static void nothing_reported(struct node *node, uint64_t from, struct damaged *d
     damaged->nothing |= seen && rebuild_counts(node, damaged->shard, from);
     if ((seen && claims_known(node, damaged->shard, seen)) || nothing_is_final(node, damaged))
         damaged_empty(node, damaged, seen ? seen : &none);
+    else if (seen && name_recover(node, damaged->tree_key, &key))
+        rebuild_start(node, &key); // which can ask all members instead of waiting
 }
 
 void damaged_named(struct node *node, uint64_t from, const struct message *message)

@@ -12,6 +12,9 @@
 // when sync has spread it, or when those who are away are back; when all are there, have been for a
 // while, and none can tell more, it is lost with the damaged record, and an alarm says so.
 //
+// No wait is needed if every member has answered. The owners are then asked a second time, because
+// a fallback node may have handed a write over and erased it between their answers and its own.
+//
 // Not so when no complete copy can read the key. A new owner's is complete before it has all the
 // words that it waits for (takeover.c). It counts as soon as nobody but the owners and we hold
 // anything: then there is no more to wait for than our own word, and that one has the damaged write
@@ -44,6 +47,7 @@ enum { REBUILDS_MAX = 256, REBUILD_TIMEOUT_MS = 2000, WARN_US = 60000000 };
 struct rebuild {
     struct poll poll;
     struct buffer claims; // what this replica claimed to have seen, encoded
+    bool is_second_round;
 };
 
 static const struct op_form rebuild_form; // at the end of this file
@@ -130,7 +134,7 @@ static void rebuild_ask(struct node *node, struct poll *poll)
 {
     uint64_t self = node->settings.self.id;
     struct message message = {.kind = MESSAGE_READ,
-                              .op = poll->op.id,
+                              .op = op_asking(&poll->op),
                               .replica.generation = poll->generation,
                               .replica.bucket = arena_copy(&node->arena, poll->key.bucket),
                               .replica.key = arena_copy(&node->arena, poll->key.key)};
@@ -140,7 +144,7 @@ static void rebuild_ask(struct node *node, struct poll *poll)
 
         if (answer->node == self)
             answer_fail(poll, rank, ERR_CLOSED);
-        if (answer->state == ANSWER_FAILED)
+        if (answer->state != ANSWER_UNASKED)
             continue;
         answer->state = ANSWER_WAITING;
         answer->asked_us = node->now_us;
@@ -318,27 +322,79 @@ bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner)
            (owner_is_complete(node, shard, owner) && repair_no_other_guest(node));
 }
 
+// A write that this node still coordinates may yet reach another replica, and be acknowledged.
+static bool write_is_in_flight(struct node *node, const struct key *key)
+{
+    size_t count;
+    const uint64_t *ids = ops_of(node, OP_PUT, &count);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct poll *put = (const struct poll *)op_find(node, ids[i]);
+
+        if (put->key.low == key->low && put->key.high == key->high)
+            return true;
+    }
+    return false;
+}
+
+// Whether every member has reported what it holds, or that its record is corrupt too. One of the
+// answers must be that of a complete replica, which may still await a watermark.
+static bool all_members_answered(struct node *node, const struct poll *poll)
+{
+    bool has_complete = false;
+
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
+        has_complete |= poll->answers[rank].state == ANSWER_OK &&
+                        owner_is_complete(node, poll->key.shard, poll->answers[rank].node);
+    return has_complete &&
+           answers_given(node, poll, poll->answer_count) + 1 == members_count(node) &&
+           repair_ready(node) && repair_all_follow(node);
+}
+
 // All other owners have reported what they hold, some perhaps that it is damaged there too; and so
 // have all who could stand in, or nobody does. (A key that is damaged in all complete copies stays
 // so: that is no rot, and for a person to look at.)
-static bool damage_is_final(struct node *node, const struct poll *poll)
+static bool damage_is_final(struct node *node, const struct rebuild *rebuild)
 {
+    const struct poll *poll = &rebuild->poll;
     bool owners =
         answers_given(node, poll, replicas_count(node)) + owner_is_self(node, poll->key.shard) ==
         replicas_count(node);
-    bool members = answers_given(node, poll, poll->answer_count) + 1 == members_count(node);
+    bool is_final =
+        all_members_answered(node, poll)
+            ? rebuild->is_second_round
+            : owners && complete_one_answered(node, poll) && rebuild_is_last(node, poll->key.shard);
 
-    if (!owners || !complete_one_answered(node, poll) ||
-        rebuild_claims_since(node, poll->key.shard, poll->op.started_us) ||
-        !(members ? repair_all_there(node) : rebuild_is_last(node, poll->key.shard)))
+    if (!is_final || rebuild_claims_since(node, poll->key.shard, poll->op.started_us))
         return false;
     rebuild_lost(node, &poll->key);
     return true;
 }
 
+static bool second_round_begin(struct node *node, struct rebuild *rebuild)
+{
+    struct poll *poll = &rebuild->poll;
+
+    if (rebuild->is_second_round || !all_members_answered(node, poll) ||
+        write_is_in_flight(node, &poll->key))
+        return false;
+    rebuild->is_second_round = true;
+    poll->op.round += 1;
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        if (poll->answers[rank].state != ANSWER_OK)
+            continue;
+        quorum_forget(&poll->quorum, rank);
+        poll->answers[rank].state = ANSWER_UNASKED;
+    }
+    rebuild_ask(node, poll);
+    op_expire_at(node, &poll->op, node->now_us + REBUILD_TIMEOUT_MS * UINT64_C(1000));
+    return true;
+}
+
 static void rebuild_failed(struct node *node, struct op *op)
 {
-    struct poll *poll = (struct poll *)op;
+    struct rebuild *rebuild = (struct rebuild *)op;
+    struct poll *poll = &rebuild->poll;
     struct object merged = {.rest = clock_in(&node->arena)};
     struct store_view view;
 
@@ -349,10 +405,12 @@ static void rebuild_failed(struct node *node, struct op *op)
         poll_end(node, poll);
         return;
     }
-    if (answers_cover(node, (struct rebuild *)op, &merged) || damage_is_final(node, poll)) {
+    if (answers_cover(node, rebuild, &merged) || damage_is_final(node, rebuild)) {
         rebuild_finish(node, poll, &merged);
         return;
     }
+    if (second_round_begin(node, rebuild))
+        return;
     parked_wake(node, poll->op.id, ERR_DAMAGED,
                 "this key is corrupt on this node, and the replicas that answered may lack some of "
                 "its writes: try again when the other replicas are back");
