@@ -45,7 +45,7 @@ endif
 MAKEFLAGS += --no-print-directory --no-builtin-rules
 
 # Link-time optimization saves the node a tenth of its own CPU time, but the link takes a minute.
-export LTO ?= $(if $(filter true,$(CI))$(filter install deb release-check bench% profile,$(MAKECMDGOALS)),yes)
+export LTO ?= $(if $(filter install deb release-check bench% profile,$(MAKECMDGOALS)),yes)
 
 # T=word limits test targets to the programs whose name contains the word, and what is built to them.
 pick     = $(if $(T),$(foreach t,$1,$(if $(findstring $(T),$(notdir $t)),$t)),$1)
@@ -60,7 +60,7 @@ UNIT     := $(strip $(call programs,asan,unit) $(call programs,asan,scenario) \
             $(call pick,$(patsubst %.c,build/asan/%,$(wildcard tests/fuzz/*_fuzz.c))))
 SYSTEM   := $(strip $(LONGEST) $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
-CHECKS   := $(call pick,$(filter-out %/files.sh $(if $(LONG),,%/clang.sh),$(wildcard tests/check/*.sh)))
+CHECKS   := $(call pick,$(filter-out %/files.sh,$(wildcard tests/check/*.sh)))
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
 
@@ -98,7 +98,7 @@ quick: deps ## while you work: check what has changed since BASE (the upstream b
 	+$(Q)$(BRIEF) tests/quick.sh $(UNIT)
 
 test: deps ## run tests and static checks; T=word selects by name, CI=true adds long campaigns
-	$(if $(LONG),,@echo 'campaigns and the clang pass are skipped: make test CI=true runs them')
+	$(if $(LONG),,@echo 'campaigns are skipped: make test CI=true runs them')
 	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(with_asan) $(with_plants) \
 	    $(CHECKS) $(UNIT) $(SYSTEM)
 

@@ -62,6 +62,6 @@ CHECK_ONLY=$changed tests/run.sh \
     --meanwhile 'sanitized build' 'make CFG=asan cfg-tests' "${checks[@]}" "$@" "${system[@]}"
 status=$?
 echo "Files changed since ${base:0:8}: $(grep -c . <<<"$changed"). BASE=COMMIT compares with another commit."
-echo "Left out: formatting and linting of other files, the clang pass, the campaigns, and ${#left[@]} system tests"
+echo "Left out: formatting and linting of other files, the campaigns, and ${#left[@]} system tests"
 printf '%s\n' "${left[@]}" | uniq | xargs echo '  in' | sed 's/$/. make test CI=true runs them all./'
 exit $status

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # clang, which sees other things than gcc, finds nothing to warn of. Skipped (77) where there is
-# none. Compiles as fast as it can and links nothing (`make test` has done most of it before);
+# none. Compiles as fast as it can and links nothing;
 # `make check` builds everything with it.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
