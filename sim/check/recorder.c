@@ -54,9 +54,13 @@ void recorder_topology(struct recorder *recorder, const struct topology *topolog
             if (topology_rank(topology, shard, member) >= 0)
                 owned |= slots_of_shard(shard, topology->shards);
         }
-        if (recorder->epoch)
-            note(recorder, INCIDENT_MOVED,
-                 topology->shards > INCIDENT_SLOTS ? ALL_SLOTS : owned ^ recorder->owned[node]);
+        if (recorder->epoch) {
+            uint64_t moved =
+                topology->shards > INCIDENT_SLOTS ? ALL_SLOTS : owned ^ recorder->owned[node];
+
+            note(recorder, INCIDENT_MOVED, moved);
+            recorder->moved[node] |= moved;
+        }
         recorder->owned[node] = owned;
         recorder->incidents.held[node] |= owned;
         if (member >= 0 && topology->members[member].role == ROLE_DEAD)

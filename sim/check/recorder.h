@@ -14,6 +14,7 @@ struct recorder {
     struct incidents incidents;
     uint64_t epoch;                     // of the newest topology
     uint64_t owned[INCIDENT_NODES_MAX]; // the slots of each node in that topology
+    uint64_t moved[INCIDENT_NODES_MAX]; // those that each node has gained or lost
     struct table records;               // by record of a Redis bucket: what has been written to it
     struct table coordinators;          // by Redis key: the actor of its last new version
 };

@@ -214,7 +214,7 @@ static void see_redelivery(struct running *run, uint32_t node, const struct key 
     slots = slots_of_shard(key->shard, store_shards(store));
     if ((run->faults && faults_is_victim(run->faults, node) &&
          verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_DAMAGED, INCIDENT_DISK_LOST, slots)) ||
-        verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_MOVED, INCIDENT_MOVED, slots))
+        (run->recorder.moved[node] & slots && verdict_exempts(&run->verdict, EXEMPT_REPLICA_MOVED)))
         return;
     verdict_add(&run->verdict, VERDICT_REDELIVERED,
                 "a delta changes shard %" PRIu32 " of n%" PRIu32 " for the second time at %" PRIu64,
@@ -257,7 +257,7 @@ static void see_unborn(struct running *run, uint32_t node, const struct message 
         return;
     store_shard(host_store(run->sim, node), 0, &shard);
     if (!shard.born &&
-        !verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_MOVED, INCIDENT_MOVED, ALL_SLOTS))
+        !(run->recorder.moved[node] && verdict_exempts(&run->verdict, EXEMPT_REPLICA_MOVED)))
         verdict_add(&run->verdict, VERDICT_STATE,
                     "n%" PRIu32 " answers a read from an incomplete replica", node + 1);
 }

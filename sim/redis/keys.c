@@ -65,6 +65,20 @@ static struct redis_target *pair_new(struct redis_run *run, bool is_brief)
     return pair;
 }
 
+// On the healed cluster, clients return to keys that faults may have reached. NULL if the pair that
+// was drawn has no writes left, or must not be deleted.
+static struct redis_target *pair_revisit(struct redis_run *run)
+{
+    struct redis_target *pair = &run->targets[2 * rng_below(&run->rng, run->target_count / 2)];
+
+    if (pair->writes < pair->writes_max || pair->writes + WRITES_MIN > REDIS_WRITES_MAX ||
+        pair->only_counts)
+        return NULL;
+    pair->writes_max = pair->writes + WRITES_MIN;
+    pair->verbs |= 1 << VERB_READ | 1 << VERB_PUT | 1 << VERB_REMOVE;
+    return pair;
+}
+
 static bool suits(const struct redis_run *run, const struct redis_row *row,
                   const struct redis_target *target)
 {
@@ -102,7 +116,12 @@ bool redis_keys_choose(struct redis_run *run, struct redis_command *out)
     struct redis_target **slot = &run->active[is_brief ? 2 : rng_below(&run->rng, 4) == 0];
 
     if (!*slot || (*slot)->writes == (*slot)->writes_max) {
-        *slot = pair_new(run, is_brief);
+        bool revisits =
+            run->phase == FRONTEND_HEALTHY && run->target_count && rng_below(&run->rng, 2);
+
+        *slot = revisits ? pair_revisit(run) : NULL;
+        if (!*slot)
+            *slot = pair_new(run, is_brief);
         if (!*slot)
             return false;
     } else if (is_brief) {

@@ -9,6 +9,9 @@
 //
 // Nothing comes between the operations of a block. A lock is checked under faults too, where a
 // command that changes nothing counts as a read.
+//
+// A fault can leave any other key in a state that no order explains. Once the cluster is healthy
+// again, the key's order is checked from the first command that overwrites all of it.
 #include "sim/redis/history.h"
 
 #include "base/check.h"
@@ -20,11 +23,13 @@
 enum {
     CLOCK_SLACK_US = 300000, // nodes learn each other's clocks from messages, which take time
     STEPS_MAX = 200000,
+    LINGER_US = 10000000,  // for how long the requests of a disturbed command may still arrive
     EXEMPT_STEPS_MAX = 200 // if the key need not have an order
 };
 
 struct order_state {
     uint32_t open_block; // 1 + the pipeline of a block that has begun; 0: none
+    uint32_t is_unknown; // the key has not been overwritten since a fault
     struct redis_state key;
 };
 
@@ -83,8 +88,9 @@ static int op_compare(const void *a, const void *b)
     return (int)left->action.verb - (int)right->action.verb;
 }
 
-// False if the key was written under faults, other than as a lock.
-static bool collect(const struct redis_key *key, struct buffer *out)
+// The operations that may take effect after `from`. False if the key was written under faults,
+// other than as a lock.
+static bool collect(const struct redis_key *key, uint64_t from, struct buffer *out)
 {
     bool is_promised = true;
     uint32_t count;
@@ -98,6 +104,8 @@ static bool collect(const struct redis_key *key, struct buffer *out)
                                  .began = lapse_began(op),
                                  .ended = lapse_ended(op)};
 
+        if (op->ended < from)
+            continue;
         if (redis_op_writes(op) && !op->is_calm && !(key->is_lock && op->is_of_lock))
             is_promised = false;
         if (is_checked(key, op))
@@ -136,9 +144,27 @@ static uint32_t predecessor(const struct redis_key *key, const struct redis_op *
     return 0;
 }
 
+// SET does not remove the members that a key of two types has beside its string.
+static bool overwrites(const struct redis_key *key, const struct redis_op *op)
+{
+    const struct redis_action *action = &op->action;
+
+    if (action->condition != IF_ALWAYS || op->result.error)
+        return false;
+    if (action->verb == VERB_REMOVE)
+        return !action->kind && action->elements == REDIS_ALL;
+    return action->verb == VERB_PUT && !action->keeps_ttl && key->role & (ROLE_TEXT | ROLE_COUNTER);
+}
+
+struct order {
+    const struct redis_key *key;
+    const struct redis_op *ops;
+};
+
 static enum linear_step step(void *data, uint32_t at, uint32_t choice, void *bytes)
 {
-    const struct redis_op *op = (const struct redis_op *)data + at;
+    const struct order *order = data;
+    const struct redis_op *op = &order->ops[at];
     struct order_state *state = bytes;
     struct redis_result result;
 
@@ -147,7 +173,13 @@ static enum linear_step step(void *data, uint32_t at, uint32_t choice, void *byt
     if (state->open_block && (!op->is_in_block || state->open_block != op->pipeline + 1))
         return LINEAR_NO;
     state->open_block = op->block_goes_on ? op->pipeline + 1 : 0;
+    if (state->is_unknown && !overwrites(order->key, op))
+        return LINEAR_YES;
     redis_model_apply(&op->action, &state->key, &result);
+    if (state->is_unknown) {
+        state->is_unknown = false;
+        return LINEAR_YES;
+    }
     if (op->outcome == OUTCOME_UNKNOWN)
         return LINEAR_YES;
     if (op->is_partial || op->is_uneven)
@@ -155,17 +187,23 @@ static enum linear_step step(void *data, uint32_t at, uint32_t choice, void *byt
     return redis_results_agree(&op->action, &op->result, &result) ? LINEAR_YES : LINEAR_NO;
 }
 
-static void search(const struct redis_key *key, struct redis_op *ops, uint32_t count,
-                   bool is_promised, struct verdict *verdict)
+enum scope { SCOPE_PROMISED, SCOPE_DISTURBED, SCOPE_HEALED };
+
+// Returns true if the key needed the exemption.
+static bool search(const struct redis_key *key, struct buffer *list, enum scope scope,
+                   struct verdict *verdict)
 {
-    static const struct order_state absent;
+    const struct order_state initial = {.is_unknown = scope == SCOPE_HEALED};
+    struct redis_op *ops = (void *)list->data;
+    uint32_t count = (uint32_t)(list->size / sizeof *ops);
+    bool is_promised = scope != SCOPE_DISTURBED;
     struct linear_op *intervals = memory_new(count * sizeof *intervals);
     struct linear_history history = {.ops = intervals,
                                      .count = count,
-                                     .initial = &absent,
-                                     .state_size = sizeof absent,
+                                     .initial = &initial,
+                                     .state_size = sizeof initial,
                                      .step = step,
-                                     .data = ops,
+                                     .data = &(struct order){key, ops},
                                      .steps_max = STEPS_MAX};
     enum linear_result result;
     uint32_t stuck;
@@ -187,17 +225,19 @@ static void search(const struct redis_key *key, struct redis_op *ops, uint32_t c
     free(intervals);
     if (!is_promised &&
         (result == LINEAR_FOUND || verdict_exempts(verdict, EXEMPT_REDIS_INTERLEAVED)))
-        return;
+        return result != LINEAR_FOUND;
     *(result == LINEAR_GAVE_UP ? &verdict->orders_given_up : &verdict->orders_judged) += count;
     if (result == LINEAR_IMPOSSIBLE)
         verdict_add(verdict, VERDICT_REDIS,
                     "k%" PRIu32 " has no sequential order %s: command %" PRIu32
                     " (%s) does not fit",
                     key->number,
-                    key->is_lock  ? "as a lock"
-                    : is_promised ? "although no fault reached it"
-                                  : "under faults",
+                    key->is_lock            ? "as a lock"
+                    : scope == SCOPE_HEALED ? "after the faults have ended"
+                    : is_promised           ? "although no fault reached it"
+                                            : "under faults",
                     ops[stuck].command, ops[stuck].text);
+    return false;
 }
 
 bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_op *op)
@@ -226,14 +266,33 @@ void redis_allow_remote_leader(struct redis_key *key)
         ops[i].is_calm = false;
 }
 
+// The time from which no disturbed write of the key is running any longer.
+static uint64_t healed_from(const struct redis_key *key)
+{
+    uint32_t count;
+    const struct redis_op *ops = redis_ops(key, &count);
+    uint64_t last = 0;
+
+    for (const struct redis_op *op = ops; op < ops + count; op++) {
+        uint64_t ended = op->outcome == OUTCOME_UNKNOWN ? op->began : op->ended;
+
+        if (redis_op_writes(op) && !op->is_calm && ended > last)
+            last = ended;
+    }
+    return last + LINGER_US;
+}
+
 void redis_check_order(const struct redis_key *key, struct verdict *verdict)
 {
     struct buffer ops = {0};
     bool is_promised =
-        collect(key, &ops) || !redis_was_disturbed(key, verdict->incidents, UINT64_MAX);
+        collect(key, 0, &ops) || !redis_was_disturbed(key, verdict->incidents, UINT64_MAX);
 
-    if (ops.size)
-        search(key, (void *)ops.data, (uint32_t)(ops.size / sizeof(struct redis_op)), is_promised,
-               verdict);
+    if (ops.size && search(key, &ops, is_promised ? SCOPE_PROMISED : SCOPE_DISTURBED, verdict)) {
+        ops.size = 0;
+        (void)collect(key, healed_from(key), &ops);
+        if (ops.size)
+            (void)search(key, &ops, SCOPE_HEALED, verdict);
+    }
     buffer_done(&ops);
 }

@@ -89,7 +89,8 @@ static bool allows(const struct sight *sight, enum exemption exemption)
     bool needs_disturbance =
         exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
         exemption == EXEMPT_REDIS_REWRITE_RACE || exemption == EXEMPT_REDIS_UNFINALIZED ||
-        exemption == EXEMPT_COORDINATOR_TOTAL || exemption == EXEMPT_COUNTER_UNFINALIZED;
+        exemption == EXEMPT_COORDINATOR_TOTAL || exemption == EXEMPT_COUNTER_UNFINALIZED ||
+        exemption == EXEMPT_REDIS_TWO_TYPES;
 
     if (needs_disturbance && !sight->is_disturbed)
         return false;

@@ -65,8 +65,9 @@ struct event_row {
 };
 
 enum cluster { HEALTHY, REMOTE, STRICT, SLOPPY, SPARED }; // SPARED: faults reach only other keys
-enum { BLOCK = 50 };   // the commands that begin at this time are one MULTI block
-enum { HEALED = 100 }; // from this time on, the replicas have converged
+enum { BLOCK = 50 };      // the commands that begin at this time are one MULTI block
+enum { HEALED = 100 };    // from this time on, the replicas have converged
+enum { CALM = 20000000 }; // from this time on, clients write to the healed cluster
 
 static const struct redis_row *row_find(const char *text)
 {
@@ -101,8 +102,9 @@ static void record(struct redis_target *pair, enum cluster cluster, const struct
         op->pipeline = BLOCK;
     }
     op->ended = op->outcome == OUTCOME_UNKNOWN ? UINT64_MAX : event->ended;
-    op->is_final = event->began >= HEALED;
-    op->is_calm = op->is_faultless = cluster == HEALTHY || cluster == REMOTE;
+    op->is_final = event->began >= HEALED && event->began < CALM;
+    op->is_calm = op->is_faultless =
+        cluster == HEALTHY || cluster == REMOTE || event->began >= CALM;
     buffer_add(&pair->key.ops, op, sizeof *op);
     buffer_done(&bytes);
     arena_done(&arena);
@@ -161,6 +163,22 @@ static void one_of_two_deletions_wins(void **state)
     assert_false(is_accepted(ROLE_TEXT, SPARED, events));
     events[1].reply = ":0";
     assert_true(is_accepted(ROLE_TEXT, HEALTHY, events));
+}
+
+static void the_order_of_a_key_returns_after_faults(void **state)
+{
+    struct event_row events[] = {{"set $k $v", 1, 2, "+OK"},
+                                 {"del $k", 3, 6, ":1"},
+                                 {"del $k", 4, 5, ":1"},
+                                 {"set $k $v", CALM + 1, CALM + 2, "+OK"},
+                                 {"del $k", CALM + 3, CALM + 6, ":1"},
+                                 {"del $k", CALM + 4, CALM + 5, ":1"},
+                                 {0}};
+
+    (void)state;
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
+    events[4].reply = ":0";
+    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
 }
 
 static void only_compare_and_set_interleaves_outside_the_home_region(void **state)
@@ -359,6 +377,7 @@ int main(void)
         cmocka_unit_test(every_command_has_a_simulated_workload),
         cmocka_unit_test(a_deleted_key_stays_deleted),
         cmocka_unit_test(one_of_two_deletions_wins),
+        cmocka_unit_test(the_order_of_a_key_returns_after_faults),
         cmocka_unit_test(only_compare_and_set_interleaves_outside_the_home_region),
         cmocka_unit_test(reads_are_regular),
         cmocka_unit_test(a_retryable_error_has_no_effect),
