@@ -226,7 +226,7 @@ async def fault(kind, switch, sick, others, seconds):
     traffic = Traffic(others, seconds + AFTER_SECONDS)
     overwritten = asyncio.gather(*(overwrite(*key) for key in keys))
     await asyncio.sleep(seconds)
-    set_fault(kind, switch, sick, False)
+    await asyncio.to_thread(set_fault, kind, switch, sick, False)  # must not delay the clients
     await traffic.done
     keys = list(itertools.compress(keys, await overwritten))
     await settle(others[0])
