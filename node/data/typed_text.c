@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/data/typed_text.h"
 
-#include "node/data/typed.h"
+#include "node/data/counter.h"
 
 #include <inttypes.h>
+
+static bool is_reset(const struct version *version)
+{
+    return version->value.size && version->value.data[0] == RESET_TAG;
+}
 
 static const struct version *last_written(const struct version *versions, uint32_t count)
 {
     const struct version *last = versions;
 
     for (uint32_t i = 1; i < count; i++) {
-        if (versions[i].stamp > last->stamp)
+        if (is_reset(last) || (!is_reset(&versions[i]) && versions[i].stamp > last->stamp))
             last = &versions[i];
     }
     return last;

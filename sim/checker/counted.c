@@ -33,20 +33,15 @@ static bool is_irreplaceable(const struct counted_op *ops, uint32_t count,
     return true;
 }
 
-// A lost disk can hide a majority's write until the replicas converge, and destroy a write with
-// W=1. Corruption and the removal of a live member also affect later writes with W=1.
-static bool miss_is_exempt(uint64_t hash, const struct counted_op *write,
-                           const struct counted_op *read, struct verdict *verdict)
+// A lost disk can destroy a write with W=1. Corruption and the removal of a live member also affect
+// later writes with W=1.
+static bool miss_is_exempt(uint64_t hash, const struct counted_op *write, struct verdict *verdict)
 {
-    if (!write->firm)
-        return incidents_on_key(verdict->incidents,
-                                INCIDENT_DISK_LOST | INCIDENT_WRITE_LOST | INCIDENT_DECLARED_DEAD,
-                                hash, 0, TIME_NEVER) &&
-               verdict_exempts(verdict, EXEMPT_LAST_REPLICA_LOST);
-    return !read->is_final &&
-           incidents_on_key(verdict->incidents, INCIDENT_DISK_LOST, hash, write->began,
-                            TIME_NEVER) &&
-           verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK);
+    return !write->firm &&
+           incidents_on_key(verdict->incidents,
+                            INCIDENT_DISK_LOST | INCIDENT_WRITE_LOST | INCIDENT_DECLARED_DEAD, hash,
+                            0, TIME_NEVER) &&
+           verdict_exempts(verdict, EXEMPT_LAST_REPLICA_LOST);
 }
 
 static bool counts(int64_t total, uint32_t op)
@@ -143,9 +138,7 @@ static void judge_deleted(const struct counter *counter, uint32_t op, const stru
     for (const struct counted_op *at = counter->ops; at < counter->ops + counter->count; at++) {
         if (at->method != COUNTED_DELETE || !at->firm || !write->firm ||
             !has_ended_before(write, at->began) || !must_see(read, at) ||
-            exempts(counter, INCIDENT_OLD_SUM, EXEMPT_COUNTER_UNFINALIZED, verdict) ||
-            exempts(counter, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD, EXEMPT_QUORUM_LOST_DISK,
-                    verdict))
+            exempts(counter, INCIDENT_OLD_SUM, EXEMPT_COUNTER_UNFINALIZED, verdict))
             continue;
         verdict_add(verdict, VERDICT_COUNTED,
                     "counter %" PRIu32 ": write %" PRIu32 " was deleted at %" PRIu64
@@ -173,7 +166,7 @@ static void judge_digit(const struct counter *counter, uint32_t op, int64_t tota
     if (!times && write->method != COUNTED_DELETE && must_see(read, write) &&
         is_irreplaceable(counter->ops, counter->count, write) &&
         !loss_is_allowed(counter, write, total, verdict) &&
-        !miss_is_exempt(counter->hash, write, read, verdict))
+        !miss_is_exempt(counter->hash, write, verdict))
         verdict_add(verdict, VERDICT_COUNTED,
                     "counter %" PRIu32 ": write %" PRIu32 " was acknowledged, and is not counted "
                     "at %" PRIu64 " us",
@@ -212,7 +205,7 @@ void member_judge(const struct member_ops *member, bool found, const struct coun
         added |= op->method == COUNTED_ADD && op->outcome != HISTORY_REFUSED;
         if (found || op->method != COUNTED_ADD || !must_see(read, op) ||
             !is_irreplaceable(member->ops, member->count, op) ||
-            miss_is_exempt(member->hash, op, read, verdict))
+            miss_is_exempt(member->hash, op, verdict))
             continue;
         verdict_add(verdict, VERDICT_COUNTED,
                     "set %" PRIu32 ": member %" PRIu32 " was added at %" PRIu64
