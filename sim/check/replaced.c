@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/check/replaced.h"
 
+#include "node/data/counter.h"
+
 struct replacement {
     struct dot write;
     struct clock versions;
@@ -19,6 +21,19 @@ void replaced_done(struct replaced *replaced)
     arena_done(&replaced->arena);
 }
 
+static bool is_put_with_reset(const struct delta *delta)
+{
+    const struct run *dots = delta->dots.runs;
+
+    if (delta->dots.count != 1 || clock_size(&delta->dots) != 2)
+        return false;
+    for (uint32_t i = 0; i < delta->count; i++) {
+        if (dot_compare(delta->versions[i].dot, (struct dot){dots->actor, dots->last}) == 0)
+            return version_is_reset(&delta->versions[i]);
+    }
+    return false;
+}
+
 // Only the first apply of a dot shows what that write replaced. Anti-entropy sends the dot again
 // with the sender's whole context.
 void replaced_note(struct replaced *replaced, const struct key *key, const struct delta *delta)
@@ -28,7 +43,7 @@ void replaced_note(struct replaced *replaced, const struct key *key, const struc
     struct clock own = clock_in(&arena), context = clock_in(&arena);
     struct dot write;
 
-    if (clock_size(&delta->dots) != 1)
+    if (clock_size(&delta->dots) != 1 && !is_put_with_reset(delta))
         return;
     write = (struct dot){delta->dots.runs[0].actor, delta->dots.runs[0].first};
     if (!entry) {

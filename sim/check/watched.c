@@ -31,6 +31,7 @@ struct ack {
 struct drop {
     const struct mirror_key *entry;
     struct dot dot;
+    bool may_be_hidden; // it may return until the cursor has the write that replaces it
 };
 
 // `key` may be NULL.
@@ -169,15 +170,18 @@ static bool on_removed(void *data, const struct mirror_key *entry, const struct 
 
     if (version->expires_ms || shows_types(consumer) ||
         table_find(&watched->expiring, entry->key.low) ||
-        table_find(&watched->expiring, entry->key.high) || is_shown_renewal(&entry->key, version))
-        return is_shown_replaced(consumer, &entry->key, dot);
+        table_find(&watched->expiring, entry->key.high) || is_shown_renewal(&entry->key, version)) {
+        if (!in_resync)
+            buffer_add(&consumer->drops, &(struct drop){entry, dot, true}, sizeof(struct drop));
+        return false;
+    }
     if (is_replaced)
         return !incidents_any(watched->setup.verdict->incidents, INCIDENT_FILL_RELAYED,
                               slots_of(consumer, &entry->key)) ||
                is_shown_replaced(consumer, &entry->key, dot) ||
                !verdict_exempts(watched->setup.verdict, EXEMPT_FEED_RELAYED_FILL);
     if (in_resync)
-        buffer_add(&consumer->drops, &(struct drop){entry, dot}, sizeof(struct drop));
+        buffer_add(&consumer->drops, &(struct drop){entry, dot, false}, sizeof(struct drop));
     else
         loss_check(consumer, &entry->key, dot);
     return true;
@@ -191,10 +195,15 @@ static void drops_check(struct consumer *consumer)
 
     for (size_t i = 0; i < consumer->drops.size / sizeof *drops; i++) {
         const struct mirror_key *entry = drops[i].entry;
+        struct dot dot = drops[i].dot;
 
-        if (!entry->awaits_put && !mirror_version(&entry->object, drops[i].dot) &&
-            clock_contains(&place_of(&consumer->progress, &entry->key)->done, drops[i].dot))
-            loss_check(consumer, &entry->key, drops[i].dot);
+        if (entry->awaits_put || mirror_version(&entry->object, dot))
+            continue;
+        if (drops[i].may_be_hidden && is_shown_replaced(consumer, &entry->key, dot))
+            (void)clock_add((struct clock *)(uintptr_t)&entry->removed, dot);
+        if (!drops[i].may_be_hidden &&
+            clock_contains(&place_of(&consumer->progress, &entry->key)->done, dot))
+            loss_check(consumer, &entry->key, dot);
     }
     consumer->drops.size = 0;
 }
