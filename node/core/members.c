@@ -74,6 +74,7 @@ void peer_link(struct node *node, const struct event *event)
     peer->linked = event->up;
     peer->features = event->up ? event->features : 0;
     peer->received_us = node->now_us;
+    peer->forwarded_us = 0;
     peer->stalled_until_us = 0;
     peer->clock_asked_us = peer->clock_heard_us = 0;
     if (event->up) {

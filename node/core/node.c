@@ -45,7 +45,6 @@
 #include "node/core/shard/greeted.h"
 #include "node/core/shard/met.h"
 #include "node/core/shard/takeover.h"
-#include "node/core/time/api.h"
 #include "node/core/time/clocks.h"
 #include "node/core/topology/cluster.h"
 #include "node/core/topology/cluster_init.h"
@@ -298,6 +297,7 @@ static void message_arrived(struct node *node, uint64_t from, const struct messa
     if (!users_accept(node, from, message))
         return;
     peer_received(node, from);
+    coordinator_heard(node, from, message->kind);
     if (!gate_is_on(node) || !gate_holds_message(node, from, message))
         message_step(node, from, message);
 }
@@ -405,7 +405,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         break;
     case EVENT_RECEIVING:
         peer_receiving(node, event->from);
-        clocks_ask(node, event->from, 0); // the sender's probes wait behind its long message
+        long_message_heard(node, event->from);
         break;
     case EVENT_LINK:
         link_changed(node, event);

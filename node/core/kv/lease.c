@@ -103,11 +103,33 @@ void coordinator_probe(struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);
 
-    if (!peer || !(peer->features & FEATURE_CLOCKS) ||
-        node->now_us - peer->received_us < FORWARD_LOOK_US / 2)
+    if (!peer || !(peer->features & FEATURE_CLOCKS))
         return;
-    clocks_ask(node, id, peer->received_us);
+    if (peer->clock_heard_us < peer->clock_asked_us) // a probe is under way
+        clocks_ask(node, id, 0);
+    else if (node->now_us - peer->clock_asked_us >= FORWARD_LOOK_US / 2)
+        clocks_ask(node, id, node->now_us);
+    else
+        return;
     peer_forwarded(node, id);
+}
+
+// Links are one-way. After a partition, the peer's messages can arrive for seconds while TCP still
+// holds ours, so only answers count.
+void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind)
+{
+    enum { FLAP_US = 10000000, AVOID_US = 3000000 };
+    struct peer *peer = peer_find(node, id);
+
+    if (!peer || !peer->forwarded_us ||
+        (peer->features & FEATURE_CLOCKS && !message_rows[kind].is_answer && kind != MESSAGE_CLOCK))
+        return;
+    if (peer_is_stuck(node, id)) {
+        if (peer->returned_us && node->now_us - peer->returned_us < FLAP_US)
+            peer->avoided_us = node->now_us + AVOID_US;
+        peer->returned_us = node->now_us;
+    }
+    peer->forwarded_us = 0;
 }
 
 static void extensions_send(struct node *node, const struct peer *peer, const uint64_t *ids,
@@ -140,7 +162,7 @@ void leases_upkeep(struct node *node)
 
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         peer->patience_us -= (peer->patience_us + PATIENCE_DECAY - 1) / PATIENCE_DECAY;
-        if (!peer->forwarded_us || !node_reachable(node, peer->id))
+        if (!node_reachable(node, peer->id))
             continue;
         if (peer_is_stuck(node, peer->id))
             coordinator_probe(node, peer->id);
@@ -150,6 +172,17 @@ void leases_upkeep(struct node *node)
 }
 
 // ---- the coordinator ----------------------------------------------------------------------------
+
+// The reply answers no question, so the peer takes no time from it.
+void long_message_heard(struct node *node, uint64_t from)
+{
+    const struct peer *peer = peer_find(node, from);
+    uint64_t asked_us = peer ? peer->clock_asked_us : 0;
+
+    clocks_ask(node, from, 0); // it limits the rate, and refreshes the reading for leases
+    if (peer && peer->clock_asked_us != asked_us)
+        node_send(node, from, &(struct message){.kind = MESSAGE_CLOCK, .op = UINT64_MAX / 2});
+}
 
 bool lease_admit(struct node *node, const struct origin *origin, const struct request *request)
 {

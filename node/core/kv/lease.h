@@ -24,10 +24,16 @@ bool lease_was_too_short(struct node *node, const struct forward *forward,
 // Makes a quiet coordinator say something, so that a busy one differs from a silent one.
 void coordinator_probe(struct node *node, uint64_t id);
 
+// A message of this kind has arrived from the peer, which may then owe no answer any more.
+void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind);
+
 // Extends the leases of coordinators that answer, and probes the peers that are stuck.
 void leases_upkeep(struct node *node);
 
 // ---- the coordinator
+
+// Part of a long message has arrived. The probes behind it wait, so this replies in their place.
+void long_message_heard(struct node *node, uint64_t from);
 
 // A request has been forwarded to this node. Returns false if it was refused for its lease.
 bool lease_admit(struct node *node, const struct origin *origin, const struct request *request);

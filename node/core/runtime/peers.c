@@ -11,9 +11,7 @@
 enum {
     PEERS_MAX = 4 * MEMBERS_MAX,
     STUCK_US = 500000,
-    STUCK_US_MAX = 5000000, // of a peer that cannot be probed, which is then tried again
-    FLAP_US = 10000000,     // a peer that is stuck twice within this time ..
-    AVOID_US = 3000000      // .. is passed over for this long after it has returned
+    STUCK_US_MAX = 5000000 // of a peer that cannot be probed, which is then tried again
 };
 
 struct peer *peer_find(const struct node *node, uint64_t id)
@@ -77,11 +75,6 @@ void peer_received(struct node *node, uint64_t id)
 
     if (!peer)
         return;
-    if (peer->forwarded_us > peer->received_us && peer_is_stuck(node, id)) {
-        if (peer->returned_us && node->now_us - peer->returned_us < FLAP_US)
-            peer->avoided_us = node->now_us + AVOID_US;
-        peer->returned_us = node->now_us;
-    }
     peer->received_us = node->now_us;
     speed_heard(&peer->speed);
 }
@@ -156,12 +149,12 @@ bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us)
     return peer && node->now_us - peer->received_us >= for_us + peer_distance_us(node, id);
 }
 
-// Returns for how long the peer has owed an answer without sending anything.
+// Returns for how long the peer has owed an answer (kv/lease.c).
 static uint64_t owed_us(const struct node *node, const struct peer *peer)
 {
     uint64_t age_us = node->now_us - peer->forwarded_us;
 
-    if (peer->forwarded_us <= peer->received_us || peer->forwarded_us <= peer->receiving_us)
+    if (peer->forwarded_us <= peer->receiving_us) // or 0: it has answered
         return 0;
     return peer->features & FEATURE_CLOCKS || age_us < STUCK_US_MAX ? age_us : 0;
 }
