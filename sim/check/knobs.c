@@ -227,6 +227,11 @@ static void releases_reconcile(uint64_t *at)
     at[KNOB_OLD] &= at[KNOB_MOVES_MS] ? 0 : all;
     at[KNOB_OLD_0_2] &= at[KNOB_REGIONS] || at[KNOB_PROCESSES] ? 0 : all & ~at[KNOB_OLD];
     at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
+    // Other regions join later, and a cluster that newer nodes have founded refuses older ones.
+    if (at[KNOB_REGIONS] && at[KNOB_OLD_0_3] && at[KNOB_FINALIZED])
+        at[KNOB_OLD_0_3] |= 1;
+    if (at[KNOB_REGIONS] && (at[KNOB_OLD_0_4] & all))
+        at[KNOB_OLD_0_4] |= 1;
     at[KNOB_OLD_0_4] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2] & ~at[KNOB_OLD_0_3];
     if (at[KNOB_OLD_0_3]) // it forwards requests to a node that is stopping
         at[KNOB_ROLLING] = 0;
