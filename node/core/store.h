@@ -551,7 +551,7 @@ enum { STORE_LOCKABLE_DELAY_MS = 2000 };
 // registers without members. The list is valid until the next store_sweep.
 struct store_lapsed {
     struct key key;       // the first such record of its group
-    uint32_t records;     // of the group that the sweep has passed from there on
+    uint32_t records;     // of the group from there on; 0: it has unneeded resets (counter.h)
     uint64_t deadline_ms; // of that record
     struct store_lapsed *next;
 };

@@ -5,9 +5,8 @@
 //     sum    u8 1, u64 actor and varint counter of the text that it is added to (0, 0: to none),
 //            u64 node, i64 amount
 //
-// A sum is all that one node has added to a text. What a key holds is its newest text and the sums
-// on it: so a counter goes on counting on both sides of a partition, and each increment counts
-// once.
+// A sum is all that one node has added to a text. A key's value is its newest text plus the sums
+// that count on it (counter.h), so a counter keeps counting on both sides of a partition.
 #ifndef NODE_DATA_TYPED_H
 #define NODE_DATA_TYPED_H
 
@@ -42,9 +41,6 @@ struct typed_view {
 };
 void typed_view(const struct version *versions, uint32_t count, struct typed_view *out);
 
-// The dot of the text to which increments are added; zero if there is none.
-struct dot typed_base(const struct version *versions, uint32_t count);
-
 // Who adds, and which sums are its own to fold into the next one. Two nodes that folded one sum
 // would count it twice; so would one that folded what it may get back from elsewhere.
 struct typed_adder {
@@ -63,7 +59,7 @@ struct typed_addition {
     bool unsettled;       // a sum was left alone for want of `settled`
 };
 
-// Adds to what the versions amount to. Those that are folded leave the list: the others stay, in
+// Adds to what the versions amount to. Those that are folded move behind *count; the others keep
 // their order. ERR_INVALID: the text is no number; ERR_TOO_LARGE: it would be beyond 64 bits.
 int typed_add(struct version *versions, uint32_t *count, const struct typed_adder *adder,
               int64_t amount, struct typed_addition *out);

@@ -16,7 +16,7 @@
     X(LAST_REPLICA_LOST, "last-replica-lost", LEVEL,                                               \
       "a write is lost after as many disks were lost as had acknowledged it")                      \
     X(QUORUM_LOST_DISK, "quorum-lost-disk", DESIGN,                                                \
-      "a counter, set or Redis read misses a write after its shard has lost a disk")               \
+      "a Redis read misses a write after its shard has lost a disk")                               \
     X(EARLY_EXPIRY, "early-expiry", DESIGN,                                                        \
       "a value expires early after a wrong clock that no majority could correct")                  \
     X(LATE_EXPIRY, "late-expiry", DESIGN, "a value outlives its expiry after a clock was wrong")   \
