@@ -173,7 +173,7 @@ static const struct option_row rows[] = {
     {.text = "staleness"},
     {"legs", "NAMES",
      "Latency model: lnkd-ssd, lnkd-disk, ymmr, or one DELAY for all legs, such as exp:1",
-     .read = choose_legs, .fallback = "lnkd-ssd", .repeat = OPTION_ONCE},
+     .read = choose_legs, .fallback = "lnkd-ssd", .repeat = OPTION_LAST},
     {"leg", "LEG=DELAY",
      "Delay of one leg: W (write), A (ack), R (read) or S (response); repeatable",
      .read = choose_leg, .repeat = OPTION_EACH},
