@@ -61,8 +61,9 @@ grep damaged requests && fail 'an archived file is marked as corrupt'
 rules 'archived 0000000001' 'denied 0000000002'
 says 8 restore $vault --to nothing
 has Forbidden
-says 0 backup $vault
-has 'new base'
+says 8 backup $vault
+has 'its cluster and key cannot be checked'
+says 0 backup $vault --full
 says 0 backup prune $vault --keep-daily 7
 has 'keeping this file'
 has '0 files removed'

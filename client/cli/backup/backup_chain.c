@@ -47,6 +47,7 @@ static int generation_survey(struct backup_chain *chain)
 static int label_load(struct backup_chain *chain, bool *out_was_pruned)
 {
     struct backup_set *set = &chain->set;
+    bool is_withheld = false;
 
     for (size_t i = set->count; i-- > 0;) {
         int err = backup_set_read(set, i, &chain->label, NULL, NULL);
@@ -60,8 +61,10 @@ static int label_load(struct backup_chain *chain, bool *out_was_pruned)
             return err_exit(err);
         }
         chain->is_broken = true;
+        is_withheld |= err == ERR_IO;
         backup_label_done(&chain->label);
     }
+    chain->is_unidentified = is_withheld;
     return 0;
 }
 

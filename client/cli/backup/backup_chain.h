@@ -13,6 +13,7 @@ struct backup_chain {
     // Its id is 0 if the next file is a base.
     struct backup_label label;
     bool is_broken;
+    bool is_unidentified; // no label was read, and the store refuses to serve some files
     bool has_point;
     uint64_t base_cost, changes_cost; // of restoring the first point, and the files after it
 };

@@ -411,6 +411,12 @@ int command_backup(struct cli *cli)
     int code = backup_chain_open(chain, cli->arguments[0], &options.keys);
     bool users_changed;
 
+    if (!code && chain->is_unidentified && !options.full) {
+        complain("backup: no file in %s can be read, so its cluster and key cannot be checked; "
+                 "nothing was written; make a file readable, or begin a new generation with --full",
+                 cli->arguments[0]);
+        code = err_exit(ERR_IO);
+    }
     if (!code)
         code = backup_cluster_check(backup.client, cli->arguments[0], &chain->label);
     backup.progress_ms = now_ms();
