@@ -62,7 +62,8 @@ static uint64_t group_limit(const char *root, const char *group, const char *fil
 
 uint64_t group_memory(const char *root, const char *group)
 {
-    return group_limit(root, group, "memory.max", "");
+    return lower(group_limit(root, group, "memory.max", ""),
+                 group_limit(root, group, "memory.high", ""));
 }
 
 uint64_t group_processors(const char *root, const char *group)

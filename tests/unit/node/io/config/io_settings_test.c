@@ -456,7 +456,7 @@ static void limit_write(const char *root, const char *group, const char *text)
 
 static void test_limits_of_groups(void **state)
 {
-    char root[FILES_PATH_SIZE];
+    char root[FILES_PATH_SIZE], high[FILES_PATH_SIZE + 32];
 
     (void)state;
     files_make_folder(root);
@@ -470,6 +470,10 @@ static void test_limits_of_groups(void **state)
     limit_write(root, "", "1500\n"); // a container's own
     assert_int_equal(group_memory(root, "/"), 1500);
     assert_int_equal(group_memory(root, "/slice/a"), 1500);
+    snprintf(high, sizeof high, "%s/slice/memory.high", root);
+    assert_true(files_write(high, slice_of_text("1200\n")));
+    assert_int_equal(group_memory(root, "/slice/a"), 1200);
+    assert_int_equal(group_memory(root, "/slice/b"), 1000);
     files_remove_folder(root);
 }
 
