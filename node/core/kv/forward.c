@@ -237,7 +237,11 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         return;
     if (lease_was_too_short(node, forward, answer, message->reply)) {
         op->round += 1; // a duplicate of the refusal must not repeat the write
-        forward_send(node, forward, answer);
+        answer->state = ANSWER_FAILED;
+        if (node_reachable(node, from)) // links are one-way, and ours may have broken meanwhile
+            forward_send(node, forward, answer);
+        else if (!forward_further(node, forward))
+            forward_nobody(node, forward);
         return;
     }
     answer->state = ANSWER_FAILED;
