@@ -14,6 +14,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/data/counter.h"
 
 #include <stdlib.h>
 
@@ -61,7 +62,17 @@ void retract_note_made(struct node *node, const struct op *op, struct dot dot)
     state->made[state->made_count++ % MADE_MAX] = (struct made){op_id_of(asking), dot};
 }
 
-// Increments that were added to the put have been acknowledged since, so the put stays with them.
+// Whether the version may be an increment or a change of expiry that was made on the put.
+static bool builds_on(const struct version *version, struct dot put)
+{
+    struct typed_sum sum;
+
+    if (typed_read_sum(version->value, &sum) == 0)
+        return dot_compare(sum.text, put) == 0;
+    return version_is_renewal(version) && !version_is_reset(version);
+}
+
+// Writes that build on the put have been acknowledged since, so the put stays with them.
 static int version_delete(struct node *node, const struct key *key, struct dot dot)
 {
     struct clock seen = clock_in(&node->arena);
@@ -69,7 +80,7 @@ static int version_delete(struct node *node, const struct key *key, struct dot d
     int err = store_read(node->store, key, &node->arena, &own);
 
     for (uint32_t i = 0; !err && bucket_is_typed(key->bucket) && i < own.object.count; i++) {
-        if (!typed_is_text(own.object.versions[i].value))
+        if (builds_on(&own.object.versions[i], dot))
             return 0;
     }
     clock_add(&seen, dot);
