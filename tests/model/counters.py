@@ -4,15 +4,18 @@
 
     counters.py [RUNS]    plays random schedules, with the rules intact and with each mistake
 
-One key lives on three owners and two fallback nodes. Any of them coordinates increments, puts and deletes. Messages
-are lost, repeated and delayed, nodes restart and lose their last writes, and fallback nodes erase their replicas.
-An amount is the set of its increments, so the checks can see which ones a total contains. They hold at every read:
+One key lives on three owners and two fallback nodes. Any of them coordinates increments, puts and
+deletes. Messages are lost, repeated and delayed, nodes restart and lose their last writes, and
+fallback nodes erase their replicas. An amount is the set of its increments, so the checks can see
+which ones a total contains. They hold at every read:
 
 - No increment counts twice.
 - An increment that a put or delete has seen does not count on any replica that has that write.
-- Any other increment counts, unless a put replaces it that is later, or that falls within its series of increments.
+- Any other increment counts, unless a put replaces it that is later, or that falls within its
+  series of increments.
 - After convergence, no reset remains without a sum that needs it.
 """
+
 import random
 import sys
 from collections import Counter
@@ -62,30 +65,47 @@ class State:
     context: Amount = frozenset()
 
     def merge(self, other: 'State') -> 'State':
-        kept = {dot: version for one, two in ((self, other), (other, self)) for dot, version in one.versions.items()
-                if dot in two.versions or dot not in two.context}
+        kept = {
+            dot: version
+            for one, two in ((self, other), (other, self))
+            for dot, version in one.versions.items()
+            if dot in two.versions or dot not in two.context
+        }
         return State(dict(sorted(kept.items())), self.context | other.context)
 
     def text(self) -> Dot | None:
-        texts = [(version.stamp, dot) for dot, version in self.versions.items() if isinstance(version, Text)]
+        texts = [
+            (version.stamp, dot)
+            for dot, version in self.versions.items()
+            if isinstance(version, Text)
+        ]
         return max(texts)[1] if texts else None
 
     def sums(self) -> dict[Dot, Sum]:
         return {dot: version for dot, version in self.versions.items() if isinstance(version, Sum)}
 
     def resets(self) -> dict[Dot, Reset]:
-        return {dot: version for dot, version in self.versions.items() if isinstance(version, Reset)}
+        return {
+            dot: version for dot, version in self.versions.items() if isinstance(version, Reset)
+        }
 
     def seen(self, origin: Dot) -> tuple[Dot, ...]:
-        entries = [entry for reset in self.resets().values() for entry in reset.seen if entry[0] == origin]
+        entries = [
+            entry for reset in self.resets().values() for entry in reset.seen if entry[0] == origin
+        ]
         return max(entries)[2] if entries else ()
 
     def removed(self, part: Sum) -> tuple[Dot, ...]:
-        return self.seen(part.origin) or tuple(dot for origin in part.merged for dot in self.seen(origin))
+        return self.seen(part.origin) or tuple(
+            dot for origin in part.merged for dot in self.seen(origin)
+        )
 
     def unneeded(self) -> list[Dot]:
-        return [dot for dot, reset in self.resets().items()
-                if not any(State({dot: reset}).removed(part) for part in self.sums().values())]
+        return [
+            dot
+            for dot, reset in self.resets().items()
+            if not any(State({dot: reset}).removed(part) for part in self.sums().values())
+        ]
 
 
 @dataclass
@@ -111,10 +131,12 @@ class Run:
         self.messages: list[tuple[Node, State]] = []
         self.used = self.random.choice([OWNERS, OWNERS + FALLBACKS, OWNERS + FALLBACKS])
         self.busy = self.random.choice(self.used) * self.random.choice([0, 6]) + self.used
-        self.erases, self.flushes = self.random.choice([.2, 1]), self.random.choice([.3, 1])
+        self.erases, self.flushes = self.random.choice([0.2, 1]), self.random.choice([0.3, 1])
         self.now = 0
         self.stamps: dict[Dot, int] = {}  # of the increments
-        self.first_stamps: dict[Dot, int] = {}  # of the oldest increment that has shared a sum with each
+        self.first_stamps: dict[Dot, int] = (
+            {}
+        )  # of the oldest increment that has shared a sum with each
         self.puts: dict[Dot, int] = {}
         self.replaced: dict[Dot, set[Dot]] = {}  # the increments that each put or delete has seen
 
@@ -126,7 +148,9 @@ class Run:
         for part in state.sums().values():
             removed = state.removed(part)
             if part.text != text and self.mistake != 'any-text':
-                is_later = text is None or (part.stamp if removed else part.first_stamp) > self.puts[text]
+                is_later = (
+                    text is None or (part.stamp if removed else part.first_stamp) > self.puts[text]
+                )
                 if not is_later or self.mistake == 'own-text':
                     continue
             total.update(part.amount)
@@ -140,9 +164,14 @@ class Run:
 
     def add(self, node: Node) -> None:
         state, dot = node.memory, self.mint(node)
-        folded = {old: part for old, part in state.sums().items()
-                  if part.text == state.text() and self.is_own(node, old) and not state.removed(part)}
-        origin, merged = dot, tuple(part.origin for part in folded.values() if self.mistake != 'no-merged')
+        folded = {
+            old: part
+            for old, part in state.sums().items()
+            if part.text == state.text() and self.is_own(node, old) and not state.removed(part)
+        }
+        origin, merged = dot, tuple(
+            part.origin for part in folded.values() if self.mistake != 'no-merged'
+        )
         if [old[0] for old in folded] == [node.actor]:
             origin, merged = next((part.origin, part.merged) for part in folded.values())
         amount = (dot, *(old for part in folded.values() for old in part.amount))
@@ -150,22 +179,34 @@ class Run:
         self.stamps[dot] = self.now
         self.first_stamps |= dict.fromkeys(amount, first_stamp)
         kept = {old: version for old, version in state.versions.items() if old not in folded}
-        self.write(node, kept | {dot: Sum(state.text(), amount, self.now, first_stamp, origin, merged)}, dot)
+        self.write(
+            node,
+            kept | {dot: Sum(state.text(), amount, self.now, first_stamp, origin, merged)},
+            dot,
+        )
 
     def replace(self, node: Node, is_put: bool) -> None:
         state, dot, reset_dot = node.memory, self.mint(node), self.mint(node)
-        seen = tuple((part.origin, old[1], part.amount) for old, part in state.sums().items()
-                     if not self.is_own(node, old))
+        seen = tuple(
+            (part.origin, old[1], part.amount)
+            for old, part in state.sums().items()
+            if not self.is_own(node, old)
+        )
         if self.mistake == 'no-reset' or (self.mistake == 'put-no-reset' and is_put):
             seen = ()
 
         def is_superseded(origin: Dot, counter: int) -> bool:
-            return any(last >= counter and (new[0] == origin[0] if node.name in OWNERS else new == origin)
-                       for new, last, _ in seen)
+            return any(
+                last >= counter and (new[0] == origin[0] if node.name in OWNERS else new == origin)
+                for new, last, _ in seen
+            )
 
         versions: dict[Dot, Text | Sum | Reset] = {
-            old: reset for old, reset in state.resets().items()
-            if self.mistake != 'drop-resets' and not all(is_superseded(*entry[:2]) for entry in reset.seen)}
+            old: reset
+            for old, reset in state.resets().items()
+            if self.mistake != 'drop-resets'
+            and not all(is_superseded(*entry[:2]) for entry in reset.seen)
+        }
         if seen:
             versions[reset_dot] = Reset(seen)
         if is_put:
@@ -176,17 +217,27 @@ class Run:
     def reap(self, node: Node) -> None:
         """The delay before a reset is deleted stands for the messages in flight."""
         disks = [self.nodes[name].disk for name in OWNERS]
-        has_fallback = any(self.nodes[name].memory.context for name in FALLBACKS) and self.mistake != 'reap-fallback'
+        has_fallback = (
+            any(self.nodes[name].memory.context for name in FALLBACKS)
+            and self.mistake != 'reap-fallback'
+        )
         for dot in node.memory.unneeded():
-            has_all = all(dot in disk.context and disk.context <= node.memory.context for disk in disks)
+            has_all = all(
+                dot in disk.context and disk.context <= node.memory.context for disk in disks
+            )
             if not self.messages and not has_fallback and (has_all or self.mistake == 'reap-early'):
                 kept = {old: version for old, version in node.memory.versions.items() if old != dot}
                 self.write(node, kept, self.mint(node))
 
     def settle(self, node: Node) -> None:
-        states = [state for name in OWNERS for state in (self.nodes[name].memory, self.nodes[name].disk)]
-        node.is_settled |= (not self.messages and all(state.context == node.memory.context for state in states)
-                            and not any(self.nodes[name].memory.context for name in FALLBACKS))
+        states = [
+            state for name in OWNERS for state in (self.nodes[name].memory, self.nodes[name].disk)
+        ]
+        node.is_settled |= (
+            not self.messages
+            and all(state.context == node.memory.context for state in states)
+            and not any(self.nodes[name].memory.context for name in FALLBACKS)
+        )
 
     def erase(self, node: Node) -> None:
         if all(node.memory.context <= self.nodes[name].disk.context for name in OWNERS):
@@ -202,8 +253,11 @@ class Run:
 
     def write(self, node: Node, versions: dict[Dot, Text | Sum | Reset], *dots: Dot) -> None:
         node.memory = State(versions, node.memory.context | set(dots))
-        self.messages += [(other, node.memory) for other in self.nodes.values()
-                          if other is not node and other.name in self.used and self.random.random() < .4]
+        self.messages += [
+            (other, node.memory)
+            for other in self.nodes.values()
+            if other is not node and other.name in self.used and self.random.random() < 0.4
+        ]
 
     def restart(self, node: Node) -> None:
         node.memory = node.disk
@@ -224,32 +278,42 @@ class Run:
 
     def is_right(self, state: State) -> bool:
         total, text = self.total(state), state.text()
-        replaced = {old for dot, seen in self.replaced.items() if dot in state.context for old in seen}
+        replaced = {
+            old for dot, seen in self.replaced.items() if dot in state.context for old in seen
+        }
         for dot in self.stamps.keys() & state.context | total.keys():
             if total[dot] not in (0, 1) or (total[dot] and dot in replaced):
                 return False
-            if not total[dot] and dot not in replaced and not (text and self.first_stamps[dot] < self.puts[text]):
+            if (
+                not total[dot]
+                and dot not in replaced
+                and not (text and self.first_stamps[dot] < self.puts[text])
+            ):
                 return False
         # A series that ended before a put does not count on it.
-        return not any(text and part.text != text and part.stamp < self.puts[text] and total[dot]
-                       for dot, part in state.sums().items())
+        return not any(
+            text and part.text != text and part.stamp < self.puts[text] and total[dot]
+            for dot, part in state.sums().items()
+        )
 
     def step(self) -> None:
         event, node = self.random.random(), self.nodes[self.random.choice(self.busy)]
-        if event < .3:
+        if event < 0.3:
             self.add(node)
-        elif event < .42:
-            self.replace(node, is_put=event < .35)
-        elif event < .6 and self.messages:
+        elif event < 0.42:
+            self.replace(node, is_put=event < 0.35)
+        elif event < 0.6 and self.messages:
             self.deliver()
-        elif event < .7:
+        elif event < 0.7:
             node.disk = node.memory
-        elif event < .76:
+        elif event < 0.76:
             self.restart(node)
         else:
-            if event < .92:
-                self.converge(''.join(name for name in self.nodes if self.random.random() < .8),
-                              self.random.random() < self.flushes)
+            if event < 0.92:
+                self.converge(
+                    ''.join(name for name in self.nodes if self.random.random() < 0.8),
+                    self.random.random() < self.flushes,
+                )
             for name in FALLBACKS if self.random.random() < self.erases else '':
                 self.erase(self.nodes[name])
             for name in OWNERS:

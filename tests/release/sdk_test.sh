@@ -17,9 +17,12 @@ need go mvn javac java
 
 cp -R tests/release/sdk "$TMPDIR/" && cd "$TMPDIR/sdk" || exit 1
 export AWS_EC2_METADATA_DISABLED=true CGO_ENABLED=0
-go mod tidy && go vet && go build -o clients . &&
-    mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies >mvn.log &&
-    javac -Xlint:all,-classfile,-path -Werror -cp 'target/dependency/*' Clients.java || { cat mvn.log; exit 1; }
+build() {
+    go mod tidy && go vet && go build -o clients . &&
+        mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies &&
+        javac -Xlint:all,-classfile,-path -Werror -cp 'target/dependency/*' Clients.java
+}
+build >build.log 2>&1 || { cat build.log && exit 1; }
 
 declare -A endpoints clients
 for api in dynamo redis; do
