@@ -7,7 +7,7 @@
 # Sources are found by wildcard; a new file, test or fuzzer needs no line here.
 #   folder/x.c            goes into that folder's archive
 #   folder/x_main.c       is a program, see PROGRAMS
-#   tests/KIND/.../x_test.c is a test program of that kind (unit, scenario, system, campaign, release)
+#   tests/KIND/.../x_test.c is a test program of that kind (unit, scenario, system, release)
 #   tests/fuzz/x_fuzz.c   is a fuzz target, replayed over tests/fuzz/corpus/x/ by `make test`
 #   folder/rules.mk       may add rules for generated headers (see GENERATED)
 
@@ -50,27 +50,29 @@ export LTO ?= $(if $(filter install deb release-check bench% profile,$(MAKECMDGO
 # T=word limits test targets to the programs whose name contains the word, and what is built to them.
 pick     = $(if $(T),$(foreach t,$1,$(if $(findstring $(T),$(notdir $t)),$t)),$1)
 programs = $(call pick,$(patsubst %.c,build/$1/%,$(call below,tests/$2,*_test.c)))
-# Campaigns are long: they run on build servers, in `make soak`, and when they are picked.
-# Without them some others are shorter, too. They have no sanitizers, which the unit tests and stories
-# of the same code have: they would take several times as long.
+# Campaigns run in CI, in `make soak`, and when they are picked. Most have no sanitizers, which the unit
+# tests and scenarios of the same code have: they would take several times as long.
 LONG     := $(filter true,$(CI))$(T)
-BRIEF    := $(if $(LONG),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50)
-LONGEST  := $(if $(LONG),$(call programs,release,campaign))
+# The tests in SIZED repeat random rounds. They run all of them when picked, and in `make release-check`.
+BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50)
+SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
+            unit/node/store/store_history_test unit/node/store/wal/store_sync_test) \
+            tests/system/kv/partition_test.sh tests/campaign/sim_dynamo_test.sh tests/campaign/sim_redis_test.sh
 UNIT     := $(strip $(call programs,asan,unit) $(call programs,asan,scenario) \
             $(call pick,$(patsubst %.c,build/asan/%,$(wildcard tests/fuzz/*_fuzz.c))))
-SYSTEM   := $(strip $(LONGEST) $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
+SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
 CHECKS   := $(call pick,$(filter-out %/files.sh,$(wildcard tests/check/*.sh)))
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
 
-RELEASE  := $(call programs,release,release) $(call pick,$(wildcard tests/release/*_test.sh))
+RELEASE  := $(call programs,release,release) $(call pick,$(wildcard tests/release/*_test.sh) $(SIZED))
 
 # Arguments for tests/run.sh, which builds the other configurations while the system tests run. Recipes
 # that use them begin with +, so that the builds can use all processors.
 before_release = $(if $(SYSTEM)$(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS)),\
     --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library \
-    $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests $(LONGEST))')
+    $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests)')
 before_tools   = $(if $(filter true,$(CI)),--before 'linters and optional tools' 'tests/deps.sh --extra')
 asan_goals     = $(strip $(if $(T),$(UNIT),cfg-tests) $(if $(filter %sim_asserts_test.sh,$(SYSTEM)),cfg-simulator))
 with_asan      = $(if $(asan_goals),--meanwhile 'sanitized build' '$(MAKE) CFG=asan $(asan_goals)')
@@ -111,8 +113,8 @@ test-system: deps ## run the tests that start real processes, with the release p
 
 release-check: deps ## before a release: old upgrades, packages, outside clients, campaigns; needs root
 	@tests/deps.sh --release
-	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 tests/run.sh \
-	    --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
+	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 \
+	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
 	    $(filter build/%,$(RELEASE))' $(RELEASE)
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
@@ -203,8 +205,7 @@ soak: deps ## run long campaigns: QUORATE_SOAK_SEEDS=50000 simulator seeds, ROUN
 	$(Q)$(MAKE) CFG=release cfg-helpers
 	$(Q)$(MAKE) CFG=plant cfg-simulator
 	$(Q)$(MAKE) CFG=asan cfg-simulator
-	$(Q)$(MAKE) CFG=release $(call programs,release,campaign)
-	$(Q)THOROUGH=yes tests/run.sh $(call programs,release,campaign) $(wildcard tests/campaign/*_test.sh)
+	$(Q)THOROUGH=yes tests/run.sh $(wildcard tests/campaign/*_test.sh)
 	$(Q)QUORATE_BIN=$(BIN) tests/soak.sh
 
 soak-cluster: deps ## run all features on five real nodes through an upgrade and faults; MINUTES=90
@@ -344,7 +345,7 @@ LIVE_PROGRAMS := $(foreach p,$(PROGRAMS),$(if $(wildcard $(lastword $(subst :, ,
 MAIN_SOURCES  := $(foreach p,$(LIVE_PROGRAMS),$(lastword $(subst :, ,$p)))
 TEST_MAINS    := $(call below,tests,*_main.c)
 SYSTEM_TESTS  := $(call below,tests/system,*_test.c)
-INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/campaign tests/release,*_test.c)
+INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/release,*_test.c)
 FUZZ_SOURCES  := $(wildcard tests/fuzz/*_fuzz.c)
 
 ARCHIVES     := $(foreach f,$(LIVE_FOLDERS),$(call archive,$f)) $(LLHTTP_LIB)
@@ -363,7 +364,7 @@ FUZZ_PROGRAMS := $(patsubst %.c,$(B)/%,$(FUZZ_SOURCES))
         cfg-everything cfg-objects cfg-install FORCE
 cfg-programs: $(BIN_PROGRAMS)
 cfg-simulator: $(B)/bin/quorate-sim
-cfg-tests: $(patsubst %.c,$(B)/%,$(filter-out tests/campaign/% tests/release/%,$(INSIDE_TESTS))) $(FUZZ_PROGRAMS)
+cfg-tests: $(patsubst %.c,$(B)/%,$(filter-out tests/release/%,$(INSIDE_TESTS))) $(FUZZ_PROGRAMS)
 cfg-system-tests: $(patsubst %.c,$(B)/%,$(SYSTEM_TESTS)) cfg-helpers
 cfg-helpers: $(patsubst %.c,$(B)/%,$(TEST_MAINS))
 cfg-fuzzers: $(FUZZ_PROGRAMS)
