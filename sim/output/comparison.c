@@ -32,6 +32,17 @@ static const char *scheme_name(const struct view *view, const struct view_case *
     return name;
 }
 
+// Whether a row must also name two other conditions, which a long name would push out of the table.
+static bool is_crowded(const struct view *view)
+{
+    unsigned others = 0;
+
+    for (enum label label = VIEW_FIRST + 1; label <= VIEW_LAST; label++)
+        others += view->varies[label] && label != LABEL_WORKLOAD && label != LABEL_THETA &&
+                  !view_is_own(label);
+    return others >= 2;
+}
+
 static const char *load_name(const struct view *view, const struct view_case *one)
 {
     const char *workload = view_label(view, one, LABEL_WORKLOAD);
@@ -42,6 +53,8 @@ static const char *load_name(const struct view *view, const struct view_case *on
         return "uniform load";
     if (strcmp(workload, "trace") == 0)
         return "the traced load";
+    if (is_zipf && is_crowded(view))
+        return arena_text(view->arena, "Zipfian %s", theta);
     return arena_text(view->arena, "%s load%s%s%s", is_zipf ? "Zipfian" : workload,
                       *theta ? " (theta " : "", theta, *theta ? ")" : "");
 }

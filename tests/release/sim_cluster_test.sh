@@ -85,7 +85,7 @@ holds "$(value parted.csv reads available) < 0.9" 'two nodes were cut off'
 
 # ---- what is refused
 refused 2 'unknown scheme' static ring -- --scheme circle
-refused 2 split 'by load' -- --scheme split
+refused 2 split 'by their load' -- --scheme split
 refused 2 nodes 128 -- --nodes 129
 refused 2 'power of two' -- --shards 100
 refused 2 'cannot exceed the replication factor' -- --r 4
