@@ -33,6 +33,7 @@ struct outcomes {
 
 struct tenant {
     enum method method;
+    enum condition condition;
     size_t extra_bytes;         // makes its records larger than RECORD_BYTES
     uint32_t first_node, nodes; // that it asks
     uint64_t next_key, keys;
@@ -78,7 +79,8 @@ static void ask(void *data, uint64_t who)
     request.key = slice_of(key, sizeof key);
     if (tenant->method == METHOD_PUT) {
         request.write.value = slice_of(value, RECORD_BYTES - KEY_BYTES + tenant->extra_bytes);
-        request.write.blind = BLIND_OVERWRITE;
+        request.write.condition = tenant->condition;
+        request.write.blind = tenant->condition ? BLIND_DEFAULT : BLIND_OVERWRITE;
     }
     request_send(run, who, &request);
 }
@@ -228,12 +230,15 @@ static void size_check(struct tenancy *run)
     quota_set(run, SIZED, (struct quota){.max_bytes = stored * RECORD_BYTES});
     check(host_start(run->sim, victim) == 0);
     observe(run, 4 * SETTLE_US);
+    expect(run, "blind puts refused after repair", each_key(run, METHOD_PUT).full, keys, keys);
+    run->tenants[SIZED].condition = CONDITION_PRESENT;
     seen = each_key(run, METHOD_PUT);
-    expect(run, "new keys refused after repair", seen.full, keys - stored, keys - stored);
-    expect(run, "overwrites in the full bucket", seen.done, stored, stored);
+    expect(run, "puts of new keys refused", seen.full, keys - stored, keys - stored);
+    expect(run, "conditional overwrites in the full bucket", seen.done, stored, stored);
     run->tenants[SIZED].extra_bytes = 1;
     expect(run, "larger values refused", each_key(run, METHOD_PUT).full, keys, keys);
     run->tenants[SIZED].extra_bytes = 0;
+    run->tenants[SIZED].condition = CONDITION_NONE;
     expect(run, "keys read from the full bucket", each_key(run, METHOD_GET).found, stored, stored);
     expect(run, "deletes in the full bucket", each_key(run, METHOD_DELETE).done, keys, keys);
     quota_set(run, SIZED, (struct quota){.max_bytes = fit * RECORD_BYTES});

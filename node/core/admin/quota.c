@@ -7,8 +7,9 @@
 // demand (Raghavan et al., "Cloud Control with Distributed Rate Limiting", 2007). Tokens arrive
 // once per upkeep, so that the items of a transaction tend to pass or fail together.
 //
-// A full bucket still takes a put that replaces at least as many bytes as it stores, so that a
-// client can renew or release a lease. Such a put waits for a read of its key.
+// A full bucket still takes a put with a condition or a causal context if it replaces at least as
+// many bytes as it stores, so that a client can renew or release a lease. Such a put waits for a
+// read of its key. Blind puts are always refused, which released programs can rely on.
 //
 // A report is a varint with the share of the key space that the sender has counted. For each bucket
 // there follow a u8 size, the name, and varints with the requests and the bytes.
@@ -162,21 +163,16 @@ int quota_check(struct node *node, struct slice bucket, bool stores, const char 
     return err;
 }
 
-// Whether a put replaces all versions of its key, whatever its causal context says.
-static bool replaces_all(const struct node *node, const struct request *put)
+// Whether a put has a condition under which it replaces all versions of its key.
+static bool replaces_all(const struct request *put)
 {
-    if (put->write.condition != CONDITION_NONE || put->write.has_token)
-        return put->write.condition != CONDITION_NONE && put->write.condition != CONDITION_ABSENT;
-    return put->write.blind == BLIND_OVERWRITE ||
-           (put->write.blind == BLIND_DEFAULT &&
-            (bucket_is_typed(put->bucket) ||
-             bucket_last_known(node, put->bucket)->conflict == CONFLICT_LWW));
+    return put->write.condition != CONDITION_NONE && put->write.condition != CONDITION_ABSENT;
 }
 
 static bool adds_data(struct node *node, const struct request *put, const struct object *stored)
 {
     struct clock seen = clock_in(&node->arena);
-    bool all = replaces_all(node, put), replaces = false;
+    bool all = replaces_all(put), replaces = false;
     size_t bytes = 0;
 
     if (!all && token_decode(put->write.token, put->bucket, put->key, &seen))
@@ -242,7 +238,7 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
                   (request->method == METHOD_PUT && !put_renews(request));
     bool counts = !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
     bool may_replace = request->method == METHOD_PUT && !prepares &&
-                       (request->write.has_token || replaces_all(node, request));
+                       (request->write.has_token || replaces_all(request));
     bool meets_full;
     struct meter *meter;
 

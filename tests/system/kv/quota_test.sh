@@ -58,8 +58,9 @@ has 'max-bytes 1'
 eventually ' 507 ' http '/kv/files/probe?blind=overwrite' -X PUT -d x
 SOON_HAS='quota of 1024 bytes' soon 3 put -b files --blind overwrite probe x
 says 3 put -b files small 12 # a sibling
-says 3 put -b files --blind overwrite small 123
-says 0 put -b files --blind overwrite small 34
+says 3 put -b files --blind overwrite small 34
+says 3 put -b files --if-present small 123
+says 0 put -b files --if-present small 34
 says 0 put -b other k v
 says 0 get -b files large
 says 0 del -b files large
@@ -70,8 +71,8 @@ gives OK redis MSET a 1 b 2 c 3
 gives 2 redis HSET h f 1 g 2
 says 0 bucket set '$redis.0' --max-bytes 1
 eventually OOM redis SET new 1
-gives OK redis SET a 1
-for command in 'SET a 12' 'MSET a 1 x 2' 'HSET h f 1 new 2' 'MSET x 1 y 2' \
+gives OK redis SET a 1 XX
+for command in 'SET a 1' 'SET a 12 XX' 'MSET a 1 x 2' 'HSET h f 1 new 2' 'MSET x 1 y 2' \
     'HSET x f 1 g 2' 'SADD x 1 2' 'INCR x' 'SETNX x 1' 'SET h 1' \
     'RENAME a x' 'RENAME h x' 'SET x 1 EX 100' 'COPY h c REPLACE'; do
     # shellcheck disable=SC2086
