@@ -57,7 +57,7 @@ LONG     := $(filter true,$(CI))$(T)
 BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50)
 SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
             unit/node/store/store_history_test unit/node/store/wal/store_sync_test) \
-            tests/system/kv/partition_test.sh tests/campaign/sim_dynamo_test.sh tests/campaign/sim_redis_test.sh
+            tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts dynamo redis)
 UNIT     := $(strip $(call programs,asan,unit) $(call programs,asan,scenario) \
             $(call pick,$(patsubst %.c,build/asan/%,$(wildcard tests/fuzz/*_fuzz.c))))
 SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
@@ -115,7 +115,9 @@ release-check: deps ## before a release: old upgrades, packages, outside clients
 	@tests/deps.sh --release
 	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 \
 	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
-	    $(filter build/%,$(RELEASE))' $(RELEASE)
+	    $(filter build/%,$(RELEASE))' \
+	    $(if $(filter %sim_asserts_test.sh,$(RELEASE)),--meanwhile 'sanitized build' '$(MAKE) CFG=asan cfg-simulator') \
+	    $(RELEASE)
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
 	$(Q)$(MAKE) CFG=release cfg-everything

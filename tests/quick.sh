@@ -3,8 +3,8 @@
 #
 # `make quick`: checks the files that differ from BASE, which is the upstream branch or else HEAD.
 #   quick.sh UNIT_TEST...
-# It always runs the given tests and a few dozen seeds. The changed files select the static checks and
-# the system tests.
+# It always runs the scenarios and a few dozen seeds. The changed files select the static checks, the
+# system tests, and those of the given unit and fuzz tests that belong to a changed component.
 set -u
 cd "$(dirname "$0")/.." || exit 1
 
@@ -35,6 +35,18 @@ system_tests_of() {
     esac
 }
 
+# unit_tests_of FILE: prints the paths, below tests, of the tests for the file's component.
+unit_tests_of() {
+    case $1 in
+    *.md) ;;
+    base/* | tests/lib/* | node/data/* | Makefile) echo unit/ fuzz/ ;;
+    tests/unit/* | tests/fuzz/*) dirname "${1#tests/}" | sed 's#/corpus.*##' ;;
+    node/core/*) echo unit/node/core/ ;;
+    node/*/*) echo "unit/$(cut -d / -f 1,2 <<<"$1")/" fuzz/ ;;
+    sim/* | gossip/* | client/* | net/*) echo "unit/${1%%/*}/" fuzz/ ;;
+    esac
+}
+
 base=$(git merge-base HEAD "${BASE:-@{upstream\}}" 2>/dev/null || git rev-parse --verify -q "${BASE:-HEAD}") || {
     echo "make quick compares with the git commit ${BASE:-HEAD}, which does not exist here" >&2
     exit 2
@@ -57,11 +69,15 @@ while read -r test; do
     left+=("$(basename "$(dirname "$test")")")
 done < <(find tests/system -name '*_test.c' -o -name '*_test.sh' | sort)
 
+components=$(while read -r file; do unit_tests_of "$file"; done <<<"$changed" | xargs echo scenario/ |
+    xargs printf '/tests/%s\n')
+mapfile -t units < <(printf '%s\n' "$@" | grep -F -e "$components")
+
 CHECK_ONLY=$changed tests/run.sh \
     --before 'release build' "make CFG=release cfg-programs cfg-library cfg-helpers ${built[*]}" \
-    --meanwhile 'sanitized build' 'make CFG=asan cfg-tests' "${checks[@]}" "$@" "${system[@]}"
+    --meanwhile 'sanitized build' "make CFG=asan ${units[*]}" "${checks[@]}" "${units[@]}" "${system[@]}"
 status=$?
 echo "Files changed since ${base:0:8}: $(grep -c . <<<"$changed"). BASE=COMMIT compares with another commit."
-echo "Left out: formatting and linting of other files, the campaigns, and ${#left[@]} system tests"
-printf '%s\n' "${left[@]}" | uniq | xargs echo '  in' | sed 's/$/. make test CI=true runs them all./'
+echo "Left out: formatting and linting of other files, the campaigns, $(($# - ${#units[@]})) unit and fuzz tests,"
+printf '%s\n' "${left[@]}" | uniq | xargs echo "and ${#left[@]} system tests in" | sed 's/$/. make test CI=true runs them all./'
 exit $status

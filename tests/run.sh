@@ -204,7 +204,7 @@ choose_lanes() {
         */sim_report_*) waiting+=("$program") ;; # a browser
         */unit/client/* | */unit/net/*) sockets+=("$program") ;;
         tests/*/sim_*.sh | tests/*/plants_* | tests/*/deb_* | tests/check/*) long+=("$program") ;;
-        */install_test.sh | */cost_test | */tests/release/*_test) long+=("$program") ;;
+        */sim_check_test | */scenario_test | */install_test.sh | */cost_test | */tests/release/*_test) long+=("$program") ;;
         *tests/system/* | tests/campaign/*.sh | tests/release/*.sh) waiting+=("$program") ;;
         *) short+=("$program") ;;
         esac

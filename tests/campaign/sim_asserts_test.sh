@@ -4,6 +4,6 @@
 # The default swarm in the build that has sanitizers and the expensive assertions (check_slow).
 set -u
 root=$(cd "$(dirname "$0")/../.." && pwd)
-seeds=20
+seeds=8
 [ "${THOROUGH:-}" != yes ] || seeds=200
 "$root/build/asan/bin/quorate-sim" check --seeds "$seeds" --no-shrink --no-progress

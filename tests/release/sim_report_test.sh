@@ -55,7 +55,7 @@ if [ -x "$sim" ]; then
     files=("$work/real.html" "$work/quorums.html" "$work/cluster.html" "$work/script.html" "${files[@]}")
 fi
 
-timeout 250 node tests/campaign/sim_report.js chromium "$work/report.png" "${files[@]}" || {
+timeout 250 node tests/release/sim_report.js chromium "$work/report.png" "${files[@]}" || {
     echo "the browser found faults ($?)"
     failed=1
 }
