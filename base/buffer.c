@@ -35,14 +35,20 @@ void buffer_add_format(struct buffer *buffer, const char *format, ...)
 {
     va_list args;
     va_list again;
+    char brief[128]; // most texts fit, and are then formatted only once
+    char *end;
     int size;
 
     va_start(args, format);
     va_copy(again, args);
-    size = vsnprintf(NULL, 0, format, args);
+    size = vsnprintf(brief, sizeof brief, format, args);
     va_end(args);
     check(size >= 0);
-    vsnprintf((char *)buffer_reserve(buffer, (size_t)size + 1), (size_t)size + 1, format, again);
+    end = (char *)buffer_reserve(buffer, (size_t)size + 1);
+    if ((size_t)size < sizeof brief)
+        memcpy(end, brief, (size_t)size + 1);
+    else
+        vsnprintf(end, (size_t)size + 1, format, again);
     va_end(again);
     buffer->size += (size_t)size;
 }

@@ -16,7 +16,9 @@ void json_comma(struct buffer *out)
 void json_name(struct buffer *out, const char *name)
 {
     json_comma(out);
-    buffer_add_format(out, "\"%s\":", name);
+    buffer_add_u8(out, '"');
+    buffer_add_slice(out, slice_of_text(name));
+    buffer_add(out, "\":", 2);
 }
 
 void json_name_given(struct buffer *out, struct slice name)
