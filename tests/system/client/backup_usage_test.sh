@@ -46,8 +46,9 @@ says 0 backup prune old --keep-daily 2
 has '0000000001.base.zst: keeping this file'
 rm -f old/0000000002.base.zst
 ln -s "$TMPDIR/a-disk-that-is-not-mounted" old/0000000002.base.zst
-says 0 backup old
-has 'new base'
+says 8 backup old
+has 'its cluster and key cannot be checked'
+says 0 backup old --full
 rm -r old/0000000001.base.zst
 says 0 backup prune old --before 0s
 says 0 backup verify old
