@@ -63,7 +63,7 @@ void json_text(struct buffer *out, const char *name, const char *text)
 {
     struct slice slice = slice_of_text(text);
 
-    json_name(out, name);
+    value_begin(out, name);
     if (text_is_utf8(slice))
         text_add_json(out, slice);
     else

@@ -24,6 +24,7 @@ logged() {
 # finds NAME...: these are the findings, in this order.
 finds() {
     says "$((${#} ? 7 : 0))" access check --format json
+    [[ $out != *'(null)'* ]] || fail "an element of a list has a name: $out"
     out=$(grep -o '"finding":"[a-z_]*' <<<"$out" | cut -d'"' -f4 | xargs)
     [ "$out" = "$*" ] || fail "findings: '$out' instead of '$*'"
 }
