@@ -72,7 +72,8 @@ enum quorate_event_type {
     QUORATE_EVENT_PLAIN,  /* another bucket, or a raw feed */
     QUORATE_EVENT_STRING, /* a string, or a counter as decimal digits */
     QUORATE_EVENT_HASH,
-    QUORATE_EVENT_SET
+    QUORATE_EVENT_SET,
+    QUORATE_EVENT_ZSET /* a sorted set; the value is the member's score */
 };
 
 /* Fields that an event does not use are zero. */

@@ -37,7 +37,8 @@ struct quorate_keys_options {
 enum quorate_kind {
     QUORATE_KIND_TEXT, /* a string or a counter */
     QUORATE_KIND_SET,
-    QUORATE_KIND_HASH
+    QUORATE_KIND_HASH,
+    QUORATE_KIND_ZSET /* a sorted set */
 };
 
 /* The `listing` field of a result. */

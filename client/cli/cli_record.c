@@ -178,10 +178,15 @@ static int complaint(struct json_reading *reading, const char *name, const char 
     return ERR_INVALID;
 }
 
+static const char *kind_name(enum group_kind kind)
+{
+    return kind == GROUP_SET ? "set" : kind == GROUP_SORTED ? "zset" : "hash";
+}
+
 static const char *key_name(const struct record *record)
 {
     if (record->kind != GROUP_TEXT)
-        return record->kind == GROUP_SET ? "set" : "hash";
+        return kind_name(record->kind);
     return record->key_name ? record->key_name : "key";
 }
 
@@ -265,6 +270,8 @@ static enum group_kind kind_of(const struct record *record, const struct json *o
         return GROUP_TEXT;
     if (json_find(object, "set") && json_find(object, "member"))
         return GROUP_SET;
+    if (json_find(object, "zset") && json_find(object, "member"))
+        return GROUP_SORTED;
     return json_find(object, "hash") && json_find(object, "field") ? GROUP_HASH : GROUP_TEXT;
 }
 
@@ -283,7 +290,7 @@ static int names_add(struct json_reading *reading, const struct json *object)
     record->key_size = record->bytes.size - record->key_at;
     record->field_at = record->bytes.size;
     if (!err && record->kind != GROUP_TEXT)
-        err = member_add(reading, object, record->kind == GROUP_SET ? "member" : "field",
+        err = member_add(reading, object, record->kind != GROUP_HASH ? "member" : "field",
                          "field_encoding");
     record->field_size = record->bytes.size - record->field_at;
     return err;
@@ -400,11 +407,11 @@ void record_write_json(const struct quorate_item *item, bool compact, struct buf
 static void names_write(struct quorate_key key, enum group_kind kind, struct quorate_bytes name,
                         struct buffer *out)
 {
-    bool is_set = kind == GROUP_SET;
+    bool is_set = kind != GROUP_HASH;
 
     json_bytes(out, (struct json_bytes){"bucket", "bucket_encoding", false},
                slice_of(key.bucket.data, key.bucket.size));
-    json_bytes(out, (struct json_bytes){is_set ? "set" : "hash", "key_encoding", false},
+    json_bytes(out, (struct json_bytes){kind_name(kind), "key_encoding", false},
                slice_of(key.key.data, key.key.size));
     json_bytes(out, (struct json_bytes){is_set ? "member" : "field", "field_encoding", false},
                slice_of(name.data, name.size));
@@ -418,7 +425,7 @@ void record_write_names(struct quorate_key key, struct buffer *out)
         group_decode(slice_of(key.key.data, key.key.size), &group, &rest) == 0) {
         key.key = quorate_bytes(group.data, group.size);
         if (rest.size) {
-            names_write(key, rest.data[0] == GROUP_SET ? GROUP_SET : GROUP_HASH,
+            names_write(key, (enum group_kind)rest.data[0],
                         quorate_bytes(rest.data + 1, rest.size - 1), out);
             return;
         }
@@ -431,7 +438,7 @@ void record_write_part(struct quorate_key key, enum group_kind kind,
 {
     json_open(out, NULL, '{');
     names_write(key, kind, part->name, out);
-    if (kind == GROUP_HASH)
+    if (kind != GROUP_SET)
         value_write(&(struct quorate_value){.value = part->value, .expires_ms = part->expires_ms},
                     compact, out);
     else if (part->expires_ms)

@@ -11,6 +11,7 @@
 //          "values": [{"value": ..., "encoding": ..., "expires_ms": ...}, ...]
 //          Of a set there is an object for each member, {"bucket": ..., "set": ..., "member": ...},
 //          and of a hash {"bucket": ..., "hash": ..., "field": ..., "value": ...}.
+//          A sorted set has {"bucket": ..., "zset": ..., "member": ..., "value": SCORE}.
 //          An object with "rules" is no record: it says how its bucket is set, see cli_rules.h
 #ifndef CLIENT_CLI_CLI_RECORD_H
 #define CLIENT_CLI_CLI_RECORD_H

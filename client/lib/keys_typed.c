@@ -73,9 +73,10 @@ static void key_add(struct typed_keys *keys, struct slice group, struct slice re
     keys->keys[keys->count] =
         (struct quorate_key){bytes_of_slice(arena_copy(arena, slice_of_bytes(keys->bucket))),
                              bytes_of_slice(arena_copy(arena, group))};
-    keys->kinds[keys->count++] = rest.size == 0              ? QUORATE_KIND_TEXT
-                                 : rest.data[0] == GROUP_SET ? QUORATE_KIND_SET
-                                                             : QUORATE_KIND_HASH;
+    keys->kinds[keys->count++] = rest.size == 0                 ? QUORATE_KIND_TEXT
+                                 : rest.data[0] == GROUP_SET    ? QUORATE_KIND_SET
+                                 : rest.data[0] == GROUP_SORTED ? QUORATE_KIND_ZSET
+                                                                : QUORATE_KIND_HASH;
 }
 
 // Takes the keys of a page up. The next one is larger the more keys there were in it.

@@ -32,7 +32,7 @@ static_assert((int)QUORATE_BLIND_SIBLINGS == (int)BLIND_SIBLINGS &&
                   (int)QUORATE_BLIND_OVERWRITE == (int)BLIND_OVERWRITE,
               "blind writes");
 static_assert((int)QUORATE_GAP == ERR_GAP && (int)QUORATE_EVENT_MARK == FEED_MARK &&
-                  (int)QUORATE_EVENT_SET == FEED_SET,
+                  (int)QUORATE_EVENT_ZSET == FEED_ZSET,
               "the change feed");
 
 const char *quorate_err_name(int err)

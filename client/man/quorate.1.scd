@@ -132,7 +132,7 @@ key's causal context. Colour and progress appear only on terminals.
 	temporary file in *TMPDIR*.
 
 *load --from-redis* [USER@]HOST:PORT
-	Copies the strings, hashes and sets of a Redis server or of all masters of its cluster, with their expiry times. Database _n_
+	Copies the strings, hashes, sets and sorted sets of a Redis server or of all masters of its cluster, with their expiry times. Database _n_
 	goes to the bucket _$redis.n_. The password is taken from *REDISCLI_AUTH*. Keys of other types and
 	databases above 15 are counted as _unsupported_ and cause exit code 2, unless *--partial* is given.
 	So does a source that is incomplete, or that evicts or moves keys during the copy.

@@ -107,7 +107,7 @@ export interface KeyEvent {
     /** From 0 to 65535, and constant for a key. */
     hash: number;
     /** In a typed bucket, where each field and member has its own events. */
-    type?: 'string' | 'hash' | 'set';
+    type?: 'string' | 'hash' | 'set' | 'zset';
     field?: string | Buffer;
 }
 

@@ -25,7 +25,7 @@ function eventOf({ event: kind, ...event }, entryOf) {
     const shown = { kind, key: textOrBytes(key), hash };
     if (type)
         shown.type = type;
-    if (type === 'hash' || type === 'set')
+    if (type === 'hash' || type === 'set' || type === 'zset')
         shown.field = textOrBytes(field);
     if (kind === 'put')
         shown.entry = entryOf({ found: true, values, context, replies: 1, r: 1, unanimous: true });

@@ -219,6 +219,7 @@ struct store_range {
     struct key_span span; // of a table: within the shard
     uint32_t items_max;   // at least 1
     size_t bytes_max;     // stops once keys and values exceed it
+    bool by_score;        // the span and the keys of the result are aliases (data/sorted/score.h)
 };
 
 // Reads the objects with versions that the index proposes, in the order of the span. If `more` is

@@ -23,8 +23,9 @@ enum {
 };
 
 // What the rest of a record in "$redis." begins with. A text has no rest.
-enum group_kind { GROUP_TEXT = 0, GROUP_HASH = 'h', GROUP_SET = 's' };
+enum group_kind { GROUP_TEXT = 0, GROUP_HASH = 'h', GROUP_SET = 's', GROUP_SORTED = 'z' };
 enum { GROUP_LIFETIME = 'e' }; // the expiry register (expiry/lifetime.h), which clients never see
+enum { GROUP_ALIAS = 'Z' };    // a member's name in score order (sorted/score.h)
 
 // For front ends and clients. The core and the store use bucket_class_of.
 bool bucket_is_redis(struct slice bucket);

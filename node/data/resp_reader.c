@@ -18,7 +18,7 @@ static int token_read(struct reader *bytes, struct resp_token *token)
     token->text = slice_of(bytes->at, (size_t)(end - 1 - bytes->at));
     token->is_null = token->type == '_';
     bytes->at = end + 1;
-    if (token->type == '+' || token->type == '-' || token->is_null)
+    if (token->type == '+' || token->type == '-' || token->type == ',' || token->is_null)
         return 0;
     if (!typed_integer(token->text, &token->number))
         return ERR_PROTOCOL;

@@ -7,11 +7,14 @@
 #include "base/err.h"
 #include "node/data/typed.h"
 
+enum { HAS_RESTS = 1, HAS_SCORED = 2 };
+
 static uint64_t *place_of(struct tally *tally, enum group_kind kind)
 {
-    return kind == GROUP_HASH  ? &tally->fields
-           : kind == GROUP_SET ? &tally->members
-                               : &tally->texts;
+    return kind == GROUP_HASH     ? &tally->fields
+           : kind == GROUP_SET    ? &tally->members
+           : kind == GROUP_SORTED ? &tally->scored
+                                  : &tally->texts;
 }
 
 void tally_note(struct tally *tally, const struct key *key, const struct version *versions,
@@ -41,10 +44,12 @@ uint64_t tally_of(const struct tally *tally, enum group_kind kind)
 void tallied_encode(const struct tallied *tallied, struct buffer *out)
 {
     buffer_add_u8(out, (uint8_t)tallied->state);
-    buffer_add_u8(out, tallied->rests);
+    buffer_add_u8(out, (tallied->rests ? HAS_RESTS : 0) | (tallied->tally.scored ? HAS_SCORED : 0));
     buffer_add_varint(out, tallied->tally.texts);
     buffer_add_varint(out, tallied->tally.fields);
     buffer_add_varint(out, tallied->tally.members);
+    if (tallied->tally.scored)
+        buffer_add_varint(out, tallied->tally.scored);
     buffer_add_u64(out, tallied->tally.digest);
     clock_encode(&tallied->clock, out);
 }
@@ -53,16 +58,18 @@ int tallied_decode(struct reader *reader, struct arena *arena, struct tallied *o
 {
     struct tallied tallied = {.clock = clock_in(arena)};
     uint8_t state = reader_u8(reader);
-    uint8_t rests = reader_u8(reader);
+    uint8_t flags = reader_u8(reader);
 
     tallied.tally.texts = reader_varint(reader);
     tallied.tally.fields = reader_varint(reader);
     tallied.tally.members = reader_varint(reader);
+    tallied.tally.scored = flags & HAS_SCORED ? reader_varint(reader) : 0;
     tallied.tally.digest = reader_u64(reader);
-    if (state > TALLIED_NOT || rests > 1 || reader->failed || clock_decode(reader, &tallied.clock))
+    if (state > TALLIED_NOT || (flags & ~HAS_RESTS) != (tallied.tally.scored ? HAS_SCORED : 0) ||
+        reader->failed || clock_decode(reader, &tallied.clock))
         return ERR_PROTOCOL;
     tallied.state = (enum tallied_state)state;
-    tallied.rests = rests;
+    tallied.rests = flags & HAS_RESTS;
     *out = tallied;
     return 0;
 }

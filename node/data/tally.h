@@ -11,6 +11,7 @@
 struct tally {
     uint64_t texts, fields, members; // those that show a value
     uint64_t digest;                 // over keys and dots of all versions: XOR
+    uint64_t scored;                 // members of a sorted set
 };
 
 // A record comes (one: 1) or goes (-1). Versions that have expired are left out.
@@ -35,7 +36,8 @@ struct tallied {
     struct clock clock; // of the shard, as of counting
 };
 
-//   u8 state, u8 rests, varint texts, fields, members, u64 digest, clock
+//   u8 state, u8 flags (1 rests, 2 scored), varint texts, fields, members, with 2: varint scored,
+//   u64 digest, clock
 void tallied_encode(const struct tallied *tallied, struct buffer *out);
 
 // With the clock in the arena. ERR_PROTOCOL for anything but the above; needs not be the reader's

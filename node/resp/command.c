@@ -11,6 +11,7 @@
 #include "node/resp/rename.h"
 #include "node/resp/scan.h"
 #include "node/resp/script/api.h"
+#include "node/resp/sorted/api.h"
 #include "node/resp/text.h"
 #include "node/resp/winner.h"
 
@@ -130,6 +131,29 @@ const struct command commands[] = {
     {"unwatch", 1, 0, 0, 0, 0, watched_unwatch},
     {"wait", 3, 0, 0, 0, ALL, info_wait},
     {"watch", -2, 1, -1, 1, NOW | COMMAND_ALONE, watched_watch},
+    {"zadd", -4, 1, 1, 1, CHANGES, sorted_zadd},
+    {"zcard", 2, 1, 1, 1, KEEPS, sorted_zcard},
+    {"zcount", 4, 1, 1, 1, KEEPS, sorted_range},
+    {"zincrby", 4, 1, 1, 1, CHANGES, sorted_zincrby},
+    {"zlexcount", 4, 1, 1, 1, KEEPS, sorted_range},
+    {"zmscore", -3, 1, 1, 1, 0, sorted_zmscore},
+    {"zpopmax", -2, 1, 1, 1, CHANGES, sorted_pop},
+    {"zpopmin", -2, 1, 1, 1, CHANGES, sorted_pop},
+    {"zrandmember", -2, 1, 1, 1, KEEPS, pick_zrandmember},
+    {"zrange", -4, 1, 1, 1, KEEPS, sorted_range},
+    {"zrangebylex", -4, 1, 1, 1, KEEPS, sorted_range},
+    {"zrangebyscore", -4, 1, 1, 1, KEEPS, sorted_range},
+    {"zrank", -3, 1, 1, 1, KEEPS, sorted_rank},
+    {"zrem", -3, 1, 1, 1, WRITES, sorted_zrem},
+    {"zremrangebylex", 4, 1, 1, 1, CHANGES, sorted_range},
+    {"zremrangebyrank", 4, 1, 1, 1, CHANGES, sorted_range},
+    {"zremrangebyscore", 4, 1, 1, 1, CHANGES, sorted_range},
+    {"zrevrange", -4, 1, 1, 1, KEEPS, sorted_range},
+    {"zrevrangebylex", -4, 1, 1, 1, KEEPS, sorted_range},
+    {"zrevrangebyscore", -4, 1, 1, 1, KEEPS, sorted_range},
+    {"zrevrank", -3, 1, 1, 1, KEEPS, sorted_rank},
+    {"zscan", -3, 1, 1, 1, KEEPS, scan_zscan},
+    {"zscore", 3, 1, 1, 1, 0, sorted_zscore},
     {0},
 };
 

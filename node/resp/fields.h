@@ -32,5 +32,6 @@ void set_sdiff(struct task *task);
 void pick_spop(struct task *task);
 void pick_srandmember(struct task *task);
 void pick_hrandfield(struct task *task);
+void pick_zrandmember(struct task *task);
 
 #endif

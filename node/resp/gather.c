@@ -2,6 +2,7 @@
 #include "node/resp/gather.h"
 
 #include "base/err.h"
+#include "node/data/sorted/score.h"
 
 #include <stdlib.h>
 
@@ -91,6 +92,17 @@ static int written_first(const void *a, const void *b)
     return slice_compare(one->rest, other->rest);
 }
 
+static int lowest_first(const void *a, const void *b)
+{
+    const struct record *one = *(const struct record *const *)a;
+    const struct record *other = *(const struct record *const *)b;
+    double left = 0, right = 0;
+
+    (void)score_parse(one->view.text, &left);
+    (void)score_parse(other->view.text, &right);
+    return left < right ? -1 : left > right ? 1 : slice_compare(one->rest, other->rest);
+}
+
 // Small hashes and sets are shown in the order in which they were written, as programs are used to.
 void gathered_sort(struct gathered *group)
 {
@@ -100,7 +112,8 @@ void gathered_sort(struct gathered *group)
         return;
     for (uint32_t i = 0; i < group->count; i++, record = record->next)
         records[i] = record;
-    qsort(records, group->count, sizeof records[0], written_first);
+    qsort(records, group->count, sizeof records[0],
+          gathered_kind(group) == GROUP_SORTED ? lowest_first : written_first);
     for (uint32_t i = 0; i + 1 < group->count; i++)
         records[i]->next = records[i + 1];
     records[group->count - 1]->next = NULL;

@@ -43,7 +43,7 @@ struct gather {
 // arguments.
 void gather_start(struct task *task, const struct gather *wish);
 
-// What a group is, by its first record: GROUP_TEXT, GROUP_HASH, GROUP_SET; -1: nothing.
+// What a group is, by its first record: an enum group_kind; -1: nothing.
 int gathered_kind(const struct gathered *group);
 
 // The hash or set (`only`) under the key of that number; without records where there is nothing.
@@ -62,7 +62,7 @@ void gather_place(struct task *task, struct slice rest, uint8_t out[TREE_KEY_SIZ
 // Records of all keys.
 uint32_t gather_count(const struct gather *gather);
 
-// Puts the records of a small group into the order in which they were written.
+// Puts the records of a small group into the order in which they were written, or by score.
 void gathered_sort(struct gathered *group);
 
 #endif

@@ -14,6 +14,8 @@ const char *key_type_name(int kind)
         return "hash";
     case GROUP_SET:
         return "set";
+    case GROUP_SORTED:
+        return "zset";
     default:
         return "none";
     }

@@ -10,7 +10,7 @@ void key_type(struct task *task);
 void key_del(struct task *task);
 void key_delete_one(struct task *task); // the key in the first argument
 
-// "string", "hash", "set" or "none", of gathered_kind.
+// "string", "hash", "set", "zset" or "none", of gathered_kind.
 const char *key_type_name(int kind);
 
 #endif

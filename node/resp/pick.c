@@ -55,7 +55,7 @@ static void answer_picked(struct task *task)
             resp_array(out, 2);
         resp_text(out, record_name(pick->picked[i]));
         if (pick->with_values)
-            resp_view(out, &pick->picked[i]->view);
+            resp_value(out, task->kind, &pick->picked[i]->view);
     }
     task_done(task);
 }
@@ -226,7 +226,8 @@ static bool arguments_read(struct task *task, struct pick *pick)
 
     pick->has_count = task->count > 2;
     pick->with_values =
-        task->kind == GROUP_HASH && task->count == 4 && word_is(task->args[3], "withvalues");
+        task->kind != GROUP_SET && task->count == 4 &&
+        word_is(task->args[3], task->kind == GROUP_HASH ? "withvalues" : "withscores");
     if (task->count > 3 && !pick->with_values)
         say_syntax(task);
     else if (pick->pops && pick->has_count && (!typed_integer(task->args[2], &count) || count < 0))
@@ -268,4 +269,9 @@ void pick_srandmember(struct task *task)
 void pick_hrandfield(struct task *task)
 {
     pick_start(task, GROUP_HASH, false);
+}
+
+void pick_zrandmember(struct task *task)
+{
+    pick_start(task, GROUP_SORTED, false);
 }

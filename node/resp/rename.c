@@ -18,6 +18,7 @@
 #include "node/resp/rename.h"
 
 #include "base/err.h"
+#include "node/data/sorted/score.h"
 #include "node/resp/lock.h"
 #include "node/resp/rewrite.h"
 
@@ -257,7 +258,7 @@ static size_t source_keep(struct task *task, const struct gathered *source)
     }
     qsort(rename->names, rename->count, sizeof *rename->names, name_compare);
     arena_done(&task->pages);
-    return longest;
+    return longest + (kind_of(rename->records) == GROUP_SORTED ? SCORE_SIZE : 0);
 }
 
 static bool is_mixed(const struct gathered *source)

@@ -238,7 +238,7 @@ static void answer_records(struct task *task)
 {
     const struct scan *scan = task->state;
     const struct gathered *group = gathered_of(task, 0);
-    bool is_hash = task->gather->only == GROUP_HASH;
+    bool has_values = task->gather->wants_values;
     const struct record **shown;
     struct resp_out out;
     uint32_t count = 0;
@@ -260,10 +260,10 @@ static void answer_records(struct task *task)
     out = task_out(task);
     resp_array(out, 2);
     resp_word(out, arena_text(&task->pages, "%" PRIu64, next == CURSOR_END ? 0 : next));
-    resp_array(out, (size_t)count * (is_hash ? 2 : 1));
+    resp_array(out, (size_t)count * (has_values ? 2 : 1));
     for (uint32_t i = 0; i < count; i++) {
         resp_text(out, record_name(shown[i]));
-        if (is_hash)
+        if (has_values)
             resp_view(out, &shown[i]->view);
     }
     task_done(task);
@@ -279,7 +279,7 @@ static void records_read(struct task *task, enum group_kind kind, uint32_t least
                                 .items_max = wanted < SCAN_ITEMS_MAX ? wanted + 1 : 0,
                                 .least = least > wanted ? least : wanted + 1,
                                 .after = slice_of(after, scan->cursor ? TREE_KEY_SIZE : 0),
-                                .wants_values = kind == GROUP_HASH,
+                                .wants_values = kind != GROUP_SET,
                                 .only = kind,
                                 .then = answer_records};
 
@@ -308,6 +308,11 @@ void scan_hscan(struct task *task)
 void scan_sscan(struct task *task)
 {
     scan_group(task, GROUP_SET);
+}
+
+void scan_zscan(struct task *task)
+{
+    scan_group(task, GROUP_SORTED);
 }
 
 // ---- KEYS, DBSIZE -------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 void scan_scan(struct task *task);
 void scan_hscan(struct task *task);
 void scan_sscan(struct task *task);
+void scan_zscan(struct task *task);
 void scan_keys(struct task *task);
 void scan_dbsize(struct task *task);
 void scan_flushdb(struct task *task);

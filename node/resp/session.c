@@ -461,6 +461,7 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
     all->replicas = topology->replicas;
     all->has_regions = topology->regions.count;
     all->has_renewals = topology->finalized;
+    all->has_sorted_sets = topology->finalized >= 5;
     all->seed = topology->seed;
     all->self = self;
 }

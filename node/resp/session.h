@@ -73,10 +73,11 @@ struct sessions {
     uint32_t shards;       // that a scan counts by; 0: no cluster yet
     uint32_t replicas;     // the replication factor
     bool has_regions;
-    bool has_renewals;  // the cluster is finalized (node/data/expiry/renewal.h)
-    uint64_t seed;      // of the hash of keys
-    uint64_t now_ms;    // since 1970
-    uint64_t expiry_ms; // the cluster time that decides expiry; 0: unknown
+    bool has_renewals;    // the cluster is finalized (node/data/expiry/renewal.h)
+    bool has_sorted_sets; // it is finalized for release 0.5
+    uint64_t seed;        // of the hash of keys
+    uint64_t now_ms;      // since 1970
+    uint64_t expiry_ms;   // the cluster time that decides expiry; 0: unknown
     uint64_t started_ms;
     uint32_t clients;
 

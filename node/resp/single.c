@@ -118,7 +118,7 @@ static void show_end(struct task *task)
 
     resp_array(out, (size_t)task->number);
     for (int64_t i = 0; i < task->number; i++)
-        resp_view(out, &views[i]);
+        resp_value(out, task->kind, &views[i]);
     task_done(task);
 }
 
@@ -199,11 +199,6 @@ void single_add(struct task *task, enum group_kind kind, int64_t amount)
     ask(task, kind, &round, 1);
 }
 
-static void answer_count(struct task *task)
-{
-    say_number(task, task->number);
-}
-
 static void delete_make(struct task *task, uint32_t part, struct request *out)
 {
     single_make(task, METHOD_DELETE, part, out);
@@ -217,7 +212,7 @@ static void count_old(struct task *task, uint32_t part, const struct reply *repl
 
 void single_delete(struct task *task, enum group_kind kind)
 {
-    static const struct round round = {.make = delete_make, .take = count_old, .end = answer_count};
+    static const struct round round = {.make = delete_make, .take = count_old, .end = say_count};
 
     single_write(task, kind, 1, &round);
 }
@@ -242,7 +237,7 @@ static void count_new(struct task *task, uint32_t part, const struct reply *repl
 void single_put(struct task *task, enum group_kind kind)
 {
     static const struct round round = {
-        .make = single_make_put, .take = count_new, .end = answer_count};
+        .make = single_make_put, .take = count_new, .end = say_count};
 
     single_write(task, kind, kind == GROUP_SET ? 1 : 2, &round);
 }

@@ -12,8 +12,10 @@ static void answer_gathered(struct task *task)
 {
     const struct gathered *group = gathered_of(task, 0);
 
-    if (group)
-        say_number(task, group->count);
+    if (!group)
+        return;
+    task->number = group->count;
+    task->when_counted(task);
 }
 
 static void read_all(struct task *task)
@@ -29,7 +31,8 @@ static void count_make(struct task *task, uint32_t part, struct request *out)
     (void)part;
     task_part(task, METHOD_GROUP, (struct slice){0}, out);
     out->list.counts = true;
-    out->lock.mode = LOCK_SHARED;
+    if (!out->lock.mode)
+        out->lock.mode = LOCK_SHARED;
 }
 
 static void count_take(struct task *task, uint32_t part, const struct reply *reply)
@@ -38,7 +41,7 @@ static void count_take(struct task *task, uint32_t part, const struct reply *rep
 
     (void)part;
     if (reply->scan.has_count)
-        say_number(task, reply->scan.count);
+        task->number = reply->scan.count;
     else if (reply->scan.item_count || reply->after.size)
         task->clash = TRIES_MAX;
     else
@@ -49,7 +52,9 @@ static void count_start(struct task *task);
 
 static void count_end(struct task *task)
 {
-    if (task->clash < TRIES_MAX)
+    if (task->number >= 0)
+        task->when_counted(task);
+    else if (task->clash < TRIES_MAX)
         count_start(task);
     else
         read_all(task);
@@ -62,8 +67,15 @@ static void count_start(struct task *task)
     task_ask(task, &round, 1);
 }
 
+void size_count(struct task *task, void (*then)(struct task *task))
+{
+    task->number = -1;
+    task->when_counted = then;
+    count_start(task);
+}
+
 void size_start(struct task *task, enum group_kind kind)
 {
     task->kind = kind;
-    count_start(task);
+    size_count(task, say_count);
 }

@@ -91,7 +91,8 @@ struct task {
     uint64_t expires_ms; // the exact deadline, where the command has one
     uint32_t clash;
     uint32_t options;
-    struct task *next; // spare
+    void (*when_counted)(struct task *task); // size.h
+    struct task *next;                       // spare
 };
 
 // Another round of so many requests; with none its end follows at once.
@@ -155,6 +156,7 @@ void task_done(struct task *task);
 
 void say_ok(struct task *task);
 void say_number(struct task *task, int64_t number);
+void say_count(struct task *task); // task->number
 void say_text(struct task *task, struct slice text);
 void say_null(struct task *task);
 void say_error(struct task *task, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -176,7 +178,13 @@ void say_log_in(struct task *task);
 void say_view(struct task *task, const struct typed_view *view);
 void resp_view(struct resp_out out, const struct typed_view *view);
 
-// The same as a slice, the digits of a number in `memory`.
+// A stored score, which is a double in RESP3; nil if the text is empty.
+void resp_score(struct resp_out out, struct slice text);
+
+// resp_score for a member of a sorted set, otherwise resp_view.
+void resp_value(struct resp_out out, enum group_kind kind, const struct typed_view *view);
+
+// A view as a slice, the digits of a number in `memory`.
 enum { VIEW_DIGITS = 24 };
 struct slice view_text(const struct typed_view *view, char memory[VIEW_DIGITS]);
 struct typed_view view_of(const struct reply *reply);

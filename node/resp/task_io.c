@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/table.h"
 #include "node/data/hash.h"
+#include "node/data/sorted/score.h"
 #include "node/resp/lock.h"
 #include "node/resp/task.h"
 
@@ -43,6 +44,11 @@ void say_number(struct task *task, int64_t number)
     resp_number(task_out(task), number);
     task->number = number; // for the command of a lane
     task_done(task);
+}
+
+void say_count(struct task *task)
+{
+    say_number(task, task->number);
 }
 
 void say_text(struct task *task, struct slice text)
@@ -169,9 +175,33 @@ void resp_view(struct resp_out out, const struct typed_view *view)
         resp_text(out, view->text);
 }
 
+void resp_score(struct resp_out out, struct slice text)
+{
+    char memory[SCORE_TEXT_MAX];
+    double score;
+
+    if (!score_parse(text, &score)) {
+        resp_null(out);
+        return;
+    }
+    text = score_format(score, memory);
+    if (out.is_3)
+        buffer_add_format(out.to, ",%s\r\n", memory);
+    else
+        resp_text(out, text);
+}
+
+void resp_value(struct resp_out out, enum group_kind kind, const struct typed_view *view)
+{
+    if (kind == GROUP_SORTED)
+        resp_score(out, view->text);
+    else
+        resp_view(out, view);
+}
+
 void say_view(struct task *task, const struct typed_view *view)
 {
-    resp_view(task_out(task), view);
+    resp_value(task_out(task), task->kind, view);
     task_done(task);
 }
 

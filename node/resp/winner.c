@@ -40,6 +40,7 @@ struct winner {
     bool is_other; // SET: there is a hash or a set
     struct slice token;
     uint32_t tries;
+    winner_updater *update;
 };
 
 // ---- read, judge, write if unchanged ------------------------------------------------------------
@@ -447,6 +448,27 @@ void winner_setrange(struct task *task)
         say_error(task, "ERR string exceeds maximum allowed size (proto-max-bulk-len)");
     else
         winner_start(task);
+}
+
+// ---- updates by other files ---------------------------------------------------------------------
+
+static void update_judge(struct task *task, const struct typed_view *is, struct change *out)
+{
+    out->error = ((struct winner *)task->state)->update(task, is->text, &out->value);
+    out->answer = out->error ? ANSWER_ERROR : ANSWER_VIEW;
+    if (!out->value.size)
+        return;
+    out->kind = CHANGE_WRITE;
+    out->view = (struct typed_view){.kind = TYPED_TEXT, .text = out->value};
+}
+
+void winner_update(struct task *task, winner_updater *update)
+{
+    struct winner *winner = winner_new(task);
+
+    winner->judge = update_judge;
+    winner->update = update;
+    winner_start(task);
 }
 
 // ---- fractions ----------------------------------------------------------------------------------

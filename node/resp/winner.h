@@ -29,4 +29,11 @@ void winner_incrbyfloat(struct task *task);
 void winner_hsetnx(struct task *task);
 void winner_hincrbyfloat(struct task *task);
 
+// Computes a member's next value from the present one, which is empty if there is none. Returns
+// an error reply or NULL. If it leaves `out` empty, nothing is written and the reply is nil.
+typedef const char *winner_updater(struct task *task, struct slice value, struct slice *out);
+
+// Updates the record of task->kind that the second argument names, and replies with its new value.
+void winner_update(struct task *task, winner_updater *update);
+
 #endif

@@ -61,6 +61,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .is_everywhere = at[KNOB_EVERYWHERE],
                                    .has_watch = at[KNOB_REDIS_WATCH],
                                    .has_blind_puts = at[KNOB_DYNAMO_BLIND],
+                                   .has_sorted_sets = at[KNOB_REDIS_SORTED],
                                    .is_shared = at[KNOB_NATIVE] || at[KNOB_COUNTING],
                                    .is_fast = machines_are_fast(knobs)};
     struct frontend *list = NULL;

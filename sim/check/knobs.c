@@ -51,6 +51,7 @@ static const struct {
     [KNOB_MIX] = {1, {1}},
     [KNOB_NATIVE] = {4, {0, 1, 1, 1}},
     [KNOB_REDIS] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
+    [KNOB_REDIS_SORTED] = {2, {0, 1}},
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_RETRIERS] = {8, {0, 0, 0, 0, 0, 0, 0, 4}},
     [KNOB_REDIS_WATCH] = {2, {0, 1}},
@@ -441,11 +442,12 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
     static const enum knob mixed[] = {
-        KNOB_NATIVE,           KNOB_REDIS,       KNOB_DYNAMO,    KNOB_PROCESSES, KNOB_OLD_0_2,
-        KNOB_OLD_0_3,          KNOB_EVERYWHERE,  KNOB_SPEED_UP,  KNOB_ROLLING,   KNOB_FAULT_RESTART,
-        KNOB_FAULT_CUT_OFF,    KNOB_LARGE,       KNOB_LINK_KIB,  KNOB_THIN_KIB,  KNOB_BALANCE,
-        KNOB_REDIS_WATCH,      KNOB_COMPRESS_MS, KNOB_OLD_0_4,   KNOB_FINALIZED, KNOB_RETRIERS,
-        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,  KNOB_FAULT_HANG};
+        KNOB_NATIVE,           KNOB_REDIS,         KNOB_DYNAMO,        KNOB_PROCESSES,
+        KNOB_OLD_0_2,          KNOB_OLD_0_3,       KNOB_EVERYWHERE,    KNOB_SPEED_UP,
+        KNOB_ROLLING,          KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_LARGE,
+        KNOB_LINK_KIB,         KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH,
+        KNOB_COMPRESS_MS,      KNOB_OLD_0_4,       KNOB_FINALIZED,     KNOB_RETRIERS,
+        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

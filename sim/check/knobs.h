@@ -39,6 +39,7 @@
     X(FIGHTERS, "fighters", 0, 64, "additional clients that use only compare-and-set")             \
     X(COUNTING, "counting", 0, 64, "clients that update counters and a set")                       \
     X(RETRIERS, "retriers", 0, 8, "clients that retry a write and then write again")               \
+    X(REDIS_SORTED, "redis-sorted", 0, 1, "1: with redis, more clients use sorted sets")           \
     X(REDIS, "redis", 0, 16, "Redis clients")                                                      \
     X(DYNAMO, "dynamo", 0, 16, "DynamoDB clients")                                                 \
     X(DYNAMO_BLIND, "dynamo-blind", 0, 1, "1: with dynamo, blind puts race transactions")          \

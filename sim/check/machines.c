@@ -27,7 +27,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->segment_bytes = at[KNOB_SEGMENT_KIB] << 10;
     out->memtable_bytes = at[KNOB_MEMTABLE_KIB] << 10;
     out->memtable_keys = (uint32_t)at[KNOB_MEMTABLE_KEYS];
-    out->indexed = at[KNOB_DYNAMO];
+    out->indexed = at[KNOB_DYNAMO] || (at[KNOB_REDIS] && at[KNOB_REDIS_SORTED]);
     out->reclaims = at[KNOB_RECLAIM];
     out->step_bytes = at[KNOB_STEP_BYTES];
     out->dot_log_bytes = at[KNOB_DOT_LOG_KIB] << 10;

@@ -41,7 +41,9 @@ const struct version *mirror_version(const struct object *object, struct dot dot
 // The name under which the store has the record of an event.
 static struct slice stored_name(struct mirror *mirror, const struct feed_event *event)
 {
-    uint8_t rest[1 + KEY_SIZE_MAX] = {event->type == FEED_HASH ? GROUP_HASH : GROUP_SET};
+    uint8_t rest[1 + KEY_SIZE_MAX] = {event->type == FEED_HASH   ? GROUP_HASH
+                                      : event->type == FEED_ZSET ? GROUP_SORTED
+                                                                 : GROUP_SET};
 
     if (event->type == FEED_PLAIN)
         return event->key;

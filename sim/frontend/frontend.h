@@ -51,6 +51,7 @@ struct frontend_setup {
     bool is_everywhere;    // Redis clients use `local` in several regions
     bool has_watch;        // further Redis clients use WATCH
     bool has_blind_puts;   // DynamoDB clients race transactions with blind puts
+    bool has_sorted_sets;  // further Redis clients use sorted sets
     bool is_shared;        // native clients use the cluster too
 };
 

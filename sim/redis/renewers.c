@@ -26,7 +26,7 @@ struct renewer {
     struct redis_client client;
     uint32_t commands; // that remain in the phase
     bool is_active;
-    uint32_t key; // odd: a hash
+    uint32_t key;
     uint32_t key_commands;
     enum chore chore;
     bool knew_time; // all nodes, when the command was sent
@@ -138,16 +138,18 @@ static void chore_answered(void *data, uint32_t at, const struct redis_reply *re
 
 static void chore_draw(struct renewer *self, char *words, size_t size)
 {
-    static const char *const verbs[][2] = {{"sadd", "hset"},
-                                           {"sadd", "hset"},
-                                           {"pexpire", "pexpire"},
-                                           {"smembers", "hkeys"},
-                                           {"sismember", "hexists"}};
-    static const char *const tails[][2] = {{" a b c d e f late", " a 1 b 1 c 1 d 1 e 1 f 1 late 1"},
-                                           {" late", " late 1"},
-                                           {" ", " "},
-                                           {"", ""},
-                                           {" c", " c"}};
+    static const char *const verbs[][3] = {{"sadd", "hset", "zadd"},
+                                           {"sadd", "hset", "zadd"},
+                                           {"pexpire", "pexpire", "pexpire"},
+                                           {"smembers", "hkeys", "zrange"},
+                                           {"sismember", "hexists", "zcount"}};
+    static const char *const tails[][3] = {
+        {" a b c d e f late", " a 1 b 1 c 1 d 1 e 1 f 1 late 1", " 1 a 2 b 3 c 4 d 5 e 6 f 7 late"},
+        {" late", " late 1", " 8 late"},
+        {" ", " ", " "},
+        {"", "", " 0 -1"},
+        {" c", " c", " 3 3"}};
+    uint32_t types = self->all->run->frontend->setup.has_sorted_sets ? 3 : 2;
     uint64_t ttl_ms = 0;
 
     if (self->key_commands) {
@@ -161,8 +163,8 @@ static void chore_draw(struct renewer *self, char *words, size_t size)
     if (self->chore == CHORE_RENEW)
         ttl_ms = MARGIN_US / 1000 + rng_below(&self->client.rng, TTL_MS);
     self->ttl_us = ttl_ms * 1000;
-    snprintf(words, size, "%s e%" PRIu32 "%s%.0" PRIu64, verbs[self->chore][self->key % 2],
-             self->key, tails[self->chore][self->key % 2], ttl_ms);
+    snprintf(words, size, "%s e%" PRIu32 "%s%.0" PRIu64, verbs[self->chore][self->key % types],
+             self->key, tails[self->chore][self->key % types], ttl_ms);
 }
 
 static void chore_send(void *data, uint64_t number)

@@ -6,6 +6,7 @@
 #include "sim/redis/keys.h"
 #include "sim/redis/optimists.h"
 #include "sim/redis/players.h"
+#include "sim/redis/rankers.h"
 #include "sim/redis/renames.h"
 #include "sim/redis/renewers.h"
 #include "sim/world/host.h"
@@ -66,6 +67,7 @@ static void start_clients(void *data, uint64_t has_waited)
         return; // nothing can be read
     redis_players_start(run);
     redis_renames_start(run->renames);
+    redis_rankers_start(run->rankers);
     redis_optimists_start(run->optimists);
     redis_renewers_start(run->renewers);
 }
@@ -198,6 +200,7 @@ static void *create(struct frontend *frontend)
     run->bulks = rng_below(rng, 4) ? 0 : 2;
     run->players = redis_players_new(run);
     run->renames = redis_renames_new(run);
+    run->rankers = redis_rankers_new(run);
     run->optimists = redis_optimists_new(run);
     run->renewers = redis_renewers_new(run);
     return run;
@@ -209,6 +212,7 @@ static void destroy(void *data)
 
     redis_players_free(run->players);
     redis_renames_free(run->renames);
+    redis_rankers_free(run->rankers);
     redis_optimists_free(run->optimists);
     redis_renewers_free(run->renewers);
     redis_ports_done(&run->ports);
@@ -236,6 +240,7 @@ static void crashed(void *data, uint32_t node)
 static void judge(void *data)
 {
     redis_keys_judge(data);
+    redis_rankers_judge(((struct redis_run *)data)->rankers);
 }
 
 const struct frontend_workload redis_workload = {.create = create,

@@ -50,12 +50,12 @@ BEGIN {
 
     # Subsystems, lowest first: each may include those before it. The files directly in the folder
     # come last, except for its interface headers, which every subsystem may include.
-    subsystems("node/data", ". expiry planner feed", "feed/feed expiry/lifetime expiry/renewal")
+    subsystems("node/data", ". expiry sorted planner feed", "feed/feed expiry/lifetime expiry/renewal")
     subsystems("node/core", "runtime quorum time auth shard topology types conditional repair " \
                "observe kv feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
-    subsystems("node/resp", ". script", "script/api")
+    subsystems("node/resp", ". sorted script", "script/api sorted/api")
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 

@@ -339,6 +339,7 @@ static void redis_init(struct fronts *fronts)
                                          .held_max = 64 << 20,
                                          .may_flush = true,
                                          .has_renewals = true,
+                                         .has_sorted_sets = true,
                                          .self = world_node(fronts->world, 0)->member.id,
                                          .shards = SHARDS,
                                          .seed = records_topology(&fronts->records)->seed};

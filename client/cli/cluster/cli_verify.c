@@ -109,7 +109,7 @@ static void name_text(struct output *output, struct slice bucket, struct slice k
     output_shown(output, group);
     if (rest.size == 0)
         return;
-    output_format(output, rest.data[0] == GROUP_SET ? " member " : " field ");
+    output_format(output, rest.data[0] != GROUP_HASH ? " member " : " field ");
     output_shown(output, slice_of(rest.data + 1, rest.size - 1));
 }
 

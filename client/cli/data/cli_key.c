@@ -35,12 +35,14 @@ static void get_latest(const struct cli *cli, struct quorate_client *client,
         (void)quorate_get_latest(client, NULL, keys[i], &cli->get, &results[i]);
 }
 
-// The command that shows the group of this record.
+// The command that shows the group of this record, or NULL if there is none.
 static const char *reader_of_record(struct quorate_bytes record)
 {
     struct slice group, rest = {0};
 
     (void)group_decode(slice_of_bytes(record), &group, &rest);
+    if (rest.size && rest.data[0] == GROUP_SORTED)
+        return NULL;
     return !rest.size ? "get" : rest.data[0] == GROUP_SET ? "set members" : "hash get";
 }
 
@@ -63,7 +65,8 @@ static void typed_hint(const struct cli *cli, struct quorate_client *client, con
                                           bytes_of_slice(buffer_slice(&record))},
                      &options);
     ask.is_record = true;
-    if (ask_wait(client, ask, &result) == 0 && result->field_count > 0) {
+    if (ask_wait(client, ask, &result) == 0 && result->field_count > 0 &&
+        reader_of_record(result->fields[0].name)) {
         buffer_add_u8(&bucket, 0);
         buffer_add_format(&command, "%s -b ", reader_of_record(result->fields[0].name));
         text_add_quoted(&command, (const char *)bucket.data);

@@ -33,8 +33,10 @@ static enum format format_of(const struct cli *cli)
     return cli->output.terminal ? FORMAT_TEXT : FORMAT_TSV;
 }
 
-static const char *const kinds[] = {
-    [QUORATE_KIND_TEXT] = "text", [QUORATE_KIND_SET] = "set", [QUORATE_KIND_HASH] = "hash"};
+static const char *const kinds[] = {[QUORATE_KIND_TEXT] = "text",
+                                    [QUORATE_KIND_SET] = "set",
+                                    [QUORATE_KIND_HASH] = "hash",
+                                    [QUORATE_KIND_ZSET] = "zset"};
 
 // In a bucket of types with its kind; else that is NULL.
 static void key_write(struct output *output, enum format format, struct quorate_key key,

@@ -208,8 +208,7 @@ static void part_write(struct slot *slot, struct quorate_key key, struct slice r
     if (is_tsv(slot->dump))
         slot->dump->parts++;
     else
-        record_write_part(key, rest.data[0] == GROUP_SET ? GROUP_SET : GROUP_HASH, &part, false,
-                          &slot->line);
+        record_write_part(key, (enum group_kind)rest.data[0], &part, false, &slot->line);
 }
 
 // What a record of a bucket of types amounts to: a counter is written as the text of its total.

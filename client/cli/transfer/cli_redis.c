@@ -32,14 +32,14 @@ enum type {
     TYPE_STRING,
     TYPE_HASH,
     TYPE_SET,
-    TYPE_LIST,
     TYPE_ZSET,
+    TYPE_LIST,
     TYPE_STREAM,
     TYPE_OTHER,
     TYPES
 };
-static const char *const type_names[] = {"string", "hash",   "set",  "list",
-                                         "zset",   "stream", "other"};
+static const char *const type_names[] = {"string", "hash",   "set",  "zset",
+                                         "list",   "stream", "other"};
 
 struct pending_key {
     struct slice name;
@@ -122,7 +122,7 @@ static void key_describe(struct source *source, struct pending_key *key)
 // An error counts as size 0 here, and is reported when the key is read.
 static void keys_measure(struct redis_source *redis)
 {
-    static const char *const lengths[] = {"STRLEN", "HLEN", "SCARD"};
+    static const char *const lengths[] = {"STRLEN", "HLEN", "SCARD", "ZCARD"};
     struct pending_key *end = redis->keys + redis->count;
 
     for (const struct pending_key *key = redis->keys; key < end; key++) {
@@ -201,7 +201,10 @@ static void values_request(struct redis_source *redis)
             break;
         if (key->type != TYPE_STRING)
             redis_link_add(&redis->link, key->name, "%cSCAN ? %s COUNT %" PRIu64,
-                           key->type == TYPE_HASH ? 'H' : 'S', key->cursor, key->page_count);
+                           key->type == TYPE_HASH  ? 'H'
+                           : key->type == TYPE_SET ? 'S'
+                                                   : 'Z',
+                           key->cursor, key->page_count);
         else if (!is_read_piecewise(redis, key))
             redis_link_add(&redis->link, key->name, "GET ?");
     }
@@ -212,7 +215,7 @@ static void values_request(struct redis_source *redis)
 // The value is appended next.
 static void record_begin(struct source *source, const struct pending_key *key, struct slice field)
 {
-    static const enum group_kind kinds[] = {GROUP_TEXT, GROUP_HASH, GROUP_SET};
+    static const enum group_kind kinds[] = {GROUP_TEXT, GROUP_HASH, GROUP_SET, GROUP_SORTED};
     struct record *out = &source->record;
 
     buffer_reset(&out->bytes, 1 << 20);
@@ -308,7 +311,7 @@ static enum source_step element_read(struct source *source)
     const struct pending_key *key = &redis->keys[redis->at - 1];
 
     record_begin(source, key, element_take(redis));
-    if (key->type == TYPE_HASH)
+    if (key->type != TYPE_SET)
         (void)value_append(&source->record, element_take(redis));
     return SOURCE_RECORD;
 }

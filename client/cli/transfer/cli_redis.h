@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// load --from-redis: the strings, hashes and sets of a Redis server or cluster, as records.
+// load --from-redis: the strings, hashes, sets and sorted sets of a Redis server or cluster.
 #ifndef CLIENT_CLI_TRANSFER_CLI_REDIS_H
 #define CLIENT_CLI_TRANSFER_CLI_REDIS_H
 

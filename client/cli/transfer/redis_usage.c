@@ -21,7 +21,9 @@ static const char served[] =
     " script|flush script|kill script|load sdiff select set setex setnx setrange sinter"
     " sintercard sismember slowlog slowlog|get slowlog|len slowlog|reset smembers smismember"
     " spop srandmember srem sscan strlen substr sunion time touch ttl type unlink unwatch wait"
-    " watch ";
+    " watch zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin zrandmember zrange "
+    "zrangebylex zrangebyscore zrank zrem zremrangebylex zremrangebyrank zremrangebyscore "
+    "zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore ";
 
 // Replicas, redis-cli and the copy itself send these.
 static const char incidental[] = " command|docs memory memory|usage psync replconf sync ";

@@ -26,7 +26,8 @@ class Event(NamedTuple):
     mark    every write that a strict quorum read would have seen at `time_ms` has been delivered
     cursor  `cursor` continues the feed after the events so far
 
-    In a typed bucket, `type` is "string", "hash" or "set", and `field` names the field or member.
+    In a typed bucket, `type` is "string", "hash", "set" or "zset", and `field` names the field or
+    member.
     There and in a last-write-wins bucket, `later` has the versions that concurrent writes leave
     when the value expires. Each is the key's value from the expiry of the one before it.
     """

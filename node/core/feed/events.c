@@ -35,7 +35,10 @@ static void name_split(struct feed_event *event)
 
     if (group_decode(event->key, &group, &rest))
         return;
-    event->type = kind == GROUP_HASH ? FEED_HASH : kind == GROUP_SET ? FEED_SET : FEED_STRING;
+    event->type = kind == GROUP_HASH     ? FEED_HASH
+                  : kind == GROUP_SET    ? FEED_SET
+                  : kind == GROUP_SORTED ? FEED_ZSET
+                                         : FEED_STRING;
     event->key = group;
     if (rest.size)
         event->field = slice_of(rest.data + 1, rest.size - 1);

@@ -188,7 +188,7 @@ static bool lacks_deleted(struct node *node, const struct request *request, cons
 
     return request->method == METHOD_DELETE && cluster_finalized(node, RELEASE_0_5) &&
            bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) != GROUP_SET &&
-           node_holds(node, key->shard) &&
+           group_kind_of(key->key) != GROUP_SORTED && node_holds(node, key->shard) &&
            !token_decode(request->write.token, key->bucket, key->key, &seen) &&
            !clock_covers(store_clock(node->store, key->shard), &seen);
 }

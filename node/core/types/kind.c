@@ -101,9 +101,10 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
 const char *kind_text(struct node *node, enum group_kind kind)
 {
     return arena_text(&node->arena, "the key holds %s: nothing was done",
-                      kind == GROUP_HASH  ? "a hash"
-                      : kind == GROUP_SET ? "a set"
-                                          : "a string or a counter");
+                      kind == GROUP_HASH     ? "a hash"
+                      : kind == GROUP_SET    ? "a set"
+                      : kind == GROUP_SORTED ? "a sorted set"
+                                             : "a string or a counter");
 }
 
 void kind_tell(struct node *node, const struct key *key, const struct object *merged,

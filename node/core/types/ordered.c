@@ -11,7 +11,10 @@
 #include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/data/sorted/score.h"
 #include "node/data/typed.h"
+
+#include <stdlib.h>
 
 // ---- asking -------------------------------------------------------------------------------------
 
@@ -145,7 +148,7 @@ static const struct side *side_first(const struct merge *merge)
 }
 
 // Takes the last name from every side that has it.
-static struct object name_merge(struct merge *merge)
+static struct object name_merge(struct merge *merge, bool *out_is_stored)
 {
     struct node *node = merge->node;
     struct object merged = {0};
@@ -170,6 +173,7 @@ static struct object name_merge(struct merge *merge)
         side_settle(merge, side);
     }
     merge->is_disputed |= has_versions && sides < merge->count;
+    *out_is_stored = has_versions;
     return merged;
 }
 
@@ -177,25 +181,28 @@ static void item_add(struct merge *merge, const struct side *first, struct reply
 {
     struct node *node = merge->node;
     const struct page_item *item = &first->page->items[first->at];
+    struct slice key = alias_resolve(&node->arena, item->bucket, item->key);
+    bool lists_gone = merge->poll->range.lists_gone && record_is_scored(item->bucket, key);
     struct typed_view view;
     struct object merged;
+    bool is_stored;
 
     merge->last = first->position;
     merge->names.items[merge->names.count++] =
         (struct page_item){.bucket = item->bucket, .key = item->key};
-    merged = name_merge(merge);
-    if (record_is_member(item->bucket, item->key))
+    merged = name_merge(merge, &is_stored);
+    if (record_is_member(item->bucket, key))
         merged = lifetime_apply(&node->arena, &merge->lifetime, &merged);
     object_expire(&merged, node->expiry_ms);
     counter_flatten(&node->arena, &merged);
     typed_view(merged.versions, merged.count, &view);
-    if (view.kind != TYPED_NOTHING && !merge->is_disputed)
+    if ((view.kind != TYPED_NOTHING || (lists_gone && is_stored)) && !merge->is_disputed)
         reply->scan.items[reply->scan.item_count++] =
             (struct scan_item){.bucket = item->bucket,
-                               .key = item->key,
+                               .key = key,
                                .versions = merged.versions,
                                .version_count = merged.count,
-                               .token = context_token(node, item->bucket, item->key, &merged.rest)};
+                               .token = context_token(node, item->bucket, key, &merged.rest)};
 }
 
 static void sides_merge(struct merge *merge, struct reply *reply)
@@ -216,6 +223,50 @@ static void sides_merge(struct merge *merge, struct reply *reply)
     while ((first = side_first(merge)) && merge->names.count < items_max)
         item_add(merge, first, reply);
     merge->names.more = merge->is_cut || first;
+}
+
+struct placed_item {
+    struct slice position;
+    struct scan_item item;
+};
+
+static int position_compare(const void *a, const void *b)
+{
+    return slice_compare(((const struct placed_item *)a)->position,
+                         ((const struct placed_item *)b)->position);
+}
+
+// An alias only proposes a member. The member belongs at the score that has won the merge, which
+// may lie outside the page. Members that are gone have no score and come first.
+static void members_place(const struct merge *merge, struct reply *reply)
+{
+    struct arena *arena = &merge->node->arena;
+    struct placed_item *placed = arena_alloc(arena, (reply->scan.item_count + 1) * sizeof *placed);
+    struct slice previous = {0};
+    uint32_t count = 0, kept = 0;
+
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        struct scan_item item = reply->scan.items[i];
+        struct typed_view view;
+        struct slice position;
+
+        typed_view(item.versions, item.version_count, &view);
+        position = member_position(arena, item.key, view.text);
+        if (view.kind == TYPED_NOTHING)
+            reply->scan.items[kept++] = item;
+        else if (span_has(&merge->span, position) &&
+                 (!merge->names.more || span_order(&merge->span, position, merge->last) <= 0))
+            placed[count++] = (struct placed_item){position, item};
+    }
+    qsort(placed, count, sizeof *placed, position_compare);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct placed_item *next = &placed[merge->span.reverse ? count - 1 - i : i];
+
+        if (!slice_equal(next->position, previous))
+            reply->scan.items[kept++] = next->item;
+        previous = next->position;
+    }
+    reply->scan.item_count = kept;
 }
 
 bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, struct reply *reply)
@@ -239,6 +290,8 @@ bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, st
     } else if (is_clamped) {
         reply->after = merge.span.to;
     }
+    if (record_is_alias(poll->key.bucket, poll->key.key))
+        members_place(&merge, reply);
     reply->more = reply->after.size > 0;
     return true;
 }

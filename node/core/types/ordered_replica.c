@@ -12,6 +12,7 @@
 #include "node/core/types/ordered.h"
 #include "node/core/types/range.h"
 #include "node/data/group.h"
+#include "node/data/sorted/score.h"
 
 #include <stdlib.h>
 
@@ -90,7 +91,8 @@ static struct store_range index_range(const struct node *node, const struct key 
                                 .group = key->key,
                                 .span = span,
                                 .items_max = items_max,
-                                .bytes_max = PAGE_BYTES};
+                                .bytes_max = PAGE_BYTES,
+                                .by_score = record_is_alias(key->bucket, key->key)};
     struct slice group, rest;
 
     if (group_decode(range.group, &group, &rest) == 0)
@@ -114,6 +116,11 @@ static int index_read(struct reading *reading)
 }
 
 // ---- by name ------------------------------------------------------------------------------------
+
+static int name_locate(struct node *node, struct slice bucket, struct slice name, struct key *out)
+{
+    return key_locate(node, bucket, alias_resolve(&node->arena, bucket, name), out);
+}
 
 static void candidate_add(struct reading *reading, const struct page_item *item)
 {
@@ -144,13 +151,13 @@ static int candidates_read(struct reading *reading, bool has_more)
     for (; at < reading->count && at < reading->items_max && bytes <= PAGE_BYTES; at++) {
         struct store_view view;
         struct key key;
-        int err = key_locate(node, reading->key->bucket, reading->candidates[at].key, &key);
+        int err = name_locate(node, reading->key->bucket, reading->candidates[at].key, &key);
 
         if (!err)
             err = store_read(node->store, &key, &node->arena, &view);
         if (err)
             return err;
-        page_add(reading, key.key, &view.object);
+        page_add(reading, reading->candidates[at].key, &view.object);
         bytes += key.key.size;
         for (uint32_t i = 0; i < view.object.count; i++)
             bytes += view.object.versions[i].value.size;
@@ -178,6 +185,17 @@ static int backwards(const void *a, const void *b)
     return forwards(b, a);
 }
 
+static void candidates_add(struct reading *reading, const struct store_item *item)
+{
+    struct slice key = item->key;
+    struct aliases names = {&key, item->object.count > 0};
+
+    if (record_is_alias(reading->key->bucket, reading->key->key))
+        names = aliases_of(&reading->node->arena, item->bucket, key, &item->object);
+    for (uint32_t i = 0; i < names.count; i++)
+        candidate_add(reading, &(struct page_item){.bucket = item->bucket, .key = names.keys[i]});
+}
+
 static int part_read(struct reading *reading, const struct page *previous, struct store_page *out)
 {
     struct node *node = reading->node;
@@ -185,6 +203,7 @@ static int part_read(struct reading *reading, const struct page *previous, struc
                               .items_max = node->settings.ordered_part_items,
                               .bytes_max = PART_BYTES};
     uint8_t before[TREE_KEY_SIZE];
+    uint32_t versions = 0;
     uint64_t half;
     int err;
 
@@ -196,13 +215,11 @@ static int part_read(struct reading *reading, const struct page *previous, struc
     err = range_scan(node, reading->key, &scan, out);
     if (err)
         return err;
-    candidates_begin(reading, previous, out->count);
-    for (uint32_t i = 0; i < out->count; i++) {
-        const struct store_item *item = &out->items[i];
-
-        if (item->object.count)
-            candidate_add(reading, &(struct page_item){.bucket = item->bucket, .key = item->key});
-    }
+    for (uint32_t i = 0; i < out->count; i++)
+        versions += out->items[i].object.count;
+    candidates_begin(reading, previous, versions);
+    for (uint32_t i = 0; i < out->count; i++)
+        candidates_add(reading, &out->items[i]);
     qsort(reading->candidates, reading->count, sizeof *reading->candidates,
           reading->span.reverse ? backwards : forwards);
     return 0;
@@ -301,7 +318,7 @@ uint64_t ordered_fetch(struct node *node, const struct key *key, const struct ra
         struct key named;
         size_t size = 0;
 
-        if (key_locate(node, key->bucket, names->items[i].key, &named) == 0)
+        if (name_locate(node, key->bucket, names->items[i].key, &named) == 0)
             ticket = ticket_join(ticket, store_fetch_key(node->store, &named, &size));
         bytes += size;
     }

@@ -64,7 +64,11 @@ static uint32_t answers_read(struct node *node, const struct poll *poll, struct 
 // Another kind of record where there is none of the one that is asked for; -1: none.
 static int other_kind(const struct tally *tally)
 {
-    return tally->texts ? GROUP_TEXT : tally->fields ? GROUP_HASH : tally->members ? GROUP_SET : -1;
+    return tally->texts     ? GROUP_TEXT
+           : tally->fields  ? GROUP_HASH
+           : tally->members ? GROUP_SET
+           : tally->scored  ? GROUP_SORTED
+                            : -1;
 }
 
 static void tally_tell(struct node *node, const struct poll *poll, const struct tally *tally,

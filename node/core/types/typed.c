@@ -12,6 +12,7 @@
 #include "node/core/types/api.h"
 #include "node/core/types/state.h"
 #include "node/data/expiry/renewal.h"
+#include "node/data/sorted/score.h"
 
 #include <stdlib.h>
 
@@ -123,17 +124,38 @@ static const char *record_wrong(const struct request *request)
     if (group_decode(request->key, &group, &rest))
         return "a key in a typed bucket must consist of the length of the group name, the group "
                "name and a suffix";
-    if (has_kinds && rest.size && rest.data[0] != GROUP_HASH && rest.data[0] != GROUP_SET)
-        return "the suffix of a key must begin with h for a hash field or s for a set member";
+    if (has_kinds && rest.size && rest.data[0] != GROUP_HASH && rest.data[0] != GROUP_SET &&
+        rest.data[0] != GROUP_SORTED &&
+        !(rest.data[0] == GROUP_ALIAS && request_is_ordered(request)))
+        return "the suffix of a key must begin with h for a hash field, s for a set member or z "
+               "for a member of a sorted set";
     if (request->method == METHOD_GROUP && request->list.counts && (!has_kinds || rest.size != 1))
         return "count: requires a key in a bucket $redis.NAME with the suffix h for fields or s "
                "for members";
-    if (request->method == METHOD_ADD && has_kinds && rest.size && rest.data[0] == GROUP_SET)
+    if (request->method == METHOD_ADD && has_kinds && rest.size && rest.data[0] != GROUP_HASH)
         return "add: a set member cannot be incremented";
     if (request->method == METHOD_PUT && !typed_is_text(request->write.value) &&
         !put_renews(request))
         return "a value in a typed bucket must be a zero byte followed by a string";
     return NULL;
+}
+
+static int sorted_refusal(struct node *node, const struct request *request, const char **out_text)
+{
+    struct slice value = request_write(request)->value;
+
+    if (!cluster_finalized(node, RELEASE_0_5)) {
+        *out_text = "sorted sets need a cluster that is finalized for release 0.5";
+        return ERR_PRECONDITION;
+    }
+    if (request->method == METHOD_PUT &&
+        !member_position(&node->arena, request->key, slice_of(value.data + 1, value.size - 1))
+             .size) {
+        *out_text = "a member of a sorted set needs a number as its value, and at most 2031 bytes "
+                    "together with its key";
+        return ERR_INVALID;
+    }
+    return 0;
 }
 
 int typed_refusal(struct node *node, const struct request *request, const char **out_text)
@@ -158,6 +180,9 @@ int typed_refusal(struct node *node, const struct request *request, const char *
                                GROUP_SIZE_MAX, group.size + rest.size);
         return ERR_TOO_LARGE;
     }
+    if (record_is_scored(request->bucket, request->key) ||
+        record_is_alias(request->bucket, request->key))
+        return sorted_refusal(node, request, out_text);
     return 0;
 }
 

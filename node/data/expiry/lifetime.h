@@ -52,7 +52,7 @@ static inline bool record_is_member(struct slice bucket, struct slice name)
 {
     enum group_kind kind = bucket_class_of(bucket)->has_kinds ? group_kind_of(name) : GROUP_TEXT;
 
-    return kind == GROUP_HASH || kind == GROUP_SET;
+    return kind == GROUP_HASH || kind == GROUP_SET || kind == GROUP_SORTED;
 }
 
 // The key of the register in the group of any record. All results live in the arena.

@@ -38,8 +38,8 @@ enum feed_event_kind { FEED_PUT, FEED_DELETE, FEED_RESET, FEED_SWEEP, FEED_MARK 
 extern const char *const feed_event_names[]; // "put", "delete", "reset", "sweep", "mark", then NULL
 
 // What a record of a Redis bucket is. Other buckets and raw feeds have FEED_PLAIN.
-enum feed_type { FEED_PLAIN, FEED_STRING, FEED_HASH, FEED_SET };
-extern const char *const feed_type_names[]; // "plain", "string", "hash", "set", then NULL
+enum feed_type { FEED_PLAIN, FEED_STRING, FEED_HASH, FEED_SET, FEED_ZSET };
+extern const char *const feed_type_names[]; // "plain", "string", "hash", "set", "zset", then NULL
 
 // Why shards are sent in full. The text of ERR_GAP begins with one of the last three and a colon.
 enum feed_reason { FEED_SNAPSHOT, FEED_TRIMMED, FEED_LOST, FEED_UNREACHABLE };

@@ -53,7 +53,7 @@ static void key_json(const struct feed_event *event, struct buffer *out)
     json_bytes(out, (struct json_bytes){"key", "key_encoding", false}, event->key);
     if (event->type != FEED_PLAIN)
         json_text(out, "type", feed_type_names[event->type]);
-    if (event->type == FEED_HASH || event->type == FEED_SET)
+    if (event->type >= FEED_HASH)
         json_bytes(out, (struct json_bytes){"field", "field_encoding", false}, event->field);
     if (event->kind == FEED_PUT)
         versions_json(event->versions, event->version_count, event->token, out);

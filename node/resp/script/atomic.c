@@ -72,6 +72,14 @@ static void learn_reply(struct atomic *atomic, struct slice key, const struct re
                                            : (struct slice){0}});
 }
 
+static void learn_items(struct atomic *atomic, const struct reply *reply)
+{
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        if (reply->scan.items[i].version_count || atomic->gone++ < GONE_MAX)
+            learn(atomic, &reply->scan.items[i]);
+    }
+}
+
 static void page_make(struct task *task, uint32_t part, struct request *out)
 {
     const struct atomic *atomic = task->state;
@@ -88,10 +96,7 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     struct atomic *atomic = task->state;
 
     (void)part;
-    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
-        if (reply->scan.items[i].version_count || atomic->gone++ < GONE_MAX)
-            learn(atomic, &reply->scan.items[i]);
-    }
+    learn_items(atomic, reply);
     atomic->draft.is_whole = !reply->more;
     atomic->after = arena_copy(&task->arena, reply->after);
     atomic->has_first_page = true;
@@ -172,6 +177,24 @@ static void count_take(struct task *task, uint32_t part, const struct reply *rep
 
 static const struct round count_round = {
     .make = count_make, .take = count_take, .end = page_end, .wants_errors = true};
+
+static void span_make(struct task *task, uint32_t part, struct request *out)
+{
+    (void)part;
+    spans_request(&((struct atomic *)task->state)->draft, out);
+    read_levels(out);
+}
+
+static void span_take(struct task *task, uint32_t part, const struct reply *reply)
+{
+    struct atomic *atomic = task->state;
+
+    (void)part;
+    learn_items(atomic, reply);
+    spans_learn(&atomic->draft, reply);
+}
+
+static const struct round span_round = {.make = span_make, .take = span_take, .end = page_end};
 
 static void forget(struct atomic *atomic)
 {
@@ -383,6 +406,8 @@ static void read_more(struct task *task)
     if (!atomic->has_first_page) {
         forget(atomic);
         first_read(task);
+    } else if (atomic->draft.spans.wanted_items && !atomic->draft.wants_whole) {
+        task_ask(task, &span_round, 1);
     } else if (atomic->draft.wants_whole || ++atomic->miss_rounds > MISS_ROUNDS_MAX ||
                atomic->draft.misses > RECORDS_MAX) {
         atomic->wants_whole = true;

@@ -98,12 +98,15 @@ void draft_learn(struct draft *draft, const struct scan_item *item)
 
 static uint32_t *present_of(struct draft *draft, enum group_kind kind)
 {
-    return &draft->present[kind == GROUP_TEXT ? 0 : kind == GROUP_HASH ? 1 : 2];
+    return &draft->present[kind == GROUP_TEXT   ? 0
+                           : kind == GROUP_HASH ? 1
+                           : kind == GROUP_SET  ? 2
+                                                : 3];
 }
 
 static uint32_t present_all(const struct draft *draft)
 {
-    return draft->present[0] + draft->present[1] + draft->present[2];
+    return draft->present[0] + draft->present[1] + draft->present[2] + draft->present[3];
 }
 
 static bool is_other_kind(struct draft *draft, enum group_kind kind)
@@ -135,6 +138,7 @@ static void record_write(struct draft *draft, struct draft_record *record, struc
         *present_of(draft, record->kind) += 1;
     }
     record->is.bytes = bytes;
+    record->is.position = (struct slice){0};
     record->is.stamp = ++draft->stamp;
 }
 
@@ -185,7 +189,7 @@ static void record_add(struct draft *draft, struct draft_record *record, int64_t
     reply->kv.number = view.number;
 }
 
-static struct scan_item item_of(struct draft *draft, struct draft_record *record)
+struct scan_item draft_item(struct draft *draft, struct draft_record *record)
 {
     (void)budget_spend(draft->budget, ITEM_STEPS + record->is.bytes.size / BUDGET_STEP_BYTES);
     record->version = (struct version){.dot = {1, 1},
@@ -245,7 +249,7 @@ static void record_serve(struct draft *draft, const struct request *request, str
     if (!exists || reply->err)
         return;
     if (request->method == METHOD_GET) {
-        reply->kv.versions = item_of(draft, record).versions;
+        reply->kv.versions = draft_item(draft, record).versions;
         reply->kv.version_count = 1;
     } else if (request->method == METHOD_EXPIRE) {
         record_expire(draft, record, request);
@@ -302,7 +306,7 @@ static void group_list(struct draft *draft, const struct request *request, struc
         draft->budget->steps += 1;
         if (!record->is.bytes.size || !is_after(draft, record, request))
             continue;
-        item = item_of(draft, record);
+        item = draft_item(draft, record);
         buffer_add(&draft->items, &item, sizeof item);
         reply->scan.item_count += 1;
         if (wants_any)
@@ -373,6 +377,8 @@ static void ask(void *client, uint32_t id, const struct request *request)
         reply.text = slice_of_text(why);
     else if (request->method == METHOD_GROUP && request->list.counts)
         group_count(draft, request, &reply);
+    else if (request_is_ordered(request))
+        spans_serve(draft, request, &reply);
     else if (request->method == METHOD_GROUP)
         group_list(draft, request, &reply);
     else if (!request->lock.is_bare)
@@ -410,7 +416,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     memset(draft->present, 0, sizeof draft->present);
     draft->budget = budget;
     draft->stamp = STAMP_FIRST;
-    draft->misses = draft->wants_count = 0;
+    draft->spans.wanted_items = draft->misses = draft->wants_count = 0;
     draft->refused = (struct slice){0};
     draft->wants_whole = draft->has_other_key = draft->renews = false;
     for (struct draft_record *record = draft->first; record; record = record->next) {
@@ -431,6 +437,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
                                    .shards = outer->shards,
                                    .seed = outer->seed,
                                    .has_renewals = outer->has_renewals,
+                                   .has_sorted_sets = outer->has_sorted_sets,
                                    .expiry_ms = outer->expiry_ms,
                                    .now_ms = outer->now_ms};
     session_init(&draft->session, &draft->all, draft);

@@ -10,6 +10,7 @@
 #define NODE_RESP_SCRIPT_DRAFT_H
 
 #include "node/resp/script/budget.h"
+#include "node/resp/script/spans.h"
 #include "node/resp/task.h"
 
 struct draft_expiry {
@@ -22,6 +23,7 @@ struct draft_value {
     struct slice bytes; // a typed text (typed.h); empty: the record does not exist
     struct draft_expiry expiry;
     uint64_t stamp;
+    struct slice position; // in score order, once spans.c has computed it
 };
 
 struct draft_record {
@@ -44,7 +46,7 @@ struct draft_record {
     struct draft_record *chain;
 };
 
-enum { DRAFT_KINDS = 3 };
+enum { DRAFT_KINDS = 4 };
 
 // Its records are in the task's arena, and the values of the present run in the task's pages.
 struct draft {
@@ -59,6 +61,7 @@ struct draft {
     struct draft_record **slots; // a hash table
     uint32_t slot_count;
     uint32_t count;
+    struct draft_spans spans;
     // The present run.
     struct budget *budget;
     uint32_t present[DRAFT_KINDS];
@@ -84,6 +87,9 @@ void draft_learn(struct draft *draft, const struct scan_item *item);
 void draft_begin(struct draft *draft, struct budget *budget, bool is_3);
 void draft_end(struct draft *draft);
 
+// The present value of a record, for a reply.
+struct scan_item draft_item(struct draft *draft, struct draft_record *record);
+
 // Whether the command can run on a draft.
 bool draft_accepts(const struct command *command);
 
@@ -93,7 +99,7 @@ struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t c
 // Whether the run has used anything that has not been read.
 static inline bool draft_has_missed(const struct draft *draft)
 {
-    return draft->misses || draft->wants_whole || draft->wants_count;
+    return draft->misses || draft->wants_whole || draft->wants_count || draft->spans.wanted_items;
 }
 
 #endif

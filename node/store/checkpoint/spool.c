@@ -4,6 +4,7 @@
 #include "node/store/checkpoint/spool.h"
 
 #include "base/err.h"
+#include "node/data/sorted/score.h"
 #include "node/store/checkpoint/checkpointer.h"
 #include "node/store/index/index.h"
 #include "node/store/read/lookup.h"
@@ -160,6 +161,8 @@ static int object_load(struct store *store, const uint8_t *tree_key, struct slic
         memtable_rest_push(store->active, entry);
     if (object.count)
         index_note(store, &key, entry);
+    if (object.count && record_is_scored(key.bucket, key.key))
+        index_note_scores(store, &key, &(struct object){0}, &object, &store->arena);
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/rng.h"
+#include "node/data/sorted/score.h"
 #include "node/store/index/index_state.h"
 #include "node/store/memory/room.h"
 #include "node/store/read/absence.h"
@@ -86,6 +87,7 @@ void index_state_done(struct store *store)
     index_notes_done(&index->active);
     index_notes_done(&index->frozen);
     index_notes_done(&index->stale);
+    index_gaps_clear(&index->gaps);
     for (int i = 0; i < INDEX_RUNS_MAX; i++)
         free(index->cursors[i]);
     free(index);
@@ -111,6 +113,7 @@ static void away(struct store *store, uint64_t ms)
     index->state = INDEX_AWAY;
     index->purge = PURGE_NONE;
     index->check.is_running = false;
+    index_gaps_clear(&index->gaps);
     index->idle = false;
     index->due_ms = store->now_ms;
     index->again_ms = store->now_ms + ms;
@@ -154,15 +157,57 @@ void index_note(struct store *store, const struct key *key, struct memtable_entr
     index_notes_add(&store->index->active, key, entry->tree_key, entry);
 }
 
+void index_note_scores(struct store *store, const struct key *key, const struct object *old,
+                       const struct object *next, struct arena *arena)
+{
+    struct index *index = store->index;
+    struct aliases before = aliases_of(arena, key->bucket, key->key, old);
+    struct aliases after = aliases_of(arena, key->bucket, key->key, next);
+    struct slice front = index_name_front(arena, key->bucket, key->key);
+
+    if (index->state == INDEX_OFF)
+        return;
+    if (next->count)
+        index_gaps_split(&index->gaps, slice_of(front.data, front.size + 1));
+    for (uint32_t i = 0; i < before.count; i++) {
+        if (!aliases_have(after, before.keys[i]))
+            (void)index_notes_add_alias(&index->active, key->bucket, before.keys[i], false);
+    }
+    for (uint32_t i = 0; i < after.count; i++) {
+        if (!aliases_have(before, after.keys[i]))
+            index_gaps_split(&index->gaps, index_notes_add_alias(&index->active, key->bucket,
+                                                                 after.keys[i], true));
+    }
+    store->checkpoint.requested |= index->active.churn_bytes > store->settings.memtable_bytes / 2;
+}
+
+// Notes all names of a stored record.
+static void record_note(struct store *store, struct index_notes *notes, const struct key *key,
+                        const uint8_t *tree_key, struct slice body)
+{
+    struct aliases aliases = {0};
+    struct arena arena = {0};
+    struct store_item item;
+
+    index_notes_add(notes, key, tree_key, &there);
+    if (record_is_scored(key->bucket, key->key) &&
+        object_read(store, tree_key, &(struct lookup){.body = body}, &arena, &item) == 0)
+        aliases = aliases_of(&arena, key->bucket, key->key, &item.object);
+    for (uint32_t i = 0; i < aliases.count; i++)
+        (void)index_notes_add_alias(notes, key->bucket, aliases.keys[i], true);
+    arena_done(&arena);
+}
+
 void index_note_range(struct store *store, const struct key_range *range)
 {
     struct key_range left = *range;
     struct walk_item walk;
     struct key key;
 
+    index_gaps_clear(&store->index->gaps);
     while (store->index->state != INDEX_OFF && walk_next(store, &left, &walk) == 0) {
         if (!walk.damaged && object_record_names(walk.found.body, &key).size && key_is_named(&key))
-            index_notes_add(&store->index->active, &key, walk.tree_key, &there);
+            record_note(store, &store->index->active, &key, walk.tree_key, walk.found.body);
     }
 }
 
@@ -309,7 +354,7 @@ static int object_gather(struct store *store)
             !object_record_names(body, &key).size)
             (void)object_find(store, passed.last, &found);
         else if (key_is_named(&key))
-            index_notes_add(&index->part, &key, passed.last, &there);
+            record_note(store, &index->part, &key, passed.last, body);
     }
     range_pass(&index->left, passed.last);
     if (store->sums)

@@ -18,6 +18,7 @@
 
 #include "node/store/index/index_notes.h"
 
+struct object;
 struct store;
 
 // What a checkpoint writes. Nobody changes the frozen notes meanwhile.
@@ -40,6 +41,10 @@ void index_open(struct store *store);
 
 // The key's first value came, or its record went.
 void index_note(struct store *store, const struct key *key, struct memtable_entry *entry);
+
+// The versions of a member of a sorted set change. This is needed in addition to index_note.
+void index_note_scores(struct store *store, const struct key *key, const struct object *old,
+                       const struct object *next, struct arena *arena);
 
 // Notes the names of all objects in a range. An index that was built while the tree hid some of
 // them lacks their names.

@@ -4,6 +4,7 @@
 // `recount_ms`, and only if an ordered read has used the index since the last pass began.
 #include "base/err.h"
 #include "node/data/group.h"
+#include "node/data/sorted/score.h"
 #include "node/store/index/index_merge.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
@@ -29,6 +30,7 @@ static int object_check(struct store *store)
     struct slice names[INDEX_NAMES];
     struct store_item item;
     struct walk_item walk;
+    struct aliases aliases;
     size_t count;
 
     check->is_running = walk_step(store, &check->left, &walk) == 0;
@@ -39,6 +41,9 @@ static int object_check(struct store *store)
     count = index_names_of(&store->arena, item.bucket, item.key, walk.tree_key, names);
     for (size_t i = 0; i < count; i++)
         name_check(store, names[i]);
+    aliases = aliases_of(&store->arena, item.bucket, item.key, &item.object);
+    for (uint32_t i = 0; i < aliases.count; i++)
+        name_check(store, index_name_of_alias(&store->arena, item.bucket, aliases.keys[i]));
     return NAME_COST;
 }
 

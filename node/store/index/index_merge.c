@@ -83,27 +83,54 @@ static int run_begin(struct index_merge *merge, uint32_t number)
     return err;
 }
 
+// If a gap continues from the bound in the direction of the span, the span then begins after it.
+static bool gap_skip(struct index_merge *merge, struct slice bound)
+{
+    struct index_span *span = &merge->span;
+    const struct index_gap *gap = index_gaps_find(&merge->store->index->gaps, bound);
+
+    if (!gap || slice_equal(bound, span->reverse ? gap->low : gap->high))
+        return false;
+    if (span->reverse)
+        span->before = span_cursor(&(struct key_span){0}, gap->low, merge->arena);
+    else
+        span->after = arena_copy(merge->arena, gap->high);
+    merge->gaps += 1;
+    return true;
+}
+
+static int seek(struct index_merge *merge)
+{
+    struct index *index = merge->store->index;
+    int err = 0;
+
+    merge->note_count = merge->run_count = 0;
+    notes_begin(merge, &index->active);
+    notes_begin(merge, &index->frozen);
+    for (uint32_t i = index->runs.count; i-- > 0 && !err;)
+        err = run_begin(merge, i);
+    return step_end(merge, err);
+}
+
 int index_merge_begin(struct index_merge *merge, struct store *store, const struct index_span *span,
                       struct arena *arena)
 {
     struct index *index = store->index;
     size_t stretches =
         index_notes_stretches(&index->active) + index_notes_stretches(&index->frozen);
-    int err = 0;
 
     if (index->state != INDEX_WHOLE)
         return ERR_NOT_SERVING;
     merge->store = store;
     merge->span = *span;
     merge->notes = arena_alloc(arena, (stretches + 1) * sizeof *merge->notes);
-    merge->note_count = merge->run_count = 0;
+    merge->arena = arena;
+    merge->gaps = 0;
     index_notes_settle(&index->active);
     index_notes_join(&index->active);
-    notes_begin(merge, &index->active);
-    notes_begin(merge, &index->frozen);
-    for (uint32_t i = index->runs.count; i-- > 0 && !err;)
-        err = run_begin(merge, i);
-    return step_end(merge, err);
+    if (span->skips_gaps)
+        (void)gap_skip(merge, span->reverse ? index_name_below(span->before) : span->after);
+    return seek(merge);
 }
 
 int index_merge_next(struct index_merge *merge)
@@ -112,6 +139,9 @@ int index_merge_next(struct index_merge *merge)
     int err = 0;
 
     check(merge->name.size > 0);
+    if (merge->span.skips_gaps &&
+        gap_skip(merge, reverse ? index_name_below(merge->name) : merge->name))
+        return seek(merge);
     for (size_t i = 0; i < merge->note_count; i++) {
         struct index_stretch *notes = &merge->notes[i];
 

@@ -10,14 +10,17 @@ struct index_span {
     struct slice after;  // exclusive
     struct slice before; // exclusive; empty: no upper bound
     bool reverse;
+    bool skips_gaps; // it lies within one sorted set, and has both bounds
 };
 
 // It uses the cursors of the index, so only one can be in use, and only until the store changes.
 struct index_merge {
     struct slice name; // the current one; empty at the end
     bool gone;         // the newest run that has the name marks it as deleted
+    uint32_t gaps;     // that have been skipped
     // private
     struct store *store;
+    struct arena *arena;
     struct index_span span;
     struct index_stretch *notes;
     size_t note_count;

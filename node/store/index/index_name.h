@@ -5,6 +5,7 @@
 //
 // A record of a table has a second name, in the order in which its table is read (data/span.h):
 // 0, u8 bucket size, bucket, the first half of its tree key, key, 0.
+// An alias (data/sorted/score.h) is spelled 0, u8 bucket size, bucket, alias, 0.
 #ifndef NODE_STORE_INDEX_INDEX_NAME_H
 #define NODE_STORE_INDEX_INDEX_NAME_H
 
@@ -63,12 +64,37 @@ static inline size_t index_names_of(struct arena *arena, struct slice bucket, st
     return 2;
 }
 
+static inline struct slice index_name_of_alias(struct arena *arena, struct slice bucket,
+                                               struct slice alias)
+{
+    size_t size = 2 + bucket.size + alias.size + 1;
+    uint8_t *name = arena_new(arena, size);
+
+    name[1] = (uint8_t)bucket.size;
+    memcpy(name + 2, bucket.data, bucket.size);
+    memcpy(name + 2 + bucket.size, alias.data, alias.size);
+    return slice_of(name, size);
+}
+
+static inline bool index_name_is_alias(struct slice name)
+{
+    return name.size > 2 && name.data[0] == 0 && name.size > 2u + name.data[1] &&
+           bucket_class_of(slice_of(name.data + 2, name.data[1]))->has_kinds;
+}
+
+// Every name ends with 0, so a name is less than `bound` exactly if it is at most the result.
+static inline struct slice index_name_below(struct slice bound)
+{
+    return slice_of(bound.data, bound.size - (bound.data[bound.size - 1] == 0));
+}
+
 // Both empty: this is no name.
 static inline void index_name_read(struct slice name, struct slice *bucket, struct slice *key)
 {
     size_t second = name.size > 1 && name.data[0] == 0;
     size_t bucket_size = name.size ? name.data[second] : 0;
-    size_t before = second + 1 + bucket_size + second * SPAN_HALF;
+    size_t before =
+        second + 1 + bucket_size + (second && !index_name_is_alias(name) ? SPAN_HALF : 0);
 
     *bucket = *key = (struct slice){0};
     if (name.size < before + 2)

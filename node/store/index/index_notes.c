@@ -61,10 +61,10 @@ static void notes_sort(struct index_note *notes, size_t count)
 
 // ---------------------------------------------------------------- noting
 
-static void note_add(struct index_notes *notes, struct slice name, struct memtable_entry *entry)
+static void note_add(struct index_notes *notes, struct index_note note)
 {
     array_reserve(notes->items, notes->count, notes->room, 256);
-    notes->items[notes->count++] = (struct index_note){.name = name, .entry = entry};
+    notes->items[notes->count++] = note;
     if (notes->count % STRETCH == 0) {
         notes_sort(&notes->items[notes->count - STRETCH], STRETCH);
         notes->sorted = notes->count;
@@ -78,12 +78,23 @@ void index_notes_add(struct index_notes *notes, const struct key *key, const uin
     size_t count = index_names_of(&notes->arena, key->bucket, key->key, tree_key, names);
 
     for (size_t i = 0; i < count; i++)
-        note_add(notes, names[i], entry);
+        note_add(notes, (struct index_note){.name = names[i], .entry = entry});
+}
+
+struct slice index_notes_add_alias(struct index_notes *notes, struct slice bucket,
+                                   struct slice alias, bool is_used)
+{
+    struct index_note note = {.name = index_name_of_alias(&notes->arena, bucket, alias),
+                              .change = 2 * (notes->count + 1) + is_used};
+
+    note_add(notes, note);
+    notes->churn_bytes += is_used ? 0 : 2 * (sizeof note + note.name.size);
+    return note.name;
 }
 
 void index_notes_add_stale(struct index_notes *notes, struct slice name)
 {
-    note_add(notes, arena_copy(&notes->arena, name), NULL);
+    note_add(notes, (struct index_note){.name = arena_copy(&notes->arena, name)});
 }
 
 // ---------------------------------------------------------------- reading
@@ -216,6 +227,21 @@ static size_t name_write(const struct index_note *notes, size_t count, struct in
     return same;
 }
 
+// The last note decides. If the first one brought the alias into use, no run needs to lose it.
+static size_t alias_write(const struct index_note *notes, size_t count, struct index_writer *writer)
+{
+    uintptr_t first = UINTPTR_MAX, last = 0;
+    size_t same = 0;
+
+    for (; same < count && slice_equal(notes[same].name, notes->name); same++) {
+        first = notes[same].change < first ? notes[same].change : first;
+        last = notes[same].change > last ? notes[same].change : last;
+    }
+    if (last & 1 || !(first & 1))
+        index_writer_add(writer, notes->name, !(last & 1));
+    return same;
+}
+
 void index_notes_write(const struct index_notes *notes, struct index_writer *writer)
 {
     struct index_note *sorted = memory_new((notes->count + 1) * sizeof *sorted);
@@ -224,6 +250,7 @@ void index_notes_write(const struct index_notes *notes, struct index_writer *wri
         memcpy(sorted, notes->items, notes->count * sizeof *sorted);
     notes_sort(sorted, notes->count);
     for (size_t i = 0; i < notes->count;)
-        i += name_write(&sorted[i], notes->count - i, writer);
+        i += (index_name_is_alias(sorted[i].name) ? alias_write : name_write)(
+            &sorted[i], notes->count - i, writer);
     free(sorted);
 }

@@ -11,8 +11,12 @@
 struct index_note {
     struct slice name; // lives as long as the notes
     uint64_t front;    // while they are sorted: 8 bytes of it, behind what all have in common
-    // What became of the key when all is over; NULL: the index has it, and the store has not.
-    struct memtable_entry *entry;
+    union {
+        // What became of the key when all is over; NULL: the index has it, and the store has not.
+        struct memtable_entry *entry;
+        // For an alias: twice the note's number, plus 1 if it came into use; 0 is like NULL.
+        uintptr_t change;
+    };
 };
 
 // A zeroed one is empty and ready.
@@ -24,12 +28,17 @@ struct index_notes {
     size_t sorted;       // notes that are in order within their stretch
     size_t joined;       // notes in stretches that index_notes_join has taken
     uint32_t hints[256]; // by stretch: where the last search ended
+    size_t churn_bytes; // of aliases that came and went, which the memtable's size does not reflect
 };
 
 void index_notes_done(struct index_notes *notes);
 
 void index_notes_add(struct index_notes *notes, const struct key *key, const uint8_t *tree_key,
                      struct memtable_entry *entry);
+
+// Notes that an alias has come into use or gone out of use. Returns its name.
+struct slice index_notes_add_alias(struct index_notes *notes, struct slice bucket,
+                                   struct slice alias, bool is_used);
 
 // Of one that was found in a run.
 void index_notes_add_stale(struct index_notes *notes, struct slice name);

@@ -4,6 +4,7 @@
 #define NODE_STORE_INDEX_INDEX_STATE_H
 
 #include "node/store/index/index.h"
+#include "node/store/index/index_gaps.h"
 #include "node/store/index/index_job.h"
 
 enum index_state {
@@ -48,6 +49,7 @@ struct index {
     uint64_t purge_ms; // the next one does not begin before
     struct index_check check;
     struct index_cursor *cursors[INDEX_RUNS_MAX]; // heap; one for each run, kept between pages
+    struct index_gaps gaps;
 };
 
 #endif

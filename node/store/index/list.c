@@ -2,12 +2,14 @@
 // Pages of objects in the order of the index: the keys of a bucket, and spans of typed buckets. The
 // index only proposes names. A key exists if its object does.
 #include "base/err.h"
+#include "node/data/sorted/score.h"
 #include "node/store/index/index_merge.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/sums.h"
 
 enum {
     LOOKS_MAX = 4096, // names in one listing; deleted names in one page of a span
+    GAP_MIN = 8,      // consecutive deleted names that are worth remembering
     DELETED_MAX = 256 // a page that skips more deleted names has them purged
 };
 
@@ -22,9 +24,11 @@ static struct slice joined(struct arena *arena, struct slice a, struct slice b)
 }
 
 // Reads the object of the current name. Its bucket is empty if there is no record.
+// `*out_is_used` is false if the object has no version, or none with this alias.
 static int name_read(const struct index_merge *merge, uint64_t seed, struct arena *arena,
-                     struct store_item *out)
+                     struct store_item *out, bool *out_is_used)
 {
+    bool is_alias = index_name_is_alias(merge->name);
     struct store *store = merge->store;
     struct slice bucket, text;
     struct lookup found;
@@ -33,12 +37,16 @@ static int name_read(const struct index_merge *merge, uint64_t seed, struct aren
 
     index_name_read(merge->name, &bucket, &text);
     out->bucket = (struct slice){0};
-    err = key_make(seed, store->shards, bucket, text, &key);
+    err = key_make(seed, store->shards, bucket, alias_resolve(arena, bucket, text), &key);
     if (!err)
         err = object_of_key(store, &key, &found, arena, out);
-    if (!err && found.body.size == 0 && !merge->gone)
+    if (err)
+        return err;
+    *out_is_used = is_alias ? aliases_have(aliases_of(arena, bucket, key.key, &out->object), text)
+                            : out->object.count > 0;
+    if ((is_alias ? !*out_is_used : found.body.size == 0) && !merge->gone)
         index_stale(store, merge->name);
-    return err;
+    return 0;
 }
 
 // ---------------------------------------------------------------- the keys of a bucket
@@ -81,6 +89,7 @@ int store_list(struct store *store, const struct store_list *ask, struct arena *
     page.after = slice_of(place, TREE_KEY_SIZE);
     for (; !err && merge.name.size; err = index_merge_next(&merge)) {
         struct store_item *item = &page.items[page.count];
+        bool is_used;
 
         page.more = page.count == ask->items_max || looks == LOOKS_MAX ||
                     (looks && arena->total > arena_max);
@@ -89,8 +98,8 @@ int store_list(struct store *store, const struct store_list *ask, struct arena *
         looks += 1;
         memcpy(place + TREE_KEY_SIZE, merge.name.data, merge.name.size);
         page.after.size = TREE_KEY_SIZE + merge.name.size;
-        if (!merge.gone && name_read(&merge, ask->seed, arena, item) == 0)
-            page.count += item->object.count > 0;
+        if (!merge.gone && name_read(&merge, ask->seed, arena, item, &is_used) == 0)
+            page.count += is_used;
     }
     if (looks - page.count > DELETED_MAX)
         index_purge(store);
@@ -106,14 +115,17 @@ static struct index_span range_span(const struct store_range *ask, struct arena 
 {
     struct slice front = index_name_front(arena, ask->bucket, ask->group);
 
-    if (!ask->group.size)
+    if (!ask->group.size || ask->by_score)
         front = joined(arena, slice_of("", 1), front);
     return (struct index_span){
         .after = joined(arena, front, ask->span.from),
         .before = ask->span.to.size
                       ? joined(arena, joined(arena, front, ask->span.to), slice_of("", 1))
                       : span_prefix_end(front, arena),
-        .reverse = ask->span.reverse};
+        .reverse = ask->span.reverse,
+        .skips_gaps =
+            ask->by_score || (bucket_class_of(ask->bucket)->has_kinds && ask->span.from.size &&
+                              ask->span.from.data[0] == GROUP_SORTED)};
 }
 
 // The name of a corrupt or hidden record may never have reached the index.
@@ -138,16 +150,46 @@ static bool range_is_damaged(const struct store *store, const struct store_range
 }
 
 static int range_add(const struct index_merge *merge, const struct store_range *ask,
-                     struct arena *arena, struct store_item *out)
+                     struct arena *arena, struct store_item *out, bool *out_is_used)
 {
-    int err = name_read(merge, ask->seed, arena, out);
+    int err = name_read(merge, ask->seed, arena, out, out_is_used);
 
     if (err)
         return err;
-    if (!out->bucket.size)
+    if (!out->bucket.size || ask->by_score)
         index_name_read(arena_copy(arena, merge->name), &out->bucket, &out->key);
     object_widen(merge->store, out->tree_key, &out->object);
     return 0;
+}
+
+// The deleted names that a read has passed since the last name in use, as the bounds of a gap.
+struct trail {
+    struct slice start, end;
+    uint32_t names;
+    uint32_t gaps; // that the merge had skipped before
+};
+
+static void trail_end(const struct trail *trail, const struct index_merge *merge)
+{
+    bool reverse = merge->span.reverse;
+
+    if (trail->names >= (merge->gaps > trail->gaps ? 1 : GAP_MIN))
+        index_gaps_add(&merge->store->index->gaps, reverse ? trail->end : trail->start,
+                       reverse ? trail->start : trail->end);
+}
+
+static void trail_follow(struct trail *trail, const struct index_merge *merge, bool is_used)
+{
+    struct slice passed =
+        arena_copy(merge->arena, merge->span.reverse ? index_name_below(merge->name) : merge->name);
+
+    if (is_used) {
+        trail_end(trail, merge);
+        *trail = (struct trail){.start = passed, .gaps = merge->gaps};
+    } else {
+        trail->end = passed;
+        trail->names += 1;
+    }
 }
 
 int store_range(struct store *store, const struct store_range *ask, struct arena *arena,
@@ -156,6 +198,7 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
     struct store_page page = {.items = arena_alloc(arena, ask->items_max * sizeof *page.items)};
     struct index_span span = range_span(ask, arena);
     struct index_merge merge;
+    struct trail trail = {.start = span.reverse ? index_name_below(span.before) : span.after};
     uint32_t deleted = 0;
     size_t bytes = 0;
     int err = index_merge_begin(&merge, store, &span, arena);
@@ -165,19 +208,22 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
     index_relied_on(store);
     for (; !err && merge.name.size; err = index_merge_next(&merge)) {
         struct store_item *item = &page.items[page.count];
-        bool is_last = deleted == LOOKS_MAX;
+        bool is_last = deleted == LOOKS_MAX, is_used = false;
 
         page.more = page.count == ask->items_max || bytes > ask->bytes_max || deleted > LOOKS_MAX;
         if (page.more)
             break;
-        item->object.count = 0;
-        err = merge.gone && !is_last ? 0 : range_add(&merge, ask, arena, item);
+        err = merge.gone && !is_last ? 0 : range_add(&merge, ask, arena, item, &is_used);
         if (err)
             break;
-        deleted += item->object.count == 0;
-        page.count += item->object.count > 0 || is_last;
-        bytes += item->object.count ? item->key.size + object_bytes(&item->object) : 0;
+        if (span.skips_gaps)
+            trail_follow(&trail, &merge, is_used);
+        deleted += !is_used;
+        page.count += is_used || is_last;
+        bytes += is_used ? item->key.size + object_bytes(&item->object) : 0;
     }
+    if (!err)
+        trail_end(&trail, &merge);
     if (deleted > DELETED_MAX)
         index_purge(store);
     if (!err)
@@ -203,6 +249,7 @@ static uint64_t names_fetch(struct store *store, const struct index_span *span,
         size_t size;
 
         index_name_read(merge.name, &bucket, &text);
+        text = alias_resolve(arena, bucket, text);
         if (!merge.gone && key_make(ask->seed, store->shards, bucket, text, &key) == 0) {
             ticket = ticket_join(ticket, store_fetch_key(store, &key, &size));
             count += 1;

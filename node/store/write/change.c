@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/sorted/score.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
 #include "node/store/read/absence.h"
@@ -174,6 +175,8 @@ void change_put(struct store *store, const struct change *change, const struct o
     if (store->writes->tallies.count)
         tallies_follow(&store->writes->tallies, change, next);
     provisional_follow(store, change, next);
+    if (record_is_scored(change->key.bucket, change->key.key))
+        index_note_scores(store, &change->key, &change->old, next, change->arena);
     entry = object_replace(store, &change->key, change->tree_key, next, &old);
     entry->tried = replica->changes;
     if (change->old.count == 0 && next->count > 0)

@@ -231,7 +231,7 @@ static int go_on(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
 
 static bool is_small(const struct tally *tally)
 {
-    return tally->texts + tally->fields + tally->members <= SMALL;
+    return tally->texts + tally->fields + tally->members + tally->scored <= SMALL;
 }
 
 int store_tally(struct store *store, const struct key *key, uint64_t wall_ms, struct arena *arena,

@@ -27,13 +27,13 @@ SOON_HAS='0 written' soon 0 "${from[@]}"
     echo "HSET big $(seq 700 | sed 's/.*/f& &/' | tr '\n' ' ')"
     echo "SADD members $(seq 700 | sed 's/^/m/' | tr '\n' ' ')"
     printf '%s\n' 'SET "" ""' 'SET "a\x00\r\nb" "\xff\r\n\x00"' 'SET n 41 EX 5000' 'HSET h "" ""' \
-        'EXPIRE members 7000' 'RPUSH queue a' 'ZADD ranks 1 a' 'SELECT 3' 'SET other 3'
+        'EXPIRE members 7000' 'RPUSH queue a' 'ZADD ranks 1.5 a -inf b' 'SELECT 3' 'SET other 3'
 } | at "$theirs" >/dev/null
 
 says 0 "${from[@]}" --dry-run --prefix oth
 has "create	\$redis.3	other"
 lacking=$(grep 'quorate lacks' <<<"$out" | grep -o '[^ ]* ([0-9]*)' | sort | xargs)
-[ "$lacking" = 'rpush (1) zadd (1)' ] || fail "the dry run lists as lacking: $lacking"
+[ "$lacking" = 'rpush (1)' ] || fail "the dry run lists as lacking: $lacking"
 served() {
     at "$ours" --no-raw COMMAND | sed -n 's/^ *[0-9]*)  1) "\(.*\)"/\1/p'
     for name in client cluster command config script; do
@@ -46,11 +46,12 @@ diff <(served | grep -vx 'config|set' | sort) \
     <(sed -n '/ served\[\]/,/;/p' client/cli/transfer/redis_usage.c | cut -s -d'"' -f2 |
     xargs printf '%s\n' | sort) || fail 'redis_usage.c does not list the commands that a node serves'
 says 2 "${from[@]}"
-has 'were not copied: 1 of type list, 1 of type zset'
-has '2005 written, 0 failed'
+has 'were not copied: 1 of type list'
+has '2007 written, 0 failed'
 replies() {
     printf '%s\n' "MGET $(seq 600 | sed 's/^/k/' | tr '\n' ' ')" 'HGETALL big' 'SMEMBERS members' \
-        'GET ""' 'GET "a\x00\r\nb"' 'INCRBY n 0' 'HGETALL h' 'TTL big' 'SELECT 3' 'GET other' |
+        'GET ""' 'GET "a\x00\r\nb"' 'INCRBY n 0' 'HGETALL h' 'TTL big' \
+        'ZRANGE ranks 0 -1 WITHSCORES' 'SELECT 3' 'GET other' |
         at "$1" --csv | tr , '\n' | sort
 }
 diff <(replies "$theirs") <(replies "$ours") || fail 'the replies differ'

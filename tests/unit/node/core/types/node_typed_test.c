@@ -100,7 +100,7 @@ static void records_are_checked(void **state)
     assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
     put.write.value = (struct slice){0};
     assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
-    put = typed_put("k", "zset", "x");
+    put = typed_put("k", "xset", "x");
     assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
     put.key = slice_of_text("\x09"
                             "abc");

@@ -402,7 +402,7 @@ static void refusals_are_counted_in_a_bounded_table(void **state)
         say("x%c%c\r\n", 'a' + i / 10, 'a' + i % 10);
     assert_int_equal(store.all.refusals.count, REFUSALS_MAX);
     store.asks_who = true;
-    say("ZADD k 1 a\r\nAUTH ada secret\r\n");
+    say("XADD k 1 a\r\nAUTH ada secret\r\n");
     assert_has(say("INFO refused\r\n"), "refused_other:42\r\n");
 }
 
