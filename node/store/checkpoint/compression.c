@@ -92,7 +92,7 @@ static int rewrite_step(struct store *store, struct compression *state)
         err = rewrite_record(store, keys[i]);
         if (err)
             return err;
-        if (state->batch_bytes >= bytes_max) {
+        if (state->batch_bytes >= bytes_max || !room_is_spare(store)) {
             memcpy(passed.last, keys[i], TREE_KEY_SIZE);
             break;
         }
@@ -109,7 +109,7 @@ static void rewrite_turn(struct store *store, struct compression *state)
     uint32_t retry_ms = store->settings.retry_ms;
 
     state->step_ms = store->now_ms + retry_ms;
-    if (!store->sums || room_is_short(store) || store_refusal(store))
+    if (!store->sums || room_is_short(store) || store_refusal(store) || !room_is_spare(store))
         return;
     if (state->batch_bytes >= (share < BATCH_BYTES ? share : BATCH_BYTES)) {
         store->checkpoint.requested |=

@@ -173,11 +173,22 @@ static int refusal_from(const struct store *store, uint32_t share)
 }
 
 // Of a checkpoint in one transaction nobody knows how far it is.
-int store_refusal(const struct store *store)
+static uint32_t share_allowed(const struct store *store)
 {
     const struct spread *spread = store->checkpoint.spread;
 
-    return refusal_from(store, spread ? spread_allows(spread) : SPREAD_WHOLE);
+    return spread ? spread_allows(spread) : SPREAD_WHOLE;
+}
+
+int store_refusal(const struct store *store)
+{
+    return refusal_from(store, share_allowed(store));
+}
+
+bool room_is_spare(const struct store *store)
+{
+    return !(store->frozen || compact_copying(store)) ||
+           !is_filled(store, share_allowed(store) / 2);
 }
 
 int room_trouble(const struct store *store)

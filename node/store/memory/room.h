@@ -47,6 +47,10 @@ int room_refusal(const struct store *store);
 // As store_refusal, but to be held to the pace of a checkpoint that goes on is no trouble.
 int room_trouble(const struct store *store);
 
+// Whether background work may add a record to the memtable. While the tree is busy, half of what
+// the memtable may hold is left to clients.
+bool room_is_spare(const struct store *store);
+
 // When a checkpoint is due for want of room (clock of the turns), UINT64_MAX: not at all.
 uint64_t room_due_ms(const struct store *store);
 

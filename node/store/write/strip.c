@@ -70,13 +70,6 @@ static void pass_end(struct store *store, bool empty)
     memset(store->writes->strip_at, 0, TREE_KEY_SIZE);
 }
 
-// Whether clients are left enough when one more record comes into the active memtable.
-static bool leaves_room(const struct store *store)
-{
-    return !store->frozen || (memtable_bytes(store->active) < store->settings.memtable_bytes / 2 &&
-                              memtable_keys(store->active) < store->settings.memtable_keys / 2);
-}
-
 static void tree_strip(struct store *store)
 {
     const struct tree_calls *calls = store->tree->calls;
@@ -90,7 +83,7 @@ static void tree_strip(struct store *store)
         store->writes->strip_changes = store->clock_changes;
         store->writes->strip_under_way = true;
     }
-    for (int i = 0; i < STRIP_TREE && leaves_room(store); i++) {
+    for (int i = 0; i < STRIP_TREE && room_is_spare(store); i++) {
         struct slice after = slice_of(store->writes->strip_at, TREE_KEY_SIZE);
         bool first =
             memcmp(store->writes->strip_at, (uint8_t[TREE_KEY_SIZE]){0}, TREE_KEY_SIZE) == 0;

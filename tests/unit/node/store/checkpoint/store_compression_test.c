@@ -201,6 +201,26 @@ static void test_interrupted_compaction_of_a_conversion_is_repeated(void **state
     kit_done(&kit);
 }
 
+// While a slow checkpoint has one memtable, the pass must not fill the other.
+static void test_the_pass_leaves_room_for_clients(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    start_filled(&kit, false);
+    kit.store->settings.memtable_keys = 20;
+    tree_memory_eager(kit.tree, false);
+    store_finalize(kit.store, FINALIZED_FORMAT);
+    for (int i = 1; i <= 10000; i++) {
+        kit_turn(&kit);
+        assert_int_equal(store_refusal(kit.store), 0);
+        if (i % 50 == 0)
+            tree_memory_complete(kit.tree);
+    }
+    assert_in_range(objects_size(&kit), 1, KEYS * VALUE_SIZE / 2);
+    kit_done(&kit);
+}
+
 static void test_overwritten_values_leave_the_dictionary(void **state)
 {
     struct kit kit;
@@ -297,6 +317,7 @@ int main(void)
         cmocka_unit_test(test_small_and_random_values_stay_as_they_are),
         cmocka_unit_test(test_crash_or_full_disk_at_every_commit),
         cmocka_unit_test(test_interrupted_compaction_of_a_conversion_is_repeated),
+        cmocka_unit_test(test_the_pass_leaves_room_for_clients),
         cmocka_unit_test(test_overwritten_values_leave_the_dictionary),
         cmocka_unit_test(test_new_kind_of_values_gets_a_dictionary),
         cmocka_unit_test(test_rotation_waits_for_a_hidden_record),

@@ -70,10 +70,33 @@ static void test_a_rest_is_written_when_nothing_is_left_of_it(void **state)
     kit_done(&kit);
 }
 
+// At the start of an incremental checkpoint, clients may use less than half of the memtable.
+static void test_stripping_leaves_room_for_clients(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_init(&kit, SEGMENT);
+    for (uint64_t i = 1; i <= RESTS; i++)
+        rest_make(&kit, i);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    kit.store->settings.memtable_keys = RESTS / 2;
+    kit.store->settings.step_bytes = 100;
+    kit.store->tree_bytes = 1 << 20;
+    tree_memory_eager(kit.tree, false);
+    for (uint64_t counter = 1; counter <= WAITED; counter++)
+        dot_come(&kit, counter);
+    turns(&kit);
+    assert_non_null(kit.store->checkpoint.spread);
+    assert_int_equal(store_refusal(kit.store), 0);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_rest_is_written_when_nothing_is_left_of_it),
+        cmocka_unit_test(test_stripping_leaves_room_for_clients),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
