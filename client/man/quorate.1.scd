@@ -382,8 +382,8 @@ key's causal context. Colour and progress appear only on terminals.
 	and needs admin permission. The exit code is 3 if a member did not report.
 
 *compact*
-	Reclaims disk space. A node does so by itself only after half of its data has been
-	deleted. Each endpoint in turn compacts its data file while it keeps serving, and the command
+	Reclaims disk space. A node also does so by itself, after a load or large
+	deletes. Each endpoint in turn compacts its data file while it keeps serving, and the command
 	prints the size before and after and the duration.
 
 	Compaction needs free space for a second copy of the data. It is optional, because new writes reuse

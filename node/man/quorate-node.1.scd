@@ -295,7 +295,8 @@ Limits, and what happens when they are reached:
 	The minimum delay before a hedged read to another replica.
 
 *reclaim-min* _SIZE_ (8M)
-	The node compacts its data file when that frees half of it and at least this much. 0: never.
+	The node compacts its data file after a load or large deletes, if that frees at least
+	this much. 0: never.
 
 *compression* yes|no (yes), *dictionary-age* _TIME_ (30d)
 	Compress values in the data file, once the cluster is finalized. Dictionaries

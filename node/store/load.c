@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compression.h"
+#include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/spool.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
@@ -115,6 +116,9 @@ static int meta_take(struct store *store, struct slice name, struct slice record
     }
     if (slice_is(name, PROVISIONAL_NAME) && !record_open(TREE_META, name, record, &body))
         provisional_load(store, body); // no data depends on it, so a corrupt one is skipped
+    if (slice_is(name, RECLAIM_NAME) && !record_open(TREE_META, name, record, &body) &&
+        body.size == 8)
+        reclaim_load(store, (int64_t)bytes_u64(body.data));
     if (acceptor_name_read(name, &shard))
         return record_open(TREE_META, name, record, &body) || acceptor_load(store, shard, body)
                    ? ERR_DAMAGED

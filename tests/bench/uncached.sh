@@ -5,6 +5,8 @@
 #   make bench-uncached   NODES=1, LIMIT=192 MiB for each, DURATION=5 seconds for each of WORKS='read hot b a write'
 #   SETS='KEYS:BYTES ...' random values of that size; KEYS:json takes apt's package index as JSON documents
 #   BASE=DIR              also measures the older quorate-node in DIR
+#   WORKS=space           measures only disk space and the cost of compactions, without a memory limit or fio;
+#                         its last phase has OVERWRITES writes, by default two per key
 #
 # Each server runs in a new memory cgroup inside this script's own. Where that is not permitted,
 # cache_limit.c evicts the nodes' pages instead, and Kvrocks is left out. Both stores sync their log.
@@ -19,7 +21,6 @@ group=/sys/fs/cgroup/memory$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup) kn
 [ -d "$group" ] || group=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup) knob=memory.max
 group+=/quorate-uncached.$$
 trap 'bench_end; rmdir "$group".* 2>/dev/null' EXIT
-command -v fio >/dev/null || bench_fail 'fio is missing: install the package fio'
 
 # confine NUMBER: limits the memory of the next server, and fails if it is not by a cgroup.
 confine() {
@@ -34,8 +35,10 @@ client() {
         --timeout 1m --warm-up 0 "$@"
 }
 
-# Sets `values`, the options of a client, and `data_bytes`, the size of all keys and values.
+# Parses `set`. Sets `values`, the options of a client, and `data_bytes`, the size of all keys and values.
 values_choose() {
+    [[ $set =~ ^([1-9][0-9]*):([1-9][0-9]*|json)$ ]] || bench_fail "SETS: $set is not KEYS:BYTES or KEYS:json"
+    keys=${BASH_REMATCH[1]} kind=${BASH_REMATCH[2]}
     if [ "$kind" != json ]; then
         values=(--value-size "$kind") data_bytes=$((keys * (16 + kind)))
         return
@@ -49,14 +52,33 @@ for package in sys.stdin.read().replace("\n ", " ").strip().split("\n\n"):
     data_bytes=$(wc -lc <"$bench_dir/documents" | awk -v n="$keys" '{ printf "%.0f", n * (16 + $2 / $1 - 1) }')
 }
 
-# Writes all keys without a memory limit, stops the servers and evicts their files.
 load() {
     progress 'loading'
     client --keys "$keys" "${values[@]}" --depth 16 --load-only write "$@" >"$bench_dir/load.out" 2>&1 ||
         bench_fail 'loading failed' "$bench_dir/load.out"
+}
+
+# Stops the servers and evicts their files.
+evict() {
     bench_stop "${cluster_pids[@]}"
     find "$cluster_dir" -type f -exec dd if={} iflag=nocache count=0 status=none \;
 }
+
+is_copying() { compgen -G "$cluster_dir/*/tree-new" >/dev/null; }
+
+# Waits up to a minute for an automatic compaction to begin.
+copy_await() {
+    local end=$((SECONDS + 60))
+    progress 'settling'
+    until is_copying || [ $SECONDS -ge $end ]; do sleep 0.1; done
+}
+
+copy_finish() { while is_copying; do sleep 0.1; done; }
+
+# mib PATH: the disk space of a part of the first server's directory.
+mib() { du -sm "$cluster_dir/n1/$1" | cut -f 1; }
+
+to_data() { calc "$(mib "$1") * 1048576 / $data_bytes"; }
 
 # The bytes that the servers have read from the disk, and that everybody has written to it.
 disk_counts() {
@@ -89,7 +111,7 @@ measure() {
             awk -v s="$duration" -v fio="$fio_rate" '{ printf "%.0f %.0f %.0f %.2f %.2f %.1f\n",
                 $5, $6, $7, $5 / fio, ($3 - $1) / 4096 / s / $5, ($4 - $2) / 1024 / s / $5 }')
         [ "$work" != hot ] || cells=("${cells[@]:0:3}" '' '' '')
-        row "$1" "$work" "${cells[@]}" $((stored >> 20)) "$(calc "$((stored)) / $data_bytes")"
+        row "$1" "$work" "${cells[@]}" $((stored >> 20)) "$(calc "$((stored)) / $data_bytes")" "$(mib .)"
     done
     cluster_stop
 }
@@ -100,6 +122,9 @@ quorate_run() {
     bench_bin=$2 protocol=quorate cluster_wrap=()
     cluster_start uncached "$nodes" --memory 1G
     load --w all
+    copy_await
+    copy_finish
+    evict
     [ -n "$fio_rate" ] ||
         fio_rate=$(fio --name=reads --filename="$cluster_dir/n1/tree/data.mdb" --readonly --rw=randread --bs=4k \
             --direct=1 --ioengine=libaio --iodepth=32 --runtime=3 --time_based --output-format=terse | cut -d ';' -f 8)
@@ -114,6 +139,34 @@ quorate_run() {
         bench_fail 'the cluster does not return' "$cluster_dir/n1.log"
     sleep 2 # for two seconds after a member appears, a write reads its key first
     measure "$1" data.mdb
+}
+
+# phase TITLE COMMAND...: a row for the command, during which another client reads 1,000 keys per second.
+phase() {
+    local began=$EPOCHREALTIME seconds
+    "$own_bin/quorate" bench read --format json --endpoint "$cluster_endpoints" --timeout 1m --warm-up 0 \
+        --keys "$keys" --rate 1000 --depth 16 --duration 86400 >"$bench_dir/reads" 2>"$bench_dir/reads.err" &
+    bench_pid=$! bench_pids+=("$!")
+    "${@:2}" >"$bench_dir/out" || bench_fail "$1 failed" "$bench_dir/out"
+    seconds=$(calc "$EPOCHREALTIME - $began" %.1f)
+    kill -INT "$bench_pid" || bench_fail 'the reads ended early' "$bench_dir/reads.err"
+    wait "$bench_pid"
+    bench_forget "$bench_pid"
+    bench_take space "$1" 1 cat "$bench_dir/reads"
+    row "$set" "$1" "$seconds" "$(calc "$(cut -f 6 "$bench_dir/run.row") / 1000" %.1f)" \
+        "$(mib tree)" "$(to_data tree)" "$(mib log)" "$(mib feed)" "$(to_data .)"
+}
+
+# space_run SUFFIX BIN. Sizes are those at the end of a phase, so a memtable may still hold some of the data.
+space_run() {
+    bench_bin=$2 protocol=quorate
+    cluster_start space "$nodes" --memory 1G
+    phase "load$1" load --w all
+    phase "idle$1" copy_await
+    ! is_copying || phase "compaction$1" copy_finish
+    phase "overwrites$1" client --keys "$keys" "${values[@]}" --depth 16 --seed 1 \
+        --operations "${OVERWRITES:-$((2 * keys))}" write
+    cluster_stop
 }
 
 # kvrocks_start MIB SYNC
@@ -141,9 +194,11 @@ kvrocks_run() {
     mkdir "$cluster_dir"
     kvrocks_start 512 no
     load
+    evict
     kvrocks_start 512 no
     bench_await kvrocks_is_calm
     keys=1 load
+    evict
     confine 1
     kvrocks_start "$memory" yes
     measure Kvrocks '*.sst'
@@ -151,14 +206,24 @@ kvrocks_run() {
 
 [ "$nodes" -ge 3 ] || cluster_init=(--replicas "$nodes")
 say "$(bench_machine)"
+if [ "${WORKS:-}" = space ]; then
+    say
+    head_row set phase seconds 'read p99 ms' 'data file MiB' 'to the data' 'log MiB' 'change log MiB' \
+        'directory to the data'
+    for set in ${SETS:-1000000:100 200000:1000 318000:json}; do
+        values_choose
+        space_run '' "$own_bin"
+        [ -z "${BASE:-}" ] || space_run ', older' "$BASE"
+    done
+    exit
+fi
+command -v fio >/dev/null || bench_fail 'fio is missing: install the package fio'
 confine 1 || say 'No memory cgroup can be created: pages are evicted instead, and Kvrocks is left out.'
 for set in ${SETS:-650000:1000 5000000:100 318000:json}; do
-    [[ $set =~ ^([1-9][0-9]*):([1-9][0-9]*|json)$ ]] || bench_fail "SETS: $set is not KEYS:BYTES or KEYS:json"
-    keys=${BASH_REMATCH[1]} kind=${BASH_REMATCH[2]}
     values_choose
     say $'\n'"$set: $((data_bytes >> 20)) MiB of keys and values; each server has $limit MiB."$'\n'
     head_row store workload rate/s 'p50 us' 'p99 us' 'to fio' 'pages read each' 'KiB written each' \
-        'data files MiB' 'to the data'
+        'data files MiB' 'to the data' 'directory MiB'
     quorate_run quorate "$own_bin"
     [ -z "${BASE:-}" ] || quorate_run 'older quorate' "$BASE"
     if [ "$nodes" = 1 ] && command -v kvrocks >/dev/null && confine 1; then

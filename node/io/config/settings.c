@@ -434,8 +434,7 @@ const struct option_row settings_table[] = {
      option_size, AT(store.feed_bytes), "256M", 0, 1024 * GIB, .later = true,
      .repeat = OPTION_LAST},
     {"reclaim-min", "SIZE",
-     "Compact the data file automatically if that frees at least half of it and this much; 0: "
-     "never",
+     "Compact the data file automatically only if that frees at least this much; 0: never",
      option_size, AT(store.reclaim_bytes), "8M", 0, 1024 * GIB, .rare = true, .later = true,
      .repeat = OPTION_LAST},
     {"compression", "yes|no", "Compress values in the data file with zstd where that saves space",

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint_job.h"
 #include "node/store/checkpoint/compression.h"
+#include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/memory/state.h"
@@ -112,6 +113,7 @@ static void metas_gather(struct store *store, struct checkpoint_load *load)
     struct buffer provisional = {0};
     uint8_t position[17];
     uint8_t shards[4];
+    uint8_t budget[8];
 
     for (uint32_t i = 0; i < store->meta_count; i++) {
         struct meta_value *meta = store->metas[i];
@@ -135,6 +137,11 @@ static void metas_gather(struct store *store, struct checkpoint_load *load)
     if (head.size)
         meta_gather(load, INDEX_HEAD_NAME, head);
     acceptors_gather(store, load);
+    if (store->settings.reclaim_bytes) {
+        bytes_put_u64(budget, (uint64_t)store->checkpointer->reclaim.budget);
+        meta_gather(load, RECLAIM_NAME, slice_of(budget, sizeof budget));
+        store->checkpointer->reclaim.is_unsaved = false;
+    }
     store->shards_changed = false;
     store->damaged_keys.changed = false;
     bytes_put_u64(position, load->position);
@@ -280,7 +287,8 @@ void checkpoint_state_done(struct store *store)
 bool checkpoint_is_behind(const struct store *store)
 {
     return log_end(&store->log) > store->covered || memtable_keys(store->active) > 0 ||
-           sums_behind(store) || index_is_behind(store) || compression_is_behind(store);
+           sums_behind(store) || index_is_behind(store) || compression_is_behind(store) ||
+           store->checkpointer->reclaim.is_unsaved;
 }
 
 bool checkpoint_due(const struct store *store)

@@ -77,6 +77,20 @@ struct compact {
     uint64_t live;     // bytes in use when the copy began
     uint64_t asked_ms;
     struct compaction reported;
+    uint64_t spare_bytes;     // see tree.copy_spare_bytes
+    uint64_t written, copied; // the tree's counters when it was requested
+    uint64_t forced;          // the cost of the checkpoints that it has waited for
+    bool wants_survey;        // until that has ended; meanwhile only its job touches `slack`
+    uint64_t slack;           // the result of the last survey
+};
+
+enum { RECLAIM_BUDGET_SHARE = 4 };
+
+struct reclaim_period {
+    uint64_t end_ms;
+    uint64_t weight, position; // the amount of data and the end of the log when it began
+    bool is_settled;           // in the previous period; cleared when packing has been considered
+    bool is_quiet;             // the previous period had hardly any writes
 };
 
 // See reclaim.h.
@@ -88,6 +102,11 @@ struct reclaim {
     uint64_t retry_at_ms; // no compaction starts before this
     uint64_t position;    // the end of the log at the last look
     uint32_t idle_looks;  // since that last moved
+    int64_t budget;       // bytes that compactions may write; negative: a debt
+    bool is_unsaved;      // no checkpoint has stored the last charge yet
+    uint64_t earned;      // the budget's share of all writes, at the last look
+    uint64_t survey_at;   // the tree's written_bytes at which the last survey is outdated
+    struct reclaim_period period;
 };
 
 enum relax_state {

@@ -22,6 +22,7 @@ void store_compact(struct store *store)
         return;
     compact_cancel(store);
     compact->is_automatic = false;
+    compact->spare_bytes = 0;
     compact->phase = COMPACT_WANTED;
     compact->position = log_end(&store->log);
     compact->asked_ms = store->now_ms;
@@ -33,10 +34,16 @@ void store_compact(struct store *store)
         store->checkpoint.requested = true;
 }
 
-void compact_start_automatic(struct store *store)
+void compact_start_automatic(struct store *store, uint64_t spare_bytes)
 {
+    struct compact *compact = &store->checkpointer->compact;
+
     store_compact(store);
-    store->checkpointer->compact.is_automatic = true;
+    compact->is_automatic = true;
+    compact->spare_bytes = spare_bytes;
+    compact->written = atomic_load(&store->tree->written_bytes);
+    compact->copied = atomic_load(&store->tree->copied_bytes);
+    compact->forced = 0;
 }
 
 void store_compaction(const struct store *store, struct compaction *out)
@@ -63,6 +70,15 @@ static const struct failure {
     {ERR_IO, "reading the data file or writing its copy failed: check the disk"},
 };
 
+static void budget_charge(struct store *store, const struct compact *compact)
+{
+    struct reclaim *reclaim = &store->checkpointer->reclaim;
+    uint64_t copied = atomic_load(&store->tree->copied_bytes) - compact->copied;
+
+    reclaim->budget -= (int64_t)(compact->forced + copied);
+    reclaim->is_unsaved = true;
+}
+
 static void end(struct store *store, int err)
 {
     struct compact *compact = &store->checkpointer->compact;
@@ -72,6 +88,8 @@ static void end(struct store *store, int err)
     compact_cancel(store);
     compact->reported.state = err ? COMPACTION_FAILED : COMPACTION_DONE;
     compact->reported.elapsed_ms = store->now_ms - compact->asked_ms;
+    if (compact->is_automatic && err != ERR_SHUTDOWN) // the next start may repeat it
+        budget_charge(store, compact);
     if (!err)
         return;
     store->checkpointer->reclaim.retry_at_ms =
@@ -97,6 +115,14 @@ static int compact_work(struct tree_job *job)
     return err;
 }
 
+static int survey_work(struct tree_job *job)
+{
+    struct compact *compact = (struct compact *)job;
+
+    compact->slack = compact->tree->calls->slack(compact->tree);
+    return 0;
+}
+
 static void copy_begin(struct store *store)
 {
     struct compact *compact = &store->checkpointer->compact;
@@ -107,15 +133,18 @@ static void copy_begin(struct store *store)
     compact->live = store->room.live;
     compact->reported.bytes_before =
         store->tree->calls->used(store->tree); // the checkpoint is in it
-    compact->tree = store->tree;
-    compact->job.work = compact_work;
+    compact->forced = atomic_load(&store->tree->written_bytes) - compact->written;
+    compact->forced += compact->forced / RECLAIM_BUDGET_SHARE; // which these writes have earned
+    store->tree->copy_spare_bytes = compact->spare_bytes;
     atomic_store(&store->tree->is_copy_cancelled, false);
 }
 
-static void step_submit(struct store *store)
+static void step_submit(struct store *store, int (*work)(struct tree_job *job))
 {
     struct compact *compact = &store->checkpointer->compact;
 
+    compact->tree = store->tree;
+    compact->job.work = work;
     compact->rests = store->tree->pause && !checkpoint_due(store);
     store->checkpoint.is_copying = true;
     store->checkpoint.moved_ms = store->now_ms;
@@ -128,6 +157,10 @@ static int step_ended(struct store *store)
     int err = compact->job.err;
 
     store->checkpoint.is_copying = compact->is_first = false;
+    if (compact->job.work == survey_work) {
+        compact->wants_survey = false;
+        return 0;
+    }
     if (!err && store->tree->calls->adopt(store->tree)) {
         end(store, ERR_IO);
         return ERR_IO;
@@ -135,6 +168,7 @@ static int step_ended(struct store *store)
     if (!err) {
         store->tree_bytes = store->tree->calls->used(store->tree);
         room_look(store);
+        compact->slack = 0;
         // Deletes during the copy count towards the next compaction.
         store->checkpointer->reclaim.peak =
             compact->live < store->room.file ? compact->live : store->room.file;
@@ -167,7 +201,9 @@ int compact_turn(struct store *store)
     if (compact->phase == COMPACT_WANTED && store->covered >= compact->position)
         copy_begin(store);
     if (compact->phase == COMPACT_COPYING)
-        step_submit(store);
+        step_submit(store, compact_work);
+    else if (compact->wants_survey)
+        step_submit(store, survey_work);
     return 0;
 }
 
@@ -180,6 +216,7 @@ int compact_stop(struct store *store)
 {
     int err = 0;
 
+    store->checkpointer->compact.wants_survey = false;
     compact_cancel(store);
     if (compact_copying(store)) {
         store->tree->calls->wait(store->tree);

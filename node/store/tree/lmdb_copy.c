@@ -62,7 +62,11 @@ void lmdb_copy_discard(struct lmdb_copy *copy, int err)
 
 static int room_check(const struct lmdb_copy *copy, uint64_t bytes)
 {
-    return lmdb_env_room(copy->from) < bytes + copy->spare_bytes ? ERR_DISK_FULL : 0;
+    uint64_t spare = copy->tree->copy_spare_bytes;
+
+    if (spare < copy->spare_bytes)
+        spare = copy->spare_bytes;
+    return lmdb_env_room(copy->from) < bytes + spare ? ERR_DISK_FULL : 0;
 }
 
 static uint64_t size_of(const struct lmdb_env *env)
@@ -95,7 +99,7 @@ static int copy_err(const struct lmdb_copy *copy, int code)
 static int transaction_begin(struct lmdb_copy *copy)
 {
     uint64_t size = size_of(&copy->to);
-    int err = atomic_load(copy->is_cancelled) ? ERR_SHUTDOWN : room_check(copy, 0);
+    int err = atomic_load(&copy->tree->is_copy_cancelled) ? ERR_SHUTDOWN : room_check(copy, 0);
 
     if (!err)
         err = map_reserve(copy, size);
@@ -121,6 +125,7 @@ static int transaction_commit(struct lmdb_copy *copy)
                          &copy->guard.flaw))
         return ERR_IO;
     copy->seal = commit.seal;
+    copy->tree->copied_bytes += lmdb_guard_written(&copy->guard, &commit, lmdb_env_names);
     return 0;
 }
 

@@ -18,7 +18,7 @@ struct lmdb_copy {
     // The owner sets these once.
     const struct lmdb_env *from;
     const char *path; // its directory
-    const atomic_bool *is_cancelled;
+    struct tree *tree;
     uint64_t spare_bytes; // of the disk, which the copy leaves to the log
     bool no_sync;         // tests only
 

@@ -149,8 +149,10 @@ static int value_check(struct lmdb_guard *guard, const struct lmdb_route *route,
         return 0;
     leaf = page_of(view, route->pages[route->table.depth - 1]);
     node = lmdb_page_find(leaf, key);
-    return node && node->flags & LMDB_NODE_LARGE ? lmdb_node_value(view, node, &value, &guard->flaw)
-                                                 : 0;
+    if (!node || !(node->flags & LMDB_NODE_LARGE))
+        return 0;
+    guard->released += (lmdb_node_value_size(node) + LMDB_PAGE_HEAD - 1) / view->page_size + 1;
+    return lmdb_node_value(view, node, &value, &guard->flaw);
 }
 
 int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice key)
@@ -169,4 +171,29 @@ int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct sl
     if (err || route->beside || route->table.root == LMDB_NO_PAGE)
         return err;
     return route_beside(guard, route, key);
+}
+
+static uint64_t table_pages(const struct lmdb_table *table)
+{
+    return table->branch_pages + table->leaf_pages + table->overflow_pages;
+}
+
+// Each page of the new commit was either written or kept from the previous commit.
+uint64_t lmdb_guard_written(const struct lmdb_guard *guard, const struct lmdb_commit *commit,
+                            const char *const names[TREE_TABLES])
+{
+    enum { OWN_PAGES = 3 }; // the meta page, the list of tables and the free list
+    uint64_t after = guard->opened + guard->released + OWN_PAGES;
+    uint64_t before = 0;
+
+    for (int i = 0; i < TREE_TABLES; i++) {
+        struct lmdb_table table;
+        struct lmdb_flaw flaw;
+
+        if (lmdb_commit_table(commit, names[i], &table, &flaw))
+            return 0;
+        before += table_pages(&guard->routes[i].table);
+        after += table_pages(&table);
+    }
+    return after > before ? (after - before) * commit->view.page_size : 0;
 }

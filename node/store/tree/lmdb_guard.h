@@ -23,9 +23,14 @@ struct lmdb_guard {
     struct lmdb_route routes[TREE_TABLES];
     uint64_t opened;       // pages on the ways to keys: LMDB copies each
     struct lmdb_flaw flaw; // of the call that returned ERR_DAMAGED
+    uint64_t released;     // pages of large values that were replaced or removed
 };
 
-// All return 0 or ERR_DAMAGED.
+// Estimates the bytes that the transaction has written, given the commit that it made.
+uint64_t lmdb_guard_written(const struct lmdb_guard *guard, const struct lmdb_commit *commit,
+                            const char *const names[TREE_TABLES]);
+
+// The others return 0 or ERR_DAMAGED.
 
 // At the beginning of a transaction; the tables have these names.
 int lmdb_guard_begin(struct lmdb_guard *guard, const uint8_t *bytes, uint64_t size,

@@ -97,7 +97,7 @@ uint32_t lmdb_node_value_size(const struct lmdb_node *node)
     return node->low | (uint32_t)node->high << 16;
 }
 
-static uint64_t node_size(const struct lmdb_node *node, enum lmdb_page_kind kind)
+uint64_t lmdb_node_size(const struct lmdb_node *node, enum lmdb_page_kind kind)
 {
     uint64_t size = (uint64_t)LMDB_NODE_HEAD + node->key_size;
 
@@ -123,7 +123,7 @@ static const char *nodes_flaw(const struct lmdb_page *page, uint32_t page_size)
             return "an offset points outside its page";
         if (page->kind == LMDB_LEAF && lmdb_page_node(page, i)->flags & LMDB_NODE_MANY)
             return "a record has invalid flags";
-        end = begin + node_size(lmdb_page_node(page, i), page->kind);
+        end = begin + lmdb_node_size(lmdb_page_node(page, i), page->kind);
         if (end > page_size)
             return "a record extends beyond its page";
         begins += begin * begin;

@@ -116,6 +116,8 @@ const struct lmdb_node *lmdb_page_find(const struct lmdb_page *page, struct slic
 struct slice lmdb_node_key(const struct lmdb_node *node);
 uint64_t lmdb_node_page(const struct lmdb_node *node);       // of a branch
 uint32_t lmdb_node_value_size(const struct lmdb_node *node); // of a leaf
+// Its bytes in the page, without its entry in `offsets`.
+uint64_t lmdb_node_size(const struct lmdb_node *node, enum lmdb_page_kind kind);
 
 // Whether a value in the mapped file has pages of its own, which begin at multiples of their size.
 static inline bool lmdb_value_is_large(const void *value, size_t page_bytes)

@@ -2,6 +2,7 @@
 #include "node/store/tree/lmdb_scan.h"
 
 #include "base/err.h"
+#include "base/rng.h"
 #include "node/store/tree/lmdb_commit.h"
 
 struct scanning {
@@ -89,14 +90,90 @@ static int subtree_visit(struct scanning *scanning, uint64_t number, uint32_t he
     return err;
 }
 
+static int table_open(struct scanning *scanning, const struct lmdb_env *env, enum tree_table which,
+                      struct lmdb_table *out)
+{
+    uint64_t size = (uint64_t)lmdb_env_status(env).st_size;
+    int err = lmdb_commit_open(env->seen, size, 0, &scanning->commit, &scanning->flaw);
+
+    return err ? err
+               : lmdb_commit_table(&scanning->commit, lmdb_env_names[which], out, &scanning->flaw);
+}
+
 int lmdb_scan_run(struct lmdb_scan *scan)
 {
-    uint64_t size = (uint64_t)lmdb_env_status(scan->env).st_size;
     struct scanning scanning = {.scan = scan};
     struct lmdb_table table;
 
-    if (lmdb_commit_open(scan->env->seen, size, 0, &scanning.commit, &scanning.flaw) ||
-        lmdb_commit_table(&scanning.commit, lmdb_env_names[scan->table], &table, &scanning.flaw))
+    if (table_open(&scanning, scan->env, scan->table, &table))
         return ERR_DAMAGED;
     return table.depth ? subtree_visit(&scanning, table.root, table.depth) : 0;
+}
+
+// ---------------------------------------------------------------- sampling
+
+// Returns a random leaf, or NULL at a corrupt page. A leaf is chosen with the probability
+// 1 / *out_weight.
+static const struct lmdb_page *leaf_choose(struct scanning *scanning,
+                                           const struct lmdb_table *table, struct rng *rng,
+                                           double *out_weight)
+{
+    const struct lmdb_view *view = &scanning->commit.view;
+    uint64_t number = table->root;
+
+    *out_weight = 1;
+    for (uint32_t height = table->depth; height > 1; height--) {
+        const struct lmdb_page *page = lmdb_page_open(view, number, LMDB_BRANCH, &scanning->flaw);
+
+        if (!page)
+            return NULL;
+        *out_weight *= lmdb_page_nodes(page);
+        number =
+            lmdb_node_page(lmdb_page_node(page, (uint32_t)rng_below(rng, lmdb_page_nodes(page))));
+    }
+    return lmdb_page_open(view, number, LMDB_LEAF, &scanning->flaw);
+}
+
+// Appends a leaf's records to imaginary pages, the last of which has `*left` bytes free. Returns
+// the bytes that this takes, including the gaps at the ends of pages, which no copy can fill.
+static uint64_t leaf_pack(const struct lmdb_page *leaf, uint64_t page_bytes, uint64_t *left)
+{
+    uint64_t taken = 0;
+
+    for (uint32_t i = 0; i < lmdb_page_nodes(leaf); i++) {
+        uint64_t size = lmdb_node_size(lmdb_page_node(leaf, i), LMDB_LEAF) + sizeof *leaf->offsets;
+
+        if (size > *left) {
+            taken += *left + LMDB_PAGE_HEAD;
+            *left = page_bytes - LMDB_PAGE_HEAD;
+        }
+        *left -= size;
+        taken += size;
+    }
+    return taken;
+}
+
+uint64_t lmdb_scan_slack(const struct lmdb_env *env, enum tree_table which)
+{
+    enum { SAMPLES = 256 }; // for a standard error of about 1% of the table
+    struct scanning scanning = {0};
+    double slack = 0, weights = 0;
+    struct lmdb_table table;
+    uint64_t left = 0;
+    struct rng rng;
+
+    if (table_open(&scanning, env, which, &table) || table.depth < 2)
+        return 0;
+    rng_init(&rng, table.records);
+    for (int i = 0; i < SAMPLES; i++) {
+        uint32_t page_bytes = scanning.commit.view.page_size;
+        double weight;
+        const struct lmdb_page *leaf = leaf_choose(&scanning, &table, &rng, &weight);
+
+        if (!leaf)
+            return 0;
+        slack += weight * (page_bytes - (double)leaf_pack(leaf, page_bytes, &left));
+        weights += weight;
+    }
+    return slack > 0 ? (uint64_t)(slack / weights) * table.leaf_pages : 0;
 }

@@ -20,4 +20,8 @@ struct lmdb_scan {
 // key can hide records, so the caller must compare their number.
 int lmdb_scan_run(struct lmdb_scan *scan);
 
+// Estimates how many bytes of leaves a packed copy of the table would save, from a sample of
+// them. Returns 0 if it meets a corrupt page. No transaction may be committed meanwhile.
+uint64_t lmdb_scan_slack(const struct lmdb_env *env, enum tree_table which);
+
 #endif

@@ -143,6 +143,12 @@ struct tree_calls {
     void (*room)(struct tree *tree, struct tree_room *out);
     // Waits for a job and frees everything.
     void (*close)(struct tree *tree);
+
+    // Inside a job, without a transaction: estimates by how many bytes `compact` would reduce the
+    // pages in use. 0 if it meets a corrupt page.
+    uint64_t (*slack)(struct tree *tree);
+    // Free bytes on its disk.
+    uint64_t (*disk_free)(struct tree *tree);
 };
 
 // What counts as `small`, by what each table has: of the dots only the newest are written together.
@@ -162,6 +168,10 @@ struct tree {
     // has no disk, and its jobs take no time of their own.
     uint64_t (*pause)(uint64_t since_us, uint32_t times);
     atomic_bool is_copy_cancelled; // set by the loop: the next job discards a compaction's copy
+    uint64_t
+        copy_spare_bytes; // a copy leaves at least this much of the disk free; set between jobs
+    // Bytes written since the tree was opened: to its file, and to the copies of compactions.
+    _Atomic uint64_t written_bytes, copied_bytes;
 };
 
 // Ends a transaction: commits it unless there was an error. Returns that, or the commit's.

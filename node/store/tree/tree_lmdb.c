@@ -22,6 +22,7 @@
 #include "node/store/tree/lmdb_copy.h"
 #include "node/store/tree/lmdb_keys.h"
 #include "node/store/tree/lmdb_read.h"
+#include "node/store/tree/lmdb_scan.h"
 
 #include <malloc.h>
 #include <stdlib.h>
@@ -208,6 +209,7 @@ static void commit_seal(struct tree_lmdb *lmdb)
     guard_must(lmdb, lmdb_commit_open(lmdb->env.seen, file_size(lmdb), LMDB_FREE_LOOK_MAX, &commit,
                                       &lmdb->guard.flaw));
     lmdb->seal = commit.seal;
+    lmdb->tree.written_bytes += lmdb_guard_written(&lmdb->guard, &commit, lmdb_env_names);
     if (lmdb->seal.commit)
         lmdb_seal_write(lmdb->path, &lmdb->seal);
 }
@@ -263,6 +265,16 @@ static int lmdb_compact(struct tree *tree, bool is_first)
         return err;
     lmdb->copy_err = lmdb_copy_place(&lmdb->copying, &lmdb->copy);
     return lmdb->copy.env ? 0 : lmdb->copy_err;
+}
+
+static uint64_t lmdb_slack(struct tree *tree)
+{
+    return lmdb_scan_slack(&lmdb_of(tree)->env, TREE_OBJECTS);
+}
+
+static uint64_t lmdb_disk_free(struct tree *tree)
+{
+    return lmdb_env_room(&lmdb_of(tree)->env);
 }
 
 static void old_close(struct work *work)
@@ -363,11 +375,11 @@ static void lmdb_close(struct tree *tree)
 }
 
 static const struct tree_calls lmdb_calls = {
-    lmdb_get,      lmdb_expect,  lmdb_next,     lmdb_sum,     lmdb_turn_end,
-    lmdb_submit,   lmdb_poll,    lmdb_wait,     lmdb_grow,    lmdb_adopt,
-    lmdb_reopen,   lmdb_begin,   lmdb_put,      lmdb_remove,  lmdb_remove_some,
-    lmdb_sum_next, lmdb_count,   lmdb_prefetch, lmdb_changed, lmdb_commit,
-    lmdb_abort,    lmdb_compact, lmdb_used,     lmdb_room,    lmdb_close,
+    lmdb_get,     lmdb_expect, lmdb_next,        lmdb_sum,      lmdb_turn_end, lmdb_submit,
+    lmdb_poll,    lmdb_wait,   lmdb_grow,        lmdb_adopt,    lmdb_reopen,   lmdb_begin,
+    lmdb_put,     lmdb_remove, lmdb_remove_some, lmdb_sum_next, lmdb_count,    lmdb_prefetch,
+    lmdb_changed, lmdb_commit, lmdb_abort,       lmdb_compact,  lmdb_used,     lmdb_room,
+    lmdb_close,   lmdb_slack,  lmdb_disk_free,
 };
 
 // ---------------------------------------------------------------- opening
@@ -413,7 +425,7 @@ int tree_lmdb_open(const char *path, const struct engine_place *place,
     lmdb->copying = (struct lmdb_copy){
         .from = &lmdb->env,
         .path = lmdb->path,
-        .is_cancelled = &lmdb->tree.is_copy_cancelled,
+        .tree = &lmdb->tree,
         .spare_bytes = COPY_SPARE + settings->segment_bytes,
         .no_sync = place->no_sync,
     };

@@ -392,6 +392,7 @@ static int memory_commit(struct tree *tree)
         return ERR_DISK_FULL;
     *memory->room -= more;
     memory->file += more;
+    tree->written_bytes += need - memory->bytes;
     for (int table = 0; table < TREE_TABLES; table++)
         changes_merge(memory, &memory->tables[table], &memory->changes[table]);
     return 0;
@@ -454,7 +455,19 @@ static int memory_compact(struct tree *tree, bool is_first)
         return err ? err : ERR_AGAIN;
     *memory->room += memory->file - memory->bytes;
     memory->file = memory->bytes;
+    tree->copied_bytes += memory->bytes;
     return 0;
+}
+
+static uint64_t memory_slack(struct tree *tree)
+{
+    (void)tree;
+    return 0;
+}
+
+static uint64_t memory_disk_free(struct tree *tree)
+{
+    return *memory_of(tree)->room;
 }
 
 static int memory_nothing(struct tree *tree)
@@ -497,11 +510,12 @@ static void memory_close(struct tree *tree)
 }
 
 static const struct tree_calls memory_calls = {
-    memory_get,      memory_expect,  memory_next, memory_sum,      memory_turn_end,
-    memory_submit,   memory_poll,    memory_wait, memory_grow_map, memory_nothing,
-    memory_nothing,  memory_begin,   memory_put,  memory_remove,   memory_remove_some,
-    memory_sum_next, memory_count,   NULL,        memory_changed,  memory_commit,
-    memory_abort,    memory_compact, memory_used, memory_room,     memory_close,
+    memory_get,      memory_expect,    memory_next, memory_sum,      memory_turn_end,
+    memory_submit,   memory_poll,      memory_wait, memory_grow_map, memory_nothing,
+    memory_nothing,  memory_begin,     memory_put,  memory_remove,   memory_remove_some,
+    memory_sum_next, memory_count,     NULL,        memory_changed,  memory_commit,
+    memory_abort,    memory_compact,   memory_used, memory_room,     memory_close,
+    memory_slack,    memory_disk_free,
 };
 
 struct tree *tree_memory_new(void)

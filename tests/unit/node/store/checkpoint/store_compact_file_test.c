@@ -2,7 +2,7 @@
 // A compaction of a real tree, in a temporary directory. The system calls that the copy is made by
 // are counted, so that a process can be made to die, and a call to fail, at each of them.
 #include "base/err.h"
-#include "node/store/memory/state.h"
+#include "node/store/checkpoint/checkpointer.h"
 #include "tests/lib/files.h"
 #include "tests/lib/store_kit.h"
 
@@ -31,12 +31,15 @@ static size_t call_count;
 static size_t call_at; // 1 and up: the one that fails, or at which the process dies; 0: none
 static int call_errno; // 0: the process dies
 static uint64_t room = UINT64_MAX;
+static uint64_t room_taken;   // by another program, when a copy begins
+static uint64_t tree_written; // bytes, to the data file and its copies
 
 static bool fails(char what)
 {
     if (call_count < CALLS_MAX)
         calls[call_count] = what;
     call_count += 1;
+    room -= what == 'd' ? room_taken : 0;
     if (call_count != call_at)
         return false;
     if (!call_errno)
@@ -59,19 +62,26 @@ static bool is_within(int fd, const char *part, bool at_end)
     return at_end ? strcmp(path + size - strlen(part), part) == 0 : strstr(path, part) != NULL;
 }
 
+static ssize_t counted(int fd, long size)
+{
+    if (size > 0 && is_within(fd, "/data.mdb", false))
+        tree_written += (uint64_t)size;
+    return size;
+}
+
 // In the place of the C library's, for LMDB too.
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
 {
     if (is_within(fd, "/tree-new/data", false) && fails('w'))
         return -1;
-    return (ssize_t)syscall(SYS_pwrite64, fd, data, size, offset);
+    return counted(fd, syscall(SYS_pwrite64, fd, data, size, offset));
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int count)
 {
     if (is_within(fd, "/tree-new/data", false) && fails('w'))
         return -1;
-    return (ssize_t)syscall(SYS_writev, fd, parts, count);
+    return counted(fd, syscall(SYS_writev, fd, parts, count));
 }
 
 int fdatasync(int fd)
@@ -265,6 +275,27 @@ static struct compaction compact(struct site *site)
     return compaction;
 }
 
+// Without a peak, freed pages do not start a compaction by themselves.
+static void packing_enable(struct site *site)
+{
+    site->store->settings.reclaim_bytes = 1;
+    site->store->checkpointer->reclaim.peak = 1;
+}
+
+// Lets up to a minute pass, or until an automatic compaction has ended.
+static struct compaction pack(struct site *site)
+{
+    struct compaction compaction = {0};
+
+    packing_enable(site);
+    for (int i = 0; i < 60 && compaction.state <= COMPACTION_RUNNING; i++) {
+        site->now_ms += 1000;
+        step(site);
+        store_compaction(site->store, &compaction);
+    }
+    return compaction;
+}
+
 // All that the tree holds.
 static void tree_dump(const struct site *site, struct buffer *out)
 {
@@ -323,7 +354,7 @@ static void test_a_smaller_file_has_the_same(void **state)
 }
 
 // The process that dies at the n-th call, be it while records are copied or files renamed.
-static int die_at(struct site *site, size_t n)
+static int die_at(struct site *site, size_t n, struct compaction (*run)(struct site *site))
 {
     int status;
     pid_t child = fork();
@@ -332,25 +363,25 @@ static int die_at(struct site *site, size_t n)
     if (child == 0) {
         site_open(site);
         calls_reset(n, 0);
-        _exit(compact(site).state == COMPACTION_DONE ? 0 : 1);
+        _exit(run(site).state);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFEXITED(status));
     return WEXITSTATUS(status);
 }
 
-static void test_a_crash_leaves_one_tree_or_the_other(void **state)
+// Returns the state of the compaction in the first process that survived.
+static int crash_at_each_call(struct compaction (*run)(struct site *site))
 {
     struct site site;
     int code = 9;
 
-    (void)state;
     site_make(&site);
     assert_int_equal(store_close(site.store), 0);
-    for (size_t n = 1; code; n++) {
+    for (size_t n = 1; code == 9; n++) {
         assert_true(n < CALLS_MAX);
-        code = die_at(&site, n);
-        assert_true(code == 0 || code == 9);
+        code = die_at(&site, n, run);
+        assert_true(code == 9 || n > 10);
         site_open(&site);
         assert_false(is_there(&site, "tree-new"));
         all_check(&site, "second");
@@ -358,6 +389,15 @@ static void test_a_crash_leaves_one_tree_or_the_other(void **state)
     }
     site_open(&site);
     site_done(&site);
+    return code;
+}
+
+static void test_a_crash_leaves_one_tree_or_the_other(void **state)
+{
+    (void)state;
+    assert_int_equal(crash_at_each_call(compact), COMPACTION_DONE);
+    // The last crash follows the rename, so the next process may have nothing to do.
+    assert_int_not_equal(crash_at_each_call(pack), COMPACTION_FAILED);
 }
 
 // The n-th call fails, for n = 1, 2, ... until none does.
@@ -419,6 +459,74 @@ static void test_it_wants_room(void **state)
     site_done(&site);
 }
 
+static void test_packing_leaves_free_space(void **state)
+{
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    room = 100 << 20;
+    assert_int_equal(pack(&site).state, COMPACTION_IDLE);
+    room_taken = room;
+    room += room_taken;
+    assert_int_equal(pack(&site).err, ERR_DISK_FULL);
+    room_taken = 0;
+    assert_false(is_there(&site, "tree-new"));
+    assert_int_equal(compact(&site).state, COMPACTION_DONE); // an operator may use that space
+    all_check(&site, "second");
+    site_done(&site);
+}
+
+// Writes 20 keys per second for 20 seconds, and returns whether a copy began.
+static bool packs_under_writes(struct site *site, int stride)
+{
+    for (int i = 0; i < 400; i++) {
+        assert_int_equal(write_number(site, KEYS + i * stride, "more"), 0);
+        site->now_ms += 50;
+        step(site);
+    }
+    return call_count > 0;
+}
+
+static void test_a_busy_store_is_packed_unless_it_grows(void **state)
+{
+    struct site site;
+
+    (void)state;
+    site_make(&site);
+    packing_enable(&site);
+    site.store->settings.retry_ms = 200;
+    site.store->checkpointer->reclaim.budget = 1 << 30;
+    assert_false(packs_under_writes(&site, 1));
+    site.store->checkpointer->reclaim.budget = 0;
+    assert_false(packs_under_writes(&site, 0));
+    site.store->checkpointer->reclaim.budget = 1 << 30;
+    assert_true(packs_under_writes(&site, 0));
+    all_check(&site, "second");
+    site_done(&site);
+}
+
+static void test_estimates_match_the_file(void **state)
+{
+    uint64_t expected, written;
+    struct tree *tree;
+    struct site site;
+
+    (void)state;
+    tree_written = 0;
+    site_make(&site);
+    tree = site.store->tree;
+    written = tree_written;
+    assert_in_range(tree->written_bytes, written * 9 / 10, written * 11 / 10);
+    expected = site.store->room.live - tree->calls->slack(tree);
+    assert_int_equal(pack(&site).state, COMPACTION_DONE);
+    assert_in_range(site.store->room.live, expected * 8 / 10, expected * 21 / 20);
+    assert_in_range(tree->calls->slack(tree), 0, expected / 25);
+    written = tree_written - written;
+    assert_in_range(tree->copied_bytes, written * 9 / 10, written * 11 / 10);
+    site_done(&site);
+}
+
 static void test_leftovers_go_at_start(void **state)
 {
     static const char *const names[] = {"tree-new/data.mdb", "tree-new/lock.mdb"};
@@ -468,6 +576,9 @@ int main(void)
         cmocka_unit_test(test_a_crash_leaves_one_tree_or_the_other),
         cmocka_unit_test(test_each_call_fails),
         cmocka_unit_test(test_it_wants_room),
+        cmocka_unit_test(test_packing_leaves_free_space),
+        cmocka_unit_test(test_a_busy_store_is_packed_unless_it_grows),
+        cmocka_unit_test(test_estimates_match_the_file),
         cmocka_unit_test(test_leftovers_go_at_start),
         cmocka_unit_test(test_the_store_goes_meanwhile),
     };

@@ -169,13 +169,19 @@ static bool starts_within(struct kit *kit, int seconds)
     return told(kit).state == COMPACTION_RUNNING;
 }
 
+static void begin_reclaiming(struct kit *kit)
+{
+    begin(kit);
+    kit->store->settings.reclaim_bytes = kit->settings.reclaim_bytes = 64 << 10;
+    kit->store->settings.retry_ms = kit->settings.retry_ms = store_settings_default().retry_ms;
+}
+
 static void test_it_starts_when_half_is_deleted(void **state)
 {
     struct kit kit;
 
     (void)state;
-    begin(&kit);
-    kit.store->settings.reclaim_bytes = 64 << 10;
+    begin_reclaiming(&kit);
     for (int round = 0; round < 3; round++) { // overwrites leave half of the file free
         put_range(&kit, 0, 300);
         assert_int_equal(kit_checkpoint(&kit), 0);
@@ -193,6 +199,57 @@ static void test_it_starts_when_half_is_deleted(void **state)
     assert_int_equal(kit.store->checkpointer->compact.phase, COMPACT_WANTED);
     ends(&kit, COMPACTION_DONE, 0);
     assert_false(starts_within(&kit, 200));
+    kit_done(&kit);
+}
+
+// Overwrites leave as many free pages as they have written.
+static void burst(struct kit *kit, int keys)
+{
+    put_range(kit, 0, keys);
+    assert_int_equal(kit_checkpoint(kit), 0);
+}
+
+static void test_packing_waits_until_the_store_has_settled(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    begin_reclaiming(&kit);
+    for (int i = 0; i < 4; i++)
+        burst(&kit, 120);
+    for (int i = 0; i < 60; i++) { // checkpoints need the free pages
+        burst(&kit, 1);
+        assert_false(starts_within(&kit, 1));
+    }
+    kit.store->settings.reclaim_bytes = 0;
+    assert_false(starts_within(&kit, 100));
+    kit.store->settings.reclaim_bytes = 1 << 20;
+    assert_false(starts_within(&kit, 100));
+    kit.store->settings.reclaim_bytes = 1;
+    assert_true(starts_within(&kit, 31));
+    ends(&kit, COMPACTION_DONE, 0);
+    assert_false(starts_within(&kit, 200));
+    kit_done(&kit);
+}
+
+// Each burst leaves enough free pages for a compaction, but does not pay for one.
+static void test_packing_keeps_its_budget_across_restarts(void **state)
+{
+    uint64_t share;
+    struct kit kit;
+
+    (void)state;
+    begin_reclaiming(&kit);
+    burst(&kit, 120);
+    for (int i = 0; i < 40; i++) {
+        burst(&kit, 40);
+        if (starts_within(&kit, 60))
+            ends(&kit, COMPACTION_DONE, 0);
+        assert_int_equal(store_close(kit.store), 0);
+        assert_int_equal(kit_open(&kit), 0);
+    }
+    share = (store_end(kit.store) + kit.tree->written_bytes) / 4;
+    assert_in_range(kit.tree->copied_bytes, share / 3, share + kit.store->room.live);
     kit_done(&kit);
 }
 
@@ -301,6 +358,8 @@ int main(void)
         cmocka_unit_test(test_it_takes_turns_with_checkpoints),
         cmocka_unit_test(test_puts_are_bounded_meanwhile),
         cmocka_unit_test(test_it_starts_when_half_is_deleted),
+        cmocka_unit_test(test_packing_waits_until_the_store_has_settled),
+        cmocka_unit_test(test_packing_keeps_its_budget_across_restarts),
         cmocka_unit_test(test_failures_change_nothing),
         cmocka_unit_test(test_a_full_disk_ends_the_wait),
         cmocka_unit_test(test_the_store_is_closed_meanwhile),

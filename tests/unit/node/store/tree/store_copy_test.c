@@ -227,6 +227,39 @@ static void a_corrupt_page_only_ends_the_copy(void **state)
     rig_end(&rig);
 }
 
+// A survey reads pages that no request has touched.
+static void a_survey_survives_bit_flips(void **state)
+{
+    const struct lmdb_env *env;
+    struct lmdb_guard guard;
+    uint64_t pages[2], size;
+    int noticed = 0;
+    struct rig rig;
+
+    (void)state;
+    rig_begin(&rig);
+    for (int i = 0; i < 50; i++)
+        purge_some(&rig);
+    env = &lmdb_of(rig.tree)->env;
+    size = (uint64_t)lmdb_env_status(env).st_size;
+    assert_int_equal(lmdb_guard_begin(&guard, env->seen, size, lmdb_env_names), 0);
+    pages[0] = guard.routes[TREE_OBJECTS].table.root * rig.tree->page_bytes;
+    pages[1] = leaf_at(env, 100);
+    assert_true(rig.tree->calls->slack(rig.tree) > 0);
+    for (uint64_t i = 0; i < 200; i++) { // both ends of each page
+        uint64_t at = pages[i % 2] + (i / 2 - 70) % rig.tree->page_bytes;
+        uint64_t slack;
+
+        flip(env, at);
+        slack = rig.tree->calls->slack(rig.tree);
+        assert_true(slack < size);
+        noticed += slack == 0;
+        flip(env, at);
+    }
+    assert_true(noticed > 10);
+    rig_end(&rig);
+}
+
 // A corrupt branch key hides a record from its removal. In the copy, lookups would find it again.
 static void a_hidden_record_is_not_resurrected(void **state)
 {
@@ -266,6 +299,7 @@ int main(void)
         cmocka_unit_test(the_copy_follows_transactions),
         cmocka_unit_test(a_failed_copy_does_not_fail_transactions),
         cmocka_unit_test(a_corrupt_page_only_ends_the_copy),
+        cmocka_unit_test(a_survey_survives_bit_flips),
         cmocka_unit_test(a_hidden_record_is_not_resurrected),
     };
 
