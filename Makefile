@@ -272,6 +272,8 @@ FLAGS_fuzz    := -O1 -g -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
 LDFLAGS_release := -Wl,-z,relro,-z,now
 # Some hundred test programs are linked; gold takes a third of the time for that.
 LDFLAGS_asan    := $(if $(shell command -v ld.gold),-fuse-ld=gold)
+# The shared sanitizer runtime spends a tenth of a test's time on finding its thread-local variables.
+LDFLAGS_asan    += -static-libasan -static-libubsan
 
 SANITIZE_asan := -fsanitize=address,undefined -fno-sanitize-recover=all
 SANITIZE_tsan := -fsanitize=thread
