@@ -81,7 +81,12 @@ moves-ms=0,fold-ms=0,seconds=3,rot=0,rollback=0,empty=0,hide=0" ;;
 seconds=60,nodes=3
         ;;
     dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,old=0,fault-ms=3600000,loss=0,nodes=3 ;;
-    dynamo-deleted-table) echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20" ;;
+    dynamo-deleted-table)
+        echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20,finalized=0"
+        ;;
+    dynamo-fence-ignored)
+        echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20,finalized=1"
+        ;;
     dynamo-txn-overwrite)
         echo "dynamo=2,dynamo-blind=1,$small,$healthy,delay-us=200,disk-us=1000,seconds=20"
         ;;

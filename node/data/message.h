@@ -11,6 +11,7 @@
 #include "node/data/method.h"
 #include "node/data/object.h"
 #include "node/data/observed.h"
+#include "node/data/premise.h"
 #include "node/data/repair.h"
 #include "node/data/term.h"
 #include "node/data/topology.h"
@@ -163,10 +164,11 @@ enum lock_mode { LOCK_NONE, LOCK_SHARED, LOCK_EXCLUSIVE, LOCK_TRY };
 
 // How a request of a front end uses the lock of its key (core/kv/lock.c).
 struct lock_use {
-    uint64_t id;   // of the command, unique at its node; 0: the lock is held for this request only
-    uint8_t mode;  // enum lock_mode
-    bool releases; // this is the command's last request
-    bool is_bare;  // a get that reads nothing: it releases the lock, or holds it for its timeout
+    uint64_t id;    // of the command, unique at its node; 0: the lock is held for this request only
+    uint8_t mode;   // enum lock_mode
+    bool releases;  // this is the command's last request
+    bool is_bare;   // a get that reads nothing: it releases the lock, or holds it for its timeout
+    bool is_urgent; // an exclusive claim goes to the front of the queue
 };
 
 // put, delete, expire, add. It is all zero in a get, which takes the same path through the core.
@@ -220,6 +222,7 @@ struct request {
     bool is_admitted;   // the quotas were checked in advance: they count it, but do not refuse it
     uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
+    struct premise premise;
     union { // selected by method_row.params; the largest is first, so that initializers clear all
         struct list_params list;
         struct write_params write;

@@ -8,6 +8,7 @@
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/engine.h"
+#include "node/dynamo/operations/fence.h"
 #include "node/dynamo/operations/marks.h"
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/operations/params.h"
@@ -65,6 +66,7 @@ void dynamo_free(struct dynamo *dynamo)
         return;
     dynamo->is_ending = true;
     marks_abandon(dynamo);
+    fences_resume(dynamo);
     sweeps_abandon(dynamo);
     check(dynamo->operations == 0);
     transact_sweeper_free(dynamo);
@@ -78,6 +80,7 @@ void dynamo_tick(struct dynamo *dynamo, const struct dynamo_duty *duty)
     dynamo->duty = *duty;
     deadlines_tick(dynamo);
     marks_resume(dynamo);
+    fences_resume(dynamo);
     upkeep_tick(dynamo);
     transact_sweeper_tick(dynamo);
 }

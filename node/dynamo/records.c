@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/rng.h"
+#include "base/text.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
 
@@ -153,8 +154,10 @@ static void request_make(struct record_question *question, const struct dynamo_q
                               16); // nothing moves
     request_init(request, methods[from->verb]);
     request->timeout_ms = from->timeout_ms ? from->timeout_ms : TIMEOUT_MS;
-    request->lock = (struct lock_use){from->lock.id, lock_modes[from->lock.mode],
-                                      from->lock.releases, from->lock.is_bare};
+    request->lock =
+        (struct lock_use){from->lock.id, lock_modes[from->lock.mode], from->lock.releases,
+                          from->lock.is_bare, from->lock.is_urgent};
+    request->premise = from->premise;
     request->is_continued = from->priority == DYNAMO_FINISHING;
     request->is_follow_up = from->is_follow_up || from->priority == DYNAMO_PACED ||
                             (request->is_continued && from->verb != DYNAMO_PUT);
@@ -259,6 +262,14 @@ static bool runs_0_3(struct dynamo_store *store)
     struct records *records = (struct records *)(void *)store;
 
     return !records->driver->runs_0_3 || records->driver->runs_0_3(records);
+}
+
+// The native protocol cannot carry a premise, so only the driver of a node qualifies.
+static const struct topology *topology_of(struct dynamo_store *store)
+{
+    struct records *records = (struct records *)(void *)store;
+
+    return records->driver->runs_0_3 ? records->driver->topology(records) : NULL;
 }
 
 static bool is_local(struct dynamo_store *store, struct slice bucket)
@@ -501,6 +512,8 @@ void records_reply(struct record_question *question, const struct reply *reply)
         requeue_first(&records->deferred);
     else if (!reply->is_over_quota && defer(question))
         return;
+    if (reply->err == ERR_UNVERIFIED && text_read_id(reply->text, &answer.ticket) == 0)
+        answer.why = (struct slice){0};
     if (!reply->err && is_listing(question)) {
         if (listing_take(question, reply)) {
             listing_continue(question);
@@ -577,6 +590,7 @@ void records_init(struct records *records, const struct records_driver *driver, 
                                 .driver = driver,
                                 .data = data,
                                 .tick = 1};
+    records->store.topology = topology_of;
     TAILQ_INIT(&records->paced);
     TAILQ_INIT(&records->deferred);
     TAILQ_INIT(&records->waiting);

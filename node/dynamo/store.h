@@ -5,6 +5,7 @@
 #ifndef NODE_DYNAMO_STORE_H
 #define NODE_DYNAMO_STORE_H
 
+#include "node/data/premise.h"
 #include "node/data/span.h"
 
 enum dynamo_verb {
@@ -48,8 +49,9 @@ enum dynamo_lock_mode {
 struct dynamo_lock {
     uint64_t id; // 0: it is held for this question only
     enum dynamo_lock_mode mode;
-    bool releases; // after this question
-    bool is_bare;  // the question only releases it
+    bool releases;  // after this question
+    bool is_bare;   // the question only releases it
+    bool is_urgent; // it goes to the front of the queue
 };
 
 struct dynamo_record {
@@ -63,6 +65,7 @@ struct dynamo_record {
 struct dynamo_answer {
     int err;          // 0, ERR_PRECONDITION, or why there is no answer
     struct slice why; // with an error: a sentence for people, or nothing
+    uint64_t ticket;  // with ERR_UNVERIFIED
     // Of DYNAMO_GET.
     bool found;
     struct slice value;
@@ -103,17 +106,21 @@ struct dynamo_question {
     enum dynamo_condition condition;
     struct slice token;
     struct dynamo_lock lock;
-    uint32_t timeout_ms; // 0: the store's own limit
+    struct premise premise; // of a write or a DYNAMO_LATEST read
+    uint32_t timeout_ms;    // 0: the store's own limit
     void (*then)(void *who, const struct dynamo_answer *answer);
     void *who;
 };
 
 struct account;
+struct topology;
 
 struct dynamo_store {
     // Answers by question->then, exactly once and after this call has returned.
     void (*ask)(struct dynamo_store *store, const struct dynamo_question *question);
     bool (*runs_0_3)(struct dynamo_store *store);
+    // NULL, or returning NULL: the store supports no premises.
+    const struct topology *(*topology)(struct dynamo_store *store);
     // Whether DYNAMO_DEFAULT reads of the bucket must not wait for other regions. NULL: never.
     bool (*is_local)(struct dynamo_store *store, struct slice bucket);
     struct account *account; // is charged for the items that calls read; NULL: no limit
@@ -123,6 +130,11 @@ struct dynamo_store {
 static inline bool dynamo_runs_0_3(struct dynamo_store *store)
 {
     return store->runs_0_3(store);
+}
+
+static inline const struct topology *dynamo_topology(struct dynamo_store *store)
+{
+    return store->topology ? store->topology(store) : NULL;
 }
 
 static inline bool dynamo_is_local(struct dynamo_store *store, struct slice bucket)

@@ -198,8 +198,8 @@ static int prefix_read(struct reader *reader, struct request *out)
     uint8_t flags = reader_u8(reader);
     struct write_params *write = &out->write;
 
-    out->lock =
-        (struct lock_use){reader_varint(reader), flags & MODE, flags & RELEASES, flags & BARE};
+    out->lock = (struct lock_use){reader_varint(reader), flags & MODE, flags & RELEASES,
+                                  flags & BARE, false};
     out->is_continued = flags & CONTINUED;
     if (flags & ADDS) {
         write->follows_read = true;
@@ -225,6 +225,34 @@ static void lease_write(uint64_t lease_end_us, struct buffer *out)
     buffer_add_varint(out, lease_end_us);
 }
 
+// Nodes since release 0.5 may get this between the lease and the lock:
+//
+//      u8 0xc1, u8 PREMISE, u8 lock.is_urgent, u64 premise.id, varint premise.ticket
+enum { PREMISE = 4 }; // has no lock mode
+
+static void premise_write(const struct request *request, struct buffer *out)
+{
+    buffer_add_u8(out, MARK);
+    buffer_add_u8(out, PREMISE);
+    buffer_add_u8(out, request->lock.is_urgent);
+    buffer_add_u64(out, request->premise.id);
+    buffer_add_varint(out, request->premise.ticket);
+}
+
+static struct premise premise_read(struct reader *reader, bool *out_is_urgent)
+{
+    struct premise premise = {0};
+
+    if (reader_left(reader) < 2 || reader->at[0] != MARK || reader->at[1] != PREMISE)
+        return premise;
+    (void)reader_slice(reader, 2);
+    *out_is_urgent = reader_u8(reader);
+    premise.id = reader_u64(reader);
+    premise.ticket = reader_varint(reader);
+    reader->failed |= !premise.id && premise.ticket;
+    return premise;
+}
+
 static uint64_t lease_read(struct reader *reader)
 {
     struct reader lease = *reader;
@@ -242,6 +270,8 @@ static uint64_t lease_read(struct reader *reader)
 static int read_forward(struct reader *reader, struct wire_decoder *decoder, struct message *out)
 {
     struct wire_request *read = arena_new(&decoder->arena, sizeof *read);
+    bool is_urgent = false;
+    struct premise premise = premise_read(reader, &is_urgent);
     struct reader prefix = *reader;
     bool has_prefix = reader_u8(&prefix) == MARK;
     struct slice frame;
@@ -259,6 +289,8 @@ static int read_forward(struct reader *reader, struct wire_decoder *decoder, str
         return ERR_METHOD;
     out->request = &read->request;
     follows = has_prefix ? prefix_read(&prefix, &read->request) : 0;
+    read->request.premise = premise;
+    read->request.lock.is_urgent = is_urgent;
     return follows == follows_flag(out->request) ? 0 : ERR_PROTOCOL;
 }
 
@@ -350,6 +382,8 @@ static void write_body(const struct message *message, struct buffer *out)
     case BODY_REQUEST:
         if (message->lease_end_us)
             lease_write(message->lease_end_us, out);
+        if (message->request->premise.id || message->request->lock.is_urgent)
+            premise_write(message->request, out);
         if (message->request->lock.mode)
             prefix_write(message->request, out);
         request_encode(0, message->request, out);

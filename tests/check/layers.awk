@@ -87,7 +87,7 @@ BEGIN {
     public("node/io/membership", "member ring")
     public("node/io/frontend", "clients redis web")
     public("node/dynamo/expressions", "expression judge legacy lexer read")
-    public("node/dynamo/operations", "alter capacity catalog deadline engine item marks operations params sweep write")
+    public("node/dynamo/operations", "alter capacity catalog deadline engine fence item lease marks operations params sweep write")
     public("node/dynamo/transactions", "api")
     public("client/lib", "api keys result retry turn types")
     public("client/cli/data", "")

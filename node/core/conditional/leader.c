@@ -19,6 +19,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/moved.h"
+#include "node/core/conditional/premise.h"
 #include "node/core/conditional/recall.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
@@ -301,6 +302,8 @@ static void task_judge(struct node *node, struct task *task)
     bool unanimous = answers_merge(node, poll, &answers);
     bool decided = task->dot.counter && clock_contains(&answers.rest, task->dot);
     const char *why = NULL;
+    struct request wish = task_wish(task);
+    int err;
 
     object_copy(&node->arena, &answers, &merged); // the task may end before the step does
     if (!unanimous)
@@ -313,6 +316,8 @@ static void task_judge(struct node *node, struct task *task)
     if (decided) {
         trace(poll, "already decided in the previous term");
         task_reply_written(node, task);
+    } else if ((err = premise_refusal(node, term_find(node, poll->key.shard), &wish, &why))) {
+        reply_error(node, &poll->op.origin, poll->op.method, err, why);
     } else if (poll->op.method == METHOD_GET && clocks_doubt(node, merged.versions, merged.count)) {
         struct request kept = task_wish(task);
         struct request request = request_again(node, &poll->op, &kept);
@@ -379,9 +384,12 @@ static bool task_goes_on(struct node *node, struct task *task)
 // False if the write needs a read round. A stopping leader has probably been replaced.
 static bool task_decide_at_once(struct node *node, struct task *task)
 {
+    struct request wish = task_wish(task);
     struct object own;
+    const char *why;
 
     if (task->dot.counter || node->draining || !recall_find(node, task, &own) ||
+        premise_refusal(node, term_find(node, task->poll.key.shard), &wish, &why) ||
         task_refusal(node, task, &own) || !task_fits(node, task, &own) ||
         !is_wanted_still(node, task))
         return false;

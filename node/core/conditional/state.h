@@ -16,7 +16,18 @@ struct recall {
     struct dot dot; // counter 0: the key has no version
 };
 
+enum { VERIFIED_SLOTS = 4096 };
+
+// See premise.c.
+struct verified {
+    uint64_t id;
+    uint64_t epoch;
+};
+
 struct conditional_state {
+    uint64_t premise_epoch;
+    struct verified verified[VERIFIED_SLOTS]; // by ID; a collision costs another check
+
     struct table terms;        // shard -> struct leading: those that this node leads (term.c)
     struct table lines;        // key -> struct wait_queue of tasks; never empty
     uint64_t term_number;      // the highest that was seen or chosen

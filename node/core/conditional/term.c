@@ -16,6 +16,7 @@
 #include "node/core/conditional/term.h"
 
 #include "base/backoff.h"
+#include "node/core/conditional/premise.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
 #include "node/core/quorum/poll.h"
@@ -63,8 +64,10 @@ struct leading *term_find(const struct node *node, uint32_t shard)
 // Tasks follow at the end of the step (leader_step).
 static void phase_set(struct node *node, struct leading *leading, enum term_phase phase)
 {
-    if (phase == TERM_LEADS && leading->phase != phase)
+    if (phase == TERM_LEADS && leading->phase != phase) {
         leading->led_us = node->now_us;
+        premise_term_begun(node, leading);
+    }
     leading->phase = phase;
     waiters_dismiss(node, &leading->poll.op);
     node->conditional->terms_changed = true;
@@ -234,6 +237,12 @@ void terms_upkeep(struct node *node)
         if (leading && leading->phase != TERM_FAILED && self_steps_aside(node, shard))
             term_yield(node, leading, 0);
     }
+}
+
+void term_retire(struct node *node, struct leading *leading)
+{
+    leading->used_us = node->now_us - IDLE_US;
+    op_expire_at(node, &leading->poll.op, node->now_us + PAUSE_US);
 }
 
 void term_fail(struct node *node, struct leading *leading)

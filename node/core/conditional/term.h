@@ -20,6 +20,9 @@ struct leading {
     struct poll poll;
     enum term_phase phase;
     struct term term;
+    uint64_t begun_epoch;        // see premise.c
+    uint64_t fenced_epoch;       // premises must have been verified since
+    uint64_t fenced_number;      // of the last write before that
     struct buffer opens;         // those that the term begins with: struct acceptor, encoded
     uint64_t number;             // of the last open write
     uint64_t settled;            // up to here all are applied by a majority
@@ -45,6 +48,9 @@ void term_yield(struct node *node, struct leading *leading, uint64_t number);
 
 // Yields the shards that this node leaves to others because its disk is stalled.
 void terms_upkeep(struct node *node);
+
+// Ends the term soon, unless it is used again.
+void term_retire(struct node *node, struct leading *leading);
 
 // A majority cannot be reached any more.
 void term_fail(struct node *node, struct leading *leading);

@@ -42,6 +42,7 @@ enum {
     IDLE_US = 500000,
     RECORD_IDLE_US = 3000000, // the same for a record, whose holder works on others meanwhile
     RECORD_WAIT_US = 2000000, // after which a request for a record's lock fails with ERR_CONFLICT
+    URGENT_WAIT_US = 3500000, // the same for an urgent one, which must outlast the holder
     // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
     HEARTBEAT_US = 50000,
     HANDOVER_US = 2000000 // covers the requests that were in flight when a first owner changed
@@ -57,6 +58,7 @@ struct claim {
     uint32_t ranks; // of the owners among which its holder chooses the first
     bool is_exclusive;
     bool is_of_record;
+    bool is_urgent;
     bool is_granted;
     bool is_released;  // it ends when `pending` reaches 0
     uint32_t pending;  // requests that have been neither applied nor answered
@@ -100,7 +102,7 @@ static void lock_pass(struct node *node, struct key_lock *lock)
 
     if (lock->holders && lock->exclusive)
         return;
-    if (exclusive && (!shared || exclusive->op.id < shared->op.id)) {
+    if (exclusive && (!shared || exclusive->is_urgent || exclusive->op.id < shared->op.id)) {
         claim_grant(node, exclusive);
         return;
     }
@@ -147,7 +149,8 @@ static struct claim *claim_new(struct node *node, const struct request *request,
     claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE;
     if (name)
         table_set(&node->kv->claims, name, claim);
-    queue_append(queue_of(claim), &claim->turn, &claim->op);
+    claim->is_urgent = request->lock.is_urgent;
+    (claim->is_urgent ? queue_prepend : queue_append)(queue_of(claim), &claim->turn, &claim->op);
     claim->lock->exclusive += claim->is_exclusive;
     lock_pass(node, claim->lock);
     return claim;
@@ -290,7 +293,8 @@ static struct claim *record_claim(struct node *node, struct origin *origin,
     if (!claim && acquires) {
         claim = claim_new(node, request, key, name);
         if (!claim->is_granted)
-            op_look_at(node, &claim->op, node->now_us + RECORD_WAIT_US);
+            op_look_at(node, &claim->op,
+                       node->now_us + (claim->is_urgent ? URGENT_WAIT_US : RECORD_WAIT_US));
     }
     if (claim)
         claim_enter(node, claim, origin, request);

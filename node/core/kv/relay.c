@@ -224,6 +224,11 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
         !peer_has(node, answer->node,
                   bucket_class_of(request->bucket)->locks_records ? FEATURE_0_4 : FEATURE_0_3))
         request->lock = (struct lock_use){0};
+    if (request->latest && !peer_has(node, answer->node, FEATURE_0_5)) {
+        request->lock.is_urgent = false;
+        if (premise_is_fence(request->premise)) // such a leader has verified no premises
+            request->premise = (struct premise){0};
+    }
     if (!cluster_has_regions(node) && !peer_has(node, answer->node, FEATURE_0_3)) {
         request->r = request->r == LEVEL_LOCAL ? LEVEL_QUORUM : request->r;
         request->w = request->w <= LEVEL_LOCAL ? LEVEL_QUORUM : request->w;

@@ -59,6 +59,12 @@ static const struct reply *reply_bare(struct node *node, const struct reply *rep
     return bare;
 }
 
+// An unverified premise is a step of a protocol, and no client sees it.
+static bool is_failure(const struct reply *reply)
+{
+    return reply->err && (reply->err != ERR_UNVERIFIED || reply->method == METHOD_CHANGES);
+}
+
 void reply_send(struct node *node, const struct origin *origin, const struct reply *reply)
 {
     struct action *action;
@@ -72,9 +78,9 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
 
         buffer_add(&node->claim_events, &event, sizeof event);
     }
-    if (reply->err)
+    if (is_failure(reply))
         node->counts.requests_refused += 1;
-    if (reply->err && origin->kind == ORIGIN_CLIENT)
+    if (is_failure(reply) && origin->kind == ORIGIN_CLIENT)
         latencies_add_failure(&node->latencies, reply->method, reply->err);
     if (origin->kind == ORIGIN_CLIENT) {
         action = node_act(node, ACTION_REPLY);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/dynamo/operations/alter.h"
 
+#include "base/check.h"
 #include "base/err.h"
+#include "node/dynamo/operations/fence.h"
+#include "node/dynamo/operations/lease.h"
 
 #include <inttypes.h>
 
@@ -21,7 +24,7 @@ static void altered(struct operation *op, void *what, const struct dynamo_answer
 
 // Members of the record that clients do not see. Release 0.2 preserves those it does not know.
 static const char ALTERED[] = "Altered";
-static const char INDEX_CHANGE[] = "IndexChange";
+static const char INDEX_CHANGE[] = TABLE_INDEX_CHANGE;
 static const char RENEWAL[] = "Renewal";
 
 // Marks a change that jobs must follow with a number that identifies it.
@@ -46,23 +49,77 @@ static struct slice marked(struct operation *op, const struct buffer *text)
     return copy;
 }
 
-static void alter_put(struct operation *op, struct alteration *alteration, struct slice token,
-                      const struct buffer *text)
+static void description_put(struct operation *op, struct alteration *alteration, struct slice text,
+                            operation_then *then)
 {
     struct place place = place_of_table(alteration->name);
     struct dynamo_question question =
-        operation_question(text->size ? DYNAMO_PUT : DYNAMO_DELETE, &place);
+        operation_question(text.size ? DYNAMO_PUT : DYNAMO_DELETE, &place);
 
     question.condition = DYNAMO_UNCHANGED;
-    question.token = token;
-    if (text->size)
-        question.value = marked(op, text);
-    if (text->size && table_parse(&op->arena, question.value, &alteration->table)) {
-        operation_store_fault(&op->scope, ERR_INTERNAL);
-        alteration->then(op, alteration, NULL);
+    question.token = alteration->token;
+    question.value = text;
+    if (alteration->fenced.size)
+        question.priority = DYNAMO_FINISHING;
+    operation_ask(op, &question, then, alteration);
+}
+
+static void fenced(struct operation *op, void *what, int err)
+{
+    struct alteration *alteration = what;
+
+    if (err)
+        altered(op, alteration, &(struct dynamo_answer){.err = err});
+    else
+        description_put(op, alteration, alteration->text, altered);
+}
+
+static void revoked(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    struct alteration *alteration = what;
+
+    if (answer->err) {
+        alteration->fenced = (struct slice){0};
+        altered(op, alteration, answer);
         return;
     }
-    operation_ask(op, &question, altered, alteration);
+    alteration->token = arena_copy(&op->arena, answer->token);
+    fence_begin(op, fenced, alteration);
+}
+
+// Changes the version of a description that leaders may rely on.
+static void version_change(struct operation *op, struct alteration *alteration, struct table old)
+{
+    bool is_fenced = slice_equal(lease_state(&old), alteration->fenced);
+
+    if (alteration->text.size)
+        alteration->text = lease_granted(op, &alteration->table);
+    if (old.is_leased) {
+        struct slice text = lease_revoked(op, &old, alteration->token);
+
+        check(table_parse(&op->arena, text, &old) == 0);
+        description_put(op, alteration, text, revoked);
+    } else if (is_fenced) {
+        fenced(op, alteration, 0);
+    } else {
+        fence_begin(op, fenced, alteration);
+    }
+    alteration->fenced = lease_state(&old);
+}
+
+static void alter_put(struct operation *op, struct alteration *alteration, struct slice token,
+                      const struct buffer *text)
+{
+    struct table old = alteration->table;
+
+    alteration->token = arena_copy(&op->arena, token);
+    alteration->text = text->size ? marked(op, text) : (struct slice){0};
+    if (text->size && table_parse(&op->arena, alteration->text, &alteration->table))
+        altered(op, alteration, &(struct dynamo_answer){.err = ERR_INTERNAL});
+    else if (lease_state(&old).size && (!text->size || alteration->table.version != old.version))
+        version_change(op, alteration, old);
+    else
+        description_put(op, alteration, alteration->text, altered);
 }
 
 static void alter_read(struct operation *op, void *what, const struct dynamo_answer *answer)

@@ -18,6 +18,8 @@ struct alteration {
     void (*then)(struct operation *op, struct alteration *alteration, const struct table *now);
     void *what;
     struct table table;
+    struct slice text, token; // of the pending compare-and-set
+    struct slice fenced;      // the revocation (lease.h) for which the shards were fenced
 };
 
 struct alteration *alteration_new(struct operation *op, struct slice name);

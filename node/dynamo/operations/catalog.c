@@ -189,8 +189,8 @@ const struct table *catalog_guess(struct operation *op, struct slice name)
 
     if (!known)
         return NULL;
-    check(op->table_count == 0);
-    op->tables[op->table_count++] = known;
+    (void)operation_keep(op, known);
+    known_leave(known);
     return &known->table;
 }
 

@@ -5,8 +5,8 @@
 //                     with regions, it is read at the level of the descriptions' bucket
 //   consistent read   a cached one; the current one is read before the response, and the operation
 //                     starts again if the table has been replaced
-//   anything else     the current one; a write reads it again afterwards (write.h), and may read
-//                     its item meanwhile with a cached one
+//   write             a cached one if it is leased (lease.h); otherwise see recheck.h
+//   anything else     the current one
 //
 // A node has one read of each description in flight, and all who arrive meanwhile share the next.
 #ifndef NODE_DYNAMO_OPERATIONS_CATALOG_H

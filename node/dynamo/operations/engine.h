@@ -24,6 +24,7 @@ struct dynamo {
     struct job *jobs;
     bool is_checking; // one of them is a JOB_CHECK
     struct sweep *stalled;
+    struct fence *fences;     // that wait for the next tick
     struct resolver *blocked; // by transactions, until the next tick (marks.h)
     struct transact_sweeper *sweeper;
     TAILQ_HEAD(, deadline) deadlines; // of unanswered requests, oldest first

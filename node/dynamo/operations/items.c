@@ -6,9 +6,11 @@
 #include "node/dynamo/operations/capacity.h"
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/item.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/marks.h"
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/operations/params.h"
+#include "node/dynamo/operations/recheck.h"
 #include "node/dynamo/operations/write.h"
 
 // ---- reading ------------------------------------------------------------------------------------
@@ -162,18 +164,25 @@ static void change_in(struct operation *op, void *what, const struct table *tabl
 
 static void change_restart(struct operation *op, struct write *write)
 {
+    write_done(write);
+    memset(&write->restart, 0, sizeof *write - offsetof(struct write, restart));
     operation_table(op, json_member_text(op->request, "TableName"), change_in, write);
 }
 
 static void change_start(struct operation *op, struct change_item *change)
 {
     struct write *write = &change->write;
+    struct scope trial = {.arena = &op->arena};
 
     write->table = catalog_guess(op, json_member_text(op->request, "TableName"));
     write->condition = change->condition;
     write->changes = change->changes;
     write->then = changed;
-    write_begin_early(op, write, change_restart);
+    write->restart = change_restart;
+    if (write->table && lease_premise(op, write->table).id && write_check(&trial, write) == 0)
+        write_begin(op, write);
+    else
+        recheck_begin(op, write);
 }
 
 static int returns_check(struct operation *op, enum write_kind kind)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A job begins with a linearizable read of the description. Every write that completes afterwards
-// sees that description (write.h), and the job's sweep sees every write that completed before.
+// sees that description (lease.h), and the job's sweep sees every write that completed before.
 //
 // It also sees the marks of every transaction that may still commit under the old description. A
 // job renews a marked item, which waits for the transaction. The check cannot parse a mark, and so
@@ -45,7 +45,7 @@ static void job_end(struct operation *op, struct job *job, bool is_complete)
     *at = job->next;
     if (job->kind == JOB_CHECK)
         op->dynamo->is_checking = false;
-    if (!is_complete && job->sweep.has_written)
+    if (!is_complete && job->sweep.has_written && !op->dynamo->is_ending)
         sweep_discard(op, &job->table, false);
 }
 

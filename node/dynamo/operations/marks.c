@@ -212,6 +212,9 @@ static void fetch(struct resolver *resolver, const struct place *place, operatio
     question.level = DYNAMO_LATEST;
     question.priority = resolver->reader.priority;
     question.lock = resolver->reader.lock;
+    question.is_follow_up = resolver->reader.is_repeat;
+    if (place == &resolver->reader.place)
+        question.premise = resolver->reader.premise;
     operation_ask(resolver->op, &question, then, resolver);
 }
 
@@ -277,7 +280,9 @@ static void item_locked(struct operation *op, void *what, const struct dynamo_an
 void marks_get(struct operation *op, const struct marks_reader *reader, operation_then *then,
                void *what)
 {
-    fetch(resolver_new(op, reader, then, what), &reader->place, item_locked);
+    struct resolver *resolver = resolver_new(op, reader, then, what);
+
+    fetch(resolver, &resolver->reader.place, item_locked);
 }
 
 static void waiters_wake(struct dynamo *dynamo, bool fails)

@@ -36,6 +36,8 @@ struct marks_reader {
     enum dynamo_priority priority;
     const struct transact_record *own; // of MARKS_PREPARE; NULL counts as the oldest transaction
     struct dynamo_lock lock;           // that the first read acquires
+    struct premise premise;            // of every read of the item
+    bool is_repeat;                    // the rate quota has already counted the read
 };
 
 // A linearizable read of one item. ERR_CONFLICT if the policy gives up. If the lock is not free in

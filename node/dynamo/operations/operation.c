@@ -10,6 +10,11 @@
 
 #include <stdlib.h>
 
+struct kept_table {
+    struct known *known;
+    struct kept_table *next;
+};
+
 // ---- life ---------------------------------------------------------------------------------------
 
 struct operation *operation_new(struct dynamo *dynamo, const struct dynamo_request *request)
@@ -53,6 +58,8 @@ void operation_leave(struct operation *op)
         account_update(op->store->account, &op->charged, 0);
     for (uint32_t i = 0; i < op->table_count; i++)
         known_leave(op->tables[i]);
+    for (const struct kept_table *one = op->kept; one; one = one->next)
+        known_leave(one->known);
     buffer_done(&op->body);
     arena_done(&op->arena);
     free(op);
@@ -277,6 +284,16 @@ void operation_fail(struct operation *op, int err)
 }
 
 // ---- tables -------------------------------------------------------------------------------------
+
+const struct table *operation_keep(struct operation *op, struct known *known)
+{
+    struct kept_table *kept = arena_alloc(&op->arena, sizeof *kept);
+
+    *kept = (struct kept_table){known, op->kept};
+    op->kept = kept;
+    known->uses++;
+    return &known->table;
+}
 
 void operation_forget_table(struct operation *op, struct slice name)
 {

@@ -33,6 +33,7 @@ struct operation {
     bool is_read;              // the call changes no item
     struct known *tables[100]; // that it has looked at
     uint32_t table_count;
+    struct kept_table *kept; // see operation_keep
     void (*then)(void *who, const struct dynamo_response *response);
     void *who;
 };
@@ -89,6 +90,9 @@ typedef void operation_with_table(struct operation *op, void *what, const struct
 // until the operation ends.
 void operation_table(struct operation *op, struct slice name, operation_with_table *then,
                      void *what);
+
+// Keeps a description valid until the operation ends.
+const struct table *operation_keep(struct operation *op, struct known *known);
 
 // It was changed or deleted: the next plain read fetches its description.
 void operation_forget_table(struct operation *op, struct slice name);

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "node/dynamo/operations/alter.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/operations/params.h"
 #include "node/dynamo/operations/sweep.h"
@@ -59,7 +60,7 @@ int tables_check_name(struct operation *op)
 
 void tables_create(struct operation *op)
 {
-    struct create how = {op->random, op->now_ms, dynamo_runs_0_3(op->store)};
+    struct create how = {op->random, op->now_ms, dynamo_runs_0_3(op->store), leases_are_on(op)};
     struct place place = place_of_table(table_name(op));
     struct dynamo_question question = operation_question(DYNAMO_PUT, &place);
     struct slice *text = arena_new(&op->arena, sizeof *text);

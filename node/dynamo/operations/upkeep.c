@@ -3,6 +3,7 @@
 
 #include "node/dynamo/operations/engine.h"
 #include "node/dynamo/operations/job.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/sweep.h"
 
 enum {
@@ -35,14 +36,17 @@ static uint64_t check_pause_ms(uint64_t took_ms)
 }
 
 // False if the pass must wait for the job that was started.
-static bool table_visit(struct operation *op, const struct pass *pass, struct slice description)
+static bool table_visit(struct operation *op, const struct pass *pass,
+                        const struct dynamo_record *record)
 {
     struct arena arena = {0};
     struct table table;
-    bool is_valid = table_parse(&arena, description, &table) == 0;
+    bool is_valid = table_parse(&arena, record->value, &table) == 0;
     bool checks = pass == &op->dynamo->upkeep.checks;
     bool waits = is_valid && checks && job_is_due(&table, JOB_CHECK, op->now_ms);
 
+    if (is_valid && !checks)
+        lease_upkeep(op, &table, record->token);
     if (waits)
         job_start(op->dynamo, table.name, JOB_CHECK, op->now_ms);
     else if (is_valid && !checks)
@@ -62,7 +66,7 @@ static void listed(struct operation *op, void *what, const struct dynamo_answer 
     for (uint32_t i = 0; i < answer->count; i++) {
         pass->after.size = 0;
         buffer_add_slice(&pass->after, answer->records[i].rest);
-        if (!table_visit(op, pass, answer->records[i].value))
+        if (!table_visit(op, pass, &answer->records[i]))
             return;
     }
     if (answer->err || answer->more)

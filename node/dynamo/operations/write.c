@@ -3,14 +3,14 @@
 
 #include "base/err.h"
 #include "node/dynamo/expressions/judge.h"
-#include "node/dynamo/operations/alter.h"
-#include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/engine.h"
 #include "node/dynamo/operations/item.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/marks.h"
+#include "node/dynamo/operations/recheck.h"
 
-enum { ATTEMPTS_MAX = 1000 };
+enum { ATTEMPTS_MAX = 1000, SLOW_MS = 1000 };
 
 // An index entry of the item.
 struct entry {
@@ -22,6 +22,7 @@ struct entry {
     struct entry *next;
 };
 
+static void start(struct operation *op, struct write *write);
 static void attempt(struct operation *op, struct write *write);
 
 static void finish(struct operation *op, struct write *write)
@@ -40,6 +41,9 @@ static void ask(struct operation *op, const struct write *write, struct dynamo_q
 {
     if (write->is_stored || write->parent)
         question->priority = DYNAMO_FINISHING;
+    if (slice_equal(question->bucket, write->place.bucket))
+        question->premise = write->premise;
+    question->is_follow_up |= write->verifications > 0;
     operation_ask(op, question, then, what);
 }
 
@@ -70,13 +74,16 @@ static void finish_uncertain(struct operation *op, struct write *write, const ch
     finish(op, write);
 }
 
-static void finish_unconfirmed(struct operation *op, struct write *write, const char *step)
+void write_finish(struct operation *op, struct write *write, const char *step)
 {
-    finish_uncertain(op, write,
-                     arena_text(&write->arena, "The write may have taken effect, but %s", step));
+    if (!step)
+        finish(op, write);
+    else
+        finish_uncertain(
+            op, write, arena_text(&write->arena, "The write may have taken effect, but %s", step));
 }
 
-// ---- the table, afterwards ----------------------------------------------------------------------
+// ---- the table ----------------------------------------------------------------------------------
 
 bool write_table_is_gone(struct arena *arena, const struct table *table,
                          const struct dynamo_answer *answer)
@@ -85,6 +92,19 @@ bool write_table_is_gone(struct arena *arena, const struct table *table,
 
     return !answer->err && (!answer->found ||
                             (table_parse(arena, answer->value, &now) == 0 && now.id != table->id));
+}
+
+// The table of a cached description may have been replaced before the request began.
+static void finish_tableless(struct operation *op, struct write *write)
+{
+    scope_forgive(&write->scope);
+    if (write->restart) {
+        operation_unlock(op, &write->place, &write->lock);
+        write->restart(op, write);
+        return;
+    }
+    scope_refuse(&write->scope, FAULT_NOT_FOUND, "Requested resource not found");
+    finish(op, write);
 }
 
 // The sweep of a deleted table may have passed these records. Only a latest read proves that the
@@ -101,88 +121,54 @@ static void leftovers_delete(struct operation *op, void *what, const struct dyna
             operation_ask(op, &question, operation_ignore, NULL);
         }
     }
-    finish_unconfirmed(op, write, "the table was deleted meanwhile");
-}
-
-static void renewed(struct operation *op, struct write *renewal)
-{
-    enum fault fault = renewal->scope.fault;
-
-    write_done(renewal);
-    known_leave(renewal->known);
-    if (fault)
-        finish_unconfirmed(op, renewal->parent,
-                           renewal->is_orphaned ? "the table was deleted meanwhile"
-                                                : "its index entries could not be confirmed");
+    if (write->is_stored)
+        write_finish(op, write, "the table was deleted meanwhile");
     else
-        finish(op, renewal->parent);
+        finish_tableless(op, write);
 }
 
-static void renew(struct operation *op, struct write *write, struct known *known)
-{
-    struct write *renewal = arena_alloc(&write->arena, sizeof *renewal);
-
-    known->uses++;
-    *renewal = (struct write){.kind = WRITE_RENEW,
-                              .table = &known->table,
-                              .given = write->given,
-                              .then = renewed,
-                              .place = write->place,
-                              .lock = write->lock,
-                              .parent = write,
-                              .known = known};
-    write->lock = (struct dynamo_lock){0};
-    write_begin(op, renewal);
-}
-
-static void orphaned(struct operation *op, struct write *write)
+void write_orphaned(struct operation *op, struct write *write)
 {
     struct place place = place_of_table(write->table->name);
     struct dynamo_question question = operation_question(DYNAMO_GET, &place);
 
     write->is_orphaned = true;
     question.level = DYNAMO_LATEST;
-    if (write->is_stored) {
+    if (write->is_stored || write->fresh)
         ask(op, write, &question, leftovers_delete, write);
-        return;
-    }
-    scope_forgive(&write->scope);
-    scope_refuse(&write->scope, FAULT_NOT_FOUND, "Requested resource not found");
-    finish(op, write);
+    else
+        finish_tableless(op, write);
 }
 
-static bool needs_renewal(const struct write *write, const struct table *now)
-{
-    return write->is_stored && write->kind != WRITE_DELETE &&
-           (write->is_contended || !alter_same_upkeep(now, write->table));
-}
+static void item_write(struct operation *op, struct write *write);
 
-static void described(struct operation *op, void *what, struct known *known, int err)
+static void verified(struct operation *op, struct write *write, enum lease_verdict verdict, int err)
 {
-    struct write *write = what;
-
-    if (err && write->is_stored) {
-        finish_unconfirmed(op, write, "the description of its table could not be read afterwards");
-    } else if (err) {
-        scope_forgive(&write->scope);
+    if (verdict == LEASE_DELETED) {
+        write_orphaned(op, write);
+    } else if (verdict == LEASE_UNREAD) {
         operation_store_fault(&write->scope, err);
         finish(op, write);
-    } else if (!known || known->table.id != write->table->id) {
-        orphaned(op, write);
-    } else if (needs_renewal(write, &known->table)) {
-        renew(op, write, known);
-    } else {
+    } else if (verdict == LEASE_UNFIT) {
+        (void)write_check(&write->scope, write);
         finish(op, write);
+    } else if (!write->reads) {
+        start(op, write);
+    } else if (verdict == LEASE_SAME && write->is_judged) {
+        item_write(op, write);
+    } else {
+        write->attempts += write->fresh != NULL;
+        attempt(op, write);
     }
 }
 
 // A failed condition also depends on the table: the items of a deleted one disappear one by one.
 static void conclude(struct operation *op, struct write *write)
 {
-    if (write->scope.of_store)
+    if (write->scope.of_store || (write->premise.id && !write->is_contended))
         finish(op, write);
     else
-        catalog_read(op, write->table->name, described, write);
+        recheck_after(op, write);
 }
 
 // ---- after the item -----------------------------------------------------------------------------
@@ -271,10 +257,13 @@ static void item_written(struct operation *op, void *what, const struct dynamo_a
     struct write *write = what;
     struct slice why = answer->why.size ? answer->why : slice_of_text(err_text(answer->err));
 
-    if (write->lock.releases && (!answer->err || answer->err == ERR_PRECONDITION))
+    if (write->lock.releases &&
+        (!answer->err || answer->err == ERR_PRECONDITION || answer->err == ERR_UNVERIFIED))
         write->lock = (struct dynamo_lock){0};
-    if (answer->err == ERR_PRECONDITION && ++write->attempts < ATTEMPTS_MAX &&
-        (!deadline_is_near(op) || !write->reads || must_repair(write))) {
+    if (answer->err == ERR_UNVERIFIED) {
+        lease_verify(op, write, answer->ticket, verified);
+    } else if (answer->err == ERR_PRECONDITION && ++write->attempts < ATTEMPTS_MAX &&
+               (!deadline_is_near(op) || !write->reads || must_repair(write))) {
         attempt(op, write);
     } else if (err_outcome_unknown(answer->err)) {
         finish_uncertain(op, write,
@@ -326,7 +315,8 @@ static void item_write(struct operation *op, struct write *write)
     question.may_overfill = write->kind == WRITE_RENEW || (write->fresh && !write->attempts);
     // A renewal might have no time to queue again, so a slow write keeps its lock to the end. So
     // does one with new entries, which the next writer would otherwise force into a renewal.
-    write->lock.releases = write->reads && !write->fresh && !deadline_is_near(op);
+    write->lock.releases = write->reads && !write->fresh &&
+                           op->age_ms < (write->premise.id ? DEADLINE_COMPETE_MS : SLOW_MS);
     question.lock = write->lock;
     if (write->kind != WRITE_RENEW)
         question.timeout_ms = deadline_write_timeout_ms(op);
@@ -504,7 +494,10 @@ static void judge(struct operation *op, void *what, const struct dynamo_answer *
 {
     struct write *write = what;
 
-    if (write_evaluate(op, write, answer)) {
+    write->is_judged = answer->err != ERR_UNVERIFIED;
+    if (!write->is_judged) {
+        lease_verify(op, write, answer->ticket, verified);
+    } else if (write_evaluate(op, write, answer)) {
         refuse(op, write);
     } else if ((write->kind == WRITE_DELETE && !write->found) || creates_nothing(write)) {
         operation_unlock(op, &write->place, &write->lock);
@@ -523,6 +516,10 @@ static void item_fetch(struct operation *op, struct write *write, operation_then
     if (!write->lock.mode)
         write->lock = operation_lock(op, DYNAMO_EXCLUSIVE);
     reader.lock = write->lock;
+    reader.lock.is_urgent =
+        write->parent || (write->verifications && write->is_judged); // it has already had its turn
+    reader.premise = write->premise;
+    reader.is_repeat = write->verifications;
     arena_reset(&write->arena);
     write->stale = write->fresh = NULL;
     write->reads = true;
@@ -590,7 +587,7 @@ static bool prepare(struct operation *op, struct write *write)
            write->kind == WRITE_RENEW || table_has_entries(write->table);
 }
 
-void write_begin(struct operation *op, struct write *write)
+static void start(struct operation *op, struct write *write)
 {
     if (prepare(op, write))
         attempt(op, write);
@@ -600,75 +597,23 @@ void write_begin(struct operation *op, struct write *write)
         item_write(op, write);
 }
 
-// ---- reading the item beside the description ----------------------------------------------------
-
-struct early {
-    struct write *write;
-    void (*restart)(struct operation *op, struct write *write);
-    struct dynamo_answer item;
-    uint32_t open;
-    int err; // of the description
-    bool is_current;
-};
-
-static void early_step(struct operation *op, struct early *early)
+void write_begin(struct operation *op, struct write *write)
 {
-    struct write *write = early->write;
-
-    if (--early->open)
-        return;
-    if (early->err)
-        early->item = (struct dynamo_answer){.err = early->err};
-    if (early->err || early->is_current || op->dynamo->is_ending) {
-        judge(op, write, &early->item);
-        return;
-    }
-    operation_unlock(op, &write->place, &write->lock);
-    write->place = (struct place){0};
-    write->reads = false;
-    early->restart(op, write);
+    if (write->kind != WRITE_RENEW)
+        write->premise = lease_premise(op, write->table);
+    start(op, write);
 }
 
-static void early_fetched(struct operation *op, void *what, const struct dynamo_answer *answer)
+bool write_read_early(struct operation *op, struct write *write, operation_then *then, void *what)
 {
-    struct early *early = what;
+    bool reads = prepare(op, write);
 
-    early->item = (struct dynamo_answer){.err = answer->err,
-                                         .found = answer->found,
-                                         .value = arena_copy(&op->arena, answer->value),
-                                         .token = arena_copy(&op->arena, answer->token)};
-    early_step(op, early);
+    if (reads)
+        item_fetch(op, write, then, what);
+    return reads;
 }
 
-// An altered table has the same items, so the write keeps its place in the item's queue.
-static void early_described(struct operation *op, void *what, struct known *known, int err)
+void write_judge(struct operation *op, struct write *write, const struct dynamo_answer *answer)
 {
-    struct early *early = what;
-    struct write *write = early->write;
-    struct scope trial = {.arena = &op->arena};
-
-    early->err = err;
-    early->is_current = known && known->table.id == write->table->id;
-    if (early->is_current && &known->table != write->table) {
-        known->uses++;
-        op->tables[op->table_count++] = known;
-        write->table = &known->table;
-        early->is_current = write_check(&trial, write) == 0;
-    }
-    early_step(op, early);
-}
-
-void write_begin_early(struct operation *op, struct write *write,
-                       void (*restart)(struct operation *op, struct write *write))
-{
-    struct early *early = arena_alloc(&op->arena, sizeof *early);
-    struct scope trial = {.arena = &op->arena};
-
-    *early = (struct early){.write = write, .restart = restart, .open = 1};
-    if (write->table && write_check(&trial, write) == 0 && prepare(op, write)) {
-        early->open += 2;
-        catalog_read(op, write->table->name, early_described, early);
-        item_fetch(op, write, early_fetched, early);
-    }
-    early_step(op, early);
+    judge(op, write, answer);
 }

@@ -15,9 +15,7 @@
 // from the second attempt on entries are rewritten, even if the write is refused in the end. The
 // write of the item may fail, so an entry of the old item gets an earlier expiry only afterwards.
 //
-// The table. Before it reports any result, a write reads the description again. If the table has
-// been deleted, the write is not acknowledged. If an index or the TTL setting has changed, the job
-// that follows the change may have passed this item already, so the write renews the item itself.
+// lease.h and recheck.h explain how a write is ordered with the changes of its table.
 #ifndef NODE_DYNAMO_OPERATIONS_WRITE_H
 #define NODE_DYNAMO_OPERATIONS_WRITE_H
 
@@ -40,6 +38,8 @@ struct write {
     const struct change *changes;
     bool wants_old; // `old` is looked at afterwards
     void (*then)(struct operation *op, struct write *write);
+    // Set if `table` is cached. It is called instead of `then` if that table no longer exists.
+    void (*restart)(struct operation *op, struct write *write);
     // What came of it. A refusal stands in the scope.
     struct scope scope;
     bool is_uncertain;    // the fault does not mean that nothing was written
@@ -53,15 +53,18 @@ struct write {
     bool reads;              // before it writes
     bool first;              // it does not, since the store can judge: there must be no such item
     bool found;
-    bool is_stored;       // the store has acknowledged the item
-    bool is_orphaned;     // its table has been deleted
-    bool is_contended;    // another writer has touched an entry of a new item
-    uint32_t attempts;    // that somebody else came before
-    uint32_t entries;     // questions about index entries without an answer
-    struct entry *stale;  // to delete after the item
-    struct entry *fresh;  // written before the item
-    struct write *parent; // of a renewal that completes another write
-    struct known *known;  // the description that such a renewal uses
+    struct premise premise;
+    uint32_t verifications; // of the premise
+    bool is_judged;         // the last read of the item was evaluated
+    bool is_stored;         // the store has acknowledged the item
+    bool is_orphaned;       // its table has been deleted
+    bool is_contended;      // another writer has touched an entry of a new item
+    uint32_t attempts;      // that somebody else came before
+    uint32_t entries;       // questions about index entries without an answer
+    struct entry *stale;    // to delete after the item
+    struct entry *fresh;    // written before the item
+    struct write *parent;   // of a renewal that completes another write
+    struct known *known;    // the description that such a renewal uses
 };
 
 // Whether `given` and `changes` suit the table's keys.
@@ -88,11 +91,12 @@ bool write_table_is_gone(struct arena *arena, const struct table *table,
 // answer: it lies in the operation's arena.
 void write_begin(struct operation *op, struct write *write);
 
-// write_begin if `table` may be outdated or NULL: reads the item and the current description at the
-// same time. Calls `restart` instead of `then` if the table has been deleted, the write does not
-// suit it, or no read is needed.
-void write_begin_early(struct operation *op, struct write *write,
-                       void (*restart)(struct operation *op, struct write *write));
+// Steps for recheck.c. write_read_early returns false if the write needs no read. A `step` that is
+// not NULL says why the outcome is unknown.
+bool write_read_early(struct operation *op, struct write *write, operation_then *then, void *what);
+void write_judge(struct operation *op, struct write *write, const struct dynamo_answer *answer);
+void write_orphaned(struct operation *op, struct write *write); // its table has been deleted
+void write_finish(struct operation *op, struct write *write, const char *step);
 
 // What an index has of an item, appended: the keys of index and table.
 void write_entry(struct arena *arena, const struct table *table, const struct table_index *index,

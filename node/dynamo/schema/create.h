@@ -9,6 +9,7 @@ struct create {
     uint64_t id; // of the new table
     uint64_t now_ms;
     bool sorts_indexes; // see table_index.is_sorted
+    bool is_leased;
 };
 
 // What is stored of the table that a CreateTable asks for, appended.

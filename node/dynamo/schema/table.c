@@ -3,7 +3,10 @@
 
 #include "base/err.h"
 #include "base/json.h"
+#include "base/rng.h"
 #include "base/text.h"
+#include "node/data/hash.h"
+#include "node/data/premise.h"
 
 enum { HASH_SIZE_MAX = 2048, RANGE_SIZE_MAX = 1024 }; // bytes
 
@@ -71,6 +74,17 @@ static void indexes_read(struct arena *arena, const struct json *described, stru
     out->indexes = indexes;
 }
 
+static uint64_t version_of(const struct table *table)
+{
+    uint64_t parts[] = {hash_64(table->name), table->index_count, hash_64(table->time_to_live),
+                        hash_64(json_member_text(table->record, TABLE_INDEX_CHANGE))};
+    uint64_t hash = table->id;
+
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        hash = rng_mix(hash) + parts[i];
+    return premise_id_of(hash);
+}
+
 int table_parse(struct arena *arena, struct slice text, struct table *out)
 {
     const struct json *described;
@@ -88,6 +102,8 @@ int table_parse(struct arena *arena, struct slice text, struct table *out)
     indexes_read(arena, described, &table);
     if (table.name.size == 0 || table.keys.hash.name.size == 0)
         return ERR_DAMAGED;
+    table.version = version_of(&table);
+    table.is_leased = slice_is(json_member_text(record, TABLE_LEASE), TABLE_LEASE_HELD);
     *out = table;
     return 0;
 }

@@ -12,6 +12,11 @@
 
 enum { TAGS_MAX = 50, LOCAL_MAX = 5, GLOBAL_MAX = 20 }; // tags and indexes of one table
 
+// Members of the stored description that clients do not see.
+#define TABLE_INDEX_CHANGE "IndexChange"
+#define TABLE_LEASE        "Lease"
+#define TABLE_LEASE_HELD   "held"
+
 struct table_key {
     struct slice name; // empty: there is none
     enum attribute_type type;
@@ -53,6 +58,9 @@ struct table {
     uint32_t index_count;
     struct slice time_to_live; // the attribute; empty: items do not expire
     const struct json *record; // all that is stored
+    // The premise of writes. It changes with the table's ID, set of indexes and TTL attribute.
+    uint64_t version;
+    bool is_leased; // see operations/lease.h
 };
 
 // What is stored of a table. The text must outlive `out`. ERR_DAMAGED.

@@ -7,17 +7,28 @@
 //                                                                        ▼              ▼
 //                                  close the record ◀─ respond ◀─ replace the marks with items
 //
-// The tables are checked while the items are marked. A job that follows a later change of a table
-// therefore finds the marks (job.c), and a later DeleteTable is ordered after the transaction.
+// The tables are checked while the items are marked, or by the premises of the marks (lease.h). A
+// job that follows a later change of a table therefore finds the marks (job.c), and a later
+// DeleteTable is ordered after the transaction.
 #include "base/err.h"
 #include "base/rng.h"
 #include "node/data/hash.h"
+#include "node/dynamo/operations/deadline.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/transactions/api.h"
 #include "node/dynamo/transactions/transact.h"
 
 enum { CREATES_MAX = 4 };
 
 // ---- after the response -------------------------------------------------------------------------
+
+static void attempt_end(struct operation *op, struct transact *transact)
+{
+    if (transact->must_restart)
+        transact_restart(op, transact, transact_coordinate);
+    else
+        transact_done(transact);
+}
 
 // Only a latest read proves that the table is gone (write.c).
 static void deletion_confirmed(struct operation *op, void *what, const struct dynamo_answer *answer)
@@ -31,7 +42,7 @@ static void deletion_confirmed(struct operation *op, void *what, const struct dy
             transact_leftovers_delete(op, &transact->actions[i]);
     }
     if (--transact->open == 0)
-        transact_done(transact);
+        attempt_end(op, transact);
 }
 
 // The sweep of a deleted table may have passed the records that this transaction wrote.
@@ -48,7 +59,7 @@ static void leftovers_find(struct operation *op, struct transact *transact)
         }
     }
     if (!transact->open)
-        transact_done(transact);
+        attempt_end(op, transact);
 }
 
 static void entries_cleaned(struct operation *op, struct transact *transact)
@@ -58,8 +69,12 @@ static void entries_cleaned(struct operation *op, struct transact *transact)
 
 static void completed(struct operation *op, struct completion *completion)
 {
+    struct transact *transact = completion->what;
+
     if (transact_has_committed(completion->record.state))
         transact_entries_apply(op, completion->what, entries_cleaned);
+    else if (!transact->is_marking) // it has written no item
+        attempt_end(op, transact);
     else
         entries_cleaned(op, completion->what);
 }
@@ -74,16 +89,21 @@ static void finished(struct operation *op, struct completion *completion)
     transact->is_uncertain &= completion->record.state != TRANSACT_ABORTED;
     if (transact_has_committed(completion->record.state))
         transact_respond(op, transact);
-    else
+    else if (!transact->must_restart)
         transact_reject(op, transact);
 }
 
 // Only the coordinator commits. If it knows that it has not, it need not record the abort before it
-// removes its marks.
+// removes its marks. If no item changes, a late request does not wait for that removal.
 static void complete(struct operation *op, struct transact *transact, enum transact_state state)
 {
+    bool changes_nothing = state == TRANSACT_ABORTED || transact->is_read;
+
     transact->completion.record.state = state;
-    transact->completion.finished = finished;
+    if (changes_nothing && deadline_is_near(op))
+        finished(op, &transact->completion);
+    else
+        transact->completion.finished = finished;
     completion_begin(op, &transact->completion);
 }
 
@@ -107,36 +127,59 @@ static void committed(struct operation *op, void *what, const struct dynamo_answ
         complete(op, transact, TRANSACT_COMMITTED);
         return;
     }
-    for (uint32_t i = 0; answer->err == ERR_PRECONDITION && i < transact->count; i++)
-        transact_cancel(&transact->actions[i], FAULT_CONFLICT,
-                        "The transaction took too long and was aborted");
-    if (answer->err != ERR_PRECONDITION)
+    if (answer->err == ERR_PRECONDITION)
+        transact_overdue(transact);
+    else
         transact_fail(op, transact, answer->err);
     transact->is_uncertain = err_outcome_unknown(answer->err);
     complete(op, transact, transact->is_uncertain ? TRANSACT_PREPARING : TRANSACT_ABORTED);
 }
 
+static void time_check(const struct operation *op, struct transact *transact)
+{
+    if (transact->has_waited && op->age_ms >= TRANSACT_COMMIT_BY_MS &&
+        !transact_has_failed(op, transact))
+        transact_overdue(transact);
+}
+
 static void tables_checked(struct operation *op, struct transact *transact)
 {
     transact_tables_judge(op, transact);
+    time_check(op, transact);
     if (transact_has_failed(op, transact))
         complete(op, transact, TRANSACT_ABORTED);
     else
         record_put(op, transact, TRANSACT_COMMITTED, committed);
 }
 
+static bool has_premises(const struct transact *transact)
+{
+    for (uint32_t i = 0; i < transact->count; i++) {
+        if (!transact->actions[i].write.premise.id)
+            return false;
+    }
+    return true;
+}
+
 // A failed condition also depends on the table: the items of a deleted one disappear one by one.
 static void entries_written(struct operation *op, struct transact *transact)
 {
-    if (transact->err)
+    if (transact->err || transact->must_restart)
         complete(op, transact, TRANSACT_ABORTED);
+    else if (has_premises(transact) && !transact_has_failed(op, transact))
+        tables_checked(op, transact);
     else
         transact_tables_check(op, transact, tables_checked);
 }
 
+static transact_then creation_failed;
+
 static void prepared(struct operation *op, struct transact *transact)
 {
-    if (transact_has_failed(op, transact))
+    time_check(op, transact);
+    if (transact->is_unrecorded)
+        creation_failed(op, transact);
+    else if (transact_has_failed(op, transact))
         entries_written(op, transact);
     else
         transact_entries_apply(op, transact, entries_written);
@@ -208,6 +251,17 @@ static void earlier_fetched(struct operation *op, void *what, const struct dynam
 
 // ---- the record ---------------------------------------------------------------------------------
 
+static void creation_failed(struct operation *op, struct transact *transact)
+{
+    transact->must_restart = transact->record_err == ERR_PRECONDITION;
+    if (!transact->must_restart)
+        transact_reject(op, transact);
+    if (err_outcome_unknown(transact->record_err)) // a record that is left would block the retry
+        completion_begin(op, &transact->completion);
+    else
+        attempt_end(op, transact);
+}
+
 static void created(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct transact *transact = what;
@@ -215,20 +269,21 @@ static void created(struct operation *op, void *what, const struct dynamo_answer
     struct dynamo_question question = operation_question(DYNAMO_GET, &place);
 
     question.level = DYNAMO_LATEST;
-    if (answer->err == ERR_PRECONDITION) {
+    if (answer->err == ERR_PRECONDITION && !transact->is_optimistic) {
         operation_ask(op, &question, earlier_fetched, transact);
         return;
     }
     transact_fail(op, transact, answer->err);
-    if (!answer->err) {
+    transact->record_err = answer->err;
+    transact->is_unrecorded = answer->err != 0;
+    if (!answer->err)
         transact->completion.token = arena_copy(&op->arena, answer->token);
+    if (transact->is_optimistic)
+        transact_prepare_resume(op, transact);
+    else if (answer->err)
+        creation_failed(op, transact);
+    else
         transact_prepare(op, transact, prepared);
-    } else if (err_outcome_unknown(answer->err)) { // a record that is left would block the retry
-        transact_reject(op, transact);
-        completion_begin(op, &transact->completion);
-    } else {
-        refuse(op, transact);
-    }
 }
 
 static void create(struct operation *op, struct transact *transact)
@@ -240,6 +295,9 @@ static void create(struct operation *op, struct transact *transact)
     }
     transact->completion.record.began_ms = marks_now_ms(op);
     record_put(op, transact, TRANSACT_PREPARING, created);
+    transact->is_unrecorded = true;
+    if (transact->is_optimistic)
+        transact_prepare(op, transact, prepared);
 }
 
 // The order of an object's members does not count, because some SDKs do not keep it.
@@ -297,5 +355,6 @@ void transact_coordinate(struct operation *op, struct transact *transact)
 
 void transact_write_items(struct operation *op)
 {
-    transact_request_read(op, false, transact_coordinate);
+    transact_request_read(op, leases_are_on(op) ? TRANSACT_OPTIMISTIC : TRANSACT_WRITE,
+                          transact_coordinate);
 }

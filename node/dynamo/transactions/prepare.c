@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/engine.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/transactions/transact.h"
 
 #include <stdlib.h>
@@ -29,12 +30,45 @@ static void action_end(struct operation *op, struct transact *transact)
         (transact->is_marking ? transact->then : reads_ended)(op, transact);
 }
 
+void transact_prepare_resume(struct operation *op, struct transact *transact)
+{
+    action_end(op, transact);
+}
+
+static void mark_put(struct operation *op, struct transact_action *action);
+
+// Marks that were written under an earlier description stay valid, because the job that follows the
+// change finds them.
+static void verified(struct operation *op, struct write *write, enum lease_verdict verdict, int err)
+{
+    struct transact_action *action =
+        (void *)((char *)write - offsetof(struct transact_action, write));
+    struct transact *transact = action->transact;
+
+    action->table->table = write->table;
+    transact_fail(op, transact, err);
+    if (verdict == LEASE_DELETED || verdict == LEASE_UNFIT) {
+        transact->must_restart |= action->table->is_cached;
+        transact_cancel(action, FAULT_CONFLICT, "The table has changed");
+    }
+    if (transact->err || action->fault)
+        action_end(op, transact);
+    else if (verdict == LEASE_SAME && write->is_judged)
+        mark_put(op, action);
+    else
+        attempt(op, action, DYNAMO_UNLOCKED); // it has the lock already
+}
+
 static void marked(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct transact_action *action = what;
     struct transact *transact = action->transact;
     struct completion_item *item = item_of(action);
 
+    if (answer->err == ERR_UNVERIFIED) {
+        lease_verify(op, &action->write, answer->ticket, verified);
+        return;
+    }
     if (answer->err == ERR_PRECONDITION && ++action->attempts < ATTEMPTS_MAX &&
         !deadline_is_near(op)) {
         attempt(op, action, DYNAMO_UNLOCKED);
@@ -62,6 +96,7 @@ static void mark_put(struct operation *op, struct transact_action *action)
     question.condition = action->mark.old.value.size ? DYNAMO_UNCHANGED : DYNAMO_ABSENT;
     question.token = action->token;
     question.lock = item_of(action)->lock;
+    question.premise = action->write.premise;
     question.priority = DYNAMO_FINISHING;
     question.may_overfill = action->mark.new.value.size <= action->mark.old.value.size;
     throttle_ask(op, &action->transact->completion.throttle, &question, marked, action);
@@ -120,6 +155,11 @@ static void item_fetched(struct operation *op, void *what, const struct dynamo_a
     struct transact_action *action = what;
     struct transact *transact = action->transact;
 
+    action->write.is_judged = answer->err != ERR_UNVERIFIED;
+    if (!action->write.is_judged) {
+        lease_verify(op, &action->write, answer->ticket, verified);
+        return;
+    }
     if (answer->err == ERR_CONFLICT && !transact->is_marking &&
         item_of(action)->lock.mode == DYNAMO_TRY)
         action->is_busy = true;
@@ -140,6 +180,7 @@ static void attempt(struct operation *op, struct transact_action *action,
 {
     struct marks_reader reader = {.place = action->write.place,
                                   .policy = MARKS_PREPARE,
+                                  .premise = action->write.premise,
                                   .priority = DYNAMO_FINISHING,
                                   .own = &action->transact->completion.record};
 
@@ -155,7 +196,7 @@ static void attempt(struct operation *op, struct transact_action *action,
 
 static void locks_try(struct operation *op, struct transact *transact)
 {
-    transact->open = transact->count - transact->locked;
+    transact->open = transact->count - transact->locked + transact->is_unrecorded;
     while (transact->locked < transact->count)
         attempt(op, transact->order[transact->locked++],
                 transact->open > 1 ? DYNAMO_TRY : DYNAMO_EXCLUSIVE);
@@ -178,6 +219,8 @@ static void reads_ended(struct operation *op, struct transact *transact)
         busy++;
     if (busy < transact->locked && deadline_is_near(op))
         transact_conflict(transact->order[busy]);
+    if (op->age_ms >= TRANSACT_MARK_BY_MS && !transact_has_failed(op, transact))
+        transact_overdue(transact);
     if (transact_has_failed(op, transact)) {
         locks_release(op, transact, 0);
         transact->then(op, transact);
@@ -189,6 +232,7 @@ static void reads_ended(struct operation *op, struct transact *transact)
         locks_try(op, transact);
     } else {
         transact->is_marking = true;
+        transact->has_waited = deadline_is_near(op);
         transact->open = transact->count;
         for (uint32_t i = 0; i < transact->count; i++)
             mark_put(op, &transact->actions[i]);

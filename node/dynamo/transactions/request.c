@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // From the request to a list of validated actions on known tables.
 #include "base/err.h"
-#include "node/dynamo/operations/alter.h"
+#include "base/rng.h"
 #include "node/dynamo/operations/catalog.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/params.h"
 #include "node/dynamo/transactions/transact.h"
 
@@ -102,6 +103,8 @@ static int action_locate(struct operation *op, struct transact_action *action)
     write->table = action->table->table;
     if (write_check(&op->scope, write))
         return action_refuse(&op->scope, action);
+    if (!action->transact->is_read)
+        write->premise = lease_premise(op, write->table);
     write->place = place_of_item(&op->arena, write->table, &write->given);
     for (const struct transact_action *one = action->transact->actions; one < action; one++) {
         if (place_equal(&one->write.place, &write->place))
@@ -116,13 +119,27 @@ static struct slice table_name_of(const struct transact_action *action)
     return json_member_text(action->json, "TableName");
 }
 
-static struct transact_table *table_of(struct transact *transact, struct slice name)
+static struct transact_table *table_add(struct transact *transact, const struct table *table,
+                                        bool is_cached)
 {
+    struct transact_table *used = &transact->tables[transact->table_count++];
+
+    *used = (struct transact_table){.transact = transact, .table = table, .is_cached = is_cached};
+    return used;
+}
+
+// NULL if the description has to be read.
+static struct transact_table *table_of(struct operation *op, struct transact *transact,
+                                       struct slice name)
+{
+    const struct table *cached;
+
     for (uint32_t i = 0; i < transact->table_count; i++) {
         if (slice_equal(transact->tables[i].table->name, name))
             return &transact->tables[i];
     }
-    return NULL;
+    cached = transact->is_optimistic ? lease_cached(op, name) : NULL;
+    return cached ? table_add(transact, cached, true) : NULL;
 }
 
 static void actions_locate(struct operation *op, struct transact_action *from);
@@ -137,8 +154,7 @@ static void table_found(struct operation *op, void *what, const struct table *ta
         transact_done(transact);
         return;
     }
-    action->table = &transact->tables[transact->table_count++];
-    *action->table = (struct transact_table){.transact = transact, .table = table};
+    action->table = table_add(transact, table, false);
     actions_locate(op, action);
 }
 
@@ -148,13 +164,17 @@ static void actions_locate(struct operation *op, struct transact_action *from)
 
     for (struct transact_action *one = from; one < transact->actions + transact->count; one++) {
         if (!one->table)
-            one->table = table_of(transact, table_name_of(one));
+            one->table = table_of(op, transact, table_name_of(one));
         if (!one->table) {
             operation_table(op, table_name_of(one), table_found, one);
             return;
         }
         if (action_locate(op, one))
             break;
+    }
+    if (transact_has_failed(op, transact) && transact->is_optimistic) {
+        transact_restart(op, transact, transact->then);
+        return;
     }
     if (transact_has_failed(op, transact)) {
         transact_reject(op, transact);
@@ -187,17 +207,30 @@ static int actions_read(struct operation *op, struct transact *transact)
     return sizes_check(&op->scope, transact);
 }
 
-void transact_request_read(struct operation *op, bool is_read, transact_then *then)
+void transact_request_read(struct operation *op, enum transact_kind kind, transact_then *then)
 {
     struct transact *transact = arena_new(&op->arena, sizeof *transact);
 
-    transact->is_read = is_read;
+    transact->is_read = kind == TRANSACT_GET;
+    transact->is_optimistic = kind == TRANSACT_OPTIMISTIC;
     transact->then = then;
     op->cache_ms = 0;
     if (actions_read(op, transact))
         operation_reject(op, &op->scope);
     else
         actions_locate(op, transact->actions);
+}
+
+void transact_restart(struct operation *op, struct transact *transact, transact_then *then)
+{
+    transact_done(transact);
+    while (op->table_count)
+        known_leave(op->tables[--op->table_count]);
+    scope_forgive(&op->scope);
+    op->why = NULL;
+    op->read_bytes = 0;
+    op->random = rng_mix(op->random); // the ID of the attempt
+    transact_request_read(op, TRANSACT_WRITE, then);
 }
 
 static void table_checked(struct operation *op, void *what, struct known *known, int err)
@@ -207,7 +240,7 @@ static void table_checked(struct operation *op, void *what, struct known *known,
 
     transact_fail(op, transact, err);
     used->is_deleted = !err && (!known || known->table.id != used->table->id);
-    used->is_altered = known && !alter_same_upkeep(&known->table, used->table);
+    used->current = known && !used->is_deleted ? operation_keep(op, known) : NULL;
     if (--transact->open == 0)
         transact->then(op, transact);
 }

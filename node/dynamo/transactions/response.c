@@ -2,6 +2,7 @@
 // What has gone wrong with a transaction, and what its client is told.
 #include "base/err.h"
 #include "base/json.h"
+#include "node/dynamo/operations/alter.h"
 #include "node/dynamo/operations/capacity.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/transactions/transact.h"
@@ -31,14 +32,23 @@ void transact_conflict(struct transact_action *action)
     transact_cancel(action, FAULT_CONFLICT, "Transaction is ongoing for the item");
 }
 
+void transact_overdue(struct transact *transact)
+{
+    for (uint32_t i = 0; i < transact->count; i++)
+        transact_cancel(&transact->actions[i], FAULT_CONFLICT,
+                        "The transaction took too long and was aborted");
+}
+
 void transact_tables_judge(struct operation *op, struct transact *transact)
 {
     for (uint32_t i = 0; i < transact->count; i++) {
         struct transact_action *action = &transact->actions[i];
 
+        transact->must_restart |= action->table->is_deleted && action->table->is_cached;
         if (action->table->is_deleted)
             scope_refuse(&op->scope, FAULT_NOT_FOUND, "Requested resource not found");
-        else if (action->table->is_altered && !action->keeps_item)
+        else if (action->table->current && !action->write.premise.id && !action->keeps_item &&
+                 !alter_same_upkeep(action->table->current, action->write.table))
             transact_cancel(action, FAULT_CONFLICT,
                             "The indexes or the TTL setting of the table have changed");
     }

@@ -119,5 +119,5 @@ static void round_begin(struct operation *op, struct transact *transact)
 
 void transact_get_items(struct operation *op)
 {
-    transact_request_read(op, true, round_begin);
+    transact_request_read(op, TRANSACT_GET, round_begin);
 }

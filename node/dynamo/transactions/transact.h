@@ -9,6 +9,10 @@
 
 enum { TRANSACT_SIZE_MAX = 4 << 20 }; // bytes of items, as attribute_item_size counts them
 
+// A transaction that has waited is cancelled unless it takes these steps by these ages. That leaves
+// it time to respond before its deadline at a round trip of 250 ms.
+enum { TRANSACT_MARK_BY_MS = 5000, TRANSACT_COMMIT_BY_MS = 6500 };
+
 #define TRANSACT_TOO_LARGE   "Transaction request cannot be larger than 4 MB"
 #define TRANSACT_IN_PROGRESS "The transaction with this ClientRequestToken is still in progress"
 
@@ -20,8 +24,9 @@ typedef void transact_then(struct operation *op, struct transact *transact);
 struct transact_table {
     struct transact *transact;
     const struct table *table;
-    bool is_deleted; // these two as of the last transact_tables_check
-    bool is_altered; // in its indexes or its TTL setting
+    bool is_cached;
+    const struct table *current; // at the last transact_tables_check; NULL: unknown or deleted
+    bool is_deleted;
 };
 
 // One element of TransactItems.
@@ -51,6 +56,11 @@ struct transact {
     struct transact_table *tables;
     uint32_t table_count;
     bool is_read;
+    // An optimistic attempt uses cached descriptions, and reads its items while its record is being
+    // created. If a table was replaced or the token is in use, it aborts and the request restarts.
+    bool is_optimistic, must_restart;
+    bool is_unrecorded;           // the creation of the record is in flight, or has failed
+    int record_err;               // of that creation
     bool is_repeat;               // an earlier request with its token has committed
     struct completion completion; // the record, and the marks in the order of the actions
     // The current step.
@@ -60,6 +70,7 @@ struct transact {
     struct transact_action **order; // in which locks are awaited
     uint32_t locked;                // the actions before this place in `order` have been read
     bool is_marking;
+    bool has_waited; // its time to compete was over before it had read all items
     struct transact_entry *next_entry;
     uint32_t fetched;  // the actions that this round of a snapshot has begun to read
     size_t large_size; // of the large items in its first round
@@ -72,7 +83,11 @@ struct transact {
 };
 
 // request.c: validates the request and reads its tables. Calls `then` unless it has refused it.
-void transact_request_read(struct operation *op, bool is_read, transact_then *then);
+enum transact_kind { TRANSACT_GET, TRANSACT_WRITE, TRANSACT_OPTIMISTIC };
+void transact_request_read(struct operation *op, enum transact_kind kind, transact_then *then);
+
+// request.c: frees an optimistic attempt, and runs its request again with current descriptions.
+void transact_restart(struct operation *op, struct transact *transact, transact_then *then);
 
 // request.c: reads the descriptions of the tables again.
 void transact_tables_check(struct operation *op, struct transact *transact, transact_then *then);
@@ -82,6 +97,9 @@ void transact_coordinate(struct operation *op, struct transact *transact);
 
 // prepare.c: locks the items and evaluates the actions, and marks the items if none has failed.
 void transact_prepare(struct operation *op, struct transact *transact, transact_then *then);
+
+// prepare.c: with `is_unrecorded`, transact_prepare waits for this call after its first reads.
+void transact_prepare_resume(struct operation *op, struct transact *transact);
 
 // entries.c: notes what the evaluated action changes in global indexes.
 void transact_entries_plan(struct operation *op, struct transact_action *action);
@@ -96,6 +114,7 @@ void transact_leftovers_delete(struct operation *op, const struct transact_actio
 void transact_fail(struct operation *op, struct transact *transact, int err);
 void transact_cancel(struct transact_action *action, enum fault fault, const char *message);
 void transact_conflict(struct transact_action *action);
+void transact_overdue(struct transact *transact);
 
 // response.c: turns what transact_tables_check has found into failures.
 void transact_tables_judge(struct operation *op, struct transact *transact);

@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: Apache-2.0
+// The DynamoDB API on simulated nodes that are far apart. All other delays are negligible, so the
+// virtual time of a call counts its rounds between nodes. In requests, ' stands for ".
+#include "node/core/shard/keeper.h"
+#include "sim/dynamo/servers.h"
+#include "sim/world/host.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { NODES_MAX = 5, SECOND = 1000000, ROUND_US = 200000 };
+
+#define TABLE  "{'TableName':'tab'"
+#define KEY(k) TABLE ",'Key':{'k':{'S':'" k "'}}"
+#define PUT(k) TABLE ",'Item':{'k':{'S':'" k "'},'g':{'S':'x'}}}"
+#define ADD(k)                                                                                     \
+    KEY(k)                                                                                         \
+    ",'UpdateExpression':'ADD n :i',"                                                              \
+    "'ExpressionAttributeValues':{':i':{'N':'1'}}}"
+#define BOTH(a, b) "{'TransactItems':[{" a "},{" b "}]}"
+
+static const char add_to_both[] = BOTH("'Update':" ADD("a"), "'Update':" ADD("b"));
+static const char put_both[] = BOTH("'Put':" PUT("a"), "'Put':" PUT("b"));
+static const char get_both[] = BOTH("'Get':" KEY("a") "}", "'Get':" KEY("z") "}");
+static const char get_a[] = KEY("a") ",'ConsistentRead':true}";
+static const char create_table[] =
+    TABLE ",'BillingMode':'PAY_PER_REQUEST',"
+          "'AttributeDefinitions':[{'AttributeName':'k','AttributeType':'S'}],"
+          "'KeySchema':[{'AttributeName':'k','KeyType':'HASH'}]}";
+static const char create_index[] = TABLE
+    ",'AttributeDefinitions':[{'AttributeName':'g','AttributeType':'S'}],"
+    "'GlobalSecondaryIndexUpdates':[{'Create':{'IndexName':'byG','Projection':{'ProjectionType':"
+    "'ALL'},'KeySchema':[{'AttributeName':'g','KeyType':'HASH'}]}}]}";
+
+struct call {
+    uint32_t node;
+    const char *operation, *request;
+    uint64_t began_us, took_us;
+    int status;
+    char response[1024];
+};
+
+static struct sim *sim;
+static struct frontend *frontend;
+static struct server servers[NODES_MAX];
+static struct arena arena;
+static uint32_t leader, other, third; // `leader` leads the shard of the descriptions
+static uint64_t calls;
+static bool loses_applies; // of the table's items
+
+// ---- the cluster --------------------------------------------------------------------------------
+
+static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
+{
+    (void)data;
+    frontend_reply(frontend, ticket, reply);
+}
+
+static bool on_resume(void *data, uint32_t node)
+{
+    (void)data;
+    return server_resume(&servers[node]);
+}
+
+static void on_closed(void *data, uint32_t node)
+{
+    (void)data;
+    frontend_closed(frontend, node);
+    server_close(&servers[node]);
+}
+
+static bool drops(void *data, uint32_t from, uint32_t to, const struct message *message)
+{
+    (void)data;
+    return loses_applies && from != to && message->kind == MESSAGE_APPLY &&
+           slice_is(message->replica.bucket, "$table.tab");
+}
+
+static void *on_create(struct frontend *created)
+{
+    return created;
+}
+
+static void on_destroy(void *data)
+{
+    (void)data;
+}
+
+static void pass(uint64_t us)
+{
+    sim_run(sim, sim_now_us(sim) + us);
+}
+
+static void responded(void *who, const struct dynamo_response *response)
+{
+    struct call *call = who;
+
+    call->status = response->status;
+    call->took_us = sim_now_us(sim) - call->began_us;
+    snprintf(call->response, sizeof call->response, "%.*s", (int)response->body.size,
+             (const char *)response->body.data);
+}
+
+static void arrived(void *data, uint64_t number)
+{
+    struct call *call = data;
+    size_t size = strlen(call->request);
+    char *body = arena_alloc(&arena, size);
+    struct dynamo_request request = {
+        .target = slice_of_text(arena_text(&arena, "DynamoDB_20120810.%s", call->operation)),
+        .body = slice_of(body, size),
+        .now_ms = host_wall_ms(sim, call->node),
+        .random = rng_mix(number)};
+
+    for (size_t i = 0; i < size; i++)
+        body[i] = (char)(call->request[i] == '\'' ? '"' : call->request[i]);
+    call->began_us = sim_now_us(sim);
+    dynamo_begin(server_open(&servers[call->node]), &request, responded, call);
+}
+
+static struct call *begin(uint32_t node, const char *operation, const char *request)
+{
+    struct call *call = arena_alloc(&arena, sizeof *call);
+
+    *call = (struct call){.node = node, .operation = operation, .request = request};
+    frontend_send(frontend, node, (struct frontend_call){arrived, call, ++calls});
+    return call;
+}
+
+static struct call *await(struct call *call)
+{
+    while (!call->status)
+        assert_true(sim_step(sim, UINT64_MAX));
+    return call;
+}
+
+static void assert_says(struct call *call, const char *text)
+{
+    if (!strstr(await(call)->response, text))
+        fail_msg("%s: no %s in %s", call->operation, text, call->response);
+}
+
+// Returns the number of rounds.
+static uint64_t succeed(uint32_t node, const char *operation, const char *request)
+{
+    struct call *call = await(begin(node, operation, request));
+
+    if (call->status != 200)
+        fail_msg("%s: %s", operation, call->response);
+    return call->took_us / ROUND_US;
+}
+
+static void cluster_begin(uint32_t nodes, uint32_t shards, bool is_finalized, uint32_t round_us)
+{
+    static const struct frontend_workload workload = {.create = on_create, .destroy = on_destroy};
+    static uint32_t apart_us[NODES_MAX * NODES_MAX];
+    static struct verdict verdict;
+    struct sim_settings settings;
+
+    for (uint32_t i = 0; i < nodes * nodes; i++)
+        apart_us[i] = i / nodes == i % nodes ? 0 : round_us / 2;
+    sim_settings_init(&settings);
+    settings.nodes = nodes;
+    settings.apart_us = apart_us;
+    settings.finalizes = is_finalized;
+    settings.calls = (struct sim_calls){
+        .local_reply = on_reply, .resume = on_resume, .closed = on_closed, .drops = drops};
+    sim = sim_new(&settings);
+    frontend =
+        frontend_new(&(struct frontend_setup){.sim = sim, .verdict = &verdict}, &workload, NULL);
+    pass(2 * SECOND);
+    assert_int_equal(sim_init(sim, shards, 3), 0);
+    pass(5 * SECOND);
+    for (uint32_t node = 0; node < nodes; node++) {
+        servers[node] = (struct server){.frontend = frontend, .node = node};
+        rng_init(&servers[node].rng, node);
+        server_open(&servers[node]);
+    }
+    succeed(0, "CreateTable", create_table);
+    for (leader = 0; !node_keeps_group(host_node(sim, leader), slice_of_text(DYNAMO_TABLES_BUCKET),
+                                       slice_of_text(DYNAMO_TABLES_GROUP));)
+        leader++;
+    other = (leader + 1) % nodes;
+    third = (leader + 2) % nodes;
+}
+
+static int cluster_end(void **state)
+{
+    (void)state;
+    for (uint32_t node = 0; node < sim_nodes(sim); node++)
+        on_closed(NULL, node);
+    sim_free(sim);
+    frontend_free(frontend);
+    arena_done(&arena);
+    loses_applies = false;
+    return 0;
+}
+
+// ---- changes of a table -------------------------------------------------------------------------
+
+static const char *const writes[][2] = {
+    {"PutItem", PUT("a")}, {"UpdateItem", ADD("a")}, {"TransactWriteItems", add_to_both}};
+
+static void a_table_is_replaced_while_a_node_is_down(void **state)
+{
+    (void)state;
+    cluster_begin(3, 8, true, 1000);
+    succeed(other, "PutItem", PUT("a"));
+    host_stop(sim, leader, HOST_KILLED);
+    pass(SECOND);
+    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        succeed(third, "DeleteTable", TABLE "}");
+        succeed(third, "CreateTable", create_table);
+        succeed(other, writes[i][0], writes[i][1]);
+        assert_says(begin(third, "GetItem", get_a), "Item");
+        succeed(third, "DeleteTable", TABLE "}");
+        assert_says(begin(other, writes[i][0], writes[i][1]), "ResourceNotFound");
+        succeed(third, "CreateTable", create_table);
+        succeed(other, writes[i][0], writes[i][1]);
+    }
+}
+
+static void cached_descriptions_do_not_miss_a_new_index(void **state)
+{
+    (void)state;
+    cluster_begin(3, 8, true, 1000);
+    succeed(other, "TransactWriteItems", add_to_both);
+    succeed(third, "UpdateItem", ADD("c"));
+    succeed(leader, "UpdateTable", create_index);
+    pass(5 * SECOND);
+    succeed(other, "TransactWriteItems", put_both);
+    succeed(third, "PutItem", PUT("c"));
+    assert_says(begin(leader, "Scan", TABLE ",'IndexName':'byG'}"), "\"Count\":3");
+}
+
+// The backfill would miss a write that is decided but not applied.
+static void a_change_fails_while_a_write_is_stuck(void **state)
+{
+    uint64_t leased;
+
+    (void)state;
+    cluster_begin(3, 1, true, ROUND_US);
+    succeed(leader, "PutItem", PUT("a"));
+    leased = succeed(leader, "PutItem", PUT("a"));
+    loses_applies = true;
+    begin(leader, "PutItem", PUT("b"));
+    assert_says(begin(leader, "UpdateTable", create_index), "The table was not changed");
+    loses_applies = false;
+    succeed(leader, "PutItem", PUT("a"));
+    assert_int_equal(succeed(leader, "PutItem", PUT("a")), leased + 2);
+    pass(25 * SECOND);
+    succeed(leader, "PutItem", PUT("a"));
+    assert_int_equal(succeed(leader, "PutItem", PUT("a")), leased);
+}
+
+// ---- deadlines ----------------------------------------------------------------------------------
+
+static void assert_in_time(struct call *call)
+{
+    if (strstr(await(call)->response, "InternalServerError"))
+        fail_msg("%s: %s", call->operation, call->response);
+}
+
+// Idle terms end after a minute, which makes the next calls as slow as they can be.
+static void a_transaction_that_waits_meets_its_deadline(void **state)
+{
+    (void)state;
+    cluster_begin(5, 16, false, 250000);
+    succeed(leader, "UpdateTable", create_index);
+    for (uint32_t i = 0; i < 16; i++) {
+        struct call *first, *second;
+
+        pass(125 * SECOND);
+        first = begin(i % 5, "TransactWriteItems", add_to_both);
+        pass(i / 2 * SECOND / 4);
+        second = begin((i + 1) % 5, i % 2 ? "TransactGetItems" : "TransactWriteItems",
+                       i % 2 ? get_both : put_both);
+        assert_in_time(first);
+        assert_in_time(second);
+        assert_true(first->status == 200 || second->status == 200);
+    }
+}
+
+// The TTL setting changes during an update, while transactions keep queueing for the item.
+static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1, false, ROUND_US);
+    succeed(other, "TransactWriteItems", add_to_both);
+    for (uint32_t i = 0; i < 4; i++) {
+        struct call *update;
+
+        begin(leader, "UpdateTimeToLive",
+              arena_text(&arena,
+                         TABLE ",'TimeToLiveSpecification':{'AttributeName':'e','Enabled':%s}}",
+                         i % 2 ? "false" : "true"));
+        update = begin(other, "UpdateItem", ADD("a"));
+        while (!update->status) {
+            begin(i < 2 ? leader : third, "TransactWriteItems", add_to_both);
+            pass(ROUND_US / 2);
+        }
+        assert_says(update, "{}");
+        pass(20 * SECOND);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, cluster_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {TEST(a_table_is_replaced_while_a_node_is_down),
+                                       TEST(cached_descriptions_do_not_miss_a_new_index),
+                                       TEST(a_change_fails_while_a_write_is_stuck),
+                                       TEST(a_transaction_that_waits_meets_its_deadline),
+                                       TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
