@@ -402,13 +402,21 @@ static const char *version_line(const char *program)
     return text;
 }
 
+// Omits the note that argp adds about the arguments of short options.
+static char *help_filter(int key, const char *text, void *input)
+{
+    (void)input;
+    return key == ARGP_KEY_HELP_DUP_ARGS_NOTE ? NULL : (char *)text;
+}
+
 int option_read_line(const struct option_line *line, int argc, char **argv)
 {
     struct arena arena = {0};
     struct argp argp = {.options = options_make(line, argc, argv, &arena),
                         .parser = take_key,
                         .args_doc = line->arguments,
-                        .doc = line->text};
+                        .doc = line->text,
+                        .help_filter = help_filter};
     struct reading reading = {line, argv + 1,
                               arena_new(&arena, (size_t)row_count(line) * sizeof *reading.given)};
 

@@ -148,7 +148,7 @@ static const struct command commands[] = {
      "run this release. A new cluster starts finalized.",
      OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL},
     {"cluster plan", "STEP",
-     "Change the topology and rebalance\v"
+     "Change the topology and rebalance\n\n"
      "Stage steps, review the plan, then commit the steps together. STEP is one of\n"
      "  join NAME...                  add nodes that were started with --join\n"
      "  leave NAME...                 move the nodes' replicas away and remove them\n"
@@ -288,7 +288,7 @@ static void group_line(const struct group *group, FILE *to)
 
 static void command_line(const struct command *command, FILE *to)
 {
-    int size = (int)strcspn(command->text, "\v");
+    int size = (int)strcspn(command->text, "\v\n");
 
     (void)fprintf(to, "  %-15s%-11s%.*s\n", command->name, command->arguments, size, command->text);
 }
@@ -366,7 +366,7 @@ static bool group_usage(const char *name, FILE *to)
 
         if (word)
             (void)fprintf(to, "  %-9s%-19s%.*s\n", word, commands[i].arguments,
-                          (int)strcspn(commands[i].text, "\v"), commands[i].text);
+                          (int)strcspn(commands[i].text, "\v\n"), commands[i].text);
     }
     return true;
 }

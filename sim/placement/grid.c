@@ -5,6 +5,7 @@
 #include "sim/placement/grid.h"
 
 #include "base/check.h"
+#include "base/plural.h"
 #include "sim/placement/effect.h"
 #include "sim/placement/portrait.h"
 #include "sim/question/lookup.h"
@@ -435,9 +436,8 @@ static bool refuses_levels(const struct experiment *experiment, bool is_sweep, s
         return option_refuse(
             why, "N=%u with R or W above %u: a quorum cannot exceed the replication factor",
             replicas, replicas);
-    return option_refuse(
-        why, "r %u, w %u with %u replicas: a quorum cannot exceed the replication factor", trial->r,
-        trial->w, replicas);
+    return option_refuse(why, "r %u, w %u with %s: a quorum cannot exceed the replication factor",
+                         trial->r, trial->w, count_of(replicas, "replica").text);
 }
 
 // Of "all", a scheme that cannot do it is left out, named once.

@@ -52,7 +52,7 @@ says 0 bench c --keys 1000 --distribution hotspot --hot-keys 0.001 --hot-operati
 says 0 top --once
 has 'quorate cluster plan balance'
 says 0 cluster plan balance
-has 'peak load 1.'
+has 'peak load: 1.'
 says 7 cluster plan balance
 has 'other steps are staged'
 says 0 cluster plan commit --wait

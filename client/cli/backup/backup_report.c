@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/json.h"
+#include "base/plural.h"
 #include "base/text.h"
 
 #include <fcntl.h>
@@ -27,10 +28,10 @@ void backup_report_point(struct cli *cli, const struct backup_entry *point)
         output_object(&cli->output, &text);
     } else {
         text_add_bytes(&text, point->size);
-        output_format(&cli->output,
-                      "point %" PRIu64 " at %s, complete to %s: %" PRIu64 " records, %.*s%s\n",
-                      point->number, until.text, from.text, point->records, (int)text.size,
-                      (const char *)text.data, point->is_atomic ? "" : ", tables changing");
+        output_format(&cli->output, "point %" PRIu64 " at %s, complete to %s: %s, %.*s%s\n",
+                      point->number, until.text, from.text, count_of(point->records, "record").text,
+                      (int)text.size, (const char *)text.data,
+                      point->is_atomic ? "" : ", tables changing");
         buffer_done(&text);
     }
     output_write(&cli->output);

@@ -209,6 +209,7 @@ void balance_show(struct output *output, const struct survey *survey,
         cell_add(&table, COLOUR_PLAIN, "%.2f", side_load(&after, report->sorted[i]));
     }
     output_table(output, &table);
-    output_format(output, "peak load %.2f instead of %.2f, by the sample of the latest balance\n",
-                  after.peak, now.peak);
+    output_format(output,
+                  "peak load: %.2f now, %.2f after the plan (sampled at the last balance)\n",
+                  now.peak, after.peak);
 }

@@ -3,6 +3,7 @@
 
 #include "base/csv.h"
 #include "base/err.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
@@ -276,7 +277,7 @@ static void text_acks(struct cli *cli, const struct shown *shown,
     char level[32];
 
     output_painted(output, COLOUR_GREEN, "%-9s", shown->verb);
-    output_format(output, "%u acknowledgements, w %s, dot ", result->acks,
+    output_format(output, "%s, w %s, dot ", count_of(result->acks, "acknowledgement").text,
                   level_text(level, result->w, shown->level));
     dot_text(&output->buffer, result->dot);
     output_format(output, "\n");
