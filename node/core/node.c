@@ -6,9 +6,9 @@
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users.h"
 #include "node/core/conditional/acceptor.h"
+#include "node/core/conditional/batch.h"
 #include "node/core/conditional/leader.h"
 #include "node/core/conditional/leftover.h"
-#include "node/core/conditional/task.h"
 #include "node/core/conditional/term.h"
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
@@ -355,7 +355,7 @@ static void upkeep(struct node *node)
     buckets_save(node);
     release_store(node);
     moves_upkeep(node);
-    fold_upkeep(node, tasks_have_old_write(node));
+    fold_upkeep(node, batches_have_old_write(node));
     leftover_upkeep(node);
     observe_upkeep(node);
     gate_upkeep(node);

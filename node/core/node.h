@@ -62,6 +62,10 @@ struct node_settings {
     const char *build;      // kept by reference
     const char *durability; // "sync", "interval=1000"; kept by reference
     struct bootstrap bootstrap;
+    // For checkers: sees each write that a leader adds to a proposal. May be NULL.
+    void (*watch)(void *data, const struct key *key, const struct delta *delta);
+    void *watch_data;
+    updater *update; // runs the updates of buckets whose class is_led; NULL: they are declined
 };
 
 // Sensible values for everything but self and seed.

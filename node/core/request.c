@@ -14,7 +14,7 @@
 #include "node/core/admin/status.h"
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users_request.h"
-#include "node/core/conditional/leader.h"
+#include "node/core/conditional/api.h"
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
 #include "node/core/kv/api.h"
@@ -220,6 +220,8 @@ static void data_request(struct node *node, const struct origin *origin,
         if (is_kept_out(node, origin, request, &key))
             return;
     }
+    if (!err && bucket_class_of(request->bucket)->is_led)
+        request = leader_include(node, request, key.shard);
     if (err)
         reply_error(node, origin, request->method, err, text);
     else if (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard))

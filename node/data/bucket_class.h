@@ -13,6 +13,7 @@ struct bucket_class {
     bool is_lockable; // a command locks a group for several requests, and is not retried
     bool is_walkable; // the index also lists the whole bucket, group by group
     bool locks_records; // a latest read can lock one record until a conditional write
+    bool is_led;        // no write bypasses the shard's leader, which can therefore skip its read
     // NULL, or recognizes a value that a transaction has put in place of another. Writes without a
     // condition must not replace it, and the change feed shows what `committed` extracts from it.
     bool (*is_provisional)(struct slice value);

@@ -28,10 +28,12 @@ const struct bucket_class *bucket_class_special(struct slice bucket)
     static const struct bucket_class table = {.is_typed = true,
                                               .is_walkable = true,
                                               .locks_records = true,
+                                              .is_led = true,
                                               .is_provisional = item_is_mark,
                                               .committed = item_mark_old,
                                               .is_placeholder = item_is_placeholder};
-    static const struct bucket_class index = {.is_typed = true, .is_walkable = true};
+    static const struct bucket_class index = {
+        .is_typed = true, .is_walkable = true, .is_led = true};
     static const struct bucket_class catalog = {.is_typed = true}, system = {.is_reserved = true};
 
     if (bucket_is_redis(bucket))

@@ -163,7 +163,8 @@ int bucket_properties_decode(struct slice bytes, struct bucket_properties *out)
 
 bool request_is_led(const struct request *request)
 {
-    return request_write(request)->condition != CONDITION_NONE || request->latest;
+    return request_write(request)->condition != CONDITION_NONE || request->latest ||
+           request->is_led;
 }
 
 void request_init(struct request *request, enum method method)

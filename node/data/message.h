@@ -185,12 +185,26 @@ struct write_params {
     // token, stamp and expiry that were read, and the node does not read again. An add brings the
     // digits that were read, fails if they have changed, and may set an expiry as a put does.
     bool follows_read;
+    bool is_update; // a put of a front end, whose `value` is the program of a record_update
     uint64_t stamp; // 0: the current time
     // A put that prepares one in this bucket is refused if that one would exceed a quota. It is
     // valid only while the request is admitted, and may be NULL.
     const struct slice *prepares;
     uint64_t read_expires_ms; // 0: none
 };
+
+// A read-modify-write that the shard's leader runs. Only the front end understands the program.
+struct record_update {
+    struct slice program;
+    struct slice old; // the record's text; empty: there is none
+    // The result, which is valid as long as the arena.
+    struct slice new;    // empty: the record is deleted
+    uint64_t expires_ms; // 0: the bucket's default
+    bool returns_old;    // in the reply
+};
+
+// Must be deterministic. Returns false to decline, which is reported like a failed condition.
+typedef bool updater(struct arena *arena, struct record_update *update);
 
 // scan, group, replicas, held, keys, sizes
 struct list_params {
@@ -220,6 +234,7 @@ struct request {
     bool is_follow_up;  // not its command's first request, so the rate quota does not count it
     bool may_overfill;  // the size quota does not apply, because its command must finish
     bool is_admitted;   // the quotas were checked in advance: they count it, but do not refuse it
+    bool is_led;        // a plain write that goes through the leader; each node decides that itself
     uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
     struct premise premise;

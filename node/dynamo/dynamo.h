@@ -74,4 +74,9 @@ struct dynamo_response {
 void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
                   void (*then)(void *who, const struct dynamo_response *response), void *who);
 
+// The `updater` for node_settings. Every node needs it, even if it does not serve this API.
+struct arena;
+struct record_update;
+bool dynamo_update(struct arena *arena, struct record_update *update);
+
 #endif

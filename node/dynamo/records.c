@@ -78,7 +78,8 @@ static const enum method methods[] = {
 
 static const enum condition conditions[] = {[DYNAMO_ALWAYS] = CONDITION_ANY,
                                             [DYNAMO_ABSENT] = CONDITION_ABSENT,
-                                            [DYNAMO_UNCHANGED] = CONDITION_UNCHANGED};
+                                            [DYNAMO_UNCHANGED] = CONDITION_UNCHANGED,
+                                            [DYNAMO_UPDATE] = CONDITION_ANY};
 
 static const uint8_t lock_modes[] = {
     [DYNAMO_SHARED] = LOCK_SHARED, [DYNAMO_EXCLUSIVE] = LOCK_EXCLUSIVE, [DYNAMO_TRY] = LOCK_TRY};
@@ -187,6 +188,7 @@ static void request_make(struct record_question *question, const struct dynamo_q
     }
     if (from->verb == DYNAMO_PUT || from->verb == DYNAMO_DELETE) {
         request->write.condition = conditions[from->condition];
+        request->write.is_update = from->condition == DYNAMO_UPDATE;
         request->write.has_token = request->write.condition == CONDITION_UNCHANGED;
         request->write.token = copied(bytes, from->token);
     }
@@ -522,7 +524,8 @@ void records_reply(struct record_question *question, const struct reply *reply)
         answer.records = question->found;
         answer.count = question->found_count;
         answer.more = reply->more;
-    } else if (!reply->err && question->verb == DYNAMO_GET) {
+    } else if ((!reply->err && question->verb == DYNAMO_GET) ||
+               (request_write(&question->request)->is_update && reply_kv(reply)->version_count)) {
         value_take(reply, &answer);
     } else if (reply->method == METHOD_SIZES && reply->sizes.count &&
                slice_equal(reply->sizes.items->bucket, question->request.bucket)) {

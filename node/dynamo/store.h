@@ -29,6 +29,7 @@ enum dynamo_condition {
     DYNAMO_ALWAYS,    // unless a transaction has marked the record (node/data/item_mark.h)
     DYNAMO_ABSENT,    // there is no such record
     DYNAMO_UNCHANGED, // nobody has written it since it was read with this token
+    DYNAMO_UPDATE,    // the value is a program for dynamo_update, and the answer has the old record
 };
 
 enum dynamo_priority {

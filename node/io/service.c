@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/version.h"
+#include "node/dynamo/dynamo.h"
 #include "node/io/auth/admin.h"
 #include "node/io/auth/certificates.h"
 #include "node/io/auth/exposures.h"
@@ -506,6 +507,7 @@ static int start_machine(struct service *service)
     wanted.fill_page_items_shared = FILL_PAGE_ITEMS_SHARED;
     wanted.hedge_us_min = settings->hedge_min_ms * 1000;
     wanted.features = service->hello.features;
+    wanted.update = dynamo_update;
     wanted.finalizes = true;
     wanted.probes_disk = true;
     wanted.build = version_text();

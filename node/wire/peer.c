@@ -154,6 +154,7 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
 //
 //      u8 0xc1, u8 0, varint lease_end_us (not 0)
 enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };
+enum { UPDATES = 128 }; // a put with `is_update`, in a cluster that is finalized for 0.5
 
 static void write_sized(struct slice bytes, struct buffer *out)
 {
@@ -161,9 +162,11 @@ static void write_sized(struct slice bytes, struct buffer *out)
     buffer_add_slice(out, bytes);
 }
 
-// Release 0.3 accepts the flags only under an exclusive lock, and requires them there.
+// Release 0.3 accepts ADDS and REWRITES only under an exclusive lock, and requires them there.
 static int follows_flag(const struct request *request)
 {
+    if (request->method == METHOD_PUT)
+        return request->write.is_update ? UPDATES : 0;
     if (request->lock.mode != LOCK_EXCLUSIVE)
         return 0;
     return request->method == METHOD_ADD ? ADDS : request->method == METHOD_EXPIRE ? REWRITES : 0;
@@ -175,7 +178,7 @@ static void prefix_write(const struct request *request, struct buffer *out)
     const struct lock_use *lock = &request->lock;
     int follows = follows_flag(request);
 
-    check_slow(write->follows_read == (follows != 0));
+    check_slow(write->follows_read == (follows == ADDS || follows == REWRITES));
     buffer_add_u8(out, MARK);
     buffer_add_u8(out, (uint8_t)(lock->mode | lock->releases * RELEASES | lock->is_bare * BARE |
                                  request->is_continued * CONTINUED | follows));
@@ -192,7 +195,7 @@ static void prefix_write(const struct request *request, struct buffer *out)
     }
 }
 
-// Returns ADDS, REWRITES, both or 0. Only with one of them does it touch out->write.
+// Returns the flags ADDS, REWRITES and UPDATES. Only with one of them does it touch out->write.
 static int prefix_read(struct reader *reader, struct request *out)
 {
     uint8_t flags = reader_u8(reader);
@@ -213,9 +216,11 @@ static int prefix_read(struct reader *reader, struct request *out)
         write->read_expires_ms = reader_varint(reader);
         write->value = reader_slice(reader, reader_varint(reader));
         write->token = reader_slice(reader, reader_varint(reader));
+    } else if (flags & UPDATES) {
+        write->is_update = true;
     }
-    reader->failed |= flags >= 2 * ADDS || !out->lock.mode;
-    return flags & (ADDS | REWRITES);
+    reader->failed |= !out->lock.mode && !(flags & UPDATES);
+    return flags & (ADDS | REWRITES | UPDATES);
 }
 
 static void lease_write(uint64_t lease_end_us, struct buffer *out)
@@ -348,6 +353,20 @@ static void write_payload(const struct message *message, struct buffer *out)
     buffer_add_slice(out, message->payload);
 }
 
+// Only the result of a get has a place for the old versions that an update returns.
+static void write_reply(const struct reply *reply, struct buffer *out)
+{
+    struct reply read;
+
+    if (reply->method == METHOD_PUT && !reply->err && reply->kv.version_count) {
+        read = *reply;
+        read.method = METHOD_GET;
+        reply = &read;
+    }
+    buffer_add_u8(out, (uint8_t)reply->method);
+    reply_encode(0, reply, out);
+}
+
 static void write_body(const struct message *message, struct buffer *out)
 {
     switch (message_rows[message->kind].body) {
@@ -384,13 +403,12 @@ static void write_body(const struct message *message, struct buffer *out)
             lease_write(message->lease_end_us, out);
         if (message->request->premise.id || message->request->lock.is_urgent)
             premise_write(message->request, out);
-        if (message->request->lock.mode)
+        if (message->request->lock.mode || follows_flag(message->request))
             prefix_write(message->request, out);
         request_encode(0, message->request, out);
         break;
     case BODY_REPLY:
-        buffer_add_u8(out, (uint8_t)message->reply->method);
-        reply_encode(0, message->reply, out);
+        write_reply(message->reply, out);
         break;
     case BODY_BUCKET:
         write_bucket(message->changed_bucket, out);

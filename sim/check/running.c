@@ -221,11 +221,34 @@ static void see_redelivery(struct running *run, uint32_t node, const struct key 
                 key->shard, node + 1, sim_now_us(run->sim));
 }
 
+static void on_proposed(void *data, const struct key *key, const struct delta *write)
+{
+    proposed_add(&((struct running *)data)->proposed, key, write);
+}
+
+static void on_configure(void *data, struct node_settings *settings)
+{
+    settings->watch = on_proposed;
+    settings->watch_data = data;
+}
+
+static void see_batch(struct running *run, uint32_t node, const struct key *key,
+                      const struct delta *delta)
+{
+    const struct delta *write;
+
+    for (uint64_t i = 0; (write = proposed_part(&run->proposed, key, delta, i)); i++) {
+        users_applied(run->users, node, key, write);
+        watched_applied(watchers_checker(run->watchers), key, write);
+    }
+}
+
 static void on_applied(void *data, uint32_t node, const struct key *key, const struct delta *delta)
 {
     struct running *run = data;
 
     if (run->moves.newest) {
+        see_batch(run, node, key, delta);
         users_applied(run->users, node, key, delta);
         recorder_applied(&run->recorder, node, key, delta);
         see_redelivery(run, node, key, delta);
@@ -332,6 +355,7 @@ struct sim_calls running_calls(const struct running *run)
                               .set_back = on_set_back,
                               .write_lost = on_write_lost,
                               .topology = on_topology,
+                              .configure_node = on_configure,
                               .applied = on_applied,
                               .message = on_message,
                               .line = run->trial->line ? on_line : NULL};

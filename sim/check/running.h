@@ -15,6 +15,7 @@
 #include "sim/check/wan.h"
 #include "sim/check/watchers.h"
 #include "sim/checker/issued.h"
+#include "sim/checker/proposed.h"
 
 enum { ASKED_KEPT = 1024 }; // questions remembered
 
@@ -39,6 +40,7 @@ struct running {
     struct acks acks;
     struct contexts contexts;
     struct recorder recorder;
+    struct proposed proposed;
     struct table deltas;                        // that have changed an owner's replica, by delta_id
     uint64_t healthy_from_us, healthy_until_us; // when no fault can excuse a failed request
     bool whole;                                 // all nodes are up at the end

@@ -441,6 +441,7 @@ static void run_done(struct running *run)
     acks_done(&run->acks);
     contexts_done(&run->contexts);
     recorder_done(&run->recorder);
+    proposed_done(&run->proposed);
     table_done(&run->deltas);
 }
 

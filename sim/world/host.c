@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/core/memory_audit.h"
+#include "node/dynamo/dynamo.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/index/index.h"
 #include "node/store/tree/tree_memory.h"
@@ -363,6 +364,7 @@ static int open_node(struct sim *sim, struct host *host)
     node_settings_init(&settings);
     host->member.disk = store_id(host->turn.store);
     settings.self = host->member;
+    settings.update = dynamo_update;
     settings.bootstrap = sim->settings.bootstrap;
     settings.seed = rng_u64(&host->process_rng);
     settings.repair_bytes_per_s = sim->settings.repair_bytes_per_s;

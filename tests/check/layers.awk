@@ -30,7 +30,8 @@ BEGIN {
     rule("sim/question", "base node/data sim/number sim/workload sim/scheme")
     rule("sim/output", "base sim/number")
     rule("sim/placement", "base sim/number sim/workload sim/scheme sim/question sim/output")
-    rule("sim/world", "base gossip node/data node/wire node/core node/store node/turn sim/number")
+    rule("sim/world", "base gossip node/data node/wire node/core node/store node/turn node/dynamo " \
+         "sim/number")
     rule("sim/cluster", "base node/data node/core node/store sim/number sim/workload " \
          "sim/scheme sim/question sim/output sim/placement sim/world client")
     rule("sim/forecast", "base node/data sim/number sim/scheme sim/output sim/placement")

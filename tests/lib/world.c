@@ -54,11 +54,14 @@ static void keep_reply(void *data, uint64_t local_ticket, const struct reply *re
     struct world *world = data;
     uint64_t ticket = local_ticket & ~SIM_TICKET_LOCAL;
     struct kept_reply *kept = memory_new(sizeof *kept);
+    struct reply shown = *reply;
 
     check(ticket < REPLIES_MAX && !world->replies[ticket]); // exactly one reply
     check(!node_seals(host_node(world->sim, world->asked[ticket])) ||
           !reply_kv(reply)->token.size || reply->kv.key.size);
-    reply_encode(1, reply, &kept->bytes);
+    if (reply->method == METHOD_PUT && !reply->err && reply->kv.version_count) // of an update
+        shown.method = world->methods[ticket] = METHOD_GET;
+    reply_encode(1, &shown, &kept->bytes);
     check(reply_decode(buffer_slice(&kept->bytes), world->methods[ticket], &kept->decoder,
                        &kept->reply) == 0);
     snprintf(kept->text, sizeof kept->text, "%.*s", (int)kept->reply.text.size,
@@ -88,6 +91,7 @@ static void configure_node(void *data, struct node_settings *node)
 
     node_settings_init(node);
     node->self = simulated.self;
+    node->update = simulated.update;
     node->seed = rng_u64(&((struct world *)data)->rng);
     node->finalizes = settings->finalizes;
     node->feeds = settings->feed_bytes > 0;

@@ -237,7 +237,7 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
     bool stores = prepares || request->method == METHOD_ADD ||
                   (request->method == METHOD_PUT && !put_renews(request));
     bool counts = !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
-    bool may_replace = request->method == METHOD_PUT && !prepares &&
+    bool may_replace = request->method == METHOD_PUT && !prepares && !request->write.is_update &&
                        (request->write.has_token || replaces_all(request));
     bool meets_full;
     struct meter *meter;

@@ -65,6 +65,20 @@ static int shard_find(struct node *node, uint64_t from, const struct lead *lead,
     return shard == UINT32_MAX || ours != lead->generation ? ERR_STALE : 0;
 }
 
+bool proposals_are_valid(struct node *node, const struct acceptor *proposals)
+{
+    for (uint32_t i = 0; i < proposals->count; i++) {
+        struct written written;
+        struct key key;
+
+        if (written_decode(proposals->opens[i].bytes, &node->arena, &written) ||
+            key_locate(node, written.bucket, written.key, &key) ||
+            key.low != proposals->opens[i].low)
+            return false;
+    }
+    return true;
+}
+
 static int promise(struct node *node, uint32_t shard, const struct lead *lead)
 {
     uint64_t position;
@@ -72,6 +86,7 @@ static int promise(struct node *node, uint32_t shard, const struct lead *lead)
 
     if (!lead->wish.promised.number || term_compare(acceptor.promised, lead->wish.promised) == 0)
         return 0; // it asks for what is here, or once more
+    check(!acceptor_refusal(node, shard, lead->wish.promised)); // a promise only rises
     acceptor.promised = lead->wish.promised;
     return store_acceptor_put(node->store, shard, &acceptor);
 }
@@ -104,6 +119,18 @@ static int accept(struct node *node, uint32_t shard, const struct lead *lead)
     return err;
 }
 
+// The leader counts an answer as a vote, so the stored state must have all that it asked for.
+static void vote_check(const struct node *node, uint32_t shard, const struct acceptor *wish)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+
+    check(!wish->promised.number || !acceptor_refusal(node, shard, wish->promised));
+    check(term_compare(acceptor->begun, wish->begun) == 0 && acceptor->count <= OPENS_MAX);
+    for (uint32_t i = 0; i < wish->count; i++)
+        check(is_accepted(acceptor, wish->opens[i].number));
+}
+
 // What was said and accepted, once it is durable, and with it that we have entered the epoch.
 static void answer(struct node *node, uint64_t from, struct message *message, uint32_t shard)
 {
@@ -133,7 +160,8 @@ void acceptor_asked(struct node *node, uint64_t from, const struct message *mess
     uint32_t shard;
 
     if (!node->topology || !member_is(node, from) ||
-        lead_decode(message->payload, &node->arena, &lead))
+        lead_decode(message->payload, &node->arena, &lead) ||
+        !proposals_are_valid(node, &lead.wish))
         return;
     said.err = shard_find(node, from, &lead, &shard);
     if (!said.err && node->wait_count >= WAITS_MAX)
@@ -144,6 +172,8 @@ void acceptor_asked(struct node *node, uint64_t from, const struct message *mess
         said.err = acceptor_refusal(node, shard, lead.wish.promised);
     if (!said.err)
         said.err = leads ? promise(node, shard, &lead) : accept(node, shard, &lead);
+    if (!said.err && !leads)
+        vote_check(node, shard, &lead.wish);
     if (message->op)
         answer(node, from, &said, shard);
 }

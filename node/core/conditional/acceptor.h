@@ -7,6 +7,10 @@
 
 void acceptor_asked(struct node *node, uint64_t from, const struct message *message);
 
+// Whether each proposal can be applied: it names its key, and its context covers its dots. The
+// leader asserts this, the acceptor checks it, and so does the leader that recovers the proposal.
+bool proposals_are_valid(struct node *node, const struct acceptor *proposals);
+
 // Owners have changed: what nobody can need any more goes.
 void acceptors_follow(struct node *node);
 

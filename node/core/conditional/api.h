@@ -28,11 +28,18 @@ void leftover_report(struct node *node, const struct key *key);
 
 // ---- task.c -------------------------------------------------------------------------------------
 
-// What the line of a key is found by. Two keys that share it wait for each other, and that is all.
+// For a bucket whose class is_led. Returns the request, or a copy in the step's arena that the
+// leader cannot miss. A plain write goes through the leader if possible, or else to all owners.
+const struct request *leader_include(struct node *node, const struct request *request,
+                                     uint32_t shard);
+
+// ---- batch.c ------------------------------------------------------------------------------------
+
+// Identifies the queue of a key's batches. Two keys that collide merely wait for each other.
 uint64_t line_of(const struct key *key);
 
-// The last of a key's tasks, for which an addition is to wait: it would be added to what is about
-// to be replaced. Who is parked until then is woken. 0: there is none.
-uint64_t task_await(struct node *node, const struct key *key);
+// The id of the key's last batch, or 0. An increment waits for that batch, which may replace the
+// value. Requests that are parked on it restart when it leaves the line.
+uint64_t line_last(struct node *node, const struct key *key);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "node/core/runtime/machine.h"
 
-// At the end of each step: a term has begun or ended, and tasks go on or begin anew.
+// At the end of each step: starts the batches whose turn has come or whose term has changed.
 void leader_step(struct node *node);
 
 #endif

@@ -10,66 +10,74 @@
 
 enum { SUCCESSOR_US = 250000 }; // between the reads that a stopping leader sends to its successor
 
-uint64_t moved_successor(const struct node *node, const struct task *task)
+uint64_t moved_successor(const struct node *node, uint32_t shard)
 {
-    uint32_t shard = task->poll.key.shard;
-
     return node->draining || self_steps_aside(node, shard) ? first_owner(node, shard, UINT32_MAX)
                                                            : 0;
 }
 
-void moved_ask(struct node *node, struct task *task)
+// The task with the latest deadline.
+static const struct op *most_patient(const struct batch *batch)
 {
-    struct request wish = task_wish(task);
+    const struct task *best = batch_first(batch);
+
+    check(best);
+    for (const struct task *task = best; task; task = task_next(task)) {
+        if (task->poll.op.deadline.item.key > best->poll.op.deadline.item.key)
+            best = task;
+    }
+    return &best->poll.op;
+}
+
+void moved_ask(struct node *node, struct batch *batch)
+{
     struct request *read = arena_alloc(&node->arena, sizeof *read);
     struct message message = {.kind = MESSAGE_FORWARD, .request = read};
-    uint64_t successor = moved_successor(node, task);
+    uint64_t successor = moved_successor(node, batch->poll.key.shard);
 
     request_init(read, METHOD_GET);
     read->latest = true;
-    read->bucket = wish.bucket;
-    read->key = wish.key;
-    *read = request_again(node, &task->poll.op, read);
+    read->bucket = batch->poll.key.bucket;
+    read->key = batch->poll.key.key;
+    *read = request_again(node, most_patient(batch), read);
     if (successor) {
-        message.op = op_asking(&task->poll.op);
+        message.op = op_asking(&batch->poll.op);
         node_send(node, successor, &message);
-        op_look_at(node, &task->poll.op, node->now_us + SUCCESSOR_US);
+        op_look_at(node, &batch->poll.op, node->now_us + SUCCESSOR_US);
     } else {
-        round_ask(node, &task->poll, &message, 1); // two owners would compete for the lead
+        round_ask(node, &batch->poll, &message, 1); // two owners would compete for the lead
     }
 }
 
-void moved_begin(struct node *node, struct task *task)
+void moved_begin(struct node *node, struct batch *batch)
 {
-    task->state = TASK_MOVED;
-    round_begin(node, &task->poll);
-    moved_ask(node, task);
+    batch->state = BATCH_MOVED;
+    round_begin(node, &batch->poll);
+    moved_ask(node, batch);
 }
 
-bool moved_answered(struct node *node, struct task *task, uint64_t from,
+bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
                     const struct message *message)
 {
-    const struct key *key = &task->poll.key;
-    struct op *op = &task->poll.op;
+    const struct key *key = &batch->poll.key;
     struct clock seen = clock_in(&node->arena);
 
     // After the deadline, repair may have added the dot of a void write to the clocks (adopt.c).
     if (message->kind != MESSAGE_FORWARDED || !message->reply ||
-        node->now_us >= op->deadline.item.key)
+        !op_left_us(node, most_patient(batch)))
         return false;
     if (message->reply->err ||
         token_decode(reply_kv(message->reply)->token, key->bucket, key->key, &seen)) {
-        if (round_answered(node, &task->poll, from, ERR_NOT_SERVING) &&
-            !moved_successor(node, task))
-            moved_ask(node, task);
+        if (round_answered(node, &batch->poll, from, ERR_NOT_SERVING) &&
+            !moved_successor(node, batch->poll.key.shard))
+            moved_ask(node, batch);
         return false;
     }
-    if (task->dot.actor <= clock_folded(&seen))
+    if (batch->dot.actor <= clock_folded(&seen))
         return false; // a compacted clock contains every old dot, so the request times out
-    if (clock_contains(&seen, task->dot)) {
-        task_reply_written(node, task);
-        op_origin_done(node, op);
-    }
-    task->dot = (struct dot){0};
+    if (clock_contains(&seen, batch->dot))
+        batch_commit(node, batch);
+    else
+        batch_void(batch);
     return true;
 }

@@ -8,19 +8,18 @@
 #ifndef NODE_CORE_CONDITIONAL_MOVED_H
 #define NODE_CORE_CONDITIONAL_MOVED_H
 
-#include "node/core/conditional/task.h"
+#include "node/core/conditional/batch.h"
 
 // The owner that leads in place of this stopping node, or 0.
-uint64_t moved_successor(const struct node *node, const struct task *task);
+uint64_t moved_successor(const struct node *node, uint32_t shard);
 
-void moved_ask(struct node *node, struct task *task);
+void moved_ask(struct node *node, struct batch *batch);
 
-// The task's term has ended, and owners may have accepted its write. Asks the present owners.
-void moved_begin(struct node *node, struct task *task);
+// The batch's term has ended, and owners may have accepted its proposal. Asks the present owners.
+void moved_begin(struct node *node, struct batch *batch);
 
-// True when the outcome is known. Then either the client has been told that the write is done, or
-// the write is void and the task has no dot any more.
-bool moved_answered(struct node *node, struct task *task, uint64_t from,
+// Returns true once the outcome is known. The batch has then been committed or made void.
+bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
                     const struct message *message);
 
 #endif

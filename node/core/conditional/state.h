@@ -5,17 +5,6 @@
 
 #include "node/core/runtime/machine.h"
 
-enum { RECALLS = 1024 };
-
-// See recall.h.
-struct recall {
-    uint64_t low, high; // of the key
-    struct term term;
-    uint64_t task;
-    uint64_t lock;  // of that task, once it has ended; 0: nothing is remembered
-    struct dot dot; // counter 0: the key has no version
-};
-
 enum { VERIFIED_SLOTS = 4096 };
 
 // See premise.c.
@@ -29,14 +18,12 @@ struct conditional_state {
     struct verified verified[VERIFIED_SLOTS]; // by ID; a collision costs another check
 
     struct table terms;        // shard -> struct leading: those that this node leads (term.c)
-    struct table lines;        // key -> struct wait_queue of tasks; never empty
+    struct table lines;        // key -> struct wait_queue of batches; never empty
     uint64_t term_number;      // the highest that was seen or chosen
     uint64_t leftover_due_us;  // when it is looked for what leaders left open
-    bool terms_changed;        // in this step: tasks may go on, or begin anew
-    struct buffer turns;       // ids of those whose turn has come in this step
+    bool terms_changed;        // in this step: batches may have to start again
+    struct buffer turns;       // ids of the batches that continue at the end of this step
     struct buffer provisional; // for node_take_provisional
-    // By the key's line. A collision costs a read round.
-    struct recall recalls[RECALLS];
 };
 
 #endif

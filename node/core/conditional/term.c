@@ -16,6 +16,7 @@
 #include "node/core/conditional/term.h"
 
 #include "base/backoff.h"
+#include "node/core/conditional/acceptor.h"
 #include "node/core/conditional/premise.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
@@ -39,12 +40,20 @@ enum {
     TELL_US = 100000 // that writes are settled, where no other follows that could say so
 };
 
+static void completeness_reset(struct leading *leading)
+{
+    leading->completeness.known = INHERITS_UNKNOWN;
+    clock_done(&leading->completeness.inherited);
+    clock_done(&leading->completeness.applied);
+}
+
 static void leading_done(struct node *node, struct op *op)
 {
+    completeness_reset((struct leading *)op);
     table_remove(&node->conditional->terms, ((struct leading *)op)->poll.key.shard);
 }
 
-// Tasks wait for room only while their term leads. Afterwards they start again (leader_step).
+// Batches wait for room only while their term leads. Afterwards they start again (leader_step).
 static void waiters_dismiss(struct node *node, struct op *op)
 {
     struct wait_queue *waiting = &((struct leading *)op)->waiting;
@@ -61,7 +70,7 @@ struct leading *term_find(const struct node *node, uint32_t shard)
     return table_find(&node->conditional->terms, shard);
 }
 
-// Tasks follow at the end of the step (leader_step).
+// Batches follow at the end of the step (leader_step).
 static void phase_set(struct node *node, struct leading *leading, enum term_phase phase)
 {
     if (phase == TERM_LEADS && leading->phase != phase) {
@@ -87,6 +96,8 @@ struct message term_message(struct node *node, struct leading *leading,
     bool asks = leading->phase == TERM_ASKS;
     struct message message = {.kind = asks ? MESSAGE_LEAD : MESSAGE_DECIDE};
 
+    check(leading->settled <= leading->number);
+    check_slow(proposals_are_valid(node, opens));
     node->scratch.size = 0;
     lead_encode(&lead, &node->scratch);
     message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
@@ -127,6 +138,7 @@ static void term_start(struct node *node, struct leading *leading)
     leading->opens.size = 0;
     leading->number = leading->settled = leading->told_settled = 0;
     leading->open_bytes = 0;
+    completeness_reset(leading);
     memset(leading->done, 0, sizeof leading->done);
     leading->used_us = leading->asked_us = node->now_us;
     phase_set(node, leading, TERM_ASKS);
@@ -270,6 +282,7 @@ bool term_has_room(const struct node *node, const struct leading *leading, size_
 
 uint64_t term_open(struct leading *leading, size_t bytes)
 {
+    check(leading->phase == TERM_LEADS && leading->number - leading->settled < OPENS_MAX);
     leading->open_bytes += bytes;
     return ++leading->number;
 }
@@ -344,17 +357,9 @@ static bool is_sound(struct node *node, struct slice record)
 {
     struct reader reader = reader_of(record);
     struct acceptor acceptor;
-    bool sound = acceptor_decode(&reader, &node->arena, &acceptor) == 0 && reader_finished(&reader);
 
-    for (uint32_t i = 0; sound && i < acceptor.count; i++) {
-        struct written written;
-        struct key key;
-
-        sound = written_decode(acceptor.opens[i].bytes, &node->arena, &written) == 0 &&
-                key_locate(node, written.bucket, written.key, &key) == 0 &&
-                key.low == acceptor.opens[i].low;
-    }
-    return sound;
+    return acceptor_decode(&reader, &node->arena, &acceptor) == 0 && reader_finished(&reader) &&
+           proposals_are_valid(node, &acceptor);
 }
 
 static void term_answered(struct node *node, struct op *op, uint64_t from,

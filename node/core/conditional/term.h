@@ -15,6 +15,19 @@ enum term_phase {
     TERM_FAILED  // too few owners can be reached
 };
 
+enum inheritance {
+    INHERITS_UNKNOWN, // the term has not read a majority yet
+    INHERITS_LED,     // it has, but plain writes could still bypass the leader
+    INHERITS_ALL
+};
+
+// The dots that the leader's own replica needs in order to be complete (complete.h).
+struct completeness {
+    enum inheritance known;
+    struct clock inherited; // covers the writes that a majority had applied before the term
+    struct clock applied;   // covers those that the term has applied
+};
+
 // The leader of one shard. The shard is that of poll.key, which has no name.
 struct leading {
     struct poll poll;
@@ -29,12 +42,13 @@ struct leading {
     uint64_t told_settled;       // the same as the owners know it
     uint8_t done[OPENS_MAX / 8]; // a bit by number modulo that: one before it is not settled yet
     size_t open_bytes;
-    struct wait_queue waiting; // tasks whose writes do not fit among the open ones yet
+    struct wait_queue waiting; // batches whose writes do not fit among the open ones yet
     bool wanted;               // somebody waits for it since it last asked
     uint64_t used_us;          // when it last had something to do
     uint64_t asked_us;         // when it last asked for promises
     uint64_t led_us;           // when it last began to lead
     uint64_t pause_us;         // the shortest one when it yields once more
+    struct completeness completeness;
 };
 
 // The one of this shard; NULL: there is none.

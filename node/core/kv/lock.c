@@ -17,7 +17,8 @@
 // reads and its conditions are judged by the shard's leader, so it destroys nothing unseen.
 //
 // In a bucket that locks records, the lock only queues the competitors for a compare-and-set at the
-// shard's leader. Only reads acquire it, their wait is limited, and writes never wait.
+// shard's leader. Only reads acquire it, their wait is limited, and writes never wait. An update
+// waits too, or it could starve the holder, but passes the lock on as it joins a batch.
 #include "node/core/kv/lock.h"
 
 #include "node/core/conditional/api.h"
@@ -287,8 +288,10 @@ static struct claim *record_claim(struct node *node, struct origin *origin,
 {
     uint64_t name = claim_name(origin, request, line_of(key));
     struct claim *claim = name ? table_find(&node->kv->claims, name) : NULL;
-    bool acquires = request->method == METHOD_GET && !request->lock.is_bare &&
-                    (request->lock.mode != LOCK_TRY || !table_find(&node->kv->locks, line_of(key)));
+    bool is_taken = table_find(&node->kv->locks, line_of(key));
+    bool acquires = request->method == METHOD_GET
+                        ? !request->lock.is_bare && (request->lock.mode != LOCK_TRY || !is_taken)
+                        : request_write(request)->is_update && is_taken;
 
     if (!claim && acquires) {
         claim = claim_new(node, request, key, name);
@@ -305,12 +308,17 @@ static bool record_admit(struct node *node, struct origin *origin, const struct 
                          const struct key *key)
 {
     struct claim *claim = (struct claim *)op_find(node, origin->claim); // if it starts again
+    bool is_update = request_write(request)->is_update;
 
     if (!claim)
         claim = record_claim(node, origin, request, key);
     if (request->lock.is_bare) {
         reply_send(node, origin, reply_new(node, request->method));
-    } else if (request->method != METHOD_GET || (claim && claim->is_granted)) {
+    } else if (claim && claim->is_granted) {
+        if (is_update && !origin->is_applied)
+            lock_applied(node, origin);
+        return true;
+    } else if (is_update ? !claim : request->method != METHOD_GET) {
         return true;
     } else if (claim) {
         node->kv->serves_locks = true;

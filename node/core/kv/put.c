@@ -557,7 +557,7 @@ static void write_admit(struct node *node, const struct origin *origin, struct w
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
     else if (lease_has_ended(node, origin))
         reply_lease_ended(node, origin, request->method);
-    else if (request->method == METHOD_ADD && (waits_for = task_await(node, write->key)))
+    else if (request->method == METHOD_ADD && (waits_for = line_last(node, write->key)))
         park_request(node, origin, request, waits_for);
     else
         write_start(node, origin, write);

@@ -138,6 +138,7 @@ enum op_kind {
     OP_SURVEY, // the members are asked for a bucket's properties (survey.c)
     OP_TERM,   // this node leads a shard, or is about to (term.c)
     OP_TASK,   // .. and does this request as its leader (leader.c)
+    OP_BATCH,  // the rounds that the tasks of one key share
     OP_PARKED, // a request that waits for another operation to end, then starts again
     OP_SCAN,   // a page that waits for the log
     OP_LOCK,   // a claim on the lock of a key (lock.c)

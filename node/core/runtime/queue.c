@@ -30,6 +30,11 @@ void queue_prepend(struct wait_queue *queue, struct waiter *waiter, struct op *o
     insert(queue, waiter, op, queue->first);
 }
 
+void queue_insert_after(const struct waiter *before, struct waiter *waiter, struct op *op)
+{
+    insert(before->queue, waiter, op, before->next);
+}
+
 // Searches from both ends: a new request belongs near the end, and a restarted one near the front.
 void queue_insert_by_age(struct wait_queue *queue, struct waiter *waiter, struct op *op)
 {

@@ -17,6 +17,7 @@ struct waiter {
 // Each of these adds a waiter that is in no queue.
 void queue_append(struct wait_queue *queue, struct waiter *waiter, struct op *op);
 void queue_prepend(struct wait_queue *queue, struct waiter *waiter, struct op *op);
+void queue_insert_after(const struct waiter *before, struct waiter *waiter, struct op *op);
 // Keeps a queue sorted by `started_us`. Operations of the same age stay in the order of insertion.
 void queue_insert_by_age(struct wait_queue *queue, struct waiter *waiter, struct op *op);
 

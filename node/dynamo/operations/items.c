@@ -83,36 +83,43 @@ void items_get(struct operation *op)
 
 // ---- writing ------------------------------------------------------------------------------------
 
-struct change_item {
-    struct write write;
-    struct expression *condition;
-    struct change *changes;
-    struct projection changed; // paths of the changes
-};
-
 // What ReturnValues wants to see; NULL: nothing.
-static const struct attribute *returned(const struct operation *op,
-                                        const struct change_item *change, bool *out_changed)
+static const struct attribute *returned(const struct operation *op, const struct write *write,
+                                        bool *out_changed)
 {
     struct slice wanted = json_member_text(op->request, "ReturnValues");
 
     *out_changed = slice_is(wanted, "UPDATED_OLD") || slice_is(wanted, "UPDATED_NEW");
     if (slice_is(wanted, "ALL_NEW") || slice_is(wanted, "UPDATED_NEW"))
-        return &change->write.new;
-    return wanted.size && !slice_is(wanted, "NONE") && change->write.old.count ? &change->write.old
-                                                                               : NULL;
+        return &write->new;
+    return wanted.size && !slice_is(wanted, "NONE") && write->old.count ? &write->old : NULL;
 }
 
-static void attributes_add(struct operation *op, const struct change_item *change)
+// The parts of an item that the changes name.
+static struct attribute changed_parts(struct arena *arena, const struct attribute *item,
+                                      const struct change *changes)
+{
+    const struct path **paths, *pair[2];
+    uint32_t count = 0;
+
+    for (const struct change *one = changes; one; one = one->next)
+        count++;
+    paths = arena_alloc(arena, (count + 1) * sizeof *paths);
+    for (count = 0; changes; changes = changes->next)
+        paths[count++] = &changes->path;
+    path_sort(paths, count, pair);
+    return path_project(arena, item, paths, count);
+}
+
+static void attributes_add(struct operation *op, const struct write *write)
 {
     bool changed;
-    const struct attribute *item = returned(op, change, &changed);
+    const struct attribute *item = returned(op, write, &changed);
     struct attribute shown;
 
     if (!item)
         return;
-    shown = changed ? path_project(&op->arena, item, change->changed.paths, change->changed.count)
-                    : *item;
+    shown = changed ? changed_parts(&op->arena, item, write->changes) : *item;
     if (shown.count == 0)
         return;
     json_name(&op->body, "Attributes");
@@ -131,14 +138,13 @@ static void change_refuse(struct operation *op, const struct write *write)
 
 static void changed(struct operation *op, struct write *write)
 {
-    const struct change_item *change = (const struct change_item *)(const void *)write;
     struct capacity capacity = {.table = write->table};
 
     if (write->scope.fault) {
         change_refuse(op, write);
     } else {
         json_open(&op->body, NULL, '{');
-        attributes_add(op, change);
+        attributes_add(op, write);
         capacity_count_write(op, &capacity, &write->old, &write->new);
         capacity_add_member(op, &capacity);
         json_close(&op->body, '}');
@@ -169,14 +175,11 @@ static void change_restart(struct operation *op, struct write *write)
     operation_table(op, json_member_text(op->request, "TableName"), change_in, write);
 }
 
-static void change_start(struct operation *op, struct change_item *change)
+static void change_start(struct operation *op, struct write *write)
 {
-    struct write *write = &change->write;
     struct scope trial = {.arena = &op->arena};
 
     write->table = catalog_guess(op, json_member_text(op->request, "TableName"));
-    write->condition = change->condition;
-    write->changes = change->changes;
     write->then = changed;
     write->restart = change_restart;
     if (write->table && lease_premise(op, write->table).id && write_check(&trial, write) == 0)
@@ -185,93 +188,69 @@ static void change_start(struct operation *op, struct change_item *change)
         recheck_begin(op, write);
 }
 
-static int returns_check(struct operation *op, enum write_kind kind)
+static int changes_read(struct scope *scope, struct terms *terms, const struct json *request,
+                        struct change **out)
 {
-    struct slice wanted = json_member_text(op->request, "ReturnValues");
+    struct read how = {scope, terms, "UpdateExpression"};
+    const struct json *updates = json_member(request, "AttributeUpdates");
 
-    if (kind == WRITE_UPDATE || wanted.size == 0 || slice_is(wanted, "ALL_OLD") ||
-        slice_is(wanted, "NONE"))
-        return 0;
-    return scope_invalid(&op->scope, "ReturnValues can only be ALL_OLD or NONE");
+    if (json_member(request, how.parameter))
+        return read_update(&how, json_member_text(request, how.parameter), out);
+    return updates && updates->type == JSON_OBJECT ? legacy_updates(scope, updates, out) : 0;
 }
 
-static void change_begin(struct operation *op, enum write_kind kind, struct change_item *change,
-                         struct terms *terms)
+int items_parse(struct scope *scope, const struct json *request, struct write *write)
 {
-    const char *member = kind == WRITE_PUT ? "Item" : "Key";
-    struct slice returns = json_member_text(op->request, "ReturnValues");
-
-    change->write.kind = kind;
-    change->write.wants_old = returns.size && !slice_is(returns, "NONE");
-    if (returns_check(op, kind) ||
-        params_condition(&op->scope, terms, op->request, &change->condition) ||
-        terms_check_used(&op->scope, terms) ||
-        params_attributes(&op->scope, op->request, member, &change->write.given))
-        operation_reject(op, &op->scope);
-    else
-        change_start(op, change);
-}
-
-static const struct params_style writing = {
-    {"Expected", "ConditionalOperator"}, {"ConditionExpression"}, "ConditionExpression is null"};
-
-static void simple_begin(struct operation *op, enum write_kind kind)
-{
-    struct change_item *change = arena_new(&op->arena, sizeof *change);
+    static const struct params_style writing = {{"Expected", "ConditionalOperator"},
+                                                {"ConditionExpression"},
+                                                "ConditionExpression is null"};
+    static const struct params_style updating = {
+        {"AttributeUpdates", "Expected", "ConditionalOperator"},
+        {"UpdateExpression", "ConditionExpression"},
+        "UpdateExpression and ConditionExpression are null"};
+    struct slice returns = json_member_text(request, "ReturnValues");
+    bool updates = write->kind == WRITE_UPDATE;
+    struct expression *condition = NULL;
+    struct change *changes = NULL;
     struct terms terms;
 
-    if (params_begin(&op->scope, op->request, &writing, &terms))
+    if (params_begin(scope, request, updates ? &updating : &writing, &terms) ||
+        (updates && changes_read(scope, &terms, request, &changes)))
+        return ERR_INVALID;
+    write->wants_old = returns.size && !slice_is(returns, "NONE");
+    if (!updates && write->wants_old && !slice_is(returns, "ALL_OLD"))
+        return scope_invalid(scope, "ReturnValues can only be ALL_OLD or NONE");
+    if (params_condition(scope, &terms, request, &condition) || terms_check_used(scope, &terms))
+        return ERR_INVALID;
+    write->condition = condition;
+    write->changes = changes;
+    write->is_whole_request = true;
+    return params_attributes(scope, request, write->kind == WRITE_PUT ? "Item" : "Key",
+                             &write->given);
+}
+
+static void change_begin(struct operation *op, enum write_kind kind)
+{
+    struct write *write = arena_new(&op->arena, sizeof *write);
+
+    write->kind = kind;
+    if (items_parse(&op->scope, op->request, write))
         operation_reject(op, &op->scope);
     else
-        change_begin(op, kind, change, &terms);
+        change_start(op, write);
 }
 
 void items_put(struct operation *op)
 {
-    simple_begin(op, WRITE_PUT);
+    change_begin(op, WRITE_PUT);
 }
 
 void items_delete(struct operation *op)
 {
-    simple_begin(op, WRITE_DELETE);
-}
-
-// ---- updates ------------------------------------------------------------------------------------
-
-static int changes_read(struct operation *op, struct terms *terms, struct change_item *change)
-{
-    struct read how = {&op->scope, terms, "UpdateExpression"};
-    const struct json *updates = json_member(op->request, "AttributeUpdates");
-    const struct path *pair[2];
-    uint32_t count = 0;
-    int err = 0;
-
-    if (json_member(op->request, how.parameter))
-        err = read_update(&how, json_member_text(op->request, how.parameter), &change->changes);
-    else if (updates && updates->type == JSON_OBJECT)
-        err = legacy_updates(&op->scope, updates, &change->changes);
-    if (err)
-        return err;
-    for (const struct change *one = change->changes; one; one = one->next)
-        count++;
-    change->changed.paths = arena_alloc(&op->arena, (count + 1) * sizeof *change->changed.paths);
-    for (const struct change *one = change->changes; one; one = one->next)
-        change->changed.paths[change->changed.count++] = &one->path;
-    path_sort(change->changed.paths, count, pair);
-    return 0;
+    change_begin(op, WRITE_DELETE);
 }
 
 void items_update(struct operation *op)
 {
-    static const struct params_style style = {
-        {"AttributeUpdates", "Expected", "ConditionalOperator"},
-        {"UpdateExpression", "ConditionExpression"},
-        "UpdateExpression and ConditionExpression are null"};
-    struct change_item *change = arena_new(&op->arena, sizeof *change);
-    struct terms terms;
-
-    if (params_begin(&op->scope, op->request, &style, &terms) || changes_read(op, &terms, change))
-        operation_reject(op, &op->scope);
-    else
-        change_begin(op, WRITE_UPDATE, change, &terms);
+    change_begin(op, WRITE_UPDATE);
 }

@@ -104,15 +104,16 @@ static bool may_grow(struct operation *op, size_t size)
 }
 
 // A call keeps the single items that it reads, but only the last page of a listing. Each byte is
-// charged twice, because the response may repeat it. Returns false if there is no memory.
-static bool answer_charge(struct operation *op, const struct dynamo_answer *answer)
+// charged twice, because the response may repeat it. Returns false if there is no memory. The old
+// item of a successful write cannot be refused any more.
+static bool answer_charge(struct operation *op, const struct dynamo_answer *answer, bool is_written)
 {
     size_t size = op->read_bytes + answer->value.size;
 
     for (uint32_t i = 0; i < answer->count; i++)
         size += answer->records[i].value.size;
     if (2 * size > op->charged) {
-        if (!may_grow(op, 2 * size - op->charged))
+        if (!is_written && !may_grow(op, 2 * size - op->charged))
             return false;
         account_update(op->store->account, &op->charged, 2 * size);
     }
@@ -141,7 +142,8 @@ static void answered(void *who, const struct dynamo_answer *answer)
     struct operation *op = pending->op;
     struct dynamo_answer refusal;
 
-    if (op->store->account && !op->responded && !answer_charge(op, answer)) {
+    if (op->store->account && !op->responded &&
+        !answer_charge(op, answer, pending->verb == DYNAMO_PUT && !answer->err)) {
         refusal = (struct dynamo_answer){
             .err = ERR_OVERLOADED,
             .why = slice_of_text("no memory for the items now (buffers-max): retry with backoff")};

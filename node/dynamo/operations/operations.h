@@ -31,4 +31,8 @@ operation_begin update_table;
 operation_begin time_to_live_update, time_to_live_describe;
 operation_begin tags_add, tags_remove, tags_list;
 
+// Reads a PutItem, UpdateItem or DeleteItem request into a write whose kind is set.
+struct write;
+int items_parse(struct scope *scope, const struct json *request, struct write *write);
+
 #endif

@@ -8,6 +8,7 @@
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/marks.h"
+#include "node/dynamo/operations/program.h"
 #include "node/dynamo/operations/recheck.h"
 
 enum { ATTEMPTS_MAX = 1000, SLOW_MS = 1000 };
@@ -55,6 +56,8 @@ static bool is_repeatable(struct write *write)
     struct scope scope = {.arena = &write->arena};
     struct attribute again;
 
+    if (write->is_delegated)
+        return program_is_idempotent(write->changes);
     return write->kind != WRITE_UPDATE ||
            (write->condition && !judge_condition(&write->arena, write->condition, &write->new)) ||
            judge_changes(&scope, write->changes, &write->new, &again) ||
@@ -531,6 +534,52 @@ static void attempt(struct operation *op, struct write *write)
     item_fetch(op, write, judge, write);
 }
 
+// ---- evaluation at the leader -------------------------------------------------------------------
+
+// A declined program has the effect of a latest read. A mark needs the lock, and the limits on
+// sizes must apply to the item instead of the program.
+static void delegated(struct operation *op, void *what, const struct dynamo_answer *answer)
+{
+    bool is_declined = answer->err == ERR_PRECONDITION;
+    struct dynamo_answer read = *answer;
+    struct write *write = what;
+
+    write->is_delegated = err_outcome_unknown(answer->err);
+    if (answer->err == ERR_DISK_FULL || answer->err == ERR_TOO_LARGE ||
+        (is_declined && item_is_mark(answer->value))) {
+        op->why = NULL;
+        attempt(op, write);
+    } else if (is_declined) {
+        op->why = NULL;
+        read.err = 0;
+        write->reads = true;
+        judge(op, write, &read);
+    } else if (!answer->err && program_needs_old(op, write) &&
+               (old_read(op, write, answer) || new_make(write))) {
+        write->is_delegated = true;
+        finish_uncertain(op, write, "The item was written, but its old value is unreadable");
+    } else {
+        read.err = answer->err == ERR_CONFLICT ? ERR_OVERLOADED : answer->err; // the lock was taken
+        item_written(op, write, &read);
+    }
+}
+
+static void delegate(struct operation *op, struct write *write)
+{
+    struct dynamo_question question = operation_question(DYNAMO_PUT, &write->place);
+    struct buffer program = {0};
+
+    program_encode(op, write, &program);
+    question.value = buffer_slice(&program);
+    question.condition = DYNAMO_UPDATE;
+    question.lock.mode = DYNAMO_EXCLUSIVE;
+    question.timeout_ms = deadline_write_timeout_ms(op);
+    ask(op, write, &question, delegated, write);
+    buffer_done(&program);
+}
+
+// ---- beginning ----------------------------------------------------------------------------------
+
 static bool is_name(const struct path *path, const struct table_key *key)
 {
     return key->name.size && path->count == 1 && slice_equal(path->steps[0].name, key->name);
@@ -589,7 +638,11 @@ static bool prepare(struct operation *op, struct write *write)
 
 static void start(struct operation *op, struct write *write)
 {
-    if (prepare(op, write))
+    bool needs_item = prepare(op, write);
+
+    if (needs_item && program_suits(write) && !is_abandoned(op, write))
+        delegate(op, write);
+    else if (needs_item)
         attempt(op, write);
     else if (size_check(write))
         finish(op, write);

@@ -36,7 +36,8 @@ struct write {
     struct attribute given;             // the item, or the key of one
     const struct expression *condition; // NULL: none
     const struct change *changes;
-    bool wants_old; // `old` is looked at afterwards
+    bool is_whole_request; // items_parse has made it, so the leader can too (program.h)
+    bool wants_old;        // `old` is looked at afterwards
     void (*then)(struct operation *op, struct write *write);
     // Set if `table` is cached. It is called instead of `then` if that table no longer exists.
     void (*restart)(struct operation *op, struct write *write);
@@ -48,6 +49,7 @@ struct write {
     // Its own.
     struct arena arena; // of one attempt
     struct place place; // may be given
+    bool is_delegated;  // to the leader, so `old` and `new` are unknown
     struct slice token;
     struct dynamo_lock lock; // from the read of the item until its write
     bool reads;              // before it writes

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/conditional/batch.h"
+
+#include "node/core/conditional/api.h"
+#include "node/core/conditional/state.h"
+#include "node/core/quorum/pool.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/shard/era.h"
+
+#include <stdlib.h>
+
+enum { TASKS_MAX = 128 }; // bounds the work of one step
+
+struct batch *batch_new(struct node *node, const struct op_form *form, const struct key *key)
+{
+    struct poll *poll = poll_new(node, form, NULL, METHOD_PUT, TIMEOUT_MS_MAX);
+
+    poll->key = op_copy_key(node, &poll->op, key);
+    poll_set_owners(node, poll);
+    return (struct batch *)poll;
+}
+
+struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
+                                  const struct open_write *write)
+{
+    struct written written;
+    struct batch *batch;
+    struct key key;
+
+    check(written_decode(write->bytes, &node->arena, &written) == 0);
+    check(key_locate(node, written.bucket, written.key, &key) == 0);
+    batch = batch_new(node, form, &key);
+    batch->is_recovered = true;
+    batch->number = write->number;
+    buffer_add_slice(&batch->proposal, write->bytes);
+    op_account(node, &batch->poll.op, write->bytes.size);
+    return batch;
+}
+
+void batch_end(struct node *node, struct batch *batch)
+{
+    check(!batch_first(batch));
+    room_leave(node, batch);
+    line_leave(node, batch);
+    poll_end(node, &batch->poll);
+}
+
+void batch_shrunk(struct node *node, struct batch *batch)
+{
+    if (!batch_first(batch) && batch->state < BATCH_ACCEPTS) {
+        batch_end(node, batch);
+    } else if (batch->state == BATCH_READS) { // the next task may not have to wait
+        room_leave(node, batch);
+        op_look_at(node, &batch->poll.op, node->now_us + 1);
+    }
+}
+
+void batch_prolong(struct node *node, struct op *op)
+{
+    op_expire_at(node, op, node->now_us + UINT64_C(1000) * TIMEOUT_MS_MAX);
+}
+
+// A request must not use a read that began before it arrived: that read can miss a write that was
+// acknowledged in between.
+static bool is_open(const struct batch *batch)
+{
+    return batch->state < BATCH_READS && !batch->dot.counter && batch->joined < TASKS_MAX;
+}
+
+struct batch *batch_find_open(const struct node *node, const struct key *key)
+{
+    const struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
+    struct batch *last = line ? (struct batch *)queue_last(line) : NULL;
+
+    return last && is_open(last) && last->poll.key.low == key->low ? last : NULL;
+}
+
+void batch_add(struct batch *batch, struct task *task)
+{
+    check(is_open(batch) && !batch->is_recovered && !task->held.size);
+    queue_remove(&task->member);
+    queue_append(&batch->tasks, &task->member, &task->poll.op);
+    task->rounds = &batch->poll;
+    batch->joined += 1;
+    batch->poll.explain |= task_request(task)->explain;
+}
+
+bool batch_only_reads(const struct batch *batch)
+{
+    const struct task *task = batch_first(batch);
+
+    while (task && task->poll.op.method == METHOD_GET)
+        task = task_next(task);
+    return !task;
+}
+
+// ---- lines --------------------------------------------------------------------------------------
+
+uint64_t line_of(const struct key *key)
+{
+    return key->low ^ key->high;
+}
+
+static struct wait_queue *line_take(struct node *node, const struct key *key)
+{
+    struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
+
+    if (!line) {
+        line = memory_new(sizeof *line);
+        table_set(&node->conditional->lines, line_of(key), line);
+    }
+    return line;
+}
+
+// The batch continues at the end of the step, so that a long line causes no deep recursion.
+static void schedule(struct node *node, const struct op *op)
+{
+    if (op)
+        buffer_add(&node->conditional->turns, &op->id, sizeof op->id);
+}
+
+void line_append(struct node *node, struct batch *batch)
+{
+    batch->state = BATCH_QUEUED;
+    queue_append(line_take(node, &batch->poll.key), &batch->turn, &batch->poll.op);
+}
+
+void line_insert(struct batch *before, struct batch *batch)
+{
+    queue_insert_after(&before->turn, &batch->turn, &batch->poll.op);
+}
+
+void line_prepend(struct node *node, struct batch *batch)
+{
+    struct batch *next;
+
+    queue_prepend(line_take(node, &batch->poll.key), &batch->turn, &batch->poll.op);
+    next = (struct batch *)queue_next(&batch->turn);
+    if (next && next->state != BATCH_APPLIES) {
+        next->state = BATCH_QUEUED;
+        next->number = 0;
+    }
+}
+
+void line_leave(struct node *node, struct batch *batch)
+{
+    struct wait_queue *line = batch->turn.queue;
+
+    if (line_is_first(batch))
+        schedule(node, queue_next(&batch->turn));
+    queue_remove(&batch->turn);
+    if (line && !line->first)
+        free(table_remove(&node->conditional->lines, line_of(&batch->poll.key)));
+    queue_wake(node, &batch->poll.op.waiters, 0, NULL);
+}
+
+bool line_is_first(const struct batch *batch)
+{
+    return batch->turn.queue && batch->turn.queue->first == &batch->turn;
+}
+
+uint64_t line_last(struct node *node, const struct key *key)
+{
+    const struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
+
+    return line ? queue_last(line)->id : 0;
+}
+
+void room_offer(struct node *node, const struct wait_queue *waiting)
+{
+    if (waiting)
+        schedule(node, queue_first(waiting));
+}
+
+void room_leave(struct node *node, struct batch *batch)
+{
+    const struct wait_queue *waiting = batch->room.queue;
+
+    queue_remove(&batch->room);
+    room_offer(node, waiting);
+}
+
+// ---- proposals ----------------------------------------------------------------------------------
+
+struct leading *batch_term(const struct node *node, const struct batch *batch)
+{
+    struct leading *leading = term_find(node, batch->poll.key.shard);
+
+    return leading && term_compare(batch->term, leading->term) == 0 ? leading : NULL;
+}
+
+struct written batch_proposal(struct node *node, const struct batch *batch)
+{
+    struct slice bytes = arena_copy(&node->arena, buffer_slice(&batch->proposal));
+    struct written written;
+
+    check(written_decode(bytes, &node->arena, &written) == 0);
+    return written;
+}
+
+// Tasks are evaluated in order, so those with a held reply come first.
+void batch_commit(struct node *node, struct batch *batch)
+{
+    struct task *task;
+
+    check(batch->dot.counter || batch->is_recovered);
+    while ((task = batch_first(batch)) && task->held.size)
+        task_reply_held(node, task);
+    batch->dot = (struct dot){0};
+}
+
+void batch_void(struct batch *batch)
+{
+    check(!batch->number);
+    for (struct task *task = batch_first(batch); task; task = task_next(task))
+        task_reset(task);
+    batch->dot = (struct dot){0};
+}
+
+void batches_list_open(struct node *node, const struct leading *leading, struct acceptor *out)
+{
+    const struct op *op;
+
+    *out = (struct acceptor){.opens = arena_alloc(&node->arena, OPENS_MAX * sizeof *out->opens)};
+    for (size_t at = 0; (op = table_next(&node->ops, &at));) {
+        const struct batch *batch = (const struct batch *)op;
+
+        if (op->form->kind != OP_BATCH || !batch->number || batch_term(node, batch) != leading)
+            continue;
+        check(out->count < OPENS_MAX && batch->number > leading->settled);
+        out->opens[out->count++] =
+            (struct open_write){batch->number, batch->poll.key.low, buffer_slice(&batch->proposal)};
+    }
+    ids_sort(out->opens, out->count, sizeof *out->opens);
+}
+
+// The dots of a proposal are in no shard clock until it is applied.
+bool batches_have_old_write(struct node *node)
+{
+    const uint64_t *ids;
+    size_t count;
+
+    if (!node->topology || !era_is_closing(node))
+        return false;
+    ids = ops_of(node, OP_BATCH, &count);
+    for (size_t i = 0; i < count; i++) {
+        const struct batch *batch = (const struct batch *)op_find(node, ids[i]);
+
+        if (batch->is_recovered ||
+            (batch->dot.counter && era_of(batch->dot.actor) < node->topology->era))
+            return true;
+    }
+    return false;
+}

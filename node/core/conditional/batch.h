@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// A batch is a sequence of requests for one key that share one read and one proposal. The batches
+// of a key form a queue, called its line, and only the first of them runs.
+#ifndef NODE_CORE_CONDITIONAL_BATCH_H
+#define NODE_CORE_CONDITIONAL_BATCH_H
+
+#include "node/core/conditional/task.h"
+#include "node/core/conditional/term.h"
+
+enum batch_state {
+    BATCH_QUEUED, // behind another batch
+    BATCH_MOVED,  // it asks another leader for the outcome of its proposal (moved.h)
+    BATCH_WAITS,  // for a term to begin
+    BATCH_READS,
+    BATCH_ACCEPTS,
+    BATCH_APPLIES
+};
+
+struct batch {
+    struct poll poll; // the current round
+    enum batch_state state;
+    struct term term;        // in which it reads or proposes
+    struct wait_queue tasks; // in the order of arrival
+    uint32_t joined;         // tasks so far, including those that have ended
+    struct waiter turn;      // in the key's line
+    struct waiter room;      // in the term's queue, while too many proposals are open
+    size_t room_size;        // the bytes that it waits for there
+    bool is_recovered;       // it applies a proposal of an earlier term, and has no tasks
+    bool was_finalized;      // the cluster, when the read began (complete.c)
+    // The proposal. It outlives its term until a later term shows whether it was decided.
+    struct buffer proposal; // struct written, encoded
+    struct dot dot;         // of its last write; counter 0: this batch has proposed nothing
+    uint64_t number;        // in `term`; 0: it is not open there
+};
+
+static inline struct task *batch_first(const struct batch *batch)
+{
+    return (struct task *)queue_first(&batch->tasks);
+}
+
+// A new batch is in no line yet.
+struct batch *batch_new(struct node *node, const struct op_form *form, const struct key *key);
+struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
+                                  const struct open_write *write);
+void batch_end(struct node *node, struct batch *batch); // it must have no tasks
+
+// Tasks have ended. Unless a proposal is open, the batch ends with its last task.
+void batch_shrunk(struct node *node, struct batch *batch);
+
+// The `timed_out` handler. Only tasks time out: a proposal continues without its clients.
+void batch_prolong(struct node *node, struct op *op);
+
+// The batch that a new request for the key may join, or NULL.
+struct batch *batch_find_open(const struct node *node, const struct key *key);
+void batch_add(struct batch *batch, struct task *task);
+bool batch_only_reads(const struct batch *batch);
+
+// ---- lines --------------------------------------------------------------------------------------
+
+void line_append(struct node *node, struct batch *batch);
+void line_insert(struct batch *before, struct batch *batch);
+
+// The batch that was first starts again afterwards, unless its proposal is already decided.
+void line_prepend(struct node *node, struct batch *batch);
+void line_leave(struct node *node, struct batch *batch); // the next batch starts in leader_step
+bool line_is_first(const struct batch *batch);
+
+// Lets the first batch that waits for room try again in leader_step. Accepts NULL.
+void room_offer(struct node *node, const struct wait_queue *waiting);
+void room_leave(struct node *node, struct batch *batch);
+
+// ---- proposals ----------------------------------------------------------------------------------
+
+// The term in which the batch reads or proposes, or NULL if another has replaced it.
+struct leading *batch_term(const struct node *node, const struct batch *batch);
+
+// Decodes the proposal into the step's arena, because messages may outlive the batch.
+struct written batch_proposal(struct node *node, const struct batch *batch);
+
+// The proposal has taken effect: the tasks that were evaluated for it get their replies.
+void batch_commit(struct node *node, struct batch *batch);
+
+// The proposal can never take effect: those tasks will be evaluated again.
+void batch_void(struct batch *batch);
+
+// All open proposals of a term, for an acceptor that has missed some.
+void batches_list_open(struct node *node, const struct leading *leading, struct acceptor *out);
+
+// Whether clock compaction must wait for a proposal of an earlier era.
+bool batches_have_old_write(struct node *node);
+
+#endif
