@@ -158,6 +158,7 @@ struct store_page {
     uint32_t broken;                // blocks on the way of which not all can be shown
     bool more;                      // there may be more behind `reached`
     uint8_t reached[TREE_KEY_SIZE]; // all up to here was looked at (if more)
+    bool has_corrupt;               // corrupt keys were left out
 };
 
 // Reads objects of a shard in tree order, memtable and tree merged. Items and slices live in the
@@ -180,7 +181,7 @@ int store_glance(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], str
 // part has been looked at, call again. Once a large group has been counted the store follows its
 // changes, and this costs nothing. ERR_OVERLOADED: too many such groups are asked for, or some of
 // this one expired while it was counted.
-// ERR_DAMAGED: the tree hides some of it; damaged records are left out. ERR_IO.
+// ERR_DAMAGED: some of it is hidden or corrupt. ERR_IO.
 int store_tally(struct store *store, const struct key *key, uint64_t wall_ms, struct arena *arena,
                 struct tally *out);
 
@@ -272,7 +273,8 @@ int store_broken_whole(struct store *store, const struct store_broken *broken);
 int store_verify(struct store *store, const struct key *key);
 
 // Others say that the shard's digest is wrong: all of its blocks are looked at, and if they are
-// whole its objects are counted anew. Takes as long as reading the shard.
+// whole its objects are counted anew. Takes as long as reading the shard. Does nothing while
+// store_unknown_next or store_broken_next has a result.
 void store_recount(struct store *store, uint32_t shard);
 
 // ---------------------------------------------------------------- sync
@@ -585,6 +587,8 @@ struct store_totals {
     uint64_t dots;         // entries in the dot log
     uint64_t dots_max;     // its budget
     int refusal; // 0, or why puts are refused, but for a checkpoint's pace: ERR_DISK_FULL, ...
+    uint32_t dictionaries_lost;  // the slots of unreadable compression dictionaries, as a mask
+    uint32_t dictionary_repairs; // how often a corrupt copy was found to rewrite, since start
 };
 
 void store_totals(const struct store *store, struct store_totals *out);

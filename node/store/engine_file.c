@@ -72,7 +72,7 @@ static int fail(struct opening *opening, int err, const char *format, ...)
     return err;
 }
 
-// For damage of the data that the other nodes have too, be it that it cannot be read.
+// For damage of the data that the other nodes have too.
 static int fail_data(struct opening *opening, int err, const char *what)
 {
     return fail(
@@ -383,10 +383,10 @@ int engine_open_directory(const struct engine_place *place, const struct store_s
         own.feed_files = opening.place->feed =
             feed_files_open(opening.place->directory, place->no_sync);
         err = store_open(&own, opening.place->disk, opening.place->tree, out, &report);
-        if (err == ERR_DAMAGED || err == ERR_IO)
+        if (err == ERR_DAMAGED)
             fail_data(&opening, err, report.error);
         else if (err)
-            fail(&opening, err, "%s", report.error);
+            fail(&opening, err, "%s%s", report.error, err == ERR_IO ? " (I/O error)" : "");
     }
     if (err) {
         place_release(opening.place);

@@ -9,7 +9,7 @@
 
 #include <inttypes.h>
 
-enum { GOSSIP_US = 500000, CHECKPOINT_US = 200000, DAMAGED_BYTE = 20 };
+enum { GOSSIP_US = 500000, CHECKPOINT_US = 200000, DAMAGED_BYTE = 20, NAME_BYTE = 10 };
 
 // ---- links --------------------------------------------------------------------------------------
 
@@ -283,17 +283,31 @@ static bool record_named(struct stage *stage, struct phrase *words, uint32_t *no
     return true;
 }
 
+static bool records_flip(struct tree *tree, size_t offset)
+{
+    struct slice record[2] = {0};
+    bool any = false;
+
+    while (tree->calls->next(tree, TREE_OBJECTS, record[0], record) == 0)
+        any |= tree_memory_flip(tree, TREE_OBJECTS, record[0], offset);
+    return any;
+}
+
 // damage n2 key=k: flips a bit of its record, which is in the tree then.
 void scene_damage(struct stage *stage, struct phrase *words)
 {
+    size_t offset = phrase_flag(words, "name") ? NAME_BYTE : DAMAGED_BYTE;
+    bool all = phrase_flag(words, "all");
     uint8_t tree_key[TREE_KEY_SIZE];
+    struct tree *tree;
     uint32_t node;
 
     if (!record_named(stage, words, &node, tree_key))
         return;
     checkpoint_take(stage, node);
-    if (!tree_memory_flip(stage->sim->hosts[node].tree, TREE_OBJECTS,
-                          slice_of(tree_key, sizeof tree_key), DAMAGED_BYTE))
+    tree = stage->sim->hosts[node].tree;
+    if (!(all ? records_flip(tree, offset)
+              : tree_memory_flip(tree, TREE_OBJECTS, slice_of(tree_key, sizeof tree_key), offset)))
         stage_wrong(stage, "there is no record of the key in the tree");
     stage_tell_events(stage, false);
 }

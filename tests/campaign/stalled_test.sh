@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A key is corrupt on two nodes, so the third, whose disk is empty, cannot copy its shard. The stall
+# A key is corrupt on n1, and n2 is down, so n3, whose disk is empty, cannot copy its shard. The stall
 # must show in `cluster status`, on the page and in the manual's alert rule.
 # The nodes are idle for the 30 seconds that this takes.
 set -u
@@ -63,6 +63,11 @@ node_stop 1 2 3
 corrupt "$TMPDIR/n1/tree/data.mdb"
 corrupt "$TMPDIR/n2/tree/data.mdb"
 start 1 2
+until grep -q 'corrupt both' "$TMPDIR/n1.log" || ((SECONDS > 60)); do
+    "$QUORATE_BIN/quorate" keys >/dev/null 2>&1
+    sleep 0.2
+done
+node_stop 2
 node_start 3 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --rebuild
 node_ready 3 || exit 1
 http=$(sed -n 's/^http=//p' "$TMPDIR/ports3")

@@ -460,8 +460,10 @@ static void holders_take(struct verify *verify, const struct quorate_topology *t
 
         if (!member->owner)
             continue;
-        verify->holders[verify->holder_count++] = (struct holder){
-            member->id, memory_text(member->name), memory_text(member->client_address), 0};
+        verify->holders[verify->holder_count++] =
+            (struct holder){.id = member->id,
+                            .name = memory_text(member->name),
+                            .address = memory_text(member->client_address)};
     }
     qsort(verify->holders, verify->holder_count, sizeof *verify->holders, holder_compare);
     verify->epoch = topology->epoch;

@@ -12,6 +12,8 @@ struct holder {
     char *name;    // heap
     char *address; // heap
     int err;       // 0, or why it could not be asked
+    bool has_rebuilt;
+    uint64_t rebuilt; // its count of rebuilt keys, as of its last list
 };
 
 // What one member holds of one shard.

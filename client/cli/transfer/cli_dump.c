@@ -83,6 +83,7 @@ struct dump {
     uint64_t siblings; // records left out since TSV cannot tell siblings
     uint64_t parts;    // the same of members of sets and fields of hashes
     uint32_t partial;  // shards of which too few owners have told their keys
+    uint32_t corrupt;  // those of them that have corrupt keys
     int code;          // of the first record that could not be read
     // TSV has no place for these
     uint64_t expiring;  // records with an expiry time
@@ -496,6 +497,7 @@ static int shards_dump(struct dump *dump)
         if (code || !output_good(&dump->cli->output))
             break;
         dump->partial += !dump->names.whole;
+        dump->corrupt += !dump->names.whole && dump->names.has_corrupt;
         dump->unread += dump->names.unnamed;
         names_dump(dump);
         scan_done(&dump->scan);
@@ -539,10 +541,14 @@ static int summary(const struct dump *dump)
     if (dump->unread)
         complain("dump: %" PRIu64 " more records could not be read; the dump is incomplete",
                  dump->unread);
-    if (dump->partial)
+    if (dump->corrupt)
+        complain("dump: %u of %u shards have corrupt keys and too few intact replicas; the dump "
+                 "may be incomplete. Check quorate verify and the logs of the nodes",
+                 dump->corrupt, dump->verify.first_shards);
+    if (dump->partial > dump->corrupt)
         complain("dump: too few owners answered for %u of %u shards; the dump may be incomplete. "
                  "Check quorate cluster status, or use --r one to dump what is reachable",
-                 dump->partial, dump->verify.first_shards);
+                 dump->partial - dump->corrupt, dump->verify.first_shards);
     if (dump->parts)
         complain("dump: %" PRIu64
                  " set members and hash fields do not fit in TSV: use --format json",

@@ -66,18 +66,39 @@ static void key_add(const struct shard_copies *copies, const struct key_merge *m
     names->unnamed += is_alive && !merge->named;
 }
 
-// Whether the node's view of the owners is still that of the look.
-static bool is_unchanged(struct verify *verify, const struct key_list *list)
+struct node_state {
+    bool is_unchanged; // it answers, and its view of the owners is still that of the look
+    uint64_t corrupt, rebuilt;
+};
+
+static struct node_state state_read(struct verify *verify, const struct copy *copy)
+{
+    struct ask ask = ask_member(METHOD_STATUS, verify->holders[copy->holder].id, 0);
+    struct node_state state = {0};
+    struct quorate_result *result;
+
+    if (ask_wait(verify->client, ask, &result) == 0)
+        state = (struct node_state){result->status->epoch == verify->epoch, result->status->unknown,
+                                    result->status->rebuilt};
+    quorate_result_free(result);
+    return state;
+}
+
+static bool replica_is_intact(struct verify *verify, uint64_t member, uint32_t shard)
 {
     struct quorate_result *result;
-    bool same = ask_wait(verify->client, ask_member(METHOD_PING, list->member, 0), &result) == 0 &&
-                result->status->epoch == verify->epoch;
+    bool is_intact = member_replicas(verify->client, member, shard, &result) == 0 &&
+                     result->copy_count && result->copies->shard == shard &&
+                     !result->copies->unknown;
 
     quorate_result_free(result);
-    return same;
+    return is_intact;
 }
 
 // One shard as they are numbered now. False when a list broke off or owners may have changed.
+//
+// A list omits corrupt keys, and may be the first to find them. Such a key is either still corrupt
+// after the list, or the node has rebuilt it since the list began.
 static bool shard_list(struct verify *verify, uint32_t shard, struct listing *names)
 {
     const struct shard_copies *copies = &verify->table[shard];
@@ -85,13 +106,28 @@ static bool shard_list(struct verify *verify, uint32_t shard, struct listing *na
     int whole = 0, wanted = level_resolve(names->r, verify->replicas);
     bool is_steady = true;
 
+    for (uint32_t i = 0; i < copies->count; i++) {
+        struct holder *holder = &verify->holders[copies->copies[i].holder];
+
+        if (!holder->has_rebuilt)
+            holder->rebuilt = state_read(verify, &copies->copies[i]).rebuilt;
+        holder->has_rebuilt = true;
+    }
     for (key_merge_init(&merge, verify, shard); key_merge_next(&merge);)
         key_add(copies, &merge, names);
     for (uint32_t i = 0; i < copies->count; i++) {
-        bool steady = !merge.lists[i].err && is_unchanged(verify, &merge.lists[i]);
+        const struct copy *copy = &copies->copies[i];
+        struct node_state state =
+            merge.lists[i].err ? (struct node_state){0} : state_read(verify, copy);
+        bool is_intact = !state.corrupt || replica_is_intact(verify, merge.lists[i].member, shard);
 
-        is_steady &= steady;
-        whole += steady && is_counted(&copies->copies[i]);
+        if (state.corrupt && is_intact)
+            state = state_read(verify, copy);
+        is_intact &= state.rebuilt == verify->holders[copy->holder].rebuilt;
+        verify->holders[copy->holder].rebuilt = state.rebuilt;
+        is_steady &= state.is_unchanged;
+        whole += state.is_unchanged && is_intact && is_counted(copy);
+        names->has_corrupt |= state.is_unchanged && !is_intact;
     }
     free(merge.lists);
     names->whole &= wanted > 0 && whole >= wanted;
@@ -105,6 +141,7 @@ static bool shards_list(struct verify *verify, uint32_t first, struct listing *n
     names->bytes.size = names->count = 0;
     names->unnamed = 0;
     names->whole = true;
+    names->has_corrupt = false;
     for (uint32_t shard = first; shard < verify->shards; shard += verify->first_shards)
         is_steady &= shard_list(verify, shard, names);
     return is_steady;

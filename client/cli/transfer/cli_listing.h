@@ -23,6 +23,7 @@ struct listing {
     size_t room;
     uint64_t unnamed; // keys of which all that is known is a hash
     bool whole;       // as many owners as the level says have told all of theirs
+    bool has_corrupt; // a list did not count because of corrupt keys
     bool resigned;    // for an earlier shard they did not in time: they are not waited for again
 };
 

@@ -350,7 +350,8 @@ static uint32_t scan_shard(const struct node *node, const struct request *reques
     return shard;
 }
 
-static void scan_local(struct node *node, const struct origin *origin,
+// Returns false, without a reply, if the page would omit a corrupt key.
+static bool scan_local(struct node *node, const struct origin *origin,
                        const struct request *request, uint32_t shard)
 {
     struct reply *reply = reply_new(node, METHOD_SCAN);
@@ -365,15 +366,17 @@ static void scan_local(struct node *node, const struct origin *origin,
 
     if (err) {
         reply_error(node, origin, METHOD_SCAN, err, err_text(err));
-        return;
+        return true;
     }
+    if (page.broken || page.has_corrupt)
+        return false;
     reply->scan.items = items_make(node, shard, request->bucket, &page, &reply->scan.item_count);
     for (uint32_t i = 0; i < reply->scan.item_count; i++) {
         const struct scan_item *item = &reply->scan.items[i];
 
         if (clocks_doubt(node, item->versions, item->version_count) &&
             clocks_defer(node, origin, request))
-            return;
+            return true;
     }
     reply->more = page.more || shard_goes_on(node, shard);
     if (!page.more && reply->more) {
@@ -388,6 +391,7 @@ static void scan_local(struct node *node, const struct origin *origin,
         reply_send(node, origin, reply);
     else
         scan_wait(node, origin, request, reply, newest);
+    return true;
 }
 
 void scan_request(struct node *node, const struct origin *origin, const struct request *wish)
@@ -406,8 +410,13 @@ void scan_request(struct node *node, const struct origin *origin, const struct r
     // Whoever has just written to a typed bucket finds it there.
     first = origin->kind == ORIGIN_PEER || !bucket_is_typed(request.bucket) ||
             !first_owner_is_another(node, key.shard, locality_of(node, &request, key.shard).first);
-    if (first && takeover_refusal(node, key.shard) == 0)
-        scan_local(node, origin, &request, key.shard);
+    first = first && takeover_refusal(node, key.shard) == 0;
+    if (first && scan_local(node, origin, &request, key.shard))
+        return;
+    if (first && (origin->kind == ORIGIN_PEER || owners_reachable(node, key.shard) == 1))
+        reply_error(
+            node, origin, METHOD_SCAN, ERR_DAMAGED,
+            "this page of the shard has corrupt keys: nothing was read; see quorate verify");
     else
         forward_start(node, origin, &request, &key);
 }

@@ -521,7 +521,12 @@ static void write_start(struct node *node, const struct origin *origin, struct w
     if (!err && !owner)
         err = guest_refusal(node);
     if (err == ERR_DAMAGED) {
-        park_request(node, origin, write->request, rebuild_start(node, &failed));
+        const struct request *request = write->request;
+        bool discards = request->method == METHOD_DELETE && !request->write.has_token &&
+                        !request_is_led(request) && failed.high == write->key->high;
+
+        park_request(node, origin, request,
+                     discards ? rebuild_for_delete(node, &failed) : rebuild_start(node, &failed));
         return;
     }
     put = put_begin(node, origin, write);

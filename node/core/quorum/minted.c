@@ -154,11 +154,17 @@ int minted_state(struct node *node, const struct key *key)
 int minted_rebuild(struct node *node, const struct key *key, const struct object *object)
 {
     const struct clock *clock = store_clock(node->store, key->shard);
-    bool differs = !clock_covers(&object->rest, clock) ||
-                   (key_is_named(key) && !clock_covers(clock, &object->rest));
+    struct clock unseen = clock_in(&node->arena);
     uint64_t position;
-    int err = store_rebuild(node->store, key, object, &position);
+    bool differs;
+    int err;
 
+    // Writes of other keys do not count. Otherwise each new dot would cause the next rebuild's dot.
+    clock_copy(&unseen, clock);
+    clock_subtract(&unseen, &object->rest);
+    differs = (unseen.count && !store_dots_exclude(node->store, key, &unseen)) ||
+              (key_is_named(key) && !clock_covers(clock, &object->rest));
+    err = store_rebuild(node->store, key, object, &position);
     if (!err && differs)
         minted_state(node, key);
     return err;

@@ -118,6 +118,15 @@ static void add_knob(const struct poll *poll, bool owners, const struct count *c
                           count->had);
 }
 
+static bool all_are_corrupt(const struct poll *poll)
+{
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        if (poll->answers[rank].state != ANSWER_FAILED || poll->answers[rank].err != ERR_DAMAGED)
+            return false;
+    }
+    return poll->owner_count > 0;
+}
+
 static void add_unavailable(const struct node *node, const struct poll *poll, bool owners,
                             struct buffer *out)
 {
@@ -126,8 +135,11 @@ static void add_unavailable(const struct node *node, const struct poll *poll, bo
     bool strict = guests_allowed(node, poll->sloppy) && !always && !poll->properties.strict;
 
     add_missing(node, poll, out);
-    buffer_add_format(out, ": nothing was %s; try again when the replicas are back",
-                      writes ? "written" : "read");
+    buffer_add_format(
+        out, ": nothing was %s; %s", writes ? "written" : "read",
+        all_are_corrupt(poll)
+            ? "the data is corrupt on every replica: delete the key or restore a backup"
+            : "try again when the replicas are back");
     if (strict && !owners)
         buffer_add_format(out, ", or allow fallback nodes (omit --strict)");
 }

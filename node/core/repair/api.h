@@ -21,6 +21,9 @@ size_t repair_memory(const struct node *node);
 // possible now.
 uint64_t rebuild_start(struct node *node, const struct key *key);
 
+// The same for a delete without a context, which also removes a key that no replica can read.
+uint64_t rebuild_for_delete(struct node *node, const struct key *key);
+
 // Loads what a SYNC, SYNCED, FILL or FILLED will read; see store_fetch_key.
 uint64_t repair_fetch(struct node *node, uint64_t from, const struct message *message);
 

@@ -22,6 +22,7 @@
 #include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/compare.h"
+#include "node/core/repair/inquiry.h"
 #include "node/core/repair/page.h"
 #include "node/core/repair/pull.h"
 #include "node/core/repair/rebuild.h"
@@ -59,9 +60,11 @@ bool claims_known(struct node *node, uint32_t shard, const struct clock *seen)
 
 // All have been there for a while, all other owners have reported what they have, and it was not
 // enough all that time. The last round must have begun after the hinted writes reached the owners.
+// No wait is needed for writes that an inquiry has found on no other member.
 static bool hidden_is_lost(struct node *node, struct own_copy *own)
 {
-    bool was_last = own->was_last;
+    struct clock *seen = &node->repair->blocks.seen;
+    bool was_last = own->was_last, has_waited;
 
     own->was_last = rebuild_is_last(node, own->shard);
     if (!node->repair->blocks.all) {
@@ -72,8 +75,10 @@ static bool hidden_is_lost(struct node *node, struct own_copy *own)
         own->stuck_us = node->now_us;
         own->lost_said = false;
     }
-    if (!was_last || !own->was_last ||
-        node->now_us < own->stuck_us + node->settings.repair_cool_down_us)
+    has_waited = was_last && own->was_last &&
+                 node->now_us >= own->stuck_us + node->settings.repair_cool_down_us;
+    if (!has_waited &&
+        !(inquiry_join(node, own->shard, seen) && claims_known(node, own->shard, seen)))
         return false;
     if (!own->lost_said)
         node_log(node, LOG_ALARM,
@@ -219,7 +224,7 @@ static void owner_next(struct node *node)
     while (blocks->asked < own->other_count) {
         const struct peer_copy *other = own->others[blocks->asked++];
 
-        if (!other->owner)
+        if (!other->owner || member_is_lost(node, other->node))
             continue;
         if (!node_reachable(node, other->node)) {
             blocks->all = false;
@@ -276,7 +281,7 @@ static bool in_blocks(const struct blocks *blocks, const uint8_t *tree_key)
     return false;
 }
 
-static bool is_noted(const struct node *node, uint32_t shard, const uint8_t *tree_key)
+bool key_is_corrupt(const struct node *node, uint32_t shard, const uint8_t *tree_key)
 {
     uint8_t room[TREE_KEY_SIZE];
     uint8_t next[TREE_KEY_SIZE];
@@ -294,7 +299,7 @@ static void item_note(struct node *node, const struct page *page, struct page_it
     if (page_item_key(node, page->shard, item, &key) || !in_blocks(blocks, item->tree_key) ||
         !store_broken_key(node->store, item->tree_key))
         return;
-    blocks->no_room |= !is_noted(node, page->shard, item->tree_key);
+    blocks->no_room |= !key_is_corrupt(node, page->shard, item->tree_key);
     if (key_is_named(&key))
         rebuild_start(node, &key);
 }

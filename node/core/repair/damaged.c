@@ -5,10 +5,14 @@
 //     store: unknown tree key ──▶ NAME ──▶ the other owners
 //     one has it   ──▶ NAMED bucket, key ──▶ rebuild.c: a read by name of all who may know
 //     one that knows all that we know holds nothing ──▶ the key is empty here too
+//
+// The keys pass through a window, which each finished rebuild refills within the repair budget.
+// Once a second the window is emptied, so that keys which cannot be rebuilt do not block the others.
 #include "node/core/repair/damaged.h"
 
 #include "node/core/repair/api.h"
 #include "node/core/repair/broken.h"
+#include "node/core/repair/inquiry.h"
 #include "node/core/repair/rebuild.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
@@ -23,7 +27,29 @@
 
 enum { DAMAGED_US = 1000000 };
 
+static bool nothing_judge(struct node *node, const struct damaged *damaged,
+                          const struct clock *seen);
+
 // ---- asking -------------------------------------------------------------------------------------
+
+static struct damaged *damaged_find(struct repair *repair, struct slice tree_key)
+{
+    for (uint32_t i = 0; i < repair->damaged_count && tree_key.size == TREE_KEY_SIZE; i++) {
+        if (memcmp(repair->damaged[i].tree_key, tree_key.data, TREE_KEY_SIZE) == 0)
+            return &repair->damaged[i];
+    }
+    return NULL;
+}
+
+// No replica may be left to supply the name, but corruption usually spares it.
+static bool name_recover(struct node *node, const uint8_t *tree_key, struct key *out)
+{
+    struct key names = store_unknown_names(node->store, tree_key);
+    struct key hashed = key_locate_tree(node, tree_key);
+
+    return key_is_named(&names) && key_locate(node, names.bucket, names.key, out) == 0 &&
+           out->low == hashed.low && out->high == hashed.high;
+}
 
 static void name_ask(struct node *node, const struct damaged *damaged)
 {
@@ -40,21 +66,114 @@ static void name_ask(struct node *node, const struct damaged *damaged)
     }
 }
 
+static const char *corrupt_title(struct node *node, const uint8_t *tree_key)
+{
+    struct key key;
+
+    return name_recover(node, tree_key, &key) ? key_title(node, &key)
+                                              : "a key whose name is unreadable";
+}
+
+// While many keys are being rebuilt, a readable name saves a round trip. If a transfer waits, no
+// other replica may be left to supply the name.
+static void key_take(struct node *node, const struct damaged *damaged)
+{
+    struct repair *repair = node->repair;
+    bool is_alone = copy_is_alone(node, damaged->shard);
+    struct key key;
+
+    repair->damaged[repair->damaged_count++] = *damaged;
+    if (is_alone && node_once_in(node, &repair->key_warned_us, ALARM_US))
+        node_log(node, LOG_ALARM,
+                 "shard %" PRIu32 ": %s is corrupt and has no other replica; check the disk, "
+                 "then delete the key or restore a backup",
+                 damaged->shard, corrupt_title(node, damaged->tree_key));
+    if ((repair->damaged_extra || rebuild_is_awaited(node, damaged->shard)) &&
+        name_recover(node, damaged->tree_key, &key) && rebuild_start(node, &key) &&
+        repair->damaged_extra)
+        return;
+    name_ask(node, damaged);
+    nothing_judge(node, damaged, NULL); // there may be no other owner to answer
+}
+
+static bool window_is_full(const struct repair *repair)
+{
+    return repair->damaged_count >= DAMAGED_MIN + repair->damaged_extra;
+}
+
 // The damaged keys of one shard behind the last one asked for, as many as there is room for.
 static void shard_take(struct node *node, uint32_t shard)
 {
     struct repair *repair = node->repair;
     const uint8_t *after = repair->has_damaged_after ? repair->damaged_after : NULL;
     struct damaged damaged = {.shard = shard, .asked_us = node->now_us};
+    struct store_shard replica;
 
-    while (repair->damaged_count < DAMAGED_MAX &&
+    store_shard(node->store, shard, &replica);
+    if (replica.unknown)
+        store_recount(node->store, shard); // finds the keys that the store had no room to list
+    while (!window_is_full(repair) &&
            store_unknown_next(node->store, shard, after, damaged.tree_key)) {
-        repair->damaged[repair->damaged_count++] = damaged;
-        memcpy(repair->damaged_after, damaged.tree_key, TREE_KEY_SIZE);
+        after = memcpy(repair->damaged_after, damaged.tree_key, TREE_KEY_SIZE);
         repair->has_damaged_after = true;
-        after = repair->damaged_after;
-        name_ask(node, &damaged);
+        if (!damaged_find(repair, slice_of(after, TREE_KEY_SIZE)))
+            key_take(node, &damaged);
     }
+}
+
+// Once round, and the shard that was begun last to its end.
+static void window_fill(struct node *node)
+{
+    struct repair *repair = node->repair;
+
+    for (uint32_t i = 0; i <= node->replicas->shards; i++) {
+        const struct own_copy *own = own_copy_find(node, repair->damaged_shard);
+
+        if (own && copy_is_rebuilt(node, own->shard))
+            shard_take(node, repair->damaged_shard);
+        repair->has_more_damaged = window_is_full(repair);
+        if (repair->has_more_damaged)
+            return;
+        repair->damaged_shard = (repair->damaged_shard + 1) % node->replicas->shards;
+        repair->has_damaged_after = false;
+    }
+}
+
+void damaged_continue(struct node *node)
+{
+    struct repair *repair = node->repair;
+    uint32_t left = 0;
+
+    repair->damaged_due = false;
+    budget_fill(&node->replicas->budget, node->now_us);
+    if (!repair->has_more_damaged || !repair_ready(node) || !budget_allows(&node->replicas->budget))
+        return;
+    for (uint32_t i = 0; i < repair->damaged_count; i++) {
+        if (key_is_corrupt(node, repair->damaged[i].shard, repair->damaged[i].tree_key))
+            repair->damaged[left++] = repair->damaged[i];
+    }
+    repair->damaged_count = left;
+    window_fill(node);
+}
+
+static void dictionaries_report(struct node *node, const struct store_totals *totals)
+{
+    struct repair *repair = node->repair;
+
+    for (uint32_t lost = totals->dictionaries_lost & ~repair->dictionaries_lost; lost;
+         lost &= lost - 1)
+        node_log(node, LOG_ALARM,
+                 "both copies of compression dictionary %d in the data file are corrupt, so its "
+                 "records are unreadable; check the disk; %s",
+                 __builtin_ctz(lost),
+                 replicas_count(node) > 1 ? "the records are being rebuilt from the other replicas"
+                                          : "there is no other replica, so restore a backup");
+    if (totals->dictionary_repairs > repair->dictionary_repairs)
+        node_log(node, LOG_WARNING,
+                 "a compression dictionary in the data file is corrupt and is being rewritten; no "
+                 "data was lost; check the disk");
+    repair->dictionaries_lost = totals->dictionaries_lost;
+    repair->dictionary_repairs = totals->dictionary_repairs;
 }
 
 // An older program had kept no sums for the tree: what it had lost by then is met once.
@@ -71,29 +190,24 @@ static void lacking_report(struct node *node, uint64_t lacking)
 void damaged_turn(struct node *node)
 {
     struct repair *repair = node->repair;
-    struct replica_table *table = node->replicas;
     struct store_totals totals;
 
-    if (node->now_us < repair->damaged_us)
+    if (node->now_us < repair->damaged_us) {
+        damaged_continue(node);
         return;
+    }
     repair->damaged_us = node->now_us + DAMAGED_US;
     repair->damaged_count = 0;
+    repair->has_more_damaged = false;
+    if (node->now_us > repair->rebuilt_us + DAMAGED_US || !budget_allows(&node->replicas->budget))
+        repair->damaged_extra = 0;
     store_totals(node->store, &totals);
     lacking_report(node, totals.lacking);
+    dictionaries_report(node, &totals);
     if (totals.unknown == 0)
         return;
     repair_ask_all(node);
-    // Once round, and the shard that was begun last to its end.
-    for (uint32_t i = 0; i <= table->shards; i++) {
-        const struct own_copy *own = own_copy_find(node, repair->damaged_shard);
-
-        if (own && copy_is_rebuilt(node, own->shard))
-            shard_take(node, repair->damaged_shard);
-        if (repair->damaged_count == DAMAGED_MAX)
-            return;
-        repair->damaged_shard = (repair->damaged_shard + 1) % table->shards;
-        repair->has_damaged_after = false;
-    }
+    window_fill(node);
 }
 
 // ---- answering ----------------------------------------------------------------------------------
@@ -125,6 +239,10 @@ void damaged_asked(struct node *node, uint64_t from, const struct message *messa
 
     if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
+    if (message->op) {
+        inquiry_asked(node, from, message);
+        return;
+    }
     key = key_locate_tree(node, message->name.tree_key.data);
     if (!owner_is_self(node, key.shard))
         return; // (a copy that is not complete tells exactly what it has seen, little as it may be)
@@ -144,15 +262,6 @@ void damaged_asked(struct node *node, uint64_t from, const struct message *messa
 
 // ---- rebuilding ---------------------------------------------------------------------------------
 
-static struct damaged *damaged_find(struct repair *repair, struct slice tree_key)
-{
-    for (uint32_t i = 0; i < repair->damaged_count && tree_key.size == TREE_KEY_SIZE; i++) {
-        if (memcmp(repair->damaged[i].tree_key, tree_key.data, TREE_KEY_SIZE) == 0)
-            return &repair->damaged[i];
-    }
-    return NULL;
-}
-
 // What was offered of the key is not here any more. What they had seen beyond our clock stays
 // in the rest: it may be what ended the versions.
 static void damaged_empty(struct node *node, const struct damaged *damaged,
@@ -165,45 +274,60 @@ static void damaged_empty(struct node *node, const struct damaged *damaged,
         node->counts.rebuilt += 1;
 }
 
-// Whether all other owners have said that they hold nothing of the key, or nothing whole, and
-// nobody else can have anything. (A key that is damaged in all complete copies stays so: that is no
-// rot, and for a person to look at.)
-static bool nothing_is_final(struct node *node, const struct damaged *damaged)
+static bool owners_have_answered(const struct node *node, const struct damaged *damaged)
 {
-    int own = owner_rank(node, damaged->shard, node->settings.self.id); // an heir has none
-    uint32_t others =
-        ((UINT32_C(1) << replicas_count(node)) - 1) & ~(own < 0 ? 0 : UINT32_C(1) << own);
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, damaged->shard, owners);
 
-    if (!damaged->nothing || (damaged->answered & others) != others ||
-        rebuild_claims_since(node, damaged->shard, damaged->asked_us) ||
-        !rebuild_is_last(node, damaged->shard))
-        return false;
-    rebuild_lost(node, &(struct key){.shard = damaged->shard});
+    for (uint32_t rank = 0; rank < count; rank++) {
+        if (!(damaged->answered >> rank & 1) && owners[rank] != node->settings.self.id &&
+            !member_is_lost(node, owners[rank]))
+            return false;
+    }
     return true;
 }
 
-// No replica may be left to supply the name, but corruption usually spares it.
-static bool name_recover(struct node *node, const uint8_t *tree_key, struct key *out)
+// Whether all other owners lack the key or have a corrupt record too, and no other member can have
+// its writes. For a key with a readable name, rebuild.c asks the members.
+static bool nothing_is_final(struct node *node, const struct damaged *damaged,
+                             const struct clock *seen)
 {
-    struct key names = store_unknown_names(node->store, tree_key);
-    struct key hashed = key_locate_tree(node, tree_key);
+    struct clock known = clock_in(&node->arena);
+    uint32_t shard = damaged->shard;
+    struct key key;
 
-    return key_is_named(&names) && key_locate(node, names.bucket, names.key, out) == 0 &&
-           out->low == hashed.low && out->high == hashed.high;
+    if (!owners_have_answered(node, damaged) ||
+        rebuild_claims_since(node, shard, damaged->asked_us))
+        return false;
+    if (name_recover(node, damaged->tree_key, &key))
+        return damaged->nothing && rebuild_is_last(node, shard);
+    if (!damaged->nothing && !rebuild_is_awaited(node, shard))
+        return false;
+    clock_copy(&known, seen);
+    return rebuild_is_last(node, shard) ||
+           (inquiry_join(node, shard, &known) && claims_known(node, shard, &known));
+}
+
+// Empties the key if its writes are lost, and returns whether they are. `seen` may be NULL.
+static bool nothing_judge(struct node *node, const struct damaged *damaged,
+                          const struct clock *seen)
+{
+    struct clock none = clock_in(&node->arena);
+
+    if (!nothing_is_final(node, damaged, seen ? seen : &none))
+        return false;
+    rebuild_lost(node, &(struct key){.shard = damaged->shard});
+    damaged_empty(node, damaged, seen ? seen : &none);
+    return true;
 }
 
 static void corruption_warn(struct node *node, uint64_t from, const struct key *hashed,
                             const uint8_t *tree_key)
 {
-    struct key key;
-
     if (!node_once_in(node, &node->repair->key_warned_us, ALARM_US))
         return;
     node_log(node, LOG_WARNING, "shard %" PRIu32 ": %s is corrupt both on this node and on %s",
-             hashed->shard,
-             name_recover(node, tree_key, &key) ? key_title(node, &key)
-                                                : "a key whose name is unreadable",
-             node_name_of(node, from));
+             hashed->shard, corrupt_title(node, tree_key), node_name_of(node, from));
 }
 
 // Nothing of the key (`seen`: by then), or nothing whole (NULL). That is enough from somebody who
@@ -212,16 +336,16 @@ static void nothing_reported(struct node *node, uint64_t from, struct damaged *d
                              const struct clock *seen)
 {
     int rank = owner_rank(node, damaged->shard, from);
-    struct clock none = clock_in(&node->arena);
     struct key key;
 
     if (rank < 0)
         return;
     damaged->answered |= UINT32_C(1) << rank;
     damaged->nothing |= seen && rebuild_counts(node, damaged->shard, from);
-    if ((seen && claims_known(node, damaged->shard, seen)) || nothing_is_final(node, damaged))
-        damaged_empty(node, damaged, seen ? seen : &none);
-    else if (seen && name_recover(node, damaged->tree_key, &key))
+    if (seen && claims_known(node, damaged->shard, seen))
+        damaged_empty(node, damaged, seen);
+    else if (!nothing_judge(node, damaged, seen) && seen &&
+             name_recover(node, damaged->tree_key, &key))
         rebuild_start(node, &key); // which can ask all members instead of waiting
 }
 
@@ -232,7 +356,10 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
     struct damaged *damaged;
     struct key key;
 
-    if (!repair_ready(node) || !(damaged = damaged_find(node->repair, message->name.tree_key)))
+    if (repair_ready(node) && message->op && message->name.tree_key.size == TREE_KEY_SIZE)
+        inquiry_answered(node, from, message);
+    if (!repair_ready(node) || message->op ||
+        !(damaged = damaged_find(node->repair, message->name.tree_key)))
         return;
     key = key_locate_tree(node, damaged->tree_key);
     if (store_read(node->store, &key, &node->arena, &view) != ERR_DAMAGED)

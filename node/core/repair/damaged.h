@@ -8,5 +8,6 @@
 void damaged_asked(struct node *node, uint64_t from, const struct message *message);
 void damaged_named(struct node *node, uint64_t from, const struct message *message);
 void damaged_turn(struct node *node);
+void damaged_continue(struct node *node); // refills the window between turns
 
 #endif

@@ -15,7 +15,10 @@
 // No wait is needed if every member has answered. The owners are then asked a second time, because
 // a fallback node may have handed a write over and erased it between their answers and its own.
 //
-// Not so when no complete copy can read the key. A new owner's is complete before it has all the
+// A key that no complete replica can read stays corrupt, so that reads and dumps keep reporting it.
+// It is declared lost only if a client deletes it, or if it blocks a transfer of its shard.
+//
+// A new owner's replica is complete before it has all the
 // words that it waits for (takeover.c). It counts as soon as nobody but the owners and we hold
 // anything: then there is no more to wait for than our own word, and that one has the damaged write
 // in it. Without this an owner that went with such a write would be waited for by those who stay,
@@ -28,6 +31,7 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/api.h"
+#include "node/core/repair/inquiry.h"
 #include "node/core/repair/state.h"
 #include "node/core/repair/window.h"
 #include "node/core/runtime/action.h"
@@ -39,15 +43,18 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/repair_state.h"
 #include "node/core/shard/reports.h"
+#include "node/core/shard/table.h"
 
 #include <inttypes.h>
 
 enum { REBUILDS_MAX = 256, REBUILD_TIMEOUT_MS = 2000, WARN_US = 60000000 };
+enum { QUICK_US = 500000, WINDOW_BYTES = PULLS_PLAIN * PAGE_BYTES, LOST_NAMES_MAX = 100 };
 
 struct rebuild {
     struct poll poll;
     struct buffer claims; // what this replica claimed to have seen, encoded
     bool is_second_round;
+    bool is_for_delete;
 };
 
 static const struct op_form rebuild_form; // at the end of this file
@@ -171,15 +178,59 @@ static void rebuild_warn(struct node *node, const struct key *key)
 
 void rebuild_lost(struct node *node, const struct key *key)
 {
-    if (node_once_in(node, &node->repair->rebuild_lost_us, WARN_US))
+    struct repair *repair = node->repair;
+    uint8_t tree_key[TREE_KEY_SIZE];
+    bool has_record; // a key in a broken block may never have existed
+
+    key_tree(key, tree_key);
+    has_record = key_is_named(key) && store_unknown_names(node->store, tree_key).key.size;
+    if (node_once_in(node, &repair->rebuild_lost_us, WARN_US))
+        repair->lost_named = 0;
+    if (repair->lost_named++ < (has_record ? LOST_NAMES_MAX : 1))
         node_log(node, LOG_ALARM,
                  "a corrupt record in shard %" PRIu32
                  " held a write that no other replica has: the write is lost%s",
                  key->shard, name_note(node, key));
 }
 
+bool rebuild_is_awaited(const struct node *node, uint32_t shard)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+    const struct topology *topology = node->topology;
+    bool waits = !owner_is_self(node, shard) || takeover_waits(node, shard) ||
+                 (topology->rows && !topology->rows[shard].ready);
+
+    for (uint32_t i = 0; own && i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        waits |=
+            other->heir ||
+            (other->below && !clock_covers(store_clock(node->store, shard), &other->offer.clock)) ||
+            (other->owner && !owner_serves(node, shard, other->node));
+    }
+    return waits && replica_born(node, shard);
+}
+
+static bool some_are_waiting(const struct poll *poll)
+{
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (poll->answers[rank].state == ANSWER_WAITING)
+            return true;
+    }
+    return false;
+}
+
+static uint32_t members_left(const struct node *node)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < members_count(node); i++)
+        count += !member_is_lost(node, member_at(node, i));
+    return count;
+}
+
 // A guest's record cannot be replaced by what owners hold: it may be of writes that they lack.
-uint64_t rebuild_start(struct node *node, const struct key *key)
+static uint64_t rebuild_begin(struct node *node, const struct key *key, bool is_for_delete)
 {
     struct clock claims = clock_in(&node->arena);
     struct rebuild *rebuild;
@@ -187,13 +238,18 @@ uint64_t rebuild_start(struct node *node, const struct key *key)
     uint32_t running;
 
     rebuild = rebuild_find(node, key, &running);
-    if (rebuild)
+    if (rebuild) {
+        rebuild->is_for_delete |= is_for_delete;
         return rebuild->poll.op.id;
+    }
     // Requests find room beside them: all operations are OPS_PER_REQUEST times as many.
     if (running >= REBUILDS_MAX || running >= node->settings.operations_max ||
-        !copy_is_rebuilt(node, key->shard) || copy_is_alone(node, key->shard))
+        !copy_is_rebuilt(node, key->shard) ||
+        (copy_is_alone(node, key->shard) && !is_for_delete &&
+         !rebuild_is_awaited(node, key->shard)))
         return 0;
     rebuild = (struct rebuild *)poll_new(node, &rebuild_form, NULL, METHOD_GET, REBUILD_TIMEOUT_MS);
+    rebuild->is_for_delete = is_for_delete;
     poll = &rebuild->poll;
     poll->key = op_copy_key(node, &poll->op, key);
     poll_begin(node, poll, 1, 0);
@@ -201,12 +257,48 @@ uint64_t rebuild_start(struct node *node, const struct key *key)
     clock_encode(&claims, &rebuild->claims);
     poll->sloppy = guests_exist(node);
     rebuild_ask(node, poll);
+    if (members_left(node) == 1) {
+        op_expire_at(node, &poll->op, node->now_us);
+        return poll->op.id;
+    }
     if (quorum_verdict(&poll->quorum) == QUORUM_IMPOSSIBLE) {
         poll_end(node, poll);
         return 0;
     }
     rebuild_warn(node, key);
     return poll->op.id;
+}
+
+uint64_t rebuild_start(struct node *node, const struct key *key)
+{
+    return rebuild_begin(node, key, false);
+}
+
+uint64_t rebuild_for_delete(struct node *node, const struct key *key)
+{
+    return rebuild_begin(node, key, true);
+}
+
+// The window of damaged.c doubles with each round trip, until it is large or queues on the link.
+static void rebuild_count(struct node *node, const struct poll *poll)
+{
+    struct repair *repair = node->repair;
+    uint32_t window = DAMAGED_MIN + repair->damaged_extra;
+    uint64_t bytes = 0;
+
+    node->counts.rebuilt += 1;
+    if (!repair->has_more_damaged)
+        return;
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
+        bytes += poll->answers[rank].object.size;
+    if (budget_allows(&node->replicas->budget) || repair->damaged_extra)
+        budget_spend(&node->replicas->budget, bytes, 1);
+    if (bytes * window > WINDOW_BYTES || op_age_us(node, &poll->op) > QUICK_US)
+        repair->damaged_extra /= 2;
+    else
+        repair->damaged_extra += window < DAMAGED_MAX;
+    repair->rebuilt_us = node->now_us;
+    repair->damaged_due = true;
 }
 
 static void rebuild_finish(struct node *node, struct poll *poll, const struct object *merged)
@@ -217,7 +309,7 @@ static void rebuild_finish(struct node *node, struct poll *poll, const struct ob
     check(copy_is_rebuilt(node, poll->key.shard));
     err = minted_rebuild(node, &poll->key, merged);
     if (!err)
-        node->counts.rebuilt += 1;
+        rebuild_count(node, poll);
     else if (err != ERR_OVERLOADED) // that passes, and it is tried again
         node_log(node, LOG_ALARM, "a corrupt record cannot be rebuilt: %s%s", err_text(err),
                  name_note(node, &poll->key));
@@ -272,7 +364,8 @@ static uint32_t answers_given(const struct node *node, const struct poll *poll, 
         const struct answer *answer = &poll->answers[rank];
         bool damaged = answer->state == ANSWER_FAILED && answer->err == ERR_DAMAGED;
 
-        given += (answer->state == ANSWER_OK || damaged) && answer->node != node->settings.self.id;
+        given += (answer->state == ANSWER_OK || damaged) &&
+                 answer->node != node->settings.self.id && !member_is_lost(node, answer->node);
     }
     return given;
 }
@@ -337,34 +430,65 @@ static bool write_is_in_flight(struct node *node, const struct key *key)
     return false;
 }
 
-// Whether every member has reported what it holds, or that its record is corrupt too. One of the
-// answers must be that of a complete replica, which may still await a watermark.
-static bool all_members_answered(struct node *node, const struct poll *poll)
+static bool may_discard(const struct node *node, const struct rebuild *rebuild)
 {
+    uint32_t shard = rebuild->poll.key.shard;
+
+    return (rebuild->is_for_delete && replica_born(node, shard)) || rebuild_is_awaited(node, shard);
+}
+
+// Whether every member has reported what it holds, or that its record is corrupt too. Unless the
+// key may be discarded, one answer must be that of a complete replica, which may still await a watermark.
+static bool all_members_answered(struct node *node, const struct rebuild *rebuild)
+{
+    const struct poll *poll = &rebuild->poll;
     bool has_complete = false;
 
     for (uint32_t rank = 0; rank < poll->owner_count; rank++)
         has_complete |= poll->answers[rank].state == ANSWER_OK &&
                         owner_is_complete(node, poll->key.shard, poll->answers[rank].node);
-    return has_complete &&
-           answers_given(node, poll, poll->answer_count) + 1 == members_count(node) &&
-           repair_ready(node) && repair_all_follow(node);
+    return repair_ready(node) && (has_complete || may_discard(node, rebuild)) &&
+           answers_given(node, poll, poll->answer_count) + 1 == members_left(node) &&
+           repair_all_follow(node, false);
+}
+
+static bool all_owners_answered(const struct node *node, const struct poll *poll)
+{
+    uint32_t count = answers_given(node, poll, poll->owner_count);
+
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
+        count += poll->answers[rank].node == node->settings.self.id ||
+                 member_is_lost(node, poll->answers[rank].node);
+    return count == poll->owner_count;
+}
+
+// For a cluster whose members are too many to be asked for the key.
+static bool inquiry_covers(struct node *node, const struct key *key, const struct object *merged)
+{
+    struct clock known = clock_in(&node->arena), claims = clock_in(&node->arena);
+
+    if (members_count(node) < ANSWERS_MAX || !repair_ready(node) ||
+        !inquiry_join(node, key->shard, &known))
+        return false;
+    clock_join(&known, &merged->rest);
+    rebuild_claims(node, key->shard, &claims);
+    clock_subtract(&claims, &known);
+    return store_dots_exclude(node->store, key, &claims);
 }
 
 // All other owners have reported what they hold, some perhaps that it is damaged there too; and so
-// have all who could stand in, or nobody does. (A key that is damaged in all complete copies stays
-// so: that is no rot, and for a person to look at.)
-static bool damage_is_final(struct node *node, const struct rebuild *rebuild)
+// have all who could stand in, or nobody does.
+static bool damage_is_final(struct node *node, const struct rebuild *rebuild,
+                            const struct object *merged)
 {
     const struct poll *poll = &rebuild->poll;
-    bool owners =
-        answers_given(node, poll, replicas_count(node)) + owner_is_self(node, poll->key.shard) ==
-        replicas_count(node);
-    bool is_final =
-        all_members_answered(node, poll)
-            ? rebuild->is_second_round
-            : owners && complete_one_answered(node, poll) && rebuild_is_last(node, poll->key.shard);
+    bool is_final = rebuild->is_second_round;
 
+    if (!all_members_answered(node, rebuild))
+        is_final =
+            all_owners_answered(node, poll) &&
+            (complete_one_answered(node, poll) || may_discard(node, rebuild)) &&
+            (rebuild_is_last(node, poll->key.shard) || inquiry_covers(node, &poll->key, merged));
     if (!is_final || rebuild_claims_since(node, poll->key.shard, poll->op.started_us))
         return false;
     rebuild_lost(node, &poll->key);
@@ -375,19 +499,21 @@ static bool second_round_begin(struct node *node, struct rebuild *rebuild)
 {
     struct poll *poll = &rebuild->poll;
 
-    if (rebuild->is_second_round || !all_members_answered(node, poll) ||
+    if (rebuild->is_second_round || !all_members_answered(node, rebuild) ||
         write_is_in_flight(node, &poll->key))
         return false;
     rebuild->is_second_round = true;
     poll->op.round += 1;
     for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
-        if (poll->answers[rank].state != ANSWER_OK)
+        if (poll->answers[rank].state != ANSWER_OK && poll->answers[rank].err != ERR_DAMAGED)
             continue;
         quorum_forget(&poll->quorum, rank);
+        poll->quorum.failed &= ~(1U << rank);
         poll->answers[rank].state = ANSWER_UNASKED;
     }
     rebuild_ask(node, poll);
-    op_expire_at(node, &poll->op, node->now_us + REBUILD_TIMEOUT_MS * UINT64_C(1000));
+    op_expire_at(node, &poll->op,
+                 node->now_us + (some_are_waiting(poll) ? REBUILD_TIMEOUT_MS * UINT64_C(1000) : 1));
     return true;
 }
 
@@ -405,7 +531,7 @@ static void rebuild_failed(struct node *node, struct op *op)
         poll_end(node, poll);
         return;
     }
-    if (answers_cover(node, rebuild, &merged) || damage_is_final(node, rebuild)) {
+    if (answers_cover(node, rebuild, &merged) || damage_is_final(node, rebuild, &merged)) {
         rebuild_finish(node, poll, &merged);
         return;
     }
@@ -442,13 +568,8 @@ static void rebuild_renewed(struct node *node, struct op *op)
 // Waits for everybody asked, not only for enough: more answers make a better copy.
 static void rebuild_settle(struct node *node, struct op *op)
 {
-    const struct poll *poll = (struct poll *)op;
-
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        if (poll->answers[rank].state == ANSWER_WAITING)
-            return;
-    }
-    rebuild_failed(node, op);
+    if (!some_are_waiting((struct poll *)op))
+        rebuild_failed(node, op);
 }
 
 static void rebuild_answered(struct node *node, struct op *op, uint64_t from,

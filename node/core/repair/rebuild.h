@@ -14,6 +14,9 @@ void rebuild_lost(struct node *node, const struct key *key);               // an
 // there, have been for a while, and none who stands in for an owner of the shard has it.
 bool rebuild_is_last(struct node *node, uint32_t shard);
 
+// Whether a transfer or handoff of the shard waits for the corrupt keys of this complete replica.
+bool rebuild_is_awaited(const struct node *node, uint32_t shard);
+
 // Whether an owner that holds nothing of a damaged key, or an older write, can speak for the
 // complete copies.
 bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner);

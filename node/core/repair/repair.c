@@ -10,6 +10,7 @@
 #include "node/core/repair/damaged.h"
 #include "node/core/repair/drain.h"
 #include "node/core/repair/fill.h"
+#include "node/core/repair/inquiry.h"
 #include "node/core/repair/offer.h"
 #include "node/core/repair/pull.h"
 #include "node/core/repair/state.h"
@@ -35,6 +36,8 @@ static void transfers_reset(struct node *node)
     for (uint32_t i = 0; i < PULLS_MAX; i++)
         pull_clear(node, &node->repair->pulls[i]);
     blocks_reset(node->repair);
+    for (uint32_t shard = 0; node->repair->inquiries.count; shard++)
+        inquiry_free(node, shard);
 }
 
 static void replica_dropped(struct node *node, uint32_t shard)
@@ -47,6 +50,7 @@ static void replica_dropped(struct node *node, uint32_t shard)
     }
     if (repair->blocks.count && repair->blocks.shard == shard)
         blocks_reset(repair);
+    inquiry_free(node, shard);
 }
 
 static void table_renewed(struct node *node, bool is_resized)
@@ -105,7 +109,7 @@ static bool anything_waits(const struct node *node)
         if (repair->pulls[i].kind)
             return true;
     }
-    return repair->blocks.count > 0;
+    return repair->blocks.count > 0 || repair->damaged_extra;
 }
 
 static void budget_follow(struct node *node)
@@ -150,6 +154,8 @@ void repair_tick(struct node *node)
 
     if (repair->taking_due)
         taking_turn(node);
+    if (repair->damaged_due)
+        damaged_continue(node);
     if (node->now_us < table->next_us)
         return;
     table->next_us = node->now_us + OFFER_US;
@@ -172,7 +178,8 @@ void repair_tick(struct node *node)
 
 uint64_t repair_deadline(const struct node *node)
 {
-    return node->repair->taking_due ? node->now_us : node->replicas->next_us;
+    return node->repair->taking_due || node->repair->damaged_due ? node->now_us
+                                                                 : node->replicas->next_us;
 }
 
 // The same with the number that the shard has here.
@@ -233,5 +240,6 @@ void repair_new(struct node *node)
 void repair_done(struct node *node)
 {
     transfers_reset(node);
+    table_done(&node->repair->inquiries);
     free(node->repair);
 }

@@ -7,11 +7,12 @@
 #include "node/core/shard/repair_state.h"
 
 enum {
-    PULLS_PLAIN = 4,  // shards that are being pulled at one time,
-    PULLS_WAN = 32,   // besides those from other regions,
-    PULLS_MAX = 96,   // and with those for which requests wait
-    DAMAGED_MAX = 16, // damaged keys asked for at one time
-    BLOCKS_MAX = 64,  // broken blocks asked for at one time
+    PULLS_PLAIN = 4,   // shards that are being pulled at one time,
+    PULLS_WAN = 32,    // besides those from other regions,
+    PULLS_MAX = 96,    // and with those for which requests wait
+    DAMAGED_MIN = 16,  // damaged keys asked for at one time,
+    DAMAGED_MAX = 192, // and while their rebuilds are quick and small
+    BLOCKS_MAX = 64,   // broken blocks asked for at one time
 };
 
 enum pull_kind { PULL_NONE, PULL_SYNC, PULL_FILL, PULL_COMPARE };
@@ -97,6 +98,13 @@ struct repair {
     uint64_t stall_warned_us, key_warned_us;
     // since start
     uint64_t pulled_items, pulled_bytes, alarms;
+    uint32_t damaged_extra; // the window of corrupt keys, beyond DAMAGED_MIN
+    bool has_more_damaged;  // than fitted into the window
+    bool damaged_due;       // a rebuild has made room in the window
+    uint64_t rebuilt_us;    // when one last succeeded
+    uint32_t lost_named;    // lost keys that were logged since rebuild_lost_us
+    uint32_t dictionaries_lost, dictionary_repairs; // as last logged
+    struct table inquiries;                         // by shard
 };
 
 #endif

@@ -17,10 +17,16 @@ static bool follows_ours(const struct node *node, const struct member_report *re
     return (report->epoch ? report->epoch : 1) == node->topology->epoch;
 }
 
-bool repair_all_follow(const struct node *node)
+bool member_is_lost(const struct node *node, uint64_t id)
+{
+    return id != node->settings.self.id && member_is_dead(node, id) && !node_reachable(node, id);
+}
+
+bool repair_all_follow(const struct node *node, bool includes_lost)
 {
     for (uint32_t i = 0; i < members_count(node); i++) {
-        if ((int)i != node->self && !follows_ours(node, &node->replicas->reports[i]))
+        if ((int)i != node->self && !follows_ours(node, &node->replicas->reports[i]) &&
+            (includes_lost || !member_is_lost(node, member_at(node, i))))
             return false;
     }
     return true;

@@ -7,7 +7,7 @@
 #include "node/core/shard/repair_state.h"
 
 // All members have said that they follow our record.
-bool repair_all_follow(const struct node *node);
+bool repair_all_follow(const struct node *node, bool includes_lost);
 
 // All members have been there, alive in one life, for a while.
 bool repair_all_there(const struct node *node);
@@ -28,5 +28,8 @@ const struct member_report *report_at(const struct node *node, uint32_t member);
 
 // When we heard of the present life of an owner; 0: we have not, or it is us.
 uint64_t life_since_us(const struct node *node, uint64_t owner);
+
+// Whether another member was declared dead and is unreachable, so that nothing waits for its data.
+bool member_is_lost(const struct node *node, uint64_t id);
 
 #endif

@@ -117,7 +117,7 @@ static void era_begin(struct node *node)
                      " retired actors; `quorate cluster finalize` enables automatic "
                      "clock compaction, after which a downgrade is impossible",
                      lives);
-    } else if (!repair_all_follow(node)) {
+    } else if (!repair_all_follow(node, true)) {
         repair_ask_all(node); // a life that we have not heard of counts as ended
     } else if (!register_running(node)) {
         era_propose(node);

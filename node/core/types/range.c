@@ -55,15 +55,6 @@ bool range_includes(const struct key *key, struct slice bucket, struct slice nam
            slice_equal(group, other);
 }
 
-static bool walk_hides_some(const struct node *node, const struct store_scan *scan,
-                            const struct store_page *found)
-{
-    uint8_t unknown[TREE_KEY_SIZE];
-
-    return store_unknown_next(node->store, scan->shard, scan->after, unknown) &&
-           (!found->more || memcmp(unknown, found->reached, TREE_KEY_SIZE) <= 0);
-}
-
 bool group_hides_some(const struct node *node, const struct key *key)
 {
     uint8_t tree_key[TREE_KEY_SIZE];
@@ -94,7 +85,7 @@ int range_scan(struct node *node, const struct key *key, struct store_scan *scan
                        : store_scan_group(node->store, scan, tree_key, &node->arena, out);
     if (err)
         return err;
-    hides = is_walk(key) ? walk_hides_some(node, scan, out) : group_hides_some(node, key);
+    hides = out->has_corrupt || (!is_walk(key) && group_hides_some(node, key));
     return out->broken || hides ? ERR_DAMAGED : 0;
 }
 

@@ -128,8 +128,18 @@ static void rewrite_turn(struct store *store, struct compression *state)
 
 // ---------------------------------------------------------------- dictionaries
 
-// A lost dictionary has the time 0, so the pass finds its records. One from the future, after a
-// wrong wall clock, expires too.
+// A lost dictionary stays until the pass has found its records, and all have been rebuilt.
+static uint32_t lost_unneeded(const struct store *store)
+{
+    struct store_totals totals;
+
+    if (!store->dictionaries->lost || store->checkpointer->compression.is_rewriting)
+        return 0;
+    store_totals(store, &totals);
+    return totals.unknown ? 0 : store->dictionaries->lost;
+}
+
+// A dictionary from the future, after a wrong wall clock, expires too.
 static bool rotation_is_due(const struct store *store)
 {
     const struct compression *state = &store->checkpointer->compression;
@@ -139,7 +149,7 @@ static bool rotation_is_due(const struct store *store)
         uint64_t then_ms = store->dictionaries->slots[slot].created_ms;
         uint64_t age_ms = now_ms > then_ms ? now_ms - then_ms : then_ms - now_ms;
 
-        if (store->dictionaries->used >> slot & 1 && age_ms >= store->settings.dictionary_age_ms)
+        if (store->dictionaries->slots[slot].id && age_ms >= store->settings.dictionary_age_ms)
             return true;
     }
     return false;
@@ -188,10 +198,11 @@ uint32_t compression_gather(struct store *store, struct buffer *out)
     if (!state->is_enabled)
         return 0;
     if (rotation_is_due(store)) {
-        state->retired = set->used;
+        state->retired = set->used & ~set->lost;
         state->train_after_bytes = 0;
         rewrite_begin(state);
     }
+    state->retired |= lost_unneeded(store);
     if (store->settings.compresses) {
         compressor->settings = &store->settings;
         compressor->dictionary = dictionary_newest(set, ~state->retired);
@@ -292,6 +303,9 @@ int compression_load(struct store *store)
     }
     if (!state->is_rewriting)
         rewrite_conclude(store, state);
+    state->retired &= ~store->dictionaries->lost;
+    if (store->dictionaries->lost)
+        rewrite_begin(state);
     return 0;
 }
 
@@ -326,7 +340,8 @@ void compression_turn(struct store *store)
         return;
     state->verify_ms = store->now_ms + store->settings.recount_ms;
     state->corrupt = dictionaries_verify(store->dictionaries, store->tree);
-    if (state->corrupt || rotation_is_due(store))
+    store->dictionaries->repairs += state->corrupt != 0;
+    if (state->corrupt || rotation_is_due(store) || lost_unneeded(store))
         state->is_behind = store->checkpoint.requested = true;
 }
 

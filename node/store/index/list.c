@@ -98,8 +98,10 @@ int store_list(struct store *store, const struct store_list *ask, struct arena *
         looks += 1;
         memcpy(place + TREE_KEY_SIZE, merge.name.data, merge.name.size);
         page.after.size = TREE_KEY_SIZE + merge.name.size;
-        if (!merge.gone && name_read(&merge, ask->seed, arena, item, &is_used) == 0)
-            page.count += is_used;
+        err = merge.gone ? ERR_NOT_FOUND : name_read(&merge, ask->seed, arena, item, &is_used);
+        if (err == ERR_IO)
+            return err;
+        page.count += !err && is_used;
     }
     if (looks - page.count > DELETED_MAX)
         index_purge(store);
@@ -136,6 +138,8 @@ static bool range_is_damaged(const struct store *store, const struct store_range
     struct sum_range block;
     struct key key;
 
+    if (store->replicas[ask->shard].unlisted)
+        return true;
     if (!key_set_count(&store->damaged_keys) && !key_set_count(&store->broken))
         return false;
     if (ask->group.size && key_make(ask->seed, store->shards, ask->bucket, ask->group, &key) == 0) {

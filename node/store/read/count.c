@@ -40,20 +40,36 @@ static int record_count(struct store *store, struct key_range *left, struct repl
         key.key = item.key;
         replica_account(into, &key, &nothing, &item.object);
         into->rests += walk.found.rest;
+    } else {
+        into->keys += 1;
     }
     return 0;
 }
 
+static void counts_adopt(struct replica *replica, const struct replica *counted)
+{
+    replica->keys = counted->keys;
+    replica->bytes = counted->bytes;
+    replica->expiring = counted->expiring;
+    replica->digest = counted->digest;
+    replica->rests = counted->rests;
+    replica->uncounted = false;
+    replica->changed = true;
+}
+
+// If it finds corrupt records, the old counts remain. The last rebuild causes another count.
 void shard_recount(struct store *store, uint32_t shard)
 {
     struct replica *replica = &store->replicas[shard];
     struct key_range left = shard_range(shard, store->shards);
+    struct replica counted = {0};
+    uint64_t damaged = store->damaged;
 
-    replica->keys = replica->bytes = replica->expiring = replica->digest = replica->rests = 0;
-    replica->uncounted = false;
-    replica->changed = true;
-    while (record_count(store, &left, replica) == 0)
+    while (!replica->unlisted && record_count(store, &left, &counted) == 0)
         continue;
+    replica->due_ms = 0;
+    if (!replica->unlisted && store->damaged == damaged)
+        counts_adopt(replica, &counted);
 }
 
 // ---------------------------------------------------------------- while nobody asks
@@ -85,15 +101,8 @@ static void count_end(struct store *store)
     struct replica *replica = &store->replicas[store->reads->count.shard];
 
     store->reads->count.running = false;
-    if (!replica->uncounted) // erased, or counted for another reason
-        return;
-    replica->keys = counted->keys;
-    replica->bytes = counted->bytes;
-    replica->expiring = counted->expiring;
-    replica->digest = counted->digest;
-    replica->rests = counted->rests;
-    replica->uncounted = false;
-    replica->changed = true;
+    if (replica->uncounted) // not erased, nor counted for another reason
+        counts_adopt(replica, counted);
 }
 
 // A step takes some tenths of a millisecond, or many where its pages have to be read. A request

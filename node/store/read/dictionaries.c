@@ -28,6 +28,7 @@ void dictionaries_drop(struct dictionaries *set, uint32_t slots)
         set->slots[slot] = (struct dictionary){0};
     }
     set->used &= ~slots;
+    set->lost &= ~slots;
 }
 
 void dictionaries_free(struct dictionaries *set)
@@ -72,18 +73,47 @@ int dictionary_write(const struct dictionary *dictionary, int slot, struct tree 
     return tree_end(tree, err);
 }
 
+static int dictionary_parse(struct slice body, struct dictionary *out)
+{
+    uint32_t id = body.size < 8 ? 0 : ZSTD_getDictID_fromDict(body.data + 8, body.size - 8);
+
+    if (!id)
+        return ERR_DAMAGED;
+    *out = (struct dictionary){.id = id, .created_ms = bytes_u64(body.data)};
+    buffer_add(&out->bytes, body.data + 8, body.size - 8);
+    return 0;
+}
+
 static int dictionary_read(struct tree *tree, int slot, int copy, struct dictionary *out)
 {
     char name[DICTIONARY_NAME_SIZE];
     struct slice body;
     int err = record_get(tree, TREE_META, dictionary_name(slot, copy, name), &body);
-    uint32_t id = err || body.size < 8 ? 0 : ZSTD_getDictID_fromDict(body.data + 8, body.size - 8);
 
-    if (!id)
-        return err ? err : ERR_DAMAGED;
-    *out = (struct dictionary){.id = id, .created_ms = bytes_u64(body.data)};
-    buffer_add(&out->bytes, body.data + 8, body.size - 8);
-    return 0;
+    return err ? err : dictionary_parse(body, out);
+}
+
+// Replaces an ever longer end of a copy with that of the other copy, until the checksum matches.
+static int dictionary_splice(struct tree *tree, int slot, int copy, struct dictionary *out)
+{
+    char names[DICTIONARY_COPIES][DICTIONARY_NAME_SIZE];
+    struct slice name = dictionary_name(slot, copy, names[0]), own, other, body;
+    struct buffer record = {0};
+    int err = ERR_DAMAGED;
+
+    if (tree->calls->get(tree, TREE_META, name, &own) ||
+        tree->calls->get(tree, TREE_META, dictionary_name(slot, !copy, names[1]), &other) ||
+        own.size != other.size)
+        return err;
+    buffer_add_slice(&record, own);
+    for (size_t at = own.size; err && at-- > 0;) {
+        record.data[at] = other.data[at];
+        if (own.data[at] != other.data[at] &&
+            record_open(TREE_META, name, buffer_slice(&record), &body) == 0)
+            err = dictionary_parse(body, out);
+    }
+    buffer_done(&record);
+    return err;
 }
 
 int dictionaries_load(struct dictionaries *set, struct tree *tree)
@@ -93,6 +123,8 @@ int dictionaries_load(struct dictionaries *set, struct tree *tree)
             struct dictionary found;
             int err = dictionary_read(tree, slot, copy, &found);
 
+            if (err == ERR_DAMAGED)
+                err = dictionary_splice(tree, slot, copy, &found);
             if (err == ERR_IO)
                 return err;
             if (!err)
@@ -100,6 +132,8 @@ int dictionaries_load(struct dictionaries *set, struct tree *tree)
             else if (err != ERR_NOT_FOUND)
                 set->used |= 1U << slot;
         }
+        if (!set->slots[slot].id)
+            set->lost |= set->used & 1U << slot;
     }
     return 0;
 }

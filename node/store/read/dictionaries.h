@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The zstd dictionaries of a store, and the decompression of records.
 //
-// Many records depend on a dictionary, so the data file has two copies of it. If both are corrupt,
-// those records count as corrupt and are rebuilt from other replicas.
+// Many records depend on a dictionary, so the data file has two copies of it. If both are corrupt
+// in the same place, those records count as corrupt and are rebuilt from other replicas.
 #ifndef NODE_STORE_READ_DICTIONARIES_H
 #define NODE_STORE_READ_DICTIONARIES_H
 
@@ -22,6 +22,8 @@ struct dictionaries {
     struct dictionary slots[DICTIONARY_SLOTS];
     uint32_t used;
     struct ZSTD_DCtx_s *context;
+    uint32_t lost;    // the used slots that cannot be read
+    uint32_t repairs; // verifications that found a corrupt copy
 };
 
 // Reads all slots at startup. ERR_IO.

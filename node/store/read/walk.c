@@ -114,8 +114,11 @@ static int page_read(struct store *store, const struct store_scan *scan, struct 
         if (page.count == scan->items_max || (page.count > 0 && bytes > scan->bytes_max))
             break;
         memcpy(page.reached, walk.tree_key, TREE_KEY_SIZE);
-        if (walk.damaged || object_read(store, walk.tree_key, &walk.found, arena, item) ||
-            object_is_empty(&item->object))
+        if (walk.damaged || object_read(store, walk.tree_key, &walk.found, arena, item)) {
+            page.has_corrupt = true;
+            continue;
+        }
+        if (object_is_empty(&item->object))
             continue;
         object_widen(store, walk.tree_key, &item->object);
         bytes += object_bytes(&item->object);
@@ -126,6 +129,7 @@ static int page_read(struct store *store, const struct store_scan *scan, struct 
     page.more = !err;
     if (page.more)
         memcpy(range->last, page.reached, TREE_KEY_SIZE);
+    page.has_corrupt |= key_set_next(&store->damaged_keys, range) != NULL;
     *out = page;
     return 0;
 }

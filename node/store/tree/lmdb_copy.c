@@ -277,7 +277,7 @@ static int copy_finish(struct lmdb_copy *copy)
 {
     for (int table = 0; table < TREE_TABLES; table++) {
         if (records_count(copy->from, table) != records_count(&copy->to, table))
-            return ERR_DAMAGED;
+            return size_of(copy->from) && size_of(&copy->to) ? ERR_DAMAGED : ERR_IO;
     }
     return copy->no_sync ? 0 : copy_err(copy, mdb_env_set_flags(copy->to.env, MDB_NOSYNC, 0));
 }

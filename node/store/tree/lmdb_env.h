@@ -56,7 +56,7 @@ void lmdb_env_prefetch(const struct lmdb_env *env, uint64_t offset, uint64_t siz
 // Bytes free on its disk, UINT64_MAX when nobody can tell.
 uint64_t lmdb_env_room(const struct lmdb_env *env);
 
-// Of its file; zeros when nobody can tell.
+// Of its file; all zero, including st_mode, after an I/O error.
 struct stat lmdb_env_status(const struct lmdb_env *env);
 
 // Bytes of the pages that each table uses; returns those of all, LMDB's own included. 0: nobody can

@@ -70,34 +70,51 @@ static size_t directory_size(const char *path)
     return size > 1 ? size - 1 : size;
 }
 
-_Noreturn void lmdb_fault_end(const char *path, const char *what, uint64_t at)
+static struct last_line *fault_line_begin(const char *path, const char *state, uint64_t at)
 {
     static atomic_flag ending = ATOMIC_FLAG_INIT;
     static struct last_line line; // too large for the stack of a thread that is in trouble
-    size_t directory = directory_size(path);
 
     while (atomic_flag_test_and_set(&ending)) // another thread is about to end us
         poll(NULL, 0, 1);
     last_line_begin(&line);
-    last_line_some(&line, path, directory);
+    last_line_some(&line, path, directory_size(path));
     last_line_text(&line, tree_name);
-    last_line_text(&line, " is corrupt");
+    last_line_text(&line, state);
     if (at != LMDB_FAULT_NOWHERE) {
         last_line_text(&line, " at byte ");
         last_line_number(&line, at, 1);
     }
     last_line_text(&line, ": ");
-    last_line_text(&line, what);
+    return &line;
+}
+
+_Noreturn void lmdb_fault_end(const char *path, const char *what, uint64_t at)
+{
+    struct last_line *line = fault_line_begin(path, " is corrupt", at);
+
+    last_line_text(line, what);
     last_line_text(
-        &line,
+        line,
         ": stopping now; to rebuild this node from other replicas, run: quorate-node --data ");
     if (node_directory)
-        last_line_text(&line, node_directory);
+        last_line_text(line, node_directory);
     else
-        last_line_some(&line, path, directory);
-    last_line_text(&line, " --rebuild");
-    last_line_write(&line);
+        last_line_some(line, path, directory_size(path));
+    last_line_text(line, " --rebuild");
+    last_line_write(line);
     _exit(err_exit(ERR_DAMAGED));
+}
+
+_Noreturn void lmdb_fault_end_io(const char *path, uint64_t at)
+{
+    struct last_line *line = fault_line_begin(path, " cannot be read", at);
+
+    last_line_text(
+        line,
+        "I/O error: stopping now; check the disk and the kernel log, then start the node again");
+    last_line_write(line);
+    _exit(err_exit(ERR_IO));
 }
 
 // ---------------------------------------------------------------- what is in memory
@@ -225,7 +242,7 @@ static void fault_look_up(struct fault *fault)
     close(list.fd);
 }
 
-static const char *reason_of(const struct mapped *tree, uint64_t at)
+static bool is_past_end(const struct mapped *tree, uint64_t at)
 {
     static char name[MAPPED_PATH_SIZE + sizeof file_name];
     struct stat status;
@@ -233,9 +250,8 @@ static const char *reason_of(const struct mapped *tree, uint64_t at)
 
     memcpy(name, tree->path, size);
     memcpy(name + size, file_name, sizeof file_name);
-    if (stat(name, &status) == 0 && status.st_ino == tree->inode && at >= (uint64_t)status.st_size)
-        return "the file ends before that byte";
-    return "it cannot be read";
+    return stat(name, &status) == 0 && status.st_ino == tree->inode &&
+           at >= (uint64_t)status.st_size;
 }
 
 static void on_fault(int number, siginfo_t *info, void *context)
@@ -252,7 +268,11 @@ static void on_fault(int number, siginfo_t *info, void *context)
     if (fault.in_tree) {
         uint64_t at = fault.tree.offset + (fault.address - fault.tree.begin);
 
-        lmdb_fault_end(fault.tree.path, reason_of(&fault.tree, at), at);
+        if (is_past_end(&fault.tree, at))
+            lmdb_fault_end(fault.tree.path, "the file ends before that byte", at);
+        if (number == SIGBUS && fault.address < fault.tree.end)
+            lmdb_fault_end_io(fault.tree.path, at);
+        lmdb_fault_end(fault.tree.path, "a page has an invalid offset", at);
     }
     // Flags that no record of ours has lead LMDB to a part of its cursor that is not there.
     if (fault.in_lmdb && fault.address < MISSING && fault.tree.end)

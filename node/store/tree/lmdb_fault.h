@@ -27,4 +27,7 @@ const char *lmdb_fault_node_directory(const char *otherwise);
 // `at`: the byte of its file, or LMDB_FAULT_NOWHERE. May be called in a handler of signals.
 _Noreturn void lmdb_fault_end(const char *path, const char *what, uint64_t at);
 
+// The same for an I/O error, after which the file may well be intact.
+_Noreturn void lmdb_fault_end_io(const char *path, uint64_t at);
+
 #endif

@@ -106,7 +106,7 @@ int lmdb_scan_run(struct lmdb_scan *scan)
     struct lmdb_table table;
 
     if (table_open(&scanning, scan->env, scan->table, &table))
-        return ERR_DAMAGED;
+        return lmdb_env_status(scan->env).st_mode ? ERR_DAMAGED : ERR_IO;
     return table.depth ? subtree_visit(&scanning, table.root, table.depth) : 0;
 }
 

@@ -47,7 +47,11 @@ static void guard_must(const struct tree_lmdb *lmdb, int err)
 
 static uint64_t file_size(const struct tree_lmdb *lmdb)
 {
-    return (uint64_t)lmdb_env_status(&lmdb->env).st_size;
+    struct stat status = lmdb_env_status(&lmdb->env);
+
+    if (!status.st_mode)
+        lmdb_fault_end_io(lmdb->path, LMDB_FAULT_NOWHERE);
+    return (uint64_t)status.st_size;
 }
 
 // On a full disk, a checkpoint needs the space more than a compaction does.

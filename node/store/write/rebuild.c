@@ -22,10 +22,26 @@ static void shard_settle(struct store *store, uint32_t shard)
 
     if (key_set_next(&store->damaged_keys, &range) || key_set_next(&store->broken, &range))
         return;
+    if (replica->unlisted && key_set_count(&store->damaged_keys) > KEY_SET_MAX / 2)
+        return; // too little room to list them yet
     if (absence_check_range(store, &range, &broken) || broken)
         return;
     replica->unlisted = false;
     shard_recount(store, shard);
+}
+
+// The counts already include a corrupt record, so they stay until shard_settle corrects them.
+static void record_replace(struct store *store, const struct change *change,
+                           const struct object *next, uint64_t position)
+{
+    struct replica *replica = replica_of(store, change->tree_key);
+    uint64_t keys = replica->keys, bytes = replica->bytes;
+
+    change_put(store, change, next, position);
+    if (change->damaged && keys) {
+        replica->keys = keys;
+        replica->bytes = bytes;
+    }
 }
 
 int rebuild_apply(struct store *store, const struct log_record *record, uint64_t *position)
@@ -43,7 +59,7 @@ int rebuild_apply(struct store *store, const struct log_record *record, uint64_t
         for (uint32_t i = 0; i < object->count; i++)
             clock_add(&next.rest, object->versions[i].dot);
         object_strip(&next, &replica_of(store, change.tree_key)->clock);
-        change_put(store, &change, &next, *position);
+        record_replace(store, &change, &next, *position);
         if (key_set_remove(&store->damaged_keys, change.tree_key))
             shard_settle(store, change.key.shard);
     }

@@ -6,6 +6,7 @@
 #include "base/expect.h"
 #include "node/data/counter.h"
 #include "node/store/feed/feed_log.h"
+#include "node/store/read/dictionaries.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/recount.h"
 #include "node/store/write/change.h"
@@ -288,6 +289,8 @@ void store_totals(const struct store *store, struct store_totals *out)
         .dots = store->dot_log.count,
         .dots_max = store->dot_log.count_max,
         .refusal = room_trouble(store),
+        .dictionaries_lost = store->dictionaries->lost,
+        .dictionary_repairs = store->dictionaries->repairs,
     };
 
     if (store->frozen)
@@ -295,6 +298,9 @@ void store_totals(const struct store *store, struct store_totals *out)
     for (uint32_t shard = 0; shard < store->shards; shard++) {
         totals.keys += store->replicas[shard].keys;
         totals.bytes += store->replicas[shard].bytes;
+        totals.unknown += store->replicas[shard].unlisted;
     }
+    if (totals.keys >> 63 || totals.bytes >> 63) // estimates, as in store_shard
+        totals.keys = totals.bytes = 0;
     *out = totals;
 }

@@ -104,7 +104,8 @@ static bool group_has_members(struct store *store, const struct store_item *item
                                     STORE_GLANCE_ITEMS, SIZE_MAX};
     struct store_page page;
 
-    if (store_scan_group(store, &scan, item->tree_key, &store->arena, &page))
+    if (store_scan_group(store, &scan, item->tree_key, &store->arena, &page) || page.broken ||
+        page.has_corrupt)
         return true;
     for (uint32_t i = 0; i < page.count; i++)
         page.more |= record_is_member(page.items[i].bucket, page.items[i].key);

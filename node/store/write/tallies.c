@@ -212,7 +212,7 @@ static int go_on(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
     struct store_page page;
     int err = store_scan_group(store, &scan, tree_key, arena, &page);
 
-    if (!err && page.broken)
+    if (!err && (page.broken || page.has_corrupt))
         err = ERR_DAMAGED;
     if (err)
         return err;

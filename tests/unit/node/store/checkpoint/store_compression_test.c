@@ -301,6 +301,15 @@ static void test_bit_flips(void **state)
     settle(&kit);
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 1);
 
+    for (int first = 0; first < 2; first++) { // two corrupt copies repair each other
+        copy_flip(&kit, first, 50);
+        copy_flip(&kit, !first, 90);
+        restart(&kit);
+        settle(&kit);
+        assert_int_equal(documents_check(&kit, 1, 0, KEYS), 1);
+        assert_int_equal(kit.store->dictionaries->repairs, 1);
+    }
+
     // Without either copy, the store finds the affected keys by itself.
     copy_flip(&kit, 0, 50);
     copy_flip(&kit, 1, 50);
@@ -308,6 +317,34 @@ static void test_bit_flips(void **state)
     settle(&kit);
     assert_int_equal(key_set_count(&kit.store->damaged_keys), KEYS);
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), KEYS);
+    kit_done(&kit);
+}
+
+static void test_lost_dictionary_stays_until_its_records_are_rebuilt(void **state)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+    uint64_t position;
+    struct kit kit;
+
+    (void)state;
+    start_filled(&kit, true);
+    copy_flip(&kit, 0, 20);
+    copy_flip(&kit, 1, 20);
+    restart(&kit);
+    settle(&kit);
+    kit.now_ms += AGE_MS + kit.settings.recount_ms;
+    flush(&kit);
+    assert_true(dictionary_has(&kit, 1));
+    for (uint32_t shard = 0; shard < store_shards(kit.store); shard++) {
+        while (store_unknown_next(kit.store, shard, NULL, tree_key)) {
+            struct key key = key_of_tree(tree_key, store_shards(kit.store));
+
+            assert_int_equal(store_rebuild(kit.store, &key, &(struct object){0}, &position), 0);
+            kit_turn(&kit);
+        }
+    }
+    flush(&kit);
+    assert_false(dictionary_has(&kit, 1));
     kit_done(&kit);
 }
 
@@ -322,6 +359,7 @@ int main(void)
         cmocka_unit_test(test_new_kind_of_values_gets_a_dictionary),
         cmocka_unit_test(test_rotation_waits_for_a_hidden_record),
         cmocka_unit_test(test_bit_flips),
+        cmocka_unit_test(test_lost_dictionary_stays_until_its_records_are_rebuilt),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "node/store/memory/state.h"
 #include "node/store/tree/lmdb_fault.h"
 #include "node/store/tree/lmdb_page.h"
+#include "node/store/tree/lmdb_state.h"
 #include "tests/lib/store_kit.h"
 #include "tests/lib/store_site.h"
 
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -318,6 +320,39 @@ static void test_sums_skip_a_key_out_of_order(void **state)
 
 // ---- faults of others ---------------------------------------------------------------------------
 
+// Without its descriptor, fstat fails as it does on a file system that has shut down.
+static void write_without_file(struct site *site)
+{
+    assert_int_equal(site_open(site), 0);
+    close(lmdb_env_fd(&lmdb_of(site->store->tree)->env));
+    (void)site->store->tree->calls->begin(site->store->tree);
+}
+
+// A page that the disk cannot read raises SIGBUS.
+static void read_bad_page(struct site *site)
+{
+    siginfo_t info = {.si_signo = SIGBUS, .si_code = BUS_ADRERR};
+
+    assert_int_equal(site_open(site), 0);
+    info.si_addr = (void *)(uintptr_t)lmdb_of(site->store->tree)->env.seen;
+    (void)syscall(SYS_rt_tgsigqueueinfo, getpid(), gettid(), SIGBUS, &info);
+}
+
+static void test_io_error_is_not_corruption(void **state)
+{
+    struct damaged damaged;
+
+    (void)state;
+    damaged_make(&damaged);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(child_run(&damaged, i ? read_bad_page : write_without_file),
+                         err_exit(ERR_IO));
+        assert_true(files_contain(damaged.said, "I/O error"));
+        assert_false(files_contain(damaged.said, "--rebuild"));
+    }
+    damaged_done(&damaged);
+}
+
 static void on_other(int number)
 {
     _exit(number == SIGSEGV ? 77 : 78);
@@ -378,6 +413,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_any_bit),
         cmocka_unit_test(test_a_key_of_another_size),
         cmocka_unit_test(test_sums_skip_a_key_out_of_order),
+        cmocka_unit_test(test_io_error_is_not_corruption),
         cmocka_unit_test(test_other_faults_keep_their_way),
     };
 

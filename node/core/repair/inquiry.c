@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+// An inquiry asks every member which dots of a shard it has, so it needs no key names. It has two
+// rounds, because a fallback node may hand a write over and erase it between two answers.
+#include "node/core/repair/inquiry.h"
+
+#include "node/core/quorum/poll.h"
+#include "node/core/repair/state.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
+#include "node/core/runtime/send.h"
+#include "node/core/shard/copies.h"
+#include "node/core/shard/reports.h"
+
+#include <stdlib.h>
+
+enum { ROUNDS = 2, INQUIRY_US = 3000000, KEYS_MAX = 64 };
+
+struct inquiry {
+    struct clock dots; // that no answer has had so far
+    uint64_t epoch;
+    uint64_t begun_us;
+    uint64_t until_us; // when the round is abandoned, or the result is too old
+    uint64_t op;
+    uint32_t rounds; // completed
+    uint32_t waiting;
+    bool awaits[]; // by member
+};
+
+void inquiry_free(struct node *node, uint32_t shard)
+{
+    struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+
+    if (!inquiry)
+        return;
+    table_remove(&node->repair->inquiries, shard);
+    clock_done(&inquiry->dots);
+    free(inquiry);
+}
+
+static bool must_answer(const struct node *node, uint32_t member)
+{
+    return (int)member != node->self && !member_is_lost(node, member_at(node, member));
+}
+
+static bool all_can_answer(const struct node *node)
+{
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (must_answer(node, i) && !(node_reachable(node, member_at(node, i)) &&
+                                      peer_has(node, member_at(node, i), FEATURE_0_5)))
+            return false;
+    }
+    return cluster_runs(node, RELEASE_0_5) && repair_all_follow(node, false);
+}
+
+// A write that this node still coordinates may yet reach another replica, and be acknowledged.
+static bool has_older_write(struct node *node, uint32_t shard, uint64_t time_us)
+{
+    size_t count;
+    const uint64_t *ids = ops_of(node, OP_PUT, &count);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct poll *put = (const struct poll *)op_find(node, ids[i]);
+
+        if (put->key.shard == shard && put->op.started_us <= time_us)
+            return true;
+    }
+    return false;
+}
+
+static void round_send(struct node *node, uint32_t shard, struct inquiry *inquiry)
+{
+    uint8_t *hash = arena_alloc(&node->arena, TREE_KEY_SIZE);
+    struct message message = {.kind = MESSAGE_NAME,
+                              .op = node->next_op++,
+                              .name.tree_key = slice_of(hash, TREE_KEY_SIZE)};
+
+    key_shard_first(shard, node->topology->shards, hash);
+    inquiry->op = message.op;
+    inquiry->until_us = node->now_us + INQUIRY_US;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        inquiry->awaits[i] = must_answer(node, i);
+        inquiry->waiting += inquiry->awaits[i];
+        if (inquiry->awaits[i])
+            node_send(node, member_at(node, i), &message);
+    }
+}
+
+static struct inquiry *inquiry_new(struct node *node, uint32_t shard)
+{
+    struct inquiry *inquiry = memory_new(sizeof *inquiry + members_count(node) * sizeof(bool));
+
+    inquiry_free(node, shard);
+    table_set(&node->repair->inquiries, shard, inquiry);
+    clock_copy(&inquiry->dots, store_clock(node->store, shard));
+    inquiry->epoch = node->topology->epoch;
+    inquiry->begun_us = node->now_us;
+    inquiry->until_us = node->now_us + 2 * (uint64_t)AGAIN_US_MAX; // outlasts a caller's backoff
+    return inquiry;
+}
+
+// Otherwise the dots are those of intact keys, which anti-entropy has yet to deliver.
+static bool some_are_unreadable(struct node *node, uint32_t shard, const struct clock *dots)
+{
+    struct store_ask ask = {
+        .shard = shard, .clock = dots, .items_max = KEYS_MAX, .bytes_max = PAGE_BYTES};
+    struct store_effects effects;
+
+    return !clock_folded(dots) && !store_missing(node->store, &ask, &node->arena, &effects) &&
+           (effects.unknown || effects.below_floor);
+}
+
+bool inquiry_join(struct node *node, uint32_t shard, struct clock *out)
+{
+    struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+
+    if (!all_can_answer(node))
+        return false;
+    if (!inquiry || node->now_us >= inquiry->until_us ||
+        (inquiry->rounds < ROUNDS && inquiry->epoch != node->topology->epoch))
+        inquiry = inquiry_new(node, shard);
+    if (!inquiry->op && !has_older_write(node, shard, inquiry->begun_us))
+        round_send(node, shard, inquiry);
+    if (inquiry->rounds < ROUNDS || !some_are_unreadable(node, shard, &inquiry->dots))
+        return false;
+    clock_join(out, &inquiry->dots);
+    return true;
+}
+
+// A conditional write that was only accepted here can still be applied.
+static void open_writes_join(struct node *node, uint32_t shard, struct clock *out)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+    struct written written;
+
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        if (written_decode(acceptor->opens[i].bytes, &node->arena, &written) == 0)
+            clock_join(out, &written.delta.dots);
+    }
+}
+
+void inquiry_asked(struct node *node, uint64_t from, const struct message *message)
+{
+    uint32_t shard = key_locate_tree(node, message->name.tree_key.data).shard;
+    struct message answer = {.kind = MESSAGE_NAMED,
+                             .op = message->op,
+                             .err = ERR_NOT_FOUND,
+                             .name.tree_key = message->name.tree_key,
+                             .name.seen = clock_in(&node->arena)};
+
+    clock_copy(&answer.name.seen, store_clock(node->store, shard));
+    fill_clocks_join(node, shard, &answer.name.seen);
+    open_writes_join(node, shard, &answer.name.seen);
+    node_send(node, from, &answer);
+}
+
+void inquiry_answered(struct node *node, uint64_t from, const struct message *message)
+{
+    uint32_t shard = key_locate_tree(node, message->name.tree_key.data).shard;
+    struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+    int member = topology_member(node->topology, from);
+
+    if (!inquiry || inquiry->op != message->op || inquiry->epoch != node->topology->epoch ||
+        member < 0 || !inquiry->awaits[member] || message->err != ERR_NOT_FOUND)
+        return;
+    inquiry->awaits[member] = false;
+    clock_subtract(&inquiry->dots, &message->name.seen);
+    if (--inquiry->waiting)
+        return;
+    if (++inquiry->rounds < ROUNDS)
+        round_send(node, shard, inquiry);
+    else if (inquiry->dots.count) // broken blocks need not wait for their backoff
+        own_copy_take(node, shard)->blocks_us = node->repair->blocks.next_us = node->now_us;
+}
