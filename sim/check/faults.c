@@ -58,6 +58,13 @@ static void start_at(struct faults *faults, uint32_t node, uint64_t at_us)
     sim_call(faults->sim, at_us, start_node, faults, node);
 }
 
+static bool victim_is_quorum(const struct faults *faults)
+{
+    const struct layout *layout = &faults->layout;
+
+    return layout->count && layout->least[layout_region(layout, faults->victim)] < 2;
+}
+
 // An emptied disk is filled by the others, and read again when it has all that they know. (Where
 // some speak as the first release did, as soon as one of them has filled it.)
 static void lose(struct faults *faults, uint64_t since_us, bool noticed)
@@ -69,6 +76,8 @@ static void lose(struct faults *faults, uint64_t since_us, bool noticed)
 
     faults->destroyed = true;
     incident_note(faults, INCIDENT_DISK_LOST | (since_us ? INCIDENT_RESTORED : 0), faults->victim);
+    if (since_us || faults->setup.knobs->at[KNOB_OLD] || victim_is_quorum(faults))
+        incident_note(faults, INCIDENT_QUORUM_BROKEN, faults->victim);
     history_lose(faults->setup.history, &loss);
 }
 
@@ -299,7 +308,7 @@ static void show(struct faults *faults)
     if (!faults->destroyed)
         return;
     faults->shown = true;
-    incident_note(faults, INCIDENT_DISK_LOST, faults->victim);
+    incident_note(faults, INCIDENT_DISK_LOST | INCIDENT_QUORUM_BROKEN, faults->victim);
     history_lose(faults->setup.history, &loss);
 }
 
@@ -336,12 +345,9 @@ void faults_set_back(struct faults *faults, uint32_t node)
 // Writes that another node has acknowledged must still survive.
 void faults_write_lost(struct faults *faults, uint32_t node)
 {
-    const struct layout *layout = &faults->layout;
-
     if (faults_victim(faults) == (int)node)
         incident_note(faults, INCIDENT_WRITE_LOST, node);
-    if (faults_victim(faults) == (int)node && layout->count &&
-        layout->least[layout_region(layout, node)] < 2)
+    if (faults_victim(faults) == (int)node && victim_is_quorum(faults))
         lose(faults, 0, false);
 }
 
@@ -373,7 +379,7 @@ static void region_fail(struct faults *faults, const struct fault *fault)
         host_empty(faults->sim, node);
         history_lose(faults->setup.history,
                      &(struct history_loss){.node = node, .at = now_us, .made_up = true});
-        incident_note(faults, INCIDENT_DISK_LOST, node);
+        incident_note(faults, INCIDENT_DISK_LOST | INCIDENT_QUORUM_BROKEN, node);
         faults->lost = nodes;
         faults->destroyed = true;
     }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/table.h"
+#include "sim/world/host.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -108,6 +109,18 @@ static void choose(struct users *users, struct user *user, struct asked *asked)
         asked->ttl_ms = 100 + rng_below(&user->rng, rng_below(&user->rng, 2) ? 2000 : 200000);
 }
 
+// Any node may coordinate the request. The key's number stands for its hash.
+static void time_note(const struct users *users, const struct history_op *op)
+{
+    if (!incidents_any(users->incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS))
+        return;
+    for (uint32_t node = 0; node < sim_nodes(users->sim); node++) {
+        if (host_time_is_unsure(users->sim, node))
+            incidents_add_key(users->incidents, INCIDENT_TIME_UNSURE, op->key,
+                              sim_now_us(users->sim));
+    }
+}
+
 // As the history has it; `sent` and the answer come later.
 static void begin_op(struct users *users, const struct user *user, struct asked *asked)
 {
@@ -132,6 +145,7 @@ static void begin_op(struct users *users, const struct user *user, struct asked 
         op->value = users_value_new(&users->values, asked);
     if (asked->ttl_ms)
         op->expires = op->began + asked->ttl_ms * 1000;
+    time_note(users, op);
 }
 
 static uint32_t timeout_ms(const struct users *users, const struct asked *asked)
@@ -296,6 +310,7 @@ static void finish(struct users *users, struct asked *asked, int err, const stru
     note_outcome(users, asked, err);
     asked->op.outcome = outcome_of(err);
     asked->op.ended = sim_now_us(users->sim);
+    time_note(users, &asked->op);
     // What a damaged record held is known nowhere as long as others may come who have it: until
     // then its owner takes no writes of the key, and where owners are wanted nobody can help.
     if (err && !has_stand_ins(users, asked) && users_key_damaged(users, asked->op.key))

@@ -10,6 +10,7 @@
 #include "base/table.h"
 #include "sim/check/regions.h"
 #include "sim/checker/history.h"
+#include "sim/checker/incidents.h"
 #include "sim/world/sim.h"
 
 struct asked {
@@ -86,6 +87,7 @@ struct users {
     struct sim *sim;
     const struct knobs *knobs;
     struct history *history;
+    struct incidents *incidents; // may be NULL
     struct user *list;
     uint32_t count;
     uint32_t keys;  // the last ones are fought for

@@ -16,10 +16,11 @@
     X(LAST_REPLICA_LOST, "last-replica-lost", LEVEL,                                               \
       "a write is lost after as many disks were lost as had acknowledged it")                      \
     X(QUORUM_LOST_DISK, "quorum-lost-disk", DESIGN,                                                \
-      "a Redis read misses a write after its shard has lost a disk")                               \
+      "a Redis read misses a write after a disk was restored, or a whole quorum was lost")         \
     X(EARLY_EXPIRY, "early-expiry", DESIGN,                                                        \
       "a value expires early after a wrong clock that no majority could correct")                  \
-    X(LATE_EXPIRY, "late-expiry", DESIGN, "a value outlives its expiry after a clock was wrong")   \
+    X(LATE_EXPIRY, "late-expiry", DESIGN,                                                          \
+      "a value outlives its expiry because a node could not outvote a wrong clock")                \
     X(STAMP_INVERTED, "stamp-inverted", DESIGN,                                                    \
       "an earlier write wins after a wrong clock has reversed the key's timestamps")               \
     X(COORDINATOR_TOTAL, "coordinator-total", DESIGN,                                              \
@@ -55,7 +56,7 @@
     X(REDIS_TWO_TYPES, "redis-two-types", DESIGN,                                                  \
       "a read before convergence is stale, and the key was written as two types")                  \
     X(REDIS_TTL_CLOCK, "redis-ttl-clock", DESIGN,                                                  \
-      "a time to live is wrong after it was set or read by a clock that was years off")            \
+      "a time to live is wrong because a node could not outvote a clock that was years off")       \
     X(REDIS_UNFINALIZED, "redis-unfinalized", DESIGN,                                              \
       "a change of expiry that began before `cluster finalize` undoes a concurrent write")         \
     X(DYNAMO_EVENTUAL_READ, "dynamo-eventual-read", LEVEL,                                         \

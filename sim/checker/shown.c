@@ -94,7 +94,8 @@ static void judge_late(struct book *book, const struct history_op *read, uint32_
     uint64_t late = book->settings->expiry_late;
 
     if (put->expires && late < TIME_NEVER - put->expires && put->expires + late < read->began &&
-        !(incidents_by(book->verdict->incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS, read->ended) &&
+        !(incidents_on_key(book->verdict->incidents, INCIDENT_TIME_UNSURE, put->key, put->began,
+                           read->ended) &&
           verdict_exempts(book->verdict, EXEMPT_LATE_EXPIRY)))
         verdict_add(book->verdict, VERDICT_RETURNED, "%s shows what expired at %" PRIu64 ": %s",
                     where, put->expires, book_text(book, book->named[place].op));

@@ -54,6 +54,8 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
             kinds |= INCIDENT_DISTURBED;
         if (is_off(sim, host_wall_ms(sim, i)))
             kinds |= INCIDENT_CLOCK_USED;
+        if (host_time_is_unsure(sim, i))
+            kinds |= INCIDENT_TIME_UNSURE;
     }
     return kinds;
 }
@@ -68,6 +70,8 @@ static void exposure_note(const struct frontend *frontend, const struct exposed_
     if (request->is_ignored || !incidents)
         return;
     kinds |= incidents_seen(sim, request);
+    if (!incidents_any(incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS))
+        kinds &= ~(unsigned)INCIDENT_TIME_UNSURE;
     if (!request->slots)
         incidents_add_key(incidents, kinds, request->hash, sim_now_us(sim));
     else if (kinds & INCIDENT_DISTURBED)

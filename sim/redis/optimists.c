@@ -63,7 +63,8 @@ static void complain_of_loss(const struct optimist *self, const char *why)
     const struct redis_run *run = self->all->run;
     struct verdict *verdict = run->frontend->setup.verdict;
     bool needs_lock = self->key >= FAULT_KEYS;
-    unsigned causes = needs_lock ? INCIDENT_DISTURBED : INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD;
+    unsigned causes =
+        needs_lock ? INCIDENT_DISTURBED : INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD;
     char name[16];
     uint64_t hash;
 

@@ -110,7 +110,7 @@ static bool miss_is_exempt(const struct redis_renames *renames)
              verdict_exempts(verdict, EXEMPT_REDIS_LOCAL)) ||
             (rules->is_sloppy && round_had(renames, INCIDENT_DISTURBED | INCIDENT_FALLBACK) &&
              verdict_exempts(verdict, EXEMPT_REDIS_SLOPPY)) ||
-            (round_had(renames, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD) &&
+            (round_had(renames, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD) &&
              verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)));
 }
 

@@ -100,12 +100,13 @@ static void read_check(const struct renewer *self, const struct redis_reply *rep
     hash = incidents_key(verdict->incidents, "$redis.1", name, "").low;
     verdict->reads_judged += 1;
     why = read_fault(self, found, reply->type == TYPE_LIST && reply->count == found);
-    if (!why || (incidents_on_key(verdict->incidents, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD,
-                                  hash, 0, UINT64_MAX) &&
-                 verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)))
+    if (!why ||
+        (incidents_on_key(verdict->incidents, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD, hash,
+                          0, UINT64_MAX) &&
+         verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)))
         return;
-    if (!incidents_on_key(verdict->incidents, INCIDENT_CLOCK_USED | INCIDENT_CLOCK_TRUSTED, hash, 0,
-                          UINT64_MAX) ||
+    if (!incidents_on_key(verdict->incidents, INCIDENT_TIME_UNSURE | INCIDENT_CLOCK_TRUSTED, hash,
+                          0, UINT64_MAX) ||
         !verdict_exempts(verdict, found ? EXEMPT_LATE_EXPIRY : EXEMPT_EARLY_EXPIRY))
         verdict_add(verdict, VERDICT_REDIS, "renewing %s: a read %s", name, why);
 }

@@ -243,7 +243,7 @@ static bool may_miss(const struct sight *sight, const struct redis_op *op,
         (!is_removal || element_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
         return true;
     return allows(sight, EXEMPT_QUORUM_LOST_DISK) &&
-           (key_had(sight, INCIDENT_DISK_LOST, write->began, op->ended) ||
+           (key_had(sight, INCIDENT_QUORUM_BROKEN, write->began, op->ended) ||
             key_had(sight, INCIDENT_DECLARED_DEAD, 0, op->ended));
 }
 
@@ -591,7 +591,7 @@ static const char *check_ttl(const struct sight *sight)
 {
     int64_t units = sight->by->result.number;
     bool is_known = units <= 0 || (allows(sight, EXEMPT_REDIS_TTL_CLOCK) &&
-                                   key_had(sight, INCIDENT_CLOCK_USED, 0, sight->by->ended) &&
+                                   key_had(sight, INCIDENT_TIME_UNSURE, 0, sight->by->ended) &&
                                    key_had(sight, INCIDENT_CLOCK_FAR, 0, sight->by->ended));
 
     for (const struct redis_op *op = sight->ops; op < sight->end; op++)
@@ -664,7 +664,7 @@ static const char *check_alike(const struct sight *sight)
 
     for (const struct redis_op *op = sight->ops; by->is_final && op < by; op++) {
         if (op->action.ttl && allows(sight, EXEMPT_LATE_EXPIRY) &&
-            key_had(sight, INCIDENT_CLOCK_USED, 0, by->ended))
+            key_had(sight, INCIDENT_TIME_UNSURE, 0, by->ended))
             return NULL; // it may run out at any time
         if (op->is_final && op->outcome == OUTCOME_ANSWERED && op->text == by->text &&
             !redis_results_agree(&by->action, &op->result, &by->result))

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/core/memory_audit.h"
+#include "node/core/time/api.h"
 #include "node/dynamo/dynamo.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/index/index.h"
@@ -18,13 +19,29 @@
 // A Tuesday in November 2023.
 #define WALL_MS UINT64_C(1700000000000)
 
-enum { LINGER_US = 1000, STALL_LOOK_US = 20000, DRAIN_POLL_US = 10000 };
+enum { HOST_LINGER_US = 1000, STALL_LOOK_US = 20000, DRAIN_POLL_US = 10000 };
 
 // ---- the turn -----------------------------------------------------------------------------------
 
 uint64_t sim_wall_ms(const struct sim *sim)
 {
     return WALL_MS + sim->now_us / 1000;
+}
+
+bool host_time_is_unsure(const struct sim *sim, uint32_t node)
+{
+    enum { ERROR_MS = 100 };
+    const struct node *machine = host_node(sim, node);
+    struct status status;
+    uint64_t true_ms;
+
+    if (!machine)
+        return false;
+    clocks_status(machine, &status);
+    if (slice_is(status.clock_by, "members") && status.clocks_known >= 3)
+        return false;
+    true_ms = WALL_MS + machine->now_us / 1000;
+    return machine->expiry_ms + ERROR_MS < true_ms || machine->begin_ms > true_ms + ERROR_MS;
 }
 
 uint64_t host_wall_ms(const struct sim *sim, uint32_t node)
@@ -138,7 +155,7 @@ static void arm_tick(struct sim *sim, struct host *host)
     uint64_t due_us = turn_deadline(&host->turn);
 
     if (due_us <= sim->now_us)
-        due_us = sim->now_us + LINGER_US;
+        due_us = sim->now_us + HOST_LINGER_US;
     if (host->tick.place && host->tick.key == due_us)
         return;
     heap_remove(&sim->ticks, &host->tick);

@@ -123,4 +123,8 @@ uint64_t sim_wall_ms(const struct sim *sim);
 // What it shows, in milliseconds since 1970.
 uint64_t host_wall_ms(const struct sim *sim, uint32_t node);
 
+// Whether a running node has too few time reports to outvote one wrong clock, and its cluster time
+// is unknown or wrong.
+bool host_time_is_unsure(const struct sim *sim, uint32_t node);
+
 #endif
