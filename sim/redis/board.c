@@ -240,7 +240,7 @@ static bool member_is_explained(struct sighting seen, bool has_sums, const char 
         incidents_on_key(incidents, INCIDENT_STAMP_INVERTED, key.high, 0, seen.read->ended);
     if (is_explained(&seen))
         return verdict_exempts(verdict, EXEMPT_STAMP_INVERTED);
-    seen.ignores_acks = incidents_on_key(incidents, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD,
+    seen.ignores_acks = incidents_on_key(incidents, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD,
                                          key.low, 0, seen.read->ended);
     return is_explained(&seen) && verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK);
 }

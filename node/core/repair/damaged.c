@@ -7,7 +7,7 @@
 //     one that knows all that we know holds nothing ──▶ the key is empty here too
 //
 // The keys pass through a window, which each finished rebuild refills within the repair budget.
-// Once a second the window is emptied, so that keys which cannot be rebuilt do not block the others.
+// Once a second the window is emptied, so that stuck keys do not block the others.
 #include "node/core/repair/damaged.h"
 
 #include "node/core/repair/api.h"

@@ -438,7 +438,8 @@ static bool may_discard(const struct node *node, const struct rebuild *rebuild)
 }
 
 // Whether every member has reported what it holds, or that its record is corrupt too. Unless the
-// key may be discarded, one answer must be that of a complete replica, which may still await a watermark.
+// key may be discarded, one answer must be that of a complete replica, which may still await a
+// watermark.
 static bool all_members_answered(struct node *node, const struct rebuild *rebuild)
 {
     const struct poll *poll = &rebuild->poll;

@@ -48,6 +48,7 @@ static bool may_coalesce(struct node *node, const struct key *key, const struct 
     key_tree(key, tree_key);
     while (!differs && page.more &&
            !store_scan_group(node->store, &scan, tree_key, &arena, &page)) {
+        differs = page.broken || page.has_corrupt;
         for (uint32_t i = 0; i < page.count; i++)
             differs |= member_differs(&page.items[i], apart, merged);
         scan.after = memcpy(after, page.reached, sizeof after);
