@@ -174,6 +174,9 @@ bool node_knows(const struct node *node, const struct identity *who);
 // Whether every member runs a release whose first owners lock the keys of Redis commands.
 bool node_has_key_locks(const struct node *node);
 
+// Whether every member has lock sets, and the keys of one hash tag still share a shard.
+bool node_has_lock_sets(const struct node *node);
+
 // What the driver's configuration would leave open if access were off and users had API keys: a set
 // of EXPOSED(...). The status reports those that apply.
 void node_set_exposures(struct node *node, uint32_t exposures);

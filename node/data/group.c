@@ -116,8 +116,7 @@ static uint32_t crc16(struct slice bytes)
     return (uint32_t)crc;
 }
 
-// Between the first '{' and the next '}', unless there is nothing between them.
-static struct slice tag_of(struct slice group)
+struct slice group_tag(struct slice group)
 {
     const uint8_t *open = group.size ? memchr(group.data, '{', group.size) : NULL;
     size_t left = open ? group.size - (size_t)(open - group.data) - 1 : 0;
@@ -128,5 +127,5 @@ static struct slice tag_of(struct slice group)
 
 uint32_t group_slot(struct slice group)
 {
-    return crc16(tag_of(group)) & (SLOTS - 1);
+    return crc16(group_tag(group)) & (SLOTS - 1);
 }

@@ -43,6 +43,9 @@ enum group_kind group_kind_of(struct slice key);
 // What people call the key of a record in "$redis.", and rights go by: its group. Else the key.
 struct slice group_name(struct slice bucket, struct slice key);
 
+// The hash tag of a key: the bytes between the first '{' and the next '}', or else the whole key.
+struct slice group_tag(struct slice group);
+
 // The slot of a key in Redis Cluster: CRC16 of it or, where it has one, of its {tag}.
 uint32_t group_slot(struct slice group);
 

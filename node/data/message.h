@@ -169,7 +169,12 @@ struct lock_use {
     bool releases;  // this is the command's last request
     bool is_bare;   // a get that reads nothing: it releases the lock, or holds it for its timeout
     bool is_urgent; // an exclusive claim goes to the front of the queue
+    // With is_bare: it acquires or releases a lock set. An acquisition has the low halves of the
+    // keys' hashes in write.value, each a u64, in the order of the keys' names.
+    bool is_set;
 };
+
+enum { LOCK_SET_KEYS_MAX = 16384 };
 
 // put, delete, expire, add. It is all zero in a get, which takes the same path through the core.
 struct write_params {

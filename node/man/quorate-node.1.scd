@@ -314,6 +314,10 @@ Limits, and what happens when they are reached:
 	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only the slots for
 	which this node is the master.
 
+*redis-isolated-only* _yes|no_ (no)
+	Refuse MULTI blocks that cannot run in isolation, such as those whose keys do
+	not share a hash tag.
+
 *index-keys* _yes|no_ (yes)
 	With the index, the cost of *quorate keys* is proportional to the keys listed.
 	Without it, the node scans all its keys. The setting can change at any restart;

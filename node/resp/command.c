@@ -100,6 +100,7 @@ const struct command commands[] = {
     {"rename", 3, 1, 2, 1, CHANGES, rename_start},
     {"renamenx", 3, 1, 2, 1, CHANGES, rename_start},
     {"reset", 1, 0, 0, 0, NOW | LOGIN, connection_reset},
+    {"role", 1, 0, 0, 0, 0, info_role},
     {"sadd", -3, 1, 1, 1, WRITES, set_sadd},
     {"scan", -2, 0, 0, 0, ALL, scan_scan},
     {"scard", 2, 1, 1, 1, KEEPS, set_scard},
@@ -267,6 +268,9 @@ struct key_positions command_key_positions(const struct command *command,
         first = 3;
         end = first + count;
     }
+    if (command->start == set_sintercard && typed_integer(args->items[1], &count) && count > 0 &&
+        count < args->count)
+        end = first + count;
     if (first == 0)
         return (struct key_positions){0, 0, 1};
     return (struct key_positions){(uint32_t)first, end < args->count ? (uint32_t)end : args->count,

@@ -5,7 +5,6 @@
 #include "base/err.h"
 #include "node/resp/glob.h"
 #include "node/resp/info.h"
-#include "node/resp/script/api.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -446,11 +445,8 @@ void connection_exec(struct task *task)
 
     if (session->multi == MULTI_QUEUES) {
         session->multi = MULTI_RUNS;
-        session->is_block_due = session->watch || block_is_atomic(session);
-        if (session->is_block_due)
-            task_done(task);
-        else
-            block_admit(task);
+        session->is_block_due = true;
+        task_done(task);
     } else if (session->multi == MULTI_REFUSES) {
         session_end_multi(session);
         say_error(task, "EXECABORT Transaction discarded because of previous errors.");

@@ -72,8 +72,8 @@ static void add_stats(const struct task *task, struct buffer *text)
     buffer_add_format(text,
                       "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
                       "\r\nevicted_keys:0\r\nkeyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64
-                      "\r\n",
-                      all->last_id, all->commands, all->hits, all->misses);
+                      "\r\nunisolated_blocks:%" PRIu64 "\r\n",
+                      all->last_id, all->commands, all->hits, all->misses, all->unisolated);
 }
 
 static void add_replication(const struct task *task, struct buffer *text)
@@ -186,6 +186,18 @@ static uint32_t sections_named(struct slice name)
             return 1u << i;
     }
     return 0;
+}
+
+// Every node accepts writes, so it is a master, with a replication offset of 0 and no replicas.
+void info_role(struct task *task)
+{
+    struct resp_out out = task_out(task);
+
+    resp_array(out, 3);
+    resp_word(out, "master");
+    resp_number(out, 0);
+    resp_array(out, 0);
+    task_done(task);
 }
 
 void info_info(struct task *task)

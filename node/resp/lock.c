@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/resp/lock.h"
 
+#include "base/check.h"
 #include "base/err.h"
+
+#include <stdlib.h>
 
 enum {
     // A command with two locks may work on one key for longer than an idle lock lasts, so it holds
     // both by a lease. The lease outlasts the timeout of one request.
     LEASE_MS = TIMEOUT_MS_DEFAULT + 1000,
-    RENEW_MS = 250
+    RENEW_MS = 250,
+    SET_WAIT_MS = 10000, // for a lock set, which may queue behind long blocks
+    SET_KEEP_MS = 100
 };
 
 // A release or a renewal that is still to be sent; the key follows it.
@@ -52,14 +57,17 @@ bool task_authorize(struct task *task, struct slice key, unsigned rights, size_t
 
 // ---- acquiring ----------------------------------------------------------------------------------
 
+// The start time keeps the ids apart from those of this node's previous process.
+static uint64_t id_new(struct sessions *all)
+{
+    return (all->started_ms << 20) + ++all->locks;
+}
+
 static void lock_begin(struct task *task, enum lock_mode mode, const struct slice *keys,
                        uint32_t count)
 {
-    struct sessions *all = task->session->all;
-
-    // The start time keeps the ids apart from those of this node's previous process.
-    task->lock =
-        (struct lock_use){.id = (all->started_ms << 20) + ++all->locks, .mode = (uint8_t)mode};
+    task->lock = (struct lock_use){
+        .id = task->set ? task->set->lock.id : id_new(task->session->all), .mode = (uint8_t)mode};
     task->locked_count = count;
     for (uint32_t i = 0; i < count; i++)
         task->locked[i] = arena_copy(&task->arena, keys[i]);
@@ -128,21 +136,27 @@ void task_lock_both(struct task *task, void (*then)(struct task *task))
 
 // ---- renewing and releasing ---------------------------------------------------------------------
 
+static void note_add(struct session *session, struct lock_note note, const struct scope *scope,
+                     struct slice key)
+{
+    note.lock.is_bare = true;
+    note.size = (uint32_t)key.size;
+    note.database = scope->database;
+    note.is_local = scope->r == LEVEL_LOCAL || scope->w == LEVEL_LOCAL;
+    buffer_add(&session->lock_notes, &note, sizeof note);
+    buffer_add_slice(&session->lock_notes, key);
+    session->is_due = true;
+}
+
 static void notes_add(struct task *task, uint32_t keys, bool releases)
 {
-    struct session *session = task->session;
-    struct lock_note note = {.lock = task->lock, .database = task->scope.database};
+    struct lock_note note = {.lock = task->lock};
 
-    note.lock.is_bare = true;
     note.lock.releases = releases;
-    note.is_local = task->scope.r == LEVEL_LOCAL || task->scope.w == LEVEL_LOCAL;
     for (uint32_t i = 0; i < (releases && task->locks_leader ? 2 * keys : keys); i++) {
         note.to_leader = i >= keys;
-        note.size = (uint32_t)task->locked[i % keys].size;
-        buffer_add(&session->lock_notes, &note, sizeof note);
-        buffer_add_slice(&session->lock_notes, task->locked[i % keys]);
+        note_add(task->session, note, &task->scope, task->locked[i % keys]);
     }
-    session->is_due = true;
 }
 
 void lock_use(struct task *task, struct request *request)
@@ -198,4 +212,256 @@ void locks_send(struct session *session)
         session->all->calls->ask(session->client, TASK_ID_NONE, &request);
     }
     buffer_done(&notes);
+}
+
+// ---- lists of keys ------------------------------------------------------------------------------
+
+void keys_collect(struct task *task, const struct resp_args *args, struct buffer *keys)
+{
+    struct key_positions positions = command_key_positions(command_for(args), args);
+
+    for (uint32_t i = positions.first; i < positions.end; i += positions.step) {
+        struct slice key = args->items[i];
+
+        key.data = memcpy(arena_alloc(&task->arena, key.size + 1), key.data, key.size);
+        buffer_add(keys, &key, sizeof key);
+    }
+}
+
+static int name_compare(const void *a, const void *b)
+{
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+struct key_list key_list_make(struct task *task, struct buffer *keys)
+{
+    struct slice *all = (void *)keys->data;
+    size_t count = keys->size / sizeof *all;
+    struct key_list list = {arena_alloc(&task->arena, keys->size + 1), 0};
+
+    if (count)
+        qsort(all, count, sizeof *all, name_compare);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || !slice_equal(all[i - 1], all[i]))
+            list.keys[list.count++] = all[i];
+    }
+    buffer_done(keys);
+    return list;
+}
+
+uint32_t key_list_find(struct key_list list, struct slice key)
+{
+    const struct slice *found =
+        list.count ? bsearch(&key, list.keys, list.count, sizeof key, name_compare) : NULL;
+
+    return found ? (uint32_t)(found - list.keys) : list.count;
+}
+
+static bool is_permitted(struct task *task, enum method method, struct slice key)
+{
+    struct request request;
+    const char *why;
+
+    task_request(task, method, key, &request);
+    request.is_authorized = false;
+    return !task->session->all->calls->refusal(task->session->client, &request, &why);
+}
+
+void key_list_authorize(struct task *task, struct key_list *list)
+{
+    // Each refusal is audited, so the permission that the command is likely to need comes first.
+    bool writes = task->command->flags & COMMAND_WRITES && task->command->first;
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct slice key = list->keys[i];
+
+        if (key.size <= GROUP_SIZE_MAX &&
+            (is_permitted(task, writes ? METHOD_PUT : METHOD_GET, key) ||
+             is_permitted(task, writes ? METHOD_GET : METHOD_PUT, key)))
+            list->keys[kept++] = key;
+    }
+    list->count = kept;
+}
+
+// ---- lock sets ----------------------------------------------------------------------------------
+
+static bool have_one_tag(const struct slice *keys, struct key_positions positions)
+{
+    struct slice tag = group_tag(keys[positions.first]);
+
+    for (uint32_t i = positions.first + positions.step; i < positions.end; i += positions.step) {
+        if (!slice_equal(group_tag(keys[i]), tag))
+            return false;
+    }
+    return true;
+}
+
+const char *lock_set_obstacle(const struct session *session, struct key_list list)
+{
+    if (!have_one_tag(list.keys, (struct key_positions){0, list.count, 1}))
+        return "its keys do not share a hash tag";
+    if (list.count > LOCK_SET_KEYS_MAX)
+        return "it has more than 16384 keys";
+    if (!session->all->calls->has_lock_sets(session->client))
+        return "locking several keys needs release 0.5 on all members and at most 16384 shards";
+    return NULL;
+}
+
+bool task_forgo_isolation(struct task *task, const char *why)
+{
+    struct sessions *all = task->session->all;
+
+    if (all->requires_isolation) {
+        say_refused(task, "NOTSUPPORTED",
+                    arena_text(&task->arena,
+                               "redis-isolated-only is on, and '%s' cannot be isolated because %s",
+                               task->command->name, why));
+        return false;
+    }
+    if (task->session->multi == MULTI_RUNS && task->command->first)
+        return true; // its block has been counted
+    all->unisolated += 1;
+    if (all->calls->note_unisolated)
+        all->calls->note_unisolated(task->session->client, task->command->name, why);
+    return true;
+}
+
+static void set_note(struct session *session, const struct lock_set *set, bool releases)
+{
+    struct lock_note note = {.lock = set->lock};
+
+    note.lock.releases = releases;
+    note_add(session, note, &set->scope, slice_of(set->key, set->key_size));
+}
+
+void lock_set_release(struct session *session, const struct lock_set *set)
+{
+    set_note(session, set, true);
+}
+
+void task_unlock_set(struct task *task)
+{
+    check(task->owns_set);
+    lock_set_release(task->session, task->set);
+    free(task->set);
+    task->set = NULL;
+    task->owns_set = false;
+}
+
+static void set_make(struct task *task, uint32_t part, struct request *out)
+{
+    const struct lock_set *set = task->set;
+
+    (void)part;
+    task_request(task, METHOD_GET, slice_of(set->key, set->key_size), out);
+    out->lock = set->lock;
+    out->write.value = set->hashes;
+    out->timeout_ms = SET_WAIT_MS;
+    out->is_authorized = true;
+}
+
+// An overloaded node would refuse the command itself too, and the client can retry it.
+static void set_take(struct task *task, uint32_t part, const struct reply *reply)
+{
+    (void)part;
+    task->set->used_ms = task->session->all->now_ms;
+    if (!reply->err)
+        task->set->hashes = (struct slice){0};
+    else if (task->set->is_required || reply->err == ERR_OVERLOADED)
+        task_fail(task, err_outcome_unknown(reply->err) ? ERR_UNAVAILABLE : reply->err,
+                  reply->text);
+}
+
+static void set_end(struct task *task)
+{
+    if (task->set->hashes.size)
+        task_unlock_set(task);
+    if (task->set || task_forgo_isolation(task, "its keys could not be locked"))
+        task->when_locked(task);
+}
+
+void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode, bool is_required,
+                   void (*then)(struct task *task))
+{
+    static const struct round round = {
+        .make = set_make, .take = set_take, .end = set_end, .wants_errors = true};
+    struct sessions *all = task->session->all;
+    uint8_t *hashes = arena_alloc(&task->arena, list.count * sizeof(uint64_t));
+
+    check(list.count && !task->set && !task->lock.mode);
+    for (uint32_t i = 0; i < list.count; i++) {
+        struct request request;
+        struct key key;
+
+        task_request(task, METHOD_GET, list.keys[i], &request);
+        check(key_make(all->seed, 1, request.bucket, request.key, &key) == 0);
+        bytes_put_u64(hashes + i * sizeof key.low, key.low);
+    }
+    task->set = memory_new(sizeof *task->set + list.keys->size);
+    *task->set = (struct lock_set){
+        .lock = {.id = id_new(all), .mode = (uint8_t)mode, .is_bare = true, .is_set = true},
+        .scope = task->scope,
+        .hashes = slice_of(hashes, list.count * sizeof(uint64_t)),
+        .is_required = is_required || all->requires_isolation,
+        .key_size = list.keys->size};
+    memcpy(task->set->key, list.keys->data, list.keys->size);
+    task->owns_set = true;
+    task->when_locked = then;
+    task_ask(task, &round, 1);
+}
+
+bool lock_set_start(struct task *task)
+{
+    const struct command *command = task->command;
+    const struct resp_args args = {.items = task->args, .count = task->count};
+    struct buffer keys = {0};
+    struct key_list list;
+    const char *why;
+
+    if (command->last >= 0 || command->flags & COMMAND_AT_ONCE || task->set ||
+        !task->session->all->calls->has_lock_sets ||
+        !have_one_tag(task->args, command_key_positions(command, &args)))
+        return false;
+    keys_collect(task, &args, &keys);
+    list = key_list_make(task, &keys);
+    key_list_authorize(task, &list);
+    if (!list.count || (list.count == 1 && group_tag(*list.keys).size == list.keys->size))
+        return false;
+    why = lock_set_obstacle(task->session, list);
+    if (why)
+        return !task_forgo_isolation(task, why);
+    task_keep_args(task);
+    task_lock_set(task, list, command->flags & COMMAND_WRITES ? LOCK_EXCLUSIVE : LOCK_SHARED, false,
+                  command->start);
+    return true;
+}
+
+// If the set is lost, a request without a lock of its command holds the key only while it runs.
+void lock_set_use(struct task *task, struct request *request)
+{
+    struct lock_set *set = task->set;
+
+    if (request->lock.is_set)
+        return;
+    request->is_continued = true;
+    if (!slice_equal(request->bucket, database_bucket(set->scope.database))) {
+        lock_set_keep(task);
+        return;
+    }
+    request->lock.releases |= !request->lock.id;
+    request->lock.id = set->lock.id;
+    if (!request->lock.mode)
+        request->lock.mode = LOCK_SHARED;
+    set->used_ms = task->session->all->now_ms;
+}
+
+void lock_set_keep(struct task *task)
+{
+    uint64_t now_ms = task->session->all->now_ms;
+
+    if (now_ms - task->set->used_ms < SET_KEEP_MS)
+        return;
+    task->set->used_ms = now_ms;
+    set_note(task->session, task->set, false);
 }

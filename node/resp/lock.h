@@ -26,10 +26,63 @@ void task_unlock(struct task *task);
 // Locks the keys in the first two arguments, which differ and are authorized, and calls `then`.
 void task_lock_both(struct task *task, void (*then)(struct task *task));
 
+// ---- lock sets ----------------------------------------------------------------------------------
+
+// Distinct keys in the order of their names.
+struct key_list {
+    struct slice *keys;
+    uint32_t count;
+};
+
+// Appends the keys of a command to a buffer of slices. Their bytes are copied to the task's arena.
+void keys_collect(struct task *task, const struct resp_args *args, struct buffer *keys);
+
+// Turns such a buffer into a list in the task's arena, and frees the buffer.
+struct key_list key_list_make(struct task *task, struct buffer *keys);
+
+// Returns the key's index, or list.count if the list lacks it.
+uint32_t key_list_find(struct key_list list, struct slice key);
+
+// Drops the keys that are too long, and those that the client may neither read nor write.
+void key_list_authorize(struct task *task, struct key_list *list);
+
+// The locks of several keys with one hash tag, which one request acquires and one releases.
+struct lock_set {
+    struct lock_use lock;
+    struct scope scope;
+    uint64_t used_ms;
+    struct slice hashes; // of the keys, until they are locked
+    bool is_required;
+    bool has_written; // an earlier command of its block has or may have taken effect
+    size_t key_size;
+    uint8_t key[]; // the first one, by which the set's requests are routed
+};
+
+// Returns why these keys, at least one, cannot form a lock set, or NULL.
+const char *lock_set_obstacle(const struct session *session, struct key_list list);
+
+// Locks the keys, which are authorized, until the task ends, and calls `then`. If that fails and
+// the locks are not required, task_forgo_isolation decides, and `then` finds no task->set.
+void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode, bool is_required,
+                   void (*then)(struct task *task));
+void task_unlock_set(struct task *task);
+void lock_set_release(struct session *session, const struct lock_set *set);
+
+// Counts a block or command that is about to run without isolation. Returns false if the node's
+// settings forbid that, and the task has answered.
+bool task_forgo_isolation(struct task *task, const char *why);
+
 // ---- for task.c and the session -----------------------------------------------------------------
 
 // Called for each request of a command that holds locks, before the request is sent.
 void lock_use(struct task *task, struct request *request);
+
+// Starts a command such as MGET under a lock set and returns true, if its keys have one hash tag.
+bool lock_set_start(struct task *task);
+
+// Called for each request under a lock set, and while a task waits without a request.
+void lock_set_use(struct task *task, struct request *request);
+void lock_set_keep(struct task *task);
 
 // The command has ended: its remaining locks are released by the next locks_send.
 void locks_release(struct task *task);

@@ -160,7 +160,9 @@ static void settle(struct session *session)
     while (session->count && task_nth(session, 0)->is_done) {
         struct task *task = task_nth(session, 0);
 
-        if (task->answer.size && !session->is_abandoned)
+        if (session->block)
+            block_collect(task);
+        else if (task->answer.size && !session->is_abandoned)
             buffer_add_slice(session->all->calls->output(session->client),
                              buffer_slice(&task->answer));
         task_free(task);
@@ -190,7 +192,9 @@ static void run(struct session *session, const struct command *command, const st
     note_filter(session, command, filter);
     session->all->commands++;
     session->is_walking = true; // a reply to another command may come from within
-    if (!session->watch || !watched_read_start(task))
+    if (session->block)
+        block_enter(task);
+    if ((!session->watch || !watched_read_start(task)) && (filter->only || !lock_set_start(task)))
         command->start(task);
     task_make(task);
     if (!task->is_done && (command->flags & COMMAND_KEEPS || task->made < task->parts))
@@ -349,6 +353,7 @@ void session_end_multi(struct session *session)
     session->queued_at = 0;
     session->multi = MULTI_NONE;
     watched_key_forget(session);
+    block_free(session);
 }
 
 bool session_may_take(const struct session *session)

@@ -58,6 +58,10 @@ struct session_calls {
     void (*log_refusal)(void *client, const char *name, const char *why);
     // The processor time that this thread has used. May be NULL: scripts then count only steps.
     uint64_t (*cpu_us)(void);
+    // See node_has_lock_sets. NULL: the keys need no locks, because no other client shares them.
+    bool (*has_lock_sets)(void *client);
+    // A block or command runs without isolation, and has been counted. May be NULL.
+    void (*note_unisolated)(void *client, const char *name, const char *why);
 };
 
 // What all sessions of a node share. What stands before `args` is the driver's to set and to keep.
@@ -80,6 +84,7 @@ struct sessions {
     uint64_t expiry_ms;   // the cluster time that decides expiry; 0: unknown
     uint64_t started_ms;
     uint32_t clients;
+    bool requires_isolation; // what would run without it is refused
 
     struct resp_args args; // of the command that is being begun
     struct buffer key;     // of the request that is being made
@@ -94,6 +99,7 @@ struct sessions {
     uint64_t commands;     // ever begun
     uint64_t hits, misses; // of the keys of GET and MGET
     struct refusals refusals;
+    uint64_t unisolated; // blocks and commands that have run without isolation
 };
 void sessions_done(struct sessions *all);
 
@@ -133,9 +139,10 @@ struct session {
     enum session_multi multi;
     struct buffer queued; // commands behind MULTI, as they came
     uint32_t queued_count;
-    size_t queued_at;         // EXEC: up to where they are done
-    struct buffer lock_notes; // releases and renewals that are due (lock.c)
-    uint64_t script_us;       // that scripts have run since the last session_work
+    struct locked_block *block; // while the queued commands run under a lock set; otherwise NULL
+    size_t queued_at;           // EXEC: up to where they are done
+    struct buffer lock_notes;   // releases and renewals that are due (lock.c)
+    uint64_t script_us;         // that scripts have run since the last session_work
     bool is_block_due; // EXEC waits for the earlier commands, to run the queued ones as a block
     bool is_paused;    // the node is overloaded: the driver calls session_resume after a pause
     bool is_abandoned; // the client is gone

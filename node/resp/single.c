@@ -122,10 +122,18 @@ static void show_end(struct task *task)
     task_done(task);
 }
 
+// An MGET of one tagged key has no lock set, but it must not see the middle of a block either.
+static void show_make(struct task *task, uint32_t part, struct request *out)
+{
+    single_make_get(task, part, out);
+    if (!out->lock.mode && task->parts == 1 && group_tag(task->args[1]).size < task->args[1].size)
+        out->lock.mode = LOCK_SHARED;
+}
+
 void single_show_all(struct task *task, enum group_kind kind)
 {
     static const struct round round = {
-        .make = single_make_get, .take = all_take, .end = show_end, .wants_errors = true};
+        .make = show_make, .take = all_take, .end = show_end, .wants_errors = true};
 
     read_all(task, kind, &round);
 }

@@ -56,6 +56,8 @@ void task_free(struct task *task)
         buffer_done(&task->retries);
     all->held -= task->held;
     free(task->kept);
+    if (task->owns_set)
+        free(task->set);
     if (all->spares == SPARES_MAX || task->held > ARENA_KEEP) {
         task_destroy(task);
         return;
@@ -172,6 +174,8 @@ static void make_one(struct task *task, uint32_t part)
     quota_mark(task, &request);
     if (task->lock.mode)
         lock_use(task, &request);
+    if (task->set)
+        lock_set_use(task, &request);
     session->all->calls->ask(session->client,
                              task->place << TASK_PART_BITS | task->part_base | part, &request);
 }
@@ -190,6 +194,8 @@ static bool make_next(struct task *task)
 {
     if (task->lanes)
         return lanes_make(task);
+    if (task->set && (task->is_ready || task->retries.size))
+        lock_set_keep(task);
     if (task->is_ready && !task->is_ready(task))
         return false;
     if (task->open >= TASK_WINDOW || (task->retries.size && task->session->is_paused))
@@ -270,8 +276,9 @@ static bool is_retried(struct task *task, uint32_t part)
 
     if (!task->stalled_ms)
         task->stalled_ms = now_ms;
-    if (!is_begun || !(task->command->flags & COMMAND_WRITES) || task->err ||
-        now_ms > task->stalled_ms + STALL_MS_MAX)
+    is_begun = (is_begun && task->command->flags & COMMAND_WRITES) ||
+               (task->set && task->set->has_written);
+    if (!is_begun || task->err || now_ms > task->stalled_ms + STALL_MS_MAX)
         return false;
     buffer_add(&task->retries, &part, sizeof part);
     task->session->is_paused = true;

@@ -63,9 +63,11 @@ struct task {
     bool is_in_doubt;           // a write of the command may have taken effect
     bool holds_lock;            // no request has released it yet
     bool locks_leader;          // with regions: the shard's leader has had a request with the lock
+    bool owns_set;              // otherwise its block or its parent does
     bool has_old_owner;         // of two locks, one could not be taken at a node of release 0.2
     struct lock_use lock;       // lock.h
     struct slice locked[2];     // keys
+    struct lock_set *set;       // under which it runs; or NULL
     uint32_t locked_count;
     uint32_t acquired; // of two locks
     uint64_t renewed_ms;
@@ -77,6 +79,7 @@ struct task {
     struct slice asked_again; // the key of a read that is repeated at the first owner
     size_t awaited_bytes;     // of a reply that is read again when there is memory for it
     int err;                  // the first of this round
+    int fault; // its failure, unless its arguments, the data or a permission caused it
     struct slice why;
     struct buffer answer;        // while an earlier command is not answered
     struct arena arena;          // until the end

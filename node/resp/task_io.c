@@ -18,7 +18,8 @@
 struct resp_out task_out(struct task *task)
 {
     struct session *session = task->session;
-    bool is_next = task->place == session->first && !task->parent && !session->is_abandoned;
+    bool is_next =
+        task->place == session->first && !task->parent && !session->is_abandoned && !session->block;
 
     return (struct resp_out){is_next ? session->all->calls->output(session->client) : &task->answer,
                              session->is_3};
@@ -30,6 +31,8 @@ void task_done(struct task *task)
     task->is_done = true;
     if (task->holds_lock)
         locks_release(task);
+    if (task->owns_set)
+        task_unlock_set(task);
     task->session->is_blocked = false;
 }
 
@@ -114,12 +117,15 @@ void say_failure(struct task *task, int err, struct slice why)
     // A value of another type can expire between the steps of an HDEL or SREM.
     if ((err == ERR_KIND ? task->has_changed : task->has_written) ||
         (task->is_in_doubt && !err_outcome_unknown(err))) {
+        task->fault = err;
         say_error(task,
                   "ERR INCOMPLETE '%s' may have been applied in part, because one of its steps "
                   "failed (%s); read the keys, or repeat the command",
                   task->command->name, err_code(err));
         return;
     }
+    if (err != ERR_KIND && err != ERR_INVALID && err != ERR_TOO_LARGE && err != ERR_DENIED)
+        task->fault = err;
     switch (err) {
     case ERR_KIND:
         say_error(task, "WRONGTYPE Operation against a key holding the wrong kind of value");

@@ -155,6 +155,8 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
 //      u8 0xc1, u8 0, varint lease_end_us (not 0)
 enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };
 enum { UPDATES = 128 }; // a put with `is_update`, in a cluster that is finalized for 0.5
+// Since 0.5. The id is followed by a varint size and the hashes of the keys.
+enum { LOCK_SET = BARE | UPDATES };
 
 static void write_sized(struct slice bytes, struct buffer *out)
 {
@@ -180,10 +182,13 @@ static void prefix_write(const struct request *request, struct buffer *out)
 
     check_slow(write->follows_read == (follows == ADDS || follows == REWRITES));
     buffer_add_u8(out, MARK);
-    buffer_add_u8(out, (uint8_t)(lock->mode | lock->releases * RELEASES | lock->is_bare * BARE |
-                                 request->is_continued * CONTINUED | follows));
+    buffer_add_u8(out,
+                  (uint8_t)(lock->mode | lock->releases * RELEASES | lock->is_bare * BARE |
+                            request->is_continued * CONTINUED | lock->is_set * LOCK_SET | follows));
     buffer_add_varint(out, lock->id);
-    if (follows == ADDS) {
+    if (lock->is_set) {
+        write_sized(write->value, out);
+    } else if (follows == ADDS) {
         buffer_add_u8(out, request->set == PUT_SET_EXPIRES);
         buffer_add_varint(out, request->set ? write->expires_ms : write->ttl_ms);
         write_sized(write->value, out);
@@ -201,10 +206,16 @@ static int prefix_read(struct reader *reader, struct request *out)
     uint8_t flags = reader_u8(reader);
     struct write_params *write = &out->write;
 
-    out->lock = (struct lock_use){reader_varint(reader), flags & MODE, flags & RELEASES,
-                                  flags & BARE, false};
+    out->lock =
+        (struct lock_use){reader_varint(reader), flags & MODE, flags & RELEASES,
+                          flags & BARE,          false,        (flags & LOCK_SET) == LOCK_SET};
     out->is_continued = flags & CONTINUED;
-    if (flags & ADDS) {
+    if (out->lock.is_set) {
+        flags -= UPDATES;
+        write->value = reader_slice(reader, reader_varint(reader));
+        reader->failed |= !out->lock.id || write->value.size % sizeof(uint64_t) ||
+                          write->value.size > LOCK_SET_KEYS_MAX * sizeof(uint64_t);
+    } else if (flags & ADDS) {
         write->follows_read = true;
         out->set = reader_u8(reader) ? PUT_SET_EXPIRES : 0;
         *(out->set ? &write->expires_ms : &write->ttl_ms) = reader_varint(reader);
@@ -296,6 +307,8 @@ static int read_forward(struct reader *reader, struct wire_decoder *decoder, str
     follows = has_prefix ? prefix_read(&prefix, &read->request) : 0;
     read->request.premise = premise;
     read->request.lock.is_urgent = is_urgent;
+    if (out->request->lock.is_set && out->request->method != METHOD_GET)
+        return ERR_PROTOCOL;
     return follows == follows_flag(out->request) ? 0 : ERR_PROTOCOL;
 }
 

@@ -59,6 +59,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .keeps_up = machines_keep_up(knobs) && has_short_queues(knobs),
                                    .is_local = at[KNOB_LOCAL_DEFAULT],
                                    .is_everywhere = at[KNOB_EVERYWHERE],
+                                   .has_tags = at[KNOB_REDIS_TAGS],
                                    .has_watch = at[KNOB_REDIS_WATCH],
                                    .has_blind_puts = at[KNOB_DYNAMO_BLIND],
                                    .has_sorted_sets = at[KNOB_REDIS_SORTED],

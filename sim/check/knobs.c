@@ -54,6 +54,7 @@ static const struct {
     [KNOB_REDIS_SORTED] = {2, {0, 1}},
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_RETRIERS] = {8, {0, 0, 0, 0, 0, 0, 0, 4}},
+    [KNOB_REDIS_TAGS] = {2, {0, 1}},
     [KNOB_REDIS_WATCH] = {2, {0, 1}},
     [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
     [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},
@@ -447,7 +448,8 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
         KNOB_ROLLING,          KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_LARGE,
         KNOB_LINK_KIB,         KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH,
         KNOB_COMPRESS_MS,      KNOB_OLD_0_4,       KNOB_FINALIZED,     KNOB_RETRIERS,
-        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED};
+        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED,
+        KNOB_REDIS_TAGS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

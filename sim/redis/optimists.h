@@ -4,7 +4,7 @@
 //
 //   - No two acknowledged increments start from the same number.
 //   - The final number counts each acknowledged increment, and none that got nil or was refused.
-//   - A block with a second key fails.
+//   - A block with an unrelated key fails.
 //   - On a healthy cluster, EXEC answers nil only if another write overlapped the attempt.
 //
 // Strings are checked under all faults. Hashes, and races with plain increments, rely on the key's

@@ -119,6 +119,23 @@ static bool is_upgraded(void *client)
     return node_has_key_locks(host_node(sim_of(link), link->node));
 }
 
+static bool has_lock_sets(void *client)
+{
+    struct redis_link *link = client;
+    bool has_them = node_has_lock_sets(host_node(sim_of(link), link->node));
+
+    link->lacked_lock_sets |= !has_them;
+    return has_them;
+}
+
+static void note_unisolated(void *client, const char *name, const char *why)
+{
+    struct redis_link *link = client;
+
+    sim_tell(sim_of(link), (int)link->node, "redis: %s is not isolated: %s", name, why);
+    link->ran_unisolated = true;
+}
+
 static const struct session_calls calls = {.ask = ask,
                                            .refusal = refusal,
                                            .quota_refusal = quota_refusal,
@@ -129,6 +146,8 @@ static const struct session_calls calls = {.ask = ask,
                                            .knows = knows,
                                            .log_out = log_out,
                                            .user = user,
+                                           .note_unisolated = note_unisolated,
+                                           .has_lock_sets = has_lock_sets,
                                            .is_upgraded = is_upgraded};
 
 // ---- towards the client -------------------------------------------------------------------------

@@ -159,7 +159,7 @@ const size_t redis_row_count = sizeof redis_rows / sizeof *redis_rows;
 
 const struct redis_probe redis_probes[] = {
     {"ping,ping there,echo again", "+PONG,$5\r\nthere,$5\r\nagain", false},
-    {"asking,readonly,readwrite", "+OK,+OK,+OK", false},
+    {"asking,readonly,readwrite,role", "+OK,+OK,+OK,*3\r\n$6\r\nmaster", false},
     {"client setname sim,client getname", "+OK,$3\r\nsim", false},
     {"hello 2,config get databases", "*14,*2\r\n$9\r\ndatabases\r\n$2\r\n16", false},
     {"hello 3,hello 4", "%7,-NOPROTO", false},

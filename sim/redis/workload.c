@@ -9,6 +9,7 @@
 #include "sim/redis/rankers.h"
 #include "sim/redis/renames.h"
 #include "sim/redis/renewers.h"
+#include "sim/redis/tagged.h"
 #include "sim/world/host.h"
 
 #include <stdlib.h>
@@ -68,6 +69,7 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_players_start(run);
     redis_renames_start(run->renames);
     redis_rankers_start(run->rankers);
+    redis_tagged_start(run->tagged);
     redis_optimists_start(run->optimists);
     redis_renewers_start(run->renewers);
 }
@@ -201,6 +203,7 @@ static void *create(struct frontend *frontend)
     run->players = redis_players_new(run);
     run->renames = redis_renames_new(run);
     run->rankers = redis_rankers_new(run);
+    run->tagged = redis_tagged_new(run);
     run->optimists = redis_optimists_new(run);
     run->renewers = redis_renewers_new(run);
     return run;
@@ -213,6 +216,7 @@ static void destroy(void *data)
     redis_players_free(run->players);
     redis_renames_free(run->renames);
     redis_rankers_free(run->rankers);
+    redis_tagged_free(run->tagged);
     redis_optimists_free(run->optimists);
     redis_renewers_free(run->renewers);
     redis_ports_done(&run->ports);

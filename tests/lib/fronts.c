@@ -331,6 +331,7 @@ static void redis_init(struct fronts *fronts)
                                                redis_knows,
                                                redis_log_out,
                                                .user = redis_user,
+                                               .has_lock_sets = redis_is_upgraded,
                                                .is_upgraded = redis_is_upgraded};
 
     fronts->sessions = (struct sessions){.calls = &calls,

@@ -393,6 +393,7 @@ static const struct session_calls calls = {.ask = ask,
                                            .knows = knows,
                                            .log_out = log_out,
                                            .user = user,
+                                           .has_lock_sets = is_upgraded,
                                            .is_upgraded = is_upgraded};
 
 void typed_store_init(struct typed_store *store)

@@ -17,7 +17,7 @@ static const char served[] =
     " getex getrange getset hdel hello hexists hget hgetall hincrby hincrbyfloat hkeys hlen"
     " hmget hmset host: hrandfield hscan hset hsetnx hstrlen hvals incr incrby incrbyfloat info"
     " keys mget mset multi persist pexpire pexpireat pexpiretime ping post psetex pttl quit"
-    " quorate readonly readwrite rename renamenx reset sadd scan scard script script|exists"
+    " quorate readonly readwrite rename renamenx reset role sadd scan scard script script|exists"
     " script|flush script|kill script|load sdiff select set setex setnx setrange sinter"
     " sintercard sismember slowlog slowlog|get slowlog|len slowlog|reset smembers smismember"
     " spop srandmember srem sscan strlen substr sunion time touch ttl type unlink unwatch wait"
@@ -33,8 +33,10 @@ static const struct {
     const char *warning;
 } findings[] = {{NULL, "commands in use that quorate lacks"},
                 {" flushall flushdb ", "commands in use that need --redis-flush yes"},
-                {" eval eval_ro evalsha evalsha_ro exec watch ",
-                 "commands in use that quorate runs atomically only on one key"}};
+                {" eval eval_ro evalsha evalsha_ro watch ",
+                 "commands in use that need one key, or keys with one hash tag"},
+                {" multi ", "MULTI is in use, and quorate isolates a block only if its keys share "
+                            "a hash tag; --redis-isolated-only yes refuses other blocks"}};
 
 enum { FINDINGS = sizeof findings / sizeof *findings };
 

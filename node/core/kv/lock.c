@@ -16,6 +16,11 @@
 // has lost its lock acquires it again and continues. Its deletes carry the causal context of its
 // reads and its conditions are judged by the shard's leader, so it destroys nothing unseen.
 //
+// A lock set holds several keys of one shard for a block or script. One request claims them in the
+// order of their names, as RENAME does, so none deadlock. Requests with the set's id run under
+// it and keep all of it alive, and their own releases have no effect. If the set is lost, they lock
+// their keys as they would outside a block.
+//
 // In a bucket that locks records, the lock only queues the competitors for a compare-and-set at the
 // shard's leader. Only reads acquire it, their wait is limited, and writes never wait. An update
 // waits too, or it could starve the holder, but passes the lock on as it joins a batch.
@@ -68,6 +73,10 @@ struct claim {
     struct lock_time time;
     struct key deleted; // the first record that it deleted before its last request; unnamed: none
     struct waiter turn; // until it is granted
+    // A lock set is a claim without a lock. Its members are not registered as operations.
+    struct claim *set; // of a member
+    struct claim *members;
+    uint32_t key_count, member_count; // all members but the last have been granted
 };
 
 struct key_lock {
@@ -87,12 +96,18 @@ static struct wait_queue *queue_of(const struct claim *claim)
     return claim->is_exclusive ? &claim->lock->waiting_exclusive : &claim->lock->waiting_shared;
 }
 
+// The claim that counts the requests and expires.
+static struct claim *holder_of(struct claim *claim)
+{
+    return claim && claim->set ? claim->set : claim;
+}
+
 static void claim_grant(struct node *node, struct claim *claim)
 {
     queue_remove(&claim->turn);
     claim->is_granted = true;
     claim->lock->holders += 1;
-    queue_wake(node, &claim->op.waiters, 0, NULL);
+    queue_wake(node, &holder_of(claim)->op.waiters, 0, NULL);
 }
 
 // The oldest claim is next. If it is shared, all shared claims are granted with it.
@@ -116,14 +131,28 @@ static void claim_ended(struct node *node, struct op *op)
     struct claim *claim = (struct claim *)op;
     struct key_lock *lock = claim->lock;
 
+    if (claim->name)
+        table_remove(&node->kv->claims, claim->name);
+    for (uint32_t i = 0; i < claim->member_count; i++)
+        claim_ended(node, &claim->members[i].op);
+    if (!lock)
+        return;
     queue_remove(&claim->turn);
     lock->holders -= claim->is_granted;
     lock->exclusive -= claim->is_exclusive;
-    if (claim->name)
-        table_remove(&node->kv->claims, claim->name);
     lock_pass(node, lock);
     if (lock->holders == 0)
         free(table_remove(&node->kv->locks, lock->group));
+}
+
+static void claim_done(struct node *node, struct op *op)
+{
+    struct claim *claim = (struct claim *)op;
+
+    (void)node;
+    for (uint32_t i = 0; i < claim->member_count; i++)
+        buffer_done(&claim->members[i].op.bytes);
+    free(claim->members);
 }
 
 static struct key_lock *lock_of(struct node *node, uint64_t group)
@@ -138,22 +167,33 @@ static struct key_lock *lock_of(struct node *node, uint64_t group)
     return lock;
 }
 
+static void claim_enqueue(struct node *node, struct claim *claim, uint64_t group)
+{
+    claim->lock = lock_of(node, group);
+    (claim->is_urgent ? queue_prepend : queue_append)(queue_of(claim), &claim->turn, &claim->op);
+    claim->lock->exclusive += claim->is_exclusive;
+    lock_pass(node, claim->lock);
+}
+
 static struct claim *claim_new(struct node *node, const struct request *request,
                                const struct key *key, uint64_t name)
 {
     struct claim *claim = (struct claim *)op_new(node, &claim_form, NULL, request->method, 0);
 
     claim->is_of_record = bucket_class_of(key->bucket)->locks_records;
-    claim->lock = lock_of(node, claim->is_of_record ? line_of(key) : key->low);
     claim->name = name;
     claim->shard = key->shard;
     claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE;
     if (name)
         table_set(&node->kv->claims, name, claim);
     claim->is_urgent = request->lock.is_urgent;
-    (claim->is_urgent ? queue_prepend : queue_append)(queue_of(claim), &claim->turn, &claim->op);
-    claim->lock->exclusive += claim->is_exclusive;
-    lock_pass(node, claim->lock);
+    if (request->lock.is_set) {
+        claim->key_count = (uint32_t)(request->write.value.size / sizeof(uint64_t));
+        claim->members = memory_new(claim->key_count * sizeof *claim);
+        op_account(node, &claim->op, claim->key_count * (sizeof *claim + sizeof *claim->lock));
+    } else {
+        claim_enqueue(node, claim, claim->is_of_record ? line_of(key) : key->low);
+    }
     return claim;
 }
 
@@ -188,8 +228,11 @@ static void claim_enter(struct node *node, struct claim *claim, struct origin *o
     claim->peer = origin->peer;
     claim->pending += 1;
     claim->open += 1;
-    claim->is_released = !claim->name || request->lock.releases;
-    if (request->lock.is_bare)
+    if (claim->members)
+        claim->is_released |= request->lock.is_set && request->lock.releases;
+    else
+        claim->is_released = !claim->name || request->lock.releases;
+    if (request->lock.is_bare && !claim->members)
         claim->lease_us = due_us;
     if (due_us > claim->op.deadline.item.key)
         op_expire_at(node, &claim->op, due_us);
@@ -258,7 +301,7 @@ void lock_keep(struct node *node, const struct origin *origin, const struct requ
                uint64_t group)
 {
     uint64_t name = claim_name(origin, request, group);
-    struct claim *claim = name ? table_find(&node->kv->claims, name) : NULL;
+    struct claim *claim = name ? holder_of(table_find(&node->kv->claims, name)) : NULL;
 
     if (origin->kind == ORIGIN_NONE || !bucket_class_of(request->bucket)->is_lockable)
         return;
@@ -329,6 +372,62 @@ static bool record_admit(struct node *node, struct origin *origin, const struct 
     return false;
 }
 
+// Claims the set's next keys until one of them must wait. Returns whether all have been granted.
+static bool set_extend(struct node *node, struct claim *set, const struct origin *origin,
+                       const struct request *request)
+{
+    while (!set->member_count || set->members[set->member_count - 1].is_granted) {
+        size_t at = set->member_count * sizeof(uint64_t);
+        struct claim *member = &set->members[set->member_count];
+        uint64_t group, name;
+
+        if (set->member_count == set->key_count || at >= request->write.value.size)
+            return true;
+        group = bytes_u64(request->write.value.data + at);
+        name = claim_name(origin, request, group);
+        set->member_count += 1;
+        // Two keys can have one hash, and the set must not wait for itself.
+        member->is_granted = table_find(&node->kv->claims, name);
+        if (member->is_granted)
+            continue;
+        *member = (struct claim){
+            .op.id = node->next_op++, .name = name, .is_exclusive = set->is_exclusive, .set = set};
+        table_set(&node->kv->claims, name, member);
+        claim_enqueue(node, member, group);
+    }
+    return false;
+}
+
+// Acquires or releases a lock set, or only keeps it alive if the request has no keys.
+static void set_admit(struct node *node, struct origin *origin, const struct request *request,
+                      const struct key *key)
+{
+    uint64_t name = claim_name(origin, request, ~key->low);
+    struct claim *set = table_find(&node->kv->claims, name);
+    bool acquires = request->write.value.size;
+
+    if (!set && acquires)
+        set = claim_new(node, request, key, name);
+    if (set && origin->claim != set->op.id)
+        claim_enter(node, set, origin, request);
+    if (acquires && !set->is_released && !set_extend(node, set, origin, request))
+        park_in(node, origin, request, &set->op.waiters);
+    else if (acquires && set->is_released)
+        reply_error(node, origin, request->method, ERR_UNAVAILABLE,
+                    "the wait for the keys' locks was interrupted: nothing was done");
+    else
+        reply_send(node, origin, reply_new(node, request->method));
+    if (set && request->lock.releases)
+        queue_wake(node, &set->op.waiters, 0, NULL);
+}
+
+static void deleted_note(struct node *node, struct claim *claim, const struct key *key)
+{
+    claim->deleted = op_copy_key(node, &claim->op, key);
+    if (claim->set) // only a registered operation returns its memory
+        claim->set->op.memory += claim->op.memory;
+}
+
 bool lock_admit(struct node *node, struct origin *origin, const struct request *request,
                 const struct key *key, struct lock_time *time)
 {
@@ -336,6 +435,10 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     bool only_releases = request->lock.is_bare && request->lock.releases;
     uint64_t name;
 
+    if (request->lock.is_set) {
+        set_admit(node, origin, request, key);
+        return false;
+    }
     if (request->lock.mode && bucket_class_of(key->bucket)->locks_records)
         return record_admit(node, origin, request, key);
     if (!claim && !needs_claim(node, request, key))
@@ -346,20 +449,25 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
         if (!claim && !only_releases)
             claim = claim_new(node, request, key, name);
         if (claim)
-            claim_enter(node, claim, origin, request);
+            claim_enter(node, holder_of(claim), origin, request);
+    } else if (claim->members) {
+        claim = table_find(&node->kv->claims, claim_name(origin, request, key->low));
+        check(claim && claim->set);
     }
     if (only_releases || (claim->is_granted && request->lock.is_bare)) {
         reply_send(node, origin, reply_new(node, request->method));
         return false;
     }
     if (!claim->is_granted) {
-        park_in(node, origin, request, &claim->op.waiters);
+        park_in(node, origin, request, &holder_of(claim)->op.waiters);
         return false;
     }
     if (claim->is_exclusive)
         time_share(node, claim, request, time);
+    if (claim->set && request->lock.releases) // the block's next command has its own instant
+        claim->time = (struct lock_time){0};
     if (request->method == METHOD_DELETE && !claim->is_released && !key_is_named(&claim->deleted))
-        claim->deleted = op_copy_key(node, &claim->op, key);
+        deleted_note(node, claim, key);
     return true;
 }
 
@@ -563,6 +671,7 @@ static const struct op_form claim_form = {
     .kind = OP_LOCK,
     .size = sizeof(struct claim),
     .ended = claim_ended,
+    .done = claim_done,
     .peer_gone = lock_peer_gone,
     .look = claim_overdue,
     .timed_out = op_end,

@@ -220,6 +220,8 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
         request->write.ttl_ms = ttl_for_old_owner(node, forward);
         request->set = request->method == METHOD_EXPIRE ? EXPIRE_SET_TTL : 0;
     }
+    if (request->lock.is_set && !peer_has(node, answer->node, FEATURE_0_5))
+        request->lock = (struct lock_use){0};
     if (request->lock.mode &&
         !peer_has(node, answer->node,
                   bucket_class_of(request->bucket)->locks_records ? FEATURE_0_4 : FEATURE_0_3))

@@ -11,6 +11,7 @@
 #include "node/core/runtime/release.h"
 
 #include "node/core/runtime/peers.h"
+#include "node/data/group.h"
 
 static const char release_meta[] = "release";
 
@@ -116,6 +117,11 @@ const struct member *member_against_finalize(const struct node *node, const stru
             return member;
     }
     return NULL;
+}
+
+bool node_has_lock_sets(const struct node *node)
+{
+    return node->topology && node->topology->shards <= SLOTS && cluster_runs(node, RELEASE_0_5);
 }
 
 bool node_has_key_locks(const struct node *node)

@@ -121,6 +121,7 @@ struct settings {
     char *gossip_keys; // file; NULL: nothing is encrypted
     char gossip_label[GUARD_LABEL_MAX + 1];
     enum verify verify;
+    bool redis_isolated_only;
     bool redis_flush;   // FLUSHALL deletes all
     bool redis_cluster; // SCAN speaks for the node's own slots
     enum tls_mode tls;

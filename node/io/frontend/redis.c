@@ -214,6 +214,22 @@ static void log_refusal(void *client, const char *name, const char *why)
                 name, peer_text(&((struct port_conn *)client)->stream, text), why);
 }
 
+static bool has_lock_sets(void *client)
+{
+    return node_has_lock_sets(((struct port_conn *)client)->port->loop->turn.node);
+}
+
+static void log_unisolated(void *client, const char *name, const char *why)
+{
+    char text[ADDRESS_TEXT];
+
+    if (((struct redis_conn *)client)->session.all->unisolated > 1)
+        return;
+    log_warning("the Redis command '%s' from %s runs without isolation, because %s. INFO stats "
+                "counts further cases, and redis-isolated-only refuses them",
+                name, peer_text(&((struct port_conn *)client)->stream, text), why);
+}
+
 static uint64_t cpu_us(void)
 {
     struct timespec time = {0};
@@ -235,6 +251,8 @@ static const struct session_calls session_calls = {.ask = ask,
                                                    .user = user_name,
                                                    .is_upgraded = is_upgraded,
                                                    .log_refusal = log_refusal,
+                                                   .has_lock_sets = has_lock_sets,
+                                                   .note_unisolated = log_unisolated,
                                                    .cpu_us = cpu_us};
 
 // ---- going on -----------------------------------------------------------------------------------
@@ -417,6 +435,7 @@ int redis_open(struct redis *redis, const struct sockaddr *address, struct buffe
                                         .held_max = settings->buffers_max,
                                         .output_pause = PORT_UNSENT_MAX,
                                         .may_flush = settings->redis_flush,
+                                        .requires_isolation = settings->redis_isolated_only,
                                         .is_cluster = settings->redis_cluster,
                                         .started_ms = loop_wall_ms()};
     if (redis->sessions.commands_max > SESSION_COMMANDS_MAX)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lua scripts and MULTI blocks on one key: what the rest of the Redis front end calls.
+// Lua scripts and MULTI blocks: what the rest of the Redis front end calls.
 #ifndef NODE_RESP_SCRIPT_API_H
 #define NODE_RESP_SCRIPT_API_H
 
@@ -12,16 +12,14 @@ void script_command(struct task *task); // SCRIPT
 // Frees the node's script cache.
 void scripts_done(struct sessions *all);
 
-// Whether the commands that are queued after MULTI all name the same key and can run atomically.
-bool block_is_atomic(struct session *session);
-
-// Begins the answer of a block whose commands run one by one, after which no quota refuses them.
-// If a quota refuses the block, it answers with that error and skips the commands.
-void block_admit(struct task *task);
-
-// Runs the queued commands and answers for EXEC. If a block without WATCH exceeds a limit, it only
-// begins the answer, and the session runs the commands one by one.
+// Answers for EXEC. It either runs the queued commands on drafts, or only begins the answer and
+// leaves them to the session, which runs them one by one.
 extern const struct command command_block;
+
+// While session->block is set, each task passes through these before it starts and after it ends.
+void block_enter(struct task *task);
+void block_collect(struct task *task);
+void block_free(struct session *session);
 
 // ---- WATCH --------------------------------------------------------------------------------------
 
@@ -29,7 +27,7 @@ void watched_watch(struct task *task);
 void watched_unwatch(struct task *task);
 void watched_key_forget(struct session *session);
 
-// Starts the task and returns true if it only reads the watched key.
+// Starts the task and returns true if it only reads watched keys.
 bool watched_read_start(struct task *task);
 
 // Whether a session that watches a key may queue the command. If not, command_unwatchable runs.

@@ -25,8 +25,11 @@ enum {
     CONFLICTS_MAX = 8
 };
 
+// One for each key, in an array. task->state points to the one that is being read or committed, and
+// otherwise to the first, which also has the state of the job as a whole.
 struct atomic {
     struct commit commit; // first, because commit.c finds it in task->state
+    struct atomic *first, *end;
     struct atomic_job job;
     struct draft draft;
     struct slice answer; // in task->pages
@@ -39,10 +42,31 @@ struct atomic {
     size_t bytes;
     uint32_t miss_rounds;
     uint32_t conflicts;
+    uint32_t commit_rank;
+    struct atomic *ranked; // the one whose commit_rank is the index of this one
+    bool is_watched;
+    bool run_stores;
     uint64_t waits_since_ms; // for a long run; 0: it has not waited
 };
 
 static void run(struct task *task);
+static void read_next(struct task *task);
+static void commit_next(struct task *task, uint32_t rank);
+
+static enum lock_mode mode_of(const struct task *task)
+{
+    return task->command->flags & COMMAND_WRITES ? LOCK_EXCLUSIVE : LOCK_SHARED;
+}
+
+// The key's own lock takes effect only if the lock set has been lost.
+static void turn_to(struct task *task, struct atomic *atomic)
+{
+    task->state = atomic;
+    if (atomic->job.list.count < 2)
+        return;
+    task_unlock(task);
+    task_lock_key(task, atomic->draft.key, mode_of(task));
+}
 
 // ---- reading ------------------------------------------------------------------------------------
 
@@ -115,7 +139,7 @@ static void page_end(struct task *task)
     else if (atomic->wants_whole && !atomic->draft.is_whole)
         task_ask(task, &page_round, 1);
     else
-        run(task);
+        read_next(task);
 }
 
 static void missed_make(struct task *task, uint32_t part, struct request *out)
@@ -200,7 +224,11 @@ static void forget(struct atomic *atomic)
 {
     const struct draft *old = &atomic->draft;
 
-    atomic->draft = (struct draft){.task = old->task, .key = old->key, .seed = old->seed};
+    atomic->draft = (struct draft){.task = old->task,
+                                   .key = old->key,
+                                   .seed = old->seed,
+                                   .list = old->list,
+                                   .drafts = old->drafts};
     atomic->draft.had_conflict = atomic->conflicts > 0;
     atomic->after = (struct slice){0};
     atomic->has_first_page = false;
@@ -228,7 +256,7 @@ static void first_read(struct task *task)
 
     if ((atomic->job.approve && !atomic->job.approve(task, key)) || !may_use(task, key))
         return;
-    task_lock_key(task, key, task->command->flags & COMMAND_WRITES ? LOCK_EXCLUSIVE : LOCK_SHARED);
+    task_lock_key(task, key, mode_of(task));
     task_ask(task, &page_round, 1);
 }
 
@@ -260,7 +288,7 @@ static void latest_take(struct task *task, uint32_t part, const struct reply *re
 static void latest_end(struct task *task)
 {
     if (((struct atomic *)task->state)->has_first_page)
-        run(task);
+        read_next(task);
     else
         task_ask(task, &page_round, 1);
 }
@@ -283,7 +311,14 @@ static void committed(struct task *task, bool has_conflict)
     bool is_text = true;
 
     if (!has_conflict) {
-        answer(task);
+        commit_next(task, atomic->commit_rank + 1);
+        return;
+    }
+    if (atomic->commit.is_later) { // the run cannot be repeated
+        if (draft_outlive(&atomic->draft))
+            commit_next(task, atomic->commit_rank);
+        else
+            say_failure(task, ERR_CONFLICT, (struct slice){0});
         return;
     }
     if (++atomic->conflicts > CONFLICTS_MAX) {
@@ -295,6 +330,49 @@ static void committed(struct task *task, bool has_conflict)
         is_text &= record->kind == GROUP_TEXT;
     forget(atomic);
     task_ask(task, &round, is_text);
+}
+
+// ---- committing ---------------------------------------------------------------------------------
+
+static void commit_next(struct task *task, uint32_t rank)
+{
+    struct atomic *first = ((struct atomic *)task->state)->first, *atomic;
+
+    if (first + rank == first->end) {
+        task->state = first;
+        answer(task);
+        return;
+    }
+    atomic = first[rank].ranked;
+    turn_to(task, atomic);
+    atomic->commit = (struct commit){.draft = &atomic->draft,
+                                     .is_retry = atomic->conflicts,
+                                     .is_watched = atomic->is_watched,
+                                     .is_later = rank && task->has_written,
+                                     .run_stores = first->run_stores,
+                                     .then = committed};
+    commit_start(task);
+}
+
+// Keys are committed in the order of their first writes, so a value that the run has moved reaches
+// its new key before it leaves the old one. Keys that were only read come first (PHASE_GONE).
+static void commit_all(struct task *task)
+{
+    struct atomic *first = task->state;
+    uint32_t count = (uint32_t)(first->end - first), unwritten = 0;
+
+    first->run_stores = false;
+    for (struct atomic *atomic = first; atomic < first->end; atomic++) {
+        const struct draft *draft = &atomic->draft;
+
+        atomic->commit_rank =
+            draft->write_rank ? count - first->draft.written + draft->write_rank - 1 : unwritten++;
+        first[atomic->commit_rank].ranked = atomic;
+        for (const struct draft_record *record = draft->first; record && count > 1;
+             record = record->next)
+            first->run_stores |= record->is.bytes.size && (record->is_replaced || record->is_added);
+    }
+    commit_next(task, 0);
 }
 
 // ---- sharing the loop ---------------------------------------------------------------------------
@@ -332,6 +410,8 @@ static void begin(struct task *task)
     if (atomic->waits_since_ms && has_waited_too_long(task))
         say_failure(task, ERR_OVERLOADED,
                     slice_of_text("this node is busy with long scripts: nothing was written"));
+    else if (atomic->job.list.count > 1 && !task->set)
+        task_lock_set(task, atomic->job.list, mode_of(task), true, first_read);
     else if (atomic->draft.key.data)
         first_read(task);
     else
@@ -353,9 +433,13 @@ static void wait_for_turn(struct task *task)
 
     if (!atomic->waits_since_ms)
         atomic->waits_since_ms = task->session->all->now_ms;
-    atomic->wants_whole |= atomic->miss_rounds > 0;
     task_unlock(task);
-    forget(atomic);
+    if (task->owns_set)
+        task_unlock_set(task);
+    for (struct atomic *each = atomic; each < atomic->end; each++) {
+        each->wants_whole |= each->miss_rounds > 0;
+        forget(each);
+    }
     begin_when_ready(task);
 }
 
@@ -387,9 +471,11 @@ static bool run_once(struct task *task, struct execution *once)
     bool commits;
 
     budget_begin(budget);
-    draft_begin(&atomic->draft, budget, atomic->job.is_3);
+    for (struct atomic *each = atomic; each < atomic->end; each++)
+        draft_begin(&each->draft, budget, atomic->job.is_3);
     commits = atomic->job.run(task, &atomic->draft, (struct resp_out){&once->out, session->is_3});
-    draft_end(&atomic->draft);
+    for (struct atomic *each = atomic; each < atomic->end; each++)
+        draft_end(&each->draft);
     atomic->answer = arena_copy(&task->pages, buffer_slice(&once->out));
     buffer_done(&once->out);
     us = budget_elapsed_us(budget);
@@ -419,6 +505,30 @@ static void read_more(struct task *task)
     }
 }
 
+// Begins to read the first key from `from` on that needs it. Returns false if none does.
+static bool read_from(struct task *task, struct atomic *from, const struct atomic *end)
+{
+    for (struct atomic *atomic = from; atomic < end; atomic++) {
+        if (draft_has_missed(&atomic->draft) ||
+            (atomic != atomic->first && !atomic->has_first_page)) {
+            turn_to(task, atomic);
+            read_more(task);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void read_next(struct task *task)
+{
+    struct atomic *atomic = task->state;
+
+    if (read_from(task, atomic + 1, atomic->end))
+        return;
+    task->state = atomic->first;
+    run(task);
+}
+
 static bool has_room(const struct task *task)
 {
     const struct session *session = task->session;
@@ -443,10 +553,10 @@ static void run(struct task *task)
     if (once.budget.lacks_memory) {
         say_failure(task, ERR_OVERLOADED,
                     slice_of_text("no memory to run it now (buffers-max): nothing was written"));
-    } else if (draft_has_missed(&atomic->draft)) {
-        read_more(task);
+    } else if (read_from(task, atomic, atomic->end)) {
+        return;
     } else if (atomic->draft.has_other_key) {
-        atomic->job.give_up(task, "a script can use only one key, which must be in KEYS");
+        atomic->job.give_up(task, ATOMIC_KEYS_RULE);
     } else if (once.budget.is_spent && !is_long) {
         wait_for_turn(task);
     } else if (once.budget.is_spent) {
@@ -459,11 +569,7 @@ static void run(struct task *task)
     } else if (atomic->job.then) {
         atomic->job.then(task);
     } else {
-        atomic->commit = (struct commit){.draft = &atomic->draft,
-                                         .is_retry = atomic->conflicts,
-                                         .is_watched = atomic->job.is_watched,
-                                         .then = committed};
-        commit_start(task);
+        commit_all(task);
     }
 }
 
@@ -480,12 +586,25 @@ bool atomic_is_enabled(struct task *task)
 void atomic_start(struct task *task, const struct atomic_job *job)
 {
     const struct sessions *all = task->session->all;
-    struct atomic *atomic = arena_new(&task->arena, sizeof *atomic);
+    struct key_list list = job->list;
+    uint32_t count = list.count ? list.count : 1;
+    struct atomic *first = arena_new(&task->arena, count * sizeof *first);
 
-    atomic->job = *job;
-    atomic->wants_whole = job->is_watched;
-    atomic->draft = (struct draft){.task = task, .key = job->key};
-    atomic->draft.seed = rng_mix(all->self ^ all->now_ms) + all->commands;
-    task->state = atomic;
+    first->draft.list = list;
+    first->draft.drafts = arena_alloc(&task->arena, count * sizeof(void *));
+    for (uint32_t i = 0; i < count; i++) {
+        struct atomic *atomic = &first[i];
+
+        atomic->first = first;
+        atomic->end = first + count;
+        atomic->job = *job;
+        atomic->draft.task = task;
+        atomic->draft.key = list.count ? list.keys[i] : (struct slice){0};
+        atomic->draft.seed = rng_mix(all->self ^ all->now_ms) + all->commands;
+        atomic->is_watched = job->is_watched && job->is_watched(task, atomic->draft.key);
+        atomic->wants_whole = atomic->is_watched;
+        first->draft.drafts[i] = &atomic->draft;
+    }
+    task->state = first;
     begin_when_ready(task);
 }

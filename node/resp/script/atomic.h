@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a script or block atomically on one key.
+// Runs a script or block in isolation, on one key or on several with one hash tag.
 //
 //     lock and read ─▶ run on the draft ─▶ commit ─▶ answer
 //           ▲                │               │
@@ -7,6 +7,7 @@
 //           └── the key has changed ─────────┘
 //
 // A run has no effect outside its draft, so it can be repeated or abandoned at any point.
+// Several keys are locked as a set, and are read and committed one after another.
 #ifndef NODE_RESP_SCRIPT_ATOMIC_H
 #define NODE_RESP_SCRIPT_ATOMIC_H
 
@@ -17,21 +18,28 @@ typedef bool atomic_run(struct task *task, struct draft *draft, struct resp_out 
 
 struct atomic_job {
     atomic_run *run;
-    // Called instead of an answer if the job exceeds a limit or needs a second key.
+    // Called instead of an answer if the job exceeds a limit or needs another key.
     void (*give_up)(struct task *task, const char *why);
     // Sees the draft's key before it is read. Returns false if it has answered. May be NULL.
     bool (*approve)(struct task *task, struct slice key);
     // Called instead of the commit, for a job without commands. May be NULL.
     void (*then)(struct task *task);
-    bool is_3;        // the commands reply in RESP3
-    bool is_watched;  // the whole key is read, and a string is always committed by compare-and-set
-    struct slice key; // without data: the first command of the run names it, if any does
+    // Whether a key is watched. All of it is then read, and a string is always committed by
+    // compare-and-set. May be NULL.
+    bool (*is_watched)(const struct task *task, struct slice key);
+    bool is_3;            // the commands reply in RESP3
+    struct key_list list; // empty: the first command of the run names the only key, if any does
 };
+
+#define ATOMIC_KEYS_RULE                                                                           \
+    "a script can use only one key, or up to 1024 with one hash tag, and KEYS must list them"
+
+enum { ATOMIC_KEYS_MAX = 1024 };
 
 // A first owner of release 0.2 has no locks. Returns false if it has answered.
 bool atomic_is_enabled(struct task *task);
 
-// The task keeps its arguments. Its state is taken over.
+// The task keeps its arguments. Its state is taken over. Several keys must be fit for a lock set.
 void atomic_start(struct task *task, const struct atomic_job *job);
 
 #endif

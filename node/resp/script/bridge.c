@@ -208,7 +208,7 @@ static const char *call_refusal(const struct bridge *bridge, const struct resp_a
     if (command->flags & COMMAND_ALL)
         return call_unsupported(
             bridge->draft, args->items[0],
-            "ERR This Redis command is not allowed from script, which can use only one key");
+            "ERR This Redis command is not allowed from script, which can use only its KEYS");
     if (!draft_accepts(command))
         return call_unsupported(bridge->draft, args->items[0],
                                 "ERR This Redis command is not allowed from script");
@@ -234,7 +234,7 @@ static bool call(lua_State *lua)
         return false;
     }
     reply = draft_run(draft, args.items, args.count);
-    if (draft->has_other_key || draft->wants_whole || draft->budget->is_spent)
+    if (draft->has_other_key || draft->is_void || draft->budget->is_spent)
         (void)sandbox_stop(lua);
     push_reply(lua, &(struct resp_reader){.rest = reply});
     return reply.data[0] != '-';

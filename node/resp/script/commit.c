@@ -186,7 +186,7 @@ static void write_take(struct task *task, uint32_t part, const struct reply *rep
         task_fail(task, reply->err, reply->text);
     else if (commit->phase != PHASE_GONE)
         commit->has_written |= commit->phase != PHASE_EXPIRY || reply->kv.found;
-    task->has_written = commit->has_written;
+    task->has_written = commit->has_written || commit->is_later;
 }
 
 // ---- phases -------------------------------------------------------------------------------------
@@ -232,6 +232,8 @@ void commit_start(struct task *task)
     struct commit *commit = task->state;
     const struct draft_record *old = NULL;
 
+    if (commit->run_stores)
+        commit->stores_in = database_bucket(task->scope.database);
     for (struct draft_record *record = commit->draft->first; record; record = record->next) {
         // A renewal is a compare-and-set already.
         record->is_replaced |= commit->is_watched && record->kind == GROUP_TEXT &&

@@ -9,6 +9,8 @@ struct commit {
     struct draft *draft;
     bool is_retry;   // an earlier commit of this task met a conflict
     bool is_watched; // every change of a string is a compare-and-set
+    bool is_later;   // the run has written another key already
+    bool run_stores; // it stores a value under some key
     // Called when everything is written, or with `has_conflict` when the key has changed since it
     // was read and nothing was written. Any other failure answers the task.
     void (*then)(struct task *task, bool has_conflict);

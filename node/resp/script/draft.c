@@ -7,6 +7,7 @@
 
 enum { SLOTS_MIN = 16, COMMAND_STEPS = 50, REQUEST_STEPS = 20, ITEM_STEPS = 10 };
 enum { REPLY_SIZE_MAX = 64 << 20 };
+enum { EXPIRY_SKEW_MS = 1000 }; // by which an owner's cluster time may be ahead of this node's
 
 // Records that a run writes sort after those that it has read.
 #define STAMP_FIRST (UINT64_C(1) << 63)
@@ -160,8 +161,10 @@ static void record_put(struct draft *draft, struct draft_record *record,
                        const struct request *request)
 {
     record_write(draft, record, arena_copy(&draft->task->pages, request->write.value));
-    if (record->kind == GROUP_TEXT)
+    if (record->kind == GROUP_TEXT || request->set & PUT_SET_EXPIRES) {
         expiry_take(draft, request, &record->is.expiry);
+        draft->expiry = record->is.expiry;
+    }
     record->is_replaced = true;
     if (has_lapsed(draft, &record->is.expiry))
         record_remove(draft, record);
@@ -317,18 +320,22 @@ static void group_list(struct draft *draft, const struct request *request, struc
 
 // ---- the session --------------------------------------------------------------------------------
 
-static bool is_own_key(struct draft *draft, const struct request *request)
+// Returns the draft of the request's key, or NULL.
+static struct draft *draft_for(struct draft *draft, const struct request *request)
 {
     struct slice group, rest;
+    uint32_t at;
 
-    if (!slice_equal(request->bucket, database_bucket(draft->task->scope.database)) ||
-        group_decode(request->key, &group, &rest))
-        return false;
+    if (group_decode(request->key, &group, &rest))
+        return NULL;
+    at = key_list_find(draft->list, group);
+    if (draft->list.count)
+        return at < draft->list.count ? draft->drafts[at] : NULL;
     if (!draft->key.data)
         draft->key = slice_of(
             memcpy(arena_alloc(&draft->task->arena, group.size + 1), group.data, group.size),
             group.size);
-    return slice_equal(group, draft->key);
+    return slice_equal(group, draft->key) ? draft : NULL;
 }
 
 static int refusal(void *client, const struct request *request, const char **out_why)
@@ -353,7 +360,7 @@ static int admit(struct draft *draft, const struct request *request, const char 
     if (group_decode(request->key, &group, &rest) == 0 && group.size + rest.size > GROUP_SIZE_MAX)
         return ERR_TOO_LARGE;
     *out_why = "the command cannot run here";
-    draft->has_other_key |= !is_own_key(draft, request);
+    draft->has_other_key |= !draft_for(draft, request);
     if (draft->has_other_key ||
         !budget_spend(draft->budget,
                       REQUEST_STEPS + (request->key.size + request_write(request)->value.size) /
@@ -364,13 +371,21 @@ static int admit(struct draft *draft, const struct request *request, const char 
 
 static void ask(void *client, uint32_t id, const struct request *request)
 {
-    struct draft *draft = client;
+    struct draft *first = client, *draft = first;
     struct reply reply = {.method = request->method};
     const char *why = "";
 
     if (id == TASK_ID_NONE)
         return;
+    if (!slice_equal(request->bucket, database_bucket(draft->task->scope.database))) {
+        session_reply(&first->session, id, &reply); // a draft keeps no journal for RENAME
+        return;
+    }
     reply.err = admit(draft, request, &why);
+    if (!reply.err)
+        draft = draft_for(first, request);
+    if (!reply.err && method_writes(request->method) && !draft->write_rank)
+        draft->write_rank = ++first->written;
     // The records that have not been read would reveal the key's type and expiry.
     draft->wants_whole |= !reply.err && !draft->is_whole && !present_all(draft);
     if (reply.err)
@@ -383,7 +398,8 @@ static void ask(void *client, uint32_t id, const struct request *request)
         group_list(draft, request, &reply);
     else if (!request->lock.is_bare)
         record_serve(draft, request, &reply);
-    session_reply(&draft->session, id, &reply);
+    first->is_void |= draft->wants_whole;
+    session_reply(&first->session, id, &reply);
 }
 
 static struct buffer *output(void *client)
@@ -416,6 +432,8 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     memset(draft->present, 0, sizeof draft->present);
     draft->budget = budget;
     draft->stamp = STAMP_FIRST;
+    draft->write_rank = draft->written = 0;
+    draft->is_void = false;
     draft->spans.wanted_items = draft->misses = draft->wants_count = 0;
     draft->refused = (struct slice){0};
     draft->wants_whole = draft->has_other_key = draft->renews = false;
@@ -451,6 +469,24 @@ void draft_end(struct draft *draft)
     sessions_done(&draft->all);
     buffer_done(&draft->output);
     buffer_done(&draft->items);
+}
+
+bool draft_outlive(struct draft *draft)
+{
+    uint64_t horizon_ms = draft->task->session->all->expiry_ms + EXPIRY_SKEW_MS;
+    bool has_expired = false;
+
+    for (const struct draft_record *record = draft->first; record; record = record->next)
+        has_expired |= record->was.expiry.at_ms && record->was.expiry.at_ms <= horizon_ms;
+    if (!has_expired || (!draft->is_whole && draft->renews))
+        return false;
+    for (struct draft_record *record = draft->first; record; record = record->next) {
+        record->is_gone |= record->was.bytes.size > 0;
+        record->is_replaced = true;
+        record->was = (struct draft_value){0};
+    }
+    draft->renews = false;
+    return true;
 }
 
 bool draft_accepts(const struct command *command)

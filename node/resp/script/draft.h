@@ -6,12 +6,15 @@
 // A draft may hold only a part of a large hash or set. A request for another part is answered as if
 // that part were empty, and the draft notes the miss. The run is then void and is repeated after
 // the part has been read.
+//
+// A run on several keys has a draft for each. The first one runs the commands, and passes each
+// request to the draft of its key.
 #ifndef NODE_RESP_SCRIPT_DRAFT_H
 #define NODE_RESP_SCRIPT_DRAFT_H
 
+#include "node/resp/lock.h"
 #include "node/resp/script/budget.h"
 #include "node/resp/script/spans.h"
-#include "node/resp/task.h"
 
 struct draft_expiry {
     uint64_t at_ms;  // 0: never
@@ -77,6 +80,12 @@ struct draft {
     struct sessions all;
     struct session session;
     struct buffer output, items;
+    uint32_t write_rank; // among the run's drafts, from 1, by their first writes; 0: it has none
+    // Of the first draft.
+    struct key_list list;  // empty if the run's first command names its key
+    struct draft **drafts; // by that list
+    uint32_t written;      // drafts that have a write_rank
+    bool is_void;          // a draft wants all its records, so the run may as well stop
 };
 
 // Stores what a read has found of a record. If the record does not exist, `item` has a token only
@@ -89,6 +98,10 @@ void draft_end(struct draft *draft);
 
 // The present value of a record, for a reply.
 struct scan_item draft_item(struct draft *draft, struct draft_record *record);
+
+// The key has expired since the run. Makes the draft's values new ones, so that its commit has the
+// effect that it would have had just before the expiry. Returns false if that is impossible.
+bool draft_outlive(struct draft *draft);
 
 // Whether the command can run on a draft.
 bool draft_accepts(const struct command *command);

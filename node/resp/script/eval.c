@@ -42,7 +42,7 @@ static bool is_declared(struct task *task, struct slice key)
         if (slice_equal(task->args[FIRST_KEY + i], key))
             return true;
     }
-    give_up(task, "a script can use only one key, which must be in KEYS");
+    give_up(task, ATOMIC_KEYS_RULE);
     return false;
 }
 
@@ -60,10 +60,19 @@ static bool evaluate(struct task *task, struct draft *draft, struct resp_out out
 // The first argument is the script's text.
 static void start(struct task *task)
 {
-    struct atomic_job job = {.run = evaluate, .give_up = give_up, .approve = is_declared};
+    struct atomic_job job = {.run = evaluate, .give_up = give_up};
+    struct buffer keys = {0};
 
-    if (task->number == 1)
-        job.key = task->args[FIRST_KEY];
+    buffer_add(&keys, task->args + FIRST_KEY, (size_t)task->number * sizeof *task->args);
+    job.list = key_list_make(task, &keys);
+    if (job.list.count > 1)
+        key_list_authorize(task, &job.list);
+    // Of keys that cannot be locked together, the script may still use any one.
+    if (job.list.count > ATOMIC_KEYS_MAX ||
+        (job.list.count > 1 && lock_set_obstacle(task->session, job.list)))
+        job.list.count = 0;
+    if (!job.list.count)
+        job.approve = is_declared;
     atomic_start(task, &job);
 }
 

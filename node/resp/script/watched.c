@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// WATCH leaves no state at the key's owners. The session keeps a fingerprint of the key's versions,
+// WATCH leaves no state at the key's owners. The session keeps a hash of each key's versions,
 // and EXEC compares it with what it reads under the key's lock. The lock can fail under faults, so
 // a string is also committed by compare-and-set.
 //
@@ -14,22 +14,23 @@
 
 #include <stdlib.h>
 
-#define ONE_KEY_ONLY "WATCH supports one key, and its block can have only commands on that key"
+#define KEYS_RULE                                                                                  \
+    "WATCH and its block can use one key, or up to 1024 with one hash tag, and no scripts"
 
 struct watched_key {
     atomic_run *block;
-    uint64_t fingerprint;
-    bool is_read;       // false: WATCH has failed, which the client may have ignored
-    bool is_over_quota; // WATCH has answered OK without reading, and EXEC fails
+    struct key_list list;   // it owns the names
+    uint64_t *fingerprints; // by that list
+    size_t held;            // bytes
+    bool is_read;           // false: WATCH has failed, which the client may have ignored
+    bool is_over_quota;     // WATCH has answered OK without reading, and EXEC fails
     bool has_changed;
-    bool has_second_key;
+    bool breaks_rule; // KEYS_RULE
     uint8_t database;
-    size_t size;
-    uint8_t name[];
 };
 
-// Which keys a command names.
-enum { NAMES_WATCHED = 1, NAMES_OTHER = 2 };
+// Which keys a command names. A related key has the hash tag of the watched ones.
+enum { NAMES_WATCHED = 1, NAMES_RELATED = 2, NAMES_OTHER = 4 };
 
 static unsigned keys_named(const struct session *session, const struct command *command,
                            const struct resp_args *args)
@@ -39,10 +40,13 @@ static unsigned keys_named(const struct session *session, const struct command *
     unsigned named = 0;
 
     for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
-        bool is_same = session->scope.database == watch->database &&
-                       slice_equal(args->items[i], slice_of(watch->name, watch->size));
-
-        named |= is_same ? NAMES_WATCHED : NAMES_OTHER;
+        if (session->scope.database != watch->database ||
+            !slice_equal(group_tag(args->items[i]), group_tag(watch->list.keys[0])))
+            named |= NAMES_OTHER;
+        else if (key_list_find(watch->list, args->items[i]) == watch->list.count)
+            named |= NAMES_RELATED;
+        else
+            named |= NAMES_WATCHED;
     }
     return named;
 }
@@ -53,62 +57,133 @@ static unsigned keys_of_task(const struct task *task)
                       &(struct resp_args){.items = task->args, .count = task->count});
 }
 
+static struct key_list list_of_task(struct task *task)
+{
+    struct buffer keys = {0};
+
+    keys_collect(task, &(struct resp_args){.items = task->args, .count = task->count}, &keys);
+    return key_list_make(task, &keys);
+}
+
+// Adds the watched keys to a list. Returns false if the result breaks KEYS_RULE.
+static bool list_join(struct task *task, struct key_list *list)
+{
+    const struct key_list *watched = &task->session->watch->list;
+    struct buffer keys = {0};
+
+    buffer_add(&keys, list->keys, list->count * sizeof *list->keys);
+    buffer_add(&keys, watched->keys, watched->count * sizeof *list->keys);
+    *list = key_list_make(task, &keys);
+    return list->count == 1 ||
+           (list->count <= ATOMIC_KEYS_MAX && !lock_set_obstacle(task->session, *list));
+}
+
 static void refuse(struct task *task, const char *why)
 {
     say_refused(task, "NOTSUPPORTED", why);
 }
 
-// The job gets a copy of the name, because a pipelined UNWATCH can end the watch during a read.
-static void job_start(struct task *task, atomic_run *run)
+static bool is_watched(const struct task *task, struct slice key)
 {
-    const struct watched_key *watch = task->session->watch;
-    void *name = memcpy(arena_alloc(&task->arena, watch->size + 1), watch->name, watch->size);
+    struct key_list list = task->session->watch->list;
 
-    task->scope.database = watch->database;
+    return task->command->start == watched_watch || key_list_find(list, key) < list.count;
+}
+
+static void job_start(struct task *task, struct key_list list, atomic_run *run)
+{
+    task->scope.database = task->session->watch->database;
     atomic_start(task, &(struct atomic_job){.run = run,
                                             .give_up = refuse,
                                             .is_3 = task->session->is_3,
-                                            .is_watched = true,
-                                            .key = slice_of(name, watch->size)});
+                                            .is_watched = is_watched,
+                                            .list = list});
+}
+
+// Whether a run has found one of its keys changed since WATCH.
+static bool finds_change(const struct watched_key *watch, const struct draft *first)
+{
+    for (uint32_t i = 0; i < first->list.count; i++) {
+        uint32_t at = key_list_find(watch->list, first->list.keys[i]);
+
+        if (at < watch->list.count && watch->fingerprints[at] != first->drafts[i]->fingerprint)
+            return true;
+    }
+    return false;
 }
 
 // ---- WATCH and UNWATCH --------------------------------------------------------------------------
 
 void watched_key_forget(struct session *session)
 {
-    free(session->watch);
+    struct watched_key *watch = session->watch;
+
+    if (!watch)
+        return;
+    session->all->held -= watch->held;
+    for (uint32_t i = 0; i < watch->list.count; i++)
+        free((void *)(uintptr_t)watch->list.keys[i].data);
+    free(watch->list.keys);
+    free(watch->fingerprints);
+    free(watch);
     session->watch = NULL;
 }
 
-// The new key replaces one whose WATCH has failed, but the next EXEC still answers nil.
-// A name that is too long is not copied, because its WATCH is about to fail.
-static void key_remember(struct session *session, struct slice name)
+// The new keys replace those of a WATCH that has failed, but the next EXEC still answers nil.
+static void watch_begin(struct session *session)
 {
-    size_t size = name.size > GROUP_SIZE_MAX ? 0 : name.size;
-    struct watched_key *watch = memory_new(sizeof *watch + size);
+    bool has_failed = session->watch;
 
-    watch->has_changed = session->watch;
-    watch->database = session->scope.database;
-    watch->size = size;
-    memcpy(watch->name, name.data, size);
-    free(session->watch);
-    session->watch = watch;
+    watched_key_forget(session);
+    session->watch = memory_new(sizeof *session->watch);
+    session->watch->has_changed = has_failed;
+    session->watch->database = session->scope.database;
+}
+
+static void key_remember(struct watched_key *watch, const struct draft *draft)
+{
+    struct slice key = draft->key, *keys = watch->list.keys;
+    uint32_t at = watch->list.count++;
+
+    for (; at > 0 && slice_compare(keys[at - 1], key) > 0; at--) {
+        keys[at] = keys[at - 1];
+        watch->fingerprints[at] = watch->fingerprints[at - 1];
+    }
+    keys[at] = slice_of(memcpy(memory_new(key.size + 1), key.data, key.size), key.size);
+    watch->fingerprints[at] = draft->fingerprint;
+    watch->held += key.size + sizeof key;
 }
 
 static bool run_watch(struct task *task, struct draft *draft, struct resp_out out)
 {
-    task->session->watch->fingerprint = draft->fingerprint;
-    task->session->watch->is_read = true;
+    struct watched_key *watch = task->session->watch;
+    size_t count = watch->list.count + draft->list.count, held = watch->held;
+
+    watch->list.keys = memory_grow(watch->list.keys, count * sizeof *watch->list.keys);
+    watch->fingerprints = memory_grow(watch->fingerprints, count * sizeof *watch->fingerprints);
+    for (uint32_t i = 0; i < draft->list.count; i++) {
+        if (key_list_find(watch->list, draft->list.keys[i]) == watch->list.count)
+            key_remember(watch, draft->drafts[i]);
+    }
+    task->session->all->held += watch->held - held;
+    watch->is_read = true;
     resp_simple(out, "OK");
     return false;
 }
 
-static void watch_admit(struct task *task)
+static void watch_admit(struct task *task, struct key_list list)
 {
     struct session *session = task->session;
     const struct session_calls *calls = session->all->calls;
     const char *why;
 
+    session->watch->is_read = false;
+    for (uint32_t i = 0; i < list.count; i++) {
+        if (!task_authorize(task, list.keys[i], ACCESS_READ, 0))
+            return;
+    }
+    if (!atomic_is_enabled(task))
+        return;
     if (calls->quota_refusal &&
         calls->quota_refusal(session->client, database_bucket(task->scope.database), false, &why)) {
         session->watch->is_over_quota = true;
@@ -116,26 +191,32 @@ static void watch_admit(struct task *task)
         return;
     }
     task->is_admitted = true;
-    job_start(task, run_watch);
+    job_start(task, list, run_watch);
 }
 
-// A second key or an exceeded rate quota is refused only in the block. After an error from WATCH,
+// Only the block fails for unrelated keys or an exceeded rate quota. After an error from WATCH,
 // redis-py would return the connection to its pool without UNWATCH.
 void watched_watch(struct task *task)
 {
     struct session *session = task->session;
+    struct key_list list = list_of_task(task), all = list;
+    struct watched_key *watch = session->watch;
 
     if (session->multi != MULTI_NONE) {
         say_error(task, "ERR WATCH inside MULTI is not allowed");
         return;
     }
-    if (!session->watch || !(session->watch->is_read || session->watch->is_over_quota))
-        key_remember(session, task->args[1]);
-    session->watch->has_second_key |= keys_of_task(task) != NAMES_WATCHED;
-    if (session->watch->is_read || session->watch->is_over_quota)
+    if (!watch || !(watch->is_read || watch->is_over_quota))
+        watch_begin(session);
+    watch = session->watch;
+    watch->breaks_rule |= watch->database != session->scope.database || !list_join(task, &all);
+    if (watch->breaks_rule)
+        list.count = 1;
+    if (watch->is_over_quota ||
+        (watch->is_read && (watch->breaks_rule || all.count == watch->list.count)))
         say_ok(task);
-    else if (task_authorize(task, task->args[1], ACCESS_READ, 0) && atomic_is_enabled(task))
-        watch_admit(task);
+    else
+        watch_admit(task, list);
 }
 
 void watched_unwatch(struct task *task)
@@ -151,7 +232,7 @@ static bool run_read(struct task *task, struct draft *draft, struct resp_out out
     struct watched_key *watch = task->session->watch;
 
     if (watch)
-        watch->has_changed |= draft->fingerprint != watch->fingerprint;
+        watch->has_changed |= finds_change(watch, draft);
     buffer_add_slice(out.to, draft_run(draft, task->args, task->count));
     return false;
 }
@@ -165,12 +246,12 @@ bool watched_read_start(struct task *task)
         !draft_accepts(task->command))
         return false;
     named = keys_of_task(task);
-    if (named == (NAMES_WATCHED | NAMES_OTHER) && task->scope.r != LEVEL_ALL)
+    if (named & NAMES_WATCHED && named != NAMES_WATCHED && task->scope.r != LEVEL_ALL)
         task->scope.r = task->scope.pr = LEVEL_QUORUM;
     if (named != NAMES_WATCHED)
         return false;
     task_keep_args(task);
-    job_start(task, run_read);
+    job_start(task, list_of_task(task), run_read); // UNWATCH may free the names meanwhile
     return true;
 }
 
@@ -181,13 +262,13 @@ bool watched_block_accepts(const struct session *session, const struct command *
 {
     if (!session->watch->is_read || command->start == watched_unwatch)
         return true;
-    return !session->watch->has_second_key && draft_accepts(command) &&
+    return !session->watch->breaks_rule && draft_accepts(command) &&
            !(keys_named(session, command, args) & NAMES_OTHER);
 }
 
 static void refuse_block(struct task *task)
 {
-    refuse(task, ONE_KEY_ONLY);
+    refuse(task, KEYS_RULE);
 }
 
 const struct command command_unwatchable = {.name = "watch", .start = refuse_block};
@@ -196,24 +277,26 @@ static bool run_block(struct task *task, struct draft *draft, struct resp_out ou
 {
     const struct watched_key *watch = task->session->watch;
 
-    if (draft->fingerprint == watch->fingerprint)
+    if (!finds_change(watch, draft))
         return watch->block(task, draft, out);
     resp_null_array(out);
     return false;
 }
 
-void watched_block_start(struct task *task, atomic_run *block)
+void watched_block_start(struct task *task, struct key_list list, atomic_run *block)
 {
     struct watched_key *watch = task->session->watch;
 
     watch->block = block;
-    if (watch->has_second_key) {
+    if (list.count > 1 || (list.count && !is_watched(task, list.keys[0])))
+        key_list_authorize(task, &list);
+    if (watch->breaks_rule || (watch->is_read && !list_join(task, &list))) {
         refuse_block(task);
     } else if (watch->is_over_quota) {
         say_error(task, "TRYAGAIN WATCH exceeded the bucket's rate quota; nothing was done; retry "
                         "with backoff");
     } else if (watch->is_read && !watch->has_changed) {
-        job_start(task, run_block);
+        job_start(task, list, run_block);
     } else {
         resp_null_array(task_out(task));
         task_done(task);

@@ -5,7 +5,8 @@
 
 #include "node/resp/script/atomic.h"
 
-// Runs the queued commands with `block` if the watched key is unchanged, and answers nil otherwise.
-void watched_block_start(struct task *task, atomic_run *block);
+// Runs the queued commands with `block` if the watched keys are unchanged, and answers nil
+// otherwise. `list` has the keys of those commands.
+void watched_block_start(struct task *task, struct key_list list, atomic_run *block);
 
 #endif

@@ -30,7 +30,9 @@ SOON_HAS='0 written' soon 0 "${from[@]}"
         'EXPIRE members 7000' 'RPUSH queue a' 'ZADD ranks 1.5 a -inf b' 'SELECT 3' 'SET other 3'
 } | at "$theirs" >/dev/null
 
+at "$theirs" <<<$'MULTI\nEXEC' >/dev/null
 says 0 "${from[@]}" --dry-run --prefix oth
+has 'MULTI is in use'
 has "create	\$redis.3	other"
 lacking=$(grep 'quorate lacks' <<<"$out" | grep -o '[^ ]* ([0-9]*)' | sort | xargs)
 [ "$lacking" = 'rpush (1)' ] || fail "the dry run lists as lacking: $lacking"

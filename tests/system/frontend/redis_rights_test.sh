@@ -15,7 +15,7 @@ cd "${TMPDIR:?}" || exit 1
 table='
 nothing auth both both, hello 2 AUTH both both, reset, quit, post, host:
 login asking, client id, cluster slots, command count, config get save, discard, echo x, exec, info
-login multi, unwatch, ping, readonly, readwrite, select 0, time, quorate level one
+login multi, unwatch, ping, readonly, readwrite, role, select 0, time, quorate level one
 read dbsize, keys *, scan 0, exists t, touch t, type t, ttl t, pttl t, expiretime t, pexpiretime t
 read get t, mget t, getrange t 0 -1, substr t 0 -1, strlen t, quorate get t
 read hexists h f, hget h f, hgetall h, hkeys h, hlen h, hmget h f, hscan h 0, hstrlen h f, hvals h

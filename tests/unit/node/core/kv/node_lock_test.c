@@ -203,6 +203,51 @@ static void test_waiters_do_not_keep_the_holder_out(void **state)
     ask_ok(world, holder, last);
 }
 
+// Asks for the lock set 7, on the keys a and b.
+static uint64_t set_acquire(struct world *world, uint32_t node)
+{
+    uint64_t seed = node_topology(host_node(world_node(world, node)->sim, node))->seed;
+    uint8_t hashes[2][sizeof(uint64_t)];
+    struct request request;
+    struct key key;
+
+    for (int i = 1; i >= 0; i--) {
+        request = locked(typed_request(METHOD_GET, i ? "b" : "a", ""), 7, false);
+        assert_int_equal(key_make(seed, 1, request.bucket, request.key, &key), 0);
+        bytes_put_u64(hashes[i], key.low);
+    }
+    request.lock.is_bare = request.lock.is_set = true;
+    request.write.value = slice_of(hashes, sizeof hashes);
+    return world_request(world, node, &request);
+}
+
+static void test_lock_set_lasts_while_any_key_is_used(void **state)
+{
+    struct world *world = *state;
+    uint32_t holder = owner(world, 1), other = owner(world, 2);
+    struct request plain;
+    uint64_t ticket;
+
+    ask_ok(world, other, locked(typed_put("b", "", "1"), 8, false));
+    ticket = set_acquire(world, holder);
+    world_run(world, MOMENT_US);
+    assert_false(world_reply(world, ticket).came);
+    ask_ok(world, other, locked(typed_put("b", "", "2"), 8, true));
+    assert_int_equal(world_wait(world, ticket).err, 0);
+    ask_ok(world, holder, locked(typed_put("b", "", "3"), 7, true));
+    plain = typed_put("b", "", "4");
+    plain.timeout_ms = 10000;
+    ticket = world_request(world, other, &plain);
+    for (int i = 0; i < 30; i++) {
+        ask_ok(world, holder, locked(typed_put("a", "", "x"), 7, true));
+        world_run(world, MOMENT_US);
+    }
+    assert_false(world_reply(world, ticket).came);
+    world_run(world, 6 * MOMENT_US);
+    assert_true(world_reply(world, ticket).came);
+    assert_int_equal(world_reply(world, ticket).err, 0);
+}
+
 static void test_crash_of_holder_releases(void **state)
 {
     struct world *world = *state;
@@ -572,6 +617,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_waiters_do_not_keep_the_holder_out, begin, end),
         cmocka_unit_test_setup_teardown(test_crash_of_holder_releases, begin, end),
+        cmocka_unit_test_setup_teardown(test_lock_set_lasts_while_any_key_is_used, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_passes_on_before_acknowledgement, begin, end),
         cmocka_unit_test_setup_teardown(test_one_deadline_for_a_command, begin, end),
         cmocka_unit_test_setup_teardown(test_expired_value_is_not_revived, begin, end),

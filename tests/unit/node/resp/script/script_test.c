@@ -90,7 +90,7 @@ static void a_script_that_fails_has_no_effect(void **state)
         {"redis.pcall('del', KEYS[1], 'other')", ONE_KEY},
         {"pcall(redis.call, 'rename', KEYS[1], 'other')", ONE_KEY},
         {"redis.call('copy', KEYS[1], 'other')", ONE_KEY},
-        {"redis.call('keys', '*')", "only one key"},
+        {"redis.call('keys', '*')", "only its KEYS"},
         {"redis.call('select', 1)", "not allowed from script"},
         {"redis.call('watch', KEYS[1])", "not allowed from script: 'watch'"},
         {"redis.call('lpush', KEYS[1], 1)", "Unknown Redis command called from script: 'lpush'"},
@@ -386,6 +386,120 @@ static void a_watched_block_with_a_second_key_writes_nothing(void **state)
     }
 }
 
+// ---- several keys -------------------------------------------------------------------------------
+
+#define TAGGED_BLOCK "MULTI\nSET {t}a 1\nSET {t}b 1\nSET {t}c 1\nEXEC\n"
+#define ON_TWO(lua)  "EVAL \"" lua "\" 2 {t}a {t}b\n"
+
+// Runs the commands until so many of their writes have been answered, and the next one waits.
+static void run_to_write(const char *commands, int writes)
+{
+    store.holds = true;
+    say("%s", commands);
+    for (;;) {
+        assert_int_equal(store.held_count, 1);
+        if (method_writes(store.held[0].request.method) && writes-- == 0)
+            return;
+        typed_store_release(&store, 0);
+        session_work(&store.session);
+    }
+}
+
+static const char *fail_write(int err)
+{
+    store.fails = err;
+    typed_store_release(&store, 0);
+    store.fails = 0;
+    session_resume(&store.session);
+    release_all();
+    return typed_store_heard(&store);
+}
+
+static void a_fault_ends_a_tagged_block(void **state)
+{
+    (void)state;
+    run_to_write(TAGGED_BLOCK, 0);
+    assert_string_equal(fail_write(ERR_UNAVAILABLE), "-CLUSTERDOWN the test says so\r\n");
+    assert_int_equal(store.count, 0);
+    run_to_write(TAGGED_BLOCK, 1);
+    assert_string_equal(fail_write(ERR_UNAVAILABLE),
+                        "-ERR INCOMPLETE 'exec' may have been applied in part: its command 2 of 3 "
+                        "('set') failed (UNAVAILABLE), and no later one has run\r\n");
+    assert_int_equal(store.count, 1);
+    say("SETRANGE {t}a 70000 x\n");
+    store.holds = true;
+    say("MULTI\nGET {t}a\nSET {t}b 1\nSET {t}c 1\nEXEC\n");
+    typed_store_release(&store, 0);
+    session_work(&store.session);
+    assert_true(store.output.size > 70000); // a long answer is not held back
+    store.output.size = 0;
+    assert_string_equal(fail_write(ERR_UNAVAILABLE),
+                        "-CLUSTERDOWN the test says so\r\n-ERR not run\r\n");
+}
+
+static void a_block_that_has_written_waits_out_an_overload(void **state)
+{
+    (void)state;
+    run_to_write(TAGGED_BLOCK, 1);
+    assert_string_equal(fail_write(ERR_OVERLOADED), "*3\r\n+OK\r\n+OK\r\n+OK\r\n");
+}
+
+static void blocks_without_isolation_are_counted_or_refused(void **state)
+{
+    static const char *const rows[][2] = {{"INCR a\nINCR b", "hash tag"},
+                                          {"MSET c 1 d 1", "hash tag"},
+                                          {"INCR {t}a\nSELECT 0\nINCR {t}b", "'select'"},
+                                          {"INCR {t}a\nDBSIZE", "'dbsize'"},
+                                          {"INCR {t}a\nMGET {t}a {t}b", "release 0.5"}};
+
+    (void)state;
+    say(TAGGED_BLOCK "MULTI\nINCR a\nPING\nEXEC\nMULTI\nDBSIZE\nEXEC\nMULTI\nEXEC\nMSET a 1 b 1\n");
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        uint64_t generation = store.generation;
+
+        store.has_old_member = strstr(rows[i][1], "release");
+        store.all.requires_isolation = true;
+        assert_has(say("MULTI\n%s\nEXEC\n", rows[i][0]), rows[i][1]);
+        assert_int_equal(store.generation, generation);
+        store.all.requires_isolation = false;
+        assert_null(strchr(say("MULTI\n%s\nEXEC\n", rows[i][0]), '-'));
+        assert_int_equal(store.all.unisolated, i + 1);
+    }
+}
+
+static void a_later_key_may_expire_during_the_commit(void **state)
+{
+    (void)state;
+    say("SET {t}b old PX 50\n");
+    run_to_write(ON_TWO("redis.call('incr', KEYS[1]) return redis.call('getset', KEYS[2], 'new')"),
+                 1);
+    store.all.expiry_ms = store.all.now_ms += 100;
+    release_all();
+    assert_string_equal(typed_store_heard(&store), "$3\r\nold\r\n");
+    assert_string_equal(say("MGET {t}a {t}b\n"), "*2\r\n$1\r\n1\r\n$3\r\nnew\r\n");
+}
+
+static void a_conflict_on_a_later_key_is_incomplete(void **state)
+{
+    (void)state;
+    say("SET {t}a v\n");
+    run_to_write(ON_TWO("redis.call('rename', KEYS[1], KEYS[2])"), 1);
+    assert_has(fail_write(ERR_CONFLICT), "-ERR INCOMPLETE");
+    assert_string_equal(say("MGET {t}a {t}b\n"), "*2\r\n$1\r\nv\r\n$1\r\nv\r\n");
+}
+
+static void only_permitted_and_declared_keys_are_used(void **state)
+{
+    (void)state;
+    assert_has(say(ON_TWO(SET_FIRST "redis.call('get', '{t}c')")), ONE_KEY);
+    store.denied = "{t}b";
+    assert_has(say(ON_TWO(SET_FIRST "redis.call('get', KEYS[2])")), "NOPERM");
+    assert_has(say("MSET {t}a 1 {t}b 1\n"), "NOPERM");
+    assert_has(say("WATCH {t}a {t}b\nUNWATCH\n"), "NOPERM");
+    assert_int_equal(store.count, 0);
+    assert_string_equal(say(ON_TWO(SET_FIRST "return 1")), ":1\r\n");
+}
+
 // ---- refusals -----------------------------------------------------------------------------------
 
 static void refusals_are_counted_in_a_bounded_table(void **state)
@@ -542,6 +656,12 @@ int main(void)
         TEST(a_stale_read_fails_the_watch),
         TEST(nothing_commits_after_a_failed_watch),
         TEST(a_watched_block_with_a_second_key_writes_nothing),
+        TEST(a_fault_ends_a_tagged_block),
+        TEST(a_block_that_has_written_waits_out_an_overload),
+        TEST(blocks_without_isolation_are_counted_or_refused),
+        TEST(a_later_key_may_expire_during_the_commit),
+        TEST(a_conflict_on_a_later_key_is_incomplete),
+        TEST(only_permitted_and_declared_keys_are_used),
         TEST(refusals_are_counted_in_a_bounded_table),
         TEST(only_the_fields_that_a_script_uses_are_read),
         TEST(a_block_beyond_the_limits_runs_command_by_command),

@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Clients at three nodes contend for keys with one hash tag, and none sees part of a write. Blocks on
+# unrelated keys are counted, logged or refused. ROUNDS sets the number of requests of each client.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+need redis-cli
+# shellcheck source=tests/lib/redis_nodes.sh
+. tests/lib/redis_nodes.sh
+rounds=${ROUNDS:-60}
+
+# at NODE COMMANDS: they are separated by semicolons. Prints a line for each reply with data.
+at() {
+    tr ';' '\n' <<<"$2" | redis-cli -u "${redis_urls[$1]}" --csv | grep -vx '"OK"\|"QUEUED"'
+}
+
+# Each write moves an amount between two keys or sets both, so that their sum stays 0.
+move="redis.call('incr', KEYS[1]) redis.call('decr', KEYS[2])"
+add="EVAL \"return redis.call('incrby', KEYS[1], ARGV[1])\" 1"
+writers=('MULTI;INCR {t}a;DECR {t}b;EXEC' 'MSET {t}b -@ {t}a @' "EVAL \"$move\" 2 {t}b {t}a"
+    "MULTI;$add {t}b @;$add {t}a -@;EXEC" 'WATCH {t}a {t}c;MULTI;SET {t}a @;SET {t}b -@;EXEC'
+    'MULTI;RENAME {t}a {t}c;RENAME {t}b {t}a;RENAME {t}c {t}b;EXEC')
+readers=('MGET {t}a {t}b' 'MULTI;GET {t}b;GET {t}a;EXEC'
+    "EVAL_RO \"return redis.call('mget', unpack(KEYS))\" 2 {t}a {t}b")
+
+clients=()
+client() { # NODE COMMANDS FILE
+    at "$1" "$(for ((i = 1; i <= rounds; i++)); do echo "${2//@/$i}"; done)" >"$TMPDIR/$3.${#clients[@]}" &
+    clients+=($!)
+}
+
+at 1 'MSET {t}a 0 {t}b 0'
+for i in "${!writers[@]}"; do client $((i % 3 + 1)) "${writers[i]}" written; done
+for n in 1 2 3; do
+    for reader in "${readers[@]}"; do client $n "$reader" read; done
+done
+wait "${clients[@]}"
+! grep -m 3 ERROR "$TMPDIR"/{written,read}.* || fail 'requests have failed'
+whole=$(cat "$TMPDIR"/read.* | tr -d '"' | awk -F, '/^[-0-9]+,[-0-9]+$/ && $1 + $2 == 0' | wc -l)
+((whole == 9 * rounds)) || fail "only $whole of $((9 * rounds)) reads saw whole writes"
+(($(sort -u "$TMPDIR"/read.* | wc -l) > 3)) || fail 'the reads did not overlap the writes'
+
+unrelated='MULTI;INCR a;INCR b;EXEC'
+[ "$(at 1 "$unrelated;$unrelated")" = $'1,1\n2,2' ] || fail 'a block on unrelated keys does not run'
+at 1 'INFO stats' | grep -q 'unisolated_blocks:2\b' || fail 'these blocks are not counted'
+[ "$(grep -c 'without isolation' "$TMPDIR/n1.log")" = 1 ] || fail 'the first one is not logged once'
+
+node_stop 1
+node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only yes
+node_ready 1
+[[ $(at 1 "$unrelated") = *NOTSUPPORTED*'hash tag'* ]] || fail 'the setting does not refuse it'
+[ "$(at 2 'MGET a b')" = '"2","2"' ] || fail 'the refused block has written'
+
+# A tagged block needs no more replicas than its commands do.
+node_stop 1 2
+out=$(at 3 'QUORATE LEVEL one one;MULTI;SET {t}a 7;SET {t}b 8;EXEC;MSET {t}b 9 {t}c 9;MGET {t}a {t}b')
+[ "$out" = $'"OK","OK"\n"7","9"' ] || fail "without a majority: $out"
+node_stop 3
+[ "$failures" = 0 ]
