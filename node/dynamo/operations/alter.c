@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/fence.h"
 #include "node/dynamo/operations/lease.h"
 
@@ -13,7 +14,8 @@ static void altered(struct operation *op, void *what, const struct dynamo_answer
     struct alteration *alteration = what;
 
     operation_forget_table(op, alteration->name);
-    if (answer->err == ERR_PRECONDITION) {
+    // After a timeout, another attempt could undo the client's next change.
+    if (answer->err == ERR_PRECONDITION && !deadline_has_passed(op)) {
         alter(op, alteration);
         return;
     }

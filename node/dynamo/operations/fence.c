@@ -9,8 +9,10 @@
 #include <inttypes.h>
 
 enum {
-    WINDOW = 256,   // requests in flight
-    PASSES_MAX = 20 // over the remaining shards, one per tick
+    WINDOW = 256,       // requests in flight
+    PATIENCE_MS = 7000, // leaves time to report a failure before the deadline
+    PASSES_MIN = 2,     // a shard with writes in flight refuses the first
+    PASSES_MAX = 20     // over the remaining shards, one per tick
 };
 
 struct probe {
@@ -103,7 +105,7 @@ static void pass_begin(struct operation *op, struct fence *fence)
 {
     const struct topology *topology = op->dynamo->is_ending ? NULL : dynamo_topology(op->store);
 
-    if (!topology || fence->passes++ == PASSES_MAX) {
+    if (!topology || fence->passes++ >= (op->age_ms < PATIENCE_MS ? PASSES_MAX : PASSES_MIN)) {
         op->why = arena_text(&op->arena,
                              "UNAVAILABLE The table was not changed, because %" PRIu32
                              " shards did not confirm the change. Every shard needs a majority of "

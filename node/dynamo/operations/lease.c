@@ -12,6 +12,7 @@
 
 enum {
     ABANDONED_MS = 20000, // after which the node that revoked a lease is presumed to have given up
+    SHARD_MS = 5,         // is added to that for each shard that it has to fence
     VERIFICATIONS_MAX = 3 // then a write does without a premise, so changing terms cannot starve it
 };
 
@@ -72,10 +73,11 @@ struct slice lease_state(const struct table *table)
 static bool is_being_changed(const struct operation *op, const struct table *table)
 {
     const struct json *revoked = json_member(table->record, REVOKED_MS);
+    uint64_t limit_ms = ABANDONED_MS + (uint64_t)SHARD_MS * dynamo_topology(op->store)->shards;
     int64_t ms;
 
-    return revoked && json_to_integer(revoked, &ms) && (uint64_t)ms + ABANDONED_MS > op->now_ms &&
-           (uint64_t)ms < op->now_ms + ABANDONED_MS;
+    return revoked && json_to_integer(revoked, &ms) && (uint64_t)ms + limit_ms > op->now_ms &&
+           (uint64_t)ms < op->now_ms + limit_ms;
 }
 
 void lease_upkeep(struct operation *op, const struct table *table, struct slice token)

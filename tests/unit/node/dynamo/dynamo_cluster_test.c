@@ -199,6 +199,30 @@ static int cluster_end(void **state)
     return 0;
 }
 
+// ---- rounds -------------------------------------------------------------------------------------
+
+// Another node needs one more round trip for each step that it forwards to the leader.
+static void writes_take_two_rounds_and_transactions_eight(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1, true, ROUND_US);
+    succeed(leader, "TransactWriteItems", put_both); // caches the description and bucket properties
+    succeed(other, "TransactWriteItems", put_both);
+    pass(10 * SECOND);
+    assert_int_equal(succeed(leader, "PutItem", PUT("a")), 2);
+    assert_int_equal(succeed(leader, "UpdateItem", ADD("a")), 2);
+    assert_int_equal(succeed(leader, "TransactWriteItems", add_to_both), 8);
+    assert_int_equal(succeed(other, "PutItem", PUT("a")), 2 + 1);
+    assert_int_equal(succeed(other, "UpdateItem", ADD("a")), 2 + 1);
+    assert_int_equal(succeed(other, "TransactWriteItems", add_to_both), 8 + 4);
+    succeed(leader, "UpdateTable", create_index);
+    succeed(leader, "PutItem", PUT("a"));
+    pass(10 * SECOND);
+    assert_int_equal(succeed(leader, "UpdateItem", ADD("a")), 2);
+    assert_int_equal(succeed(leader, "PutItem", PUT("a")), 2 + 3);
+    assert_int_equal(succeed(leader, "PutItem", PUT("new")), 2 + 5);
+}
+
 // ---- changes of a table -------------------------------------------------------------------------
 
 static const char *const writes[][2] = {
@@ -234,6 +258,34 @@ static void cached_descriptions_do_not_miss_a_new_index(void **state)
     succeed(other, "TransactWriteItems", put_both);
     succeed(third, "PutItem", PUT("c"));
     assert_says(begin(leader, "Scan", TABLE ",'IndexName':'byG'}"), "\"Count\":3");
+}
+
+// The leader still believes in its term and in the description.
+static void a_paused_leader_does_not_write_to_a_deleted_table(void **state)
+{
+    struct call *late;
+
+    (void)state;
+    cluster_begin(3, 1, true, 1000);
+    succeed(leader, "PutItem", PUT("a"));
+    host_pause(sim, leader);
+    late = begin(leader, "PutItem", PUT("a"));
+    succeed(other, "DeleteTable", TABLE "}");
+    host_resume(sim, leader);
+    assert_int_not_equal(await(late)->status, 200);
+    pass(5 * SECOND);
+    assert_says(begin(leader, "PutItem", PUT("a")), "ResourceNotFound");
+}
+
+// There are more shards than fences in flight, and than idle terms that a node keeps.
+static void a_change_reaches_many_shards(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1024, true, 1000);
+    succeed(other, "TransactWriteItems", put_both);
+    succeed(leader, "DeleteTable", TABLE "}");
+    pass(SECOND);
+    assert_says(begin(other, "PutItem", PUT("a")), "ResourceNotFound");
 }
 
 // The backfill would miss a write that is decided but not applied.
@@ -311,8 +363,11 @@ static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(a_table_is_replaced_while_a_node_is_down),
+    const struct CMUnitTest tests[] = {TEST(writes_take_two_rounds_and_transactions_eight),
+                                       TEST(a_table_is_replaced_while_a_node_is_down),
                                        TEST(cached_descriptions_do_not_miss_a_new_index),
+                                       TEST(a_paused_leader_does_not_write_to_a_deleted_table),
+                                       TEST(a_change_reaches_many_shards),
                                        TEST(a_change_fails_while_a_write_is_stuck),
                                        TEST(a_transaction_that_waits_meets_its_deadline),
                                        TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
