@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/fence.h"
 #include "node/dynamo/operations/lease.h"
@@ -29,11 +30,32 @@ static const char ALTERED[] = "Altered";
 static const char INDEX_CHANGE[] = TABLE_INDEX_CHANGE;
 static const char RENEWAL[] = "Renewal";
 
+// An INDEX_CHANGE begins with the ID of the last change that may have created an index.
+static struct slice index_creation(const struct table *table)
+{
+    struct slice id = json_member_text(table->record, INDEX_CHANGE);
+
+    return id.size < TEXT_ID_SIZE ? slice_of_text("0000000000000000")
+                                  : slice_of(id.data, TEXT_ID_SIZE);
+}
+
+static struct slice change_id(struct operation *op, const struct table *old)
+{
+    const struct json *updates = json_member(op->request, "GlobalSecondaryIndexUpdates");
+    uint64_t creation = 0;
+    bool keeps_creation = updates && text_read_id(index_creation(old), &creation) == 0;
+
+    for (const struct json *one = updates ? updates->first : NULL; one; one = one->next)
+        keeps_creation &= !json_member(one, "Create");
+    return slice_of_text(arena_text(&op->arena, "\"%016" PRIx64 "%016" PRIx64 "\"",
+                                    keeps_creation ? creation : op->random, op->random));
+}
+
 // Marks a change that jobs must follow with a number that identifies it.
-static struct slice marked(struct operation *op, const struct buffer *text)
+static struct slice marked(struct operation *op, const struct table *old, const struct buffer *text)
 {
     struct slice now = slice_of_text(arena_text(&op->arena, "%" PRIu64, op->now_ms));
-    struct slice id = slice_of_text(arena_text(&op->arena, "\"%016" PRIx64 "\"", op->random));
+    struct slice id = change_id(op, old);
     struct json_change changes[] = {{RENEWAL, id}, {ALTERED, now}};
     struct slice copy = arena_copy(&op->arena, buffer_slice(text));
     bool of_indexes = json_member(op->request, "GlobalSecondaryIndexUpdates");
@@ -115,7 +137,7 @@ static void alter_put(struct operation *op, struct alteration *alteration, struc
     struct table old = alteration->table;
 
     alteration->token = arena_copy(&op->arena, token);
-    alteration->text = text->size ? marked(op, text) : (struct slice){0};
+    alteration->text = text->size ? marked(op, &old, text) : (struct slice){0};
     if (text->size && table_parse(&op->arena, alteration->text, &alteration->table))
         altered(op, alteration, &(struct dynamo_answer){.err = ERR_INTERNAL});
     else if (lease_state(&old).size && (!text->size || alteration->table.version != old.version))
@@ -177,6 +199,17 @@ bool alter_same_upkeep(const struct table *a, const struct table *b)
 {
     return alter_same_indexes(a, b) && slice_equal(alter_renewal(a), alter_renewal(b)) &&
            slice_equal(a->time_to_live, b->time_to_live);
+}
+
+bool alter_affects_items(const struct table *old, const struct table *now)
+{
+    for (uint32_t i = 0; i < now->index_count; i++) {
+        if (!table_index(old, now->indexes[i].name)) // release 0.2 does not mark a creation
+            return true;
+    }
+    return !slice_equal(index_creation(old), index_creation(now)) ||
+           !slice_equal(old->time_to_live, now->time_to_live) ||
+           (alter_renewal(now).size && !slice_equal(alter_renewal(old), alter_renewal(now)));
 }
 
 uint64_t alter_index_time(const struct table *table)

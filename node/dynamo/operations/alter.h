@@ -33,6 +33,9 @@ bool alter_same_indexes(const struct table *a, const struct table *b);
 // The same, and the TTL setting has not changed either: items need the same entries and expiry.
 bool alter_same_upkeep(const struct table *a, const struct table *b);
 
+// Whether an item that was written under `old` may lack an index entry or have the wrong expiry.
+bool alter_affects_items(const struct table *old, const struct table *now);
+
 // When a client last changed the indexes, in milliseconds since 1970.
 uint64_t alter_index_time(const struct table *table);
 

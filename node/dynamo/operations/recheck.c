@@ -41,7 +41,7 @@ static void renew(struct operation *op, struct write *write, struct known *known
 static bool needs_renewal(const struct write *write, const struct table *now)
 {
     return write->is_stored && write->kind != WRITE_DELETE &&
-           (write->is_contended || !alter_same_upkeep(now, write->table));
+           (write->is_contended || alter_affects_items(write->table, now));
 }
 
 static void described(struct operation *op, void *what, struct known *known, int err)

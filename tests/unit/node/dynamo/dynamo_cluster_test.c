@@ -195,6 +195,7 @@ static int cluster_end(void **state)
     sim_free(sim);
     frontend_free(frontend);
     arena_done(&arena);
+    calls = 0;
     loses_applies = false;
     return 0;
 }
@@ -216,8 +217,8 @@ static void writes_take_two_rounds_and_transactions_eight(void **state)
     assert_int_equal(succeed(other, "UpdateItem", ADD("a")), 2 + 1);
     assert_int_equal(succeed(other, "TransactWriteItems", add_to_both), 8 + 4);
     succeed(leader, "UpdateTable", create_index);
-    succeed(leader, "PutItem", PUT("a"));
     pass(10 * SECOND);
+    succeed(leader, "PutItem", PUT("a"));
     assert_int_equal(succeed(leader, "UpdateItem", ADD("a")), 2);
     assert_int_equal(succeed(leader, "PutItem", PUT("a")), 2 + 3);
     assert_int_equal(succeed(leader, "PutItem", PUT("new")), 2 + 5);
@@ -322,17 +323,20 @@ static void a_transaction_that_waits_meets_its_deadline(void **state)
     (void)state;
     cluster_begin(5, 16, false, 250000);
     succeed(leader, "UpdateTable", create_index);
-    for (uint32_t i = 0; i < 16; i++) {
-        struct call *first, *second;
+    for (uint32_t i = 0; i < 15; i++) {
+        struct call *waiting, *holding;
 
         pass(125 * SECOND);
-        first = begin(i % 5, "TransactWriteItems", add_to_both);
-        pass(i / 2 * SECOND / 4);
-        second = begin((i + 1) % 5, i % 2 ? "TransactGetItems" : "TransactWriteItems",
-                       i % 2 ? get_both : put_both);
-        assert_in_time(first);
-        assert_in_time(second);
-        assert_true(first->status == 200 || second->status == 200);
+        waiting = begin(i % 5, "TransactWriteItems", put_both);
+        pass((1 + i / 5) * SECOND / 2);
+        holding = begin((i + 1) % 5, "UpdateItem", KEY("a") ",'UpdateExpression':'SET g = k'}");
+        pass(2 * SECOND);
+        assert_in_time(begin((i + 2) % 5, "TransactGetItems", get_both));
+        assert_in_time(waiting);
+        assert_in_time(holding);
+        pass(5 * SECOND);
+        succeed(waiting->node, waiting->operation, waiting->request);
+        succeed(leader, "DeleteItem", KEY("a") "}");
     }
 }
 

@@ -233,6 +233,42 @@ static void a_slow_writer_enters_an_index_that_was_backfilled_meanwhile(void **s
     dynamo_client_assert(c, "Scan", scan_by_q, "'Count':1");
 }
 
+static void drop_index(struct dynamo_client *c)
+{
+    dynamo_client_assert(c, "UpdateTable",
+                         "{'TableName':'plain','GlobalSecondaryIndexUpdates':"
+                         "[{'Delete':{'IndexName':'byQ'}}]}",
+                         "DELETING");
+    keep(c, 4);
+}
+
+static void recreate_index(struct dynamo_client *c)
+{
+    drop_index(c);
+    backfill(c);
+}
+
+static void drop_index_and_refuse_writes(struct dynamo_client *c)
+{
+    static struct trap trap = {DYNAMO_PUT, "$table.plain", .err = ERR_UNAVAILABLE};
+
+    drop_index(c);
+    set(c, &trap);
+}
+
+static void a_write_renews_for_a_recreated_index_but_not_for_a_deleted_one(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    dynamo_client_assert(c, "UpdateItem", PLAIN_KEY ADD "}", "{}");
+    backfill(c);
+    set(c, &(struct trap){DYNAMO_PUT, "$table.plain", .meanwhile = recreate_index});
+    dynamo_client_assert(c, "PutItem", put_plain, "{}");
+    dynamo_client_assert(c, "Scan", scan_by_q, "'Count':1");
+    set(c, &(struct trap){DYNAMO_PUT, "$table.plain", .meanwhile = drop_index_and_refuse_writes});
+    dynamo_client_assert(c, "PutItem", put_plain, "{}");
+}
+
 // Fails if a request asks for an item's lock after it has released one.
 static int lock_watch(struct dynamo_memory *memory, const struct dynamo_question *question,
                       void *what)
@@ -634,6 +670,7 @@ int main(void)
         TEST(a_slow_creator_keeps_its_index_entry),
         TEST(a_slow_writer_enters_an_index_that_was_backfilled_meanwhile),
         TEST(an_outdated_description_costs_no_second_turn),
+        TEST(a_write_renews_for_a_recreated_index_but_not_for_a_deleted_one),
         TEST(a_slow_write_renews_its_item_in_the_same_turn),
         TEST(backfill_survives_failures_and_the_death_of_its_node),
         TEST(backfill_does_not_revive_a_deleted_index),
