@@ -75,6 +75,14 @@ moves-ms=0,fold-ms=0,seconds=3,rot=0,rollback=0,empty=0,hide=0" ;;
     hosts-*) echo moves-ms=0,fold-ms=0,nodes=6,replicas=3,sloppy=100 ;;
     erase-memory-only) echo "$moving,memtable-keys=4" ;;
     moves-owners-feed) echo "$moving,replicas=2,dot-log-kib=1,keys=300,sloppy=100" ;;
+    winner-looks-away) # many clients wait for few keys
+        echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,fighters=8,fought=1,keys=1,counting=0,\
+seconds=3,think-us=2000,fault-ms=400,fault-length-ms=300
+        ;;
+    winner-unfenced | winner-leases | winner-reads-alone) # partitions change leaders often
+        echo moves-ms=2000,bury=0,fold-ms=0,old=0,nodes=3,replicas=3,fighters=4,fought=2,counting=0,\
+seconds=8,think-us=20000,fault-ms=500,isolate=30,halves=30,detect-ms=200
+        ;;
     moves-* | winner-*) echo moves-ms=2000,bury=0,fold-ms=0 ;;
     dynamo-txn-absence | dynamo-txn-read-old | dynamo-txn-token-only) # many transactions succeed
         echo dynamo=4,moves-ms=0,fold-ms=0,old=0,fault-ms=3600000,loss=0,delay-us=200,disk-us=1000,\

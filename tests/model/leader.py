@@ -90,7 +90,7 @@ class Run:
         self.random, self.variant = random.Random(seed), variant
         self.is_early = variant.startswith('early')
         self.owners = [Node(), Node(), Node()]
-        self.slow: dict[Node, list[Node]] = {}  # the owners that each node can hardly reach
+        self.held: dict[Node, list[Node]] = {}  # by sender: the receivers whose messages wait
         self.threads: list[Steps] = []
         self.counter = 0
         self.longest: dict[str, tuple[int, ...]] = {ITEM: (), NATIVE: ()}
@@ -130,8 +130,7 @@ class Run:
         answers = []
 
         def message(node: Node) -> Steps:
-            delay = 0.97 if node in self.slow.get(sender, []) else self.random.choice((0, 0, 0.7))
-            while not node.serves or self.chance(delay):
+            while not node.serves or node in self.held.get(sender, []) or self.chance(0.3):
                 if len(answers) >= 2 and self.chance(0.5):
                     return
                 yield
@@ -265,18 +264,20 @@ class Run:
         node, other = self.random.sample(self.owners, 2)
         if self.chance(0.1) and all(owner.serves for owner in self.owners):
             self.replace_owner(other)
-        if self.chance(0.15):  # anti-entropy
+        if self.chance(0.3):  # anti-entropy
             node.clock |= other.clock
         if self.chance(0.3):
             self.threads.append(self.plain_write(node))
         if self.chance(0.5) and node.serves:
             self.threads.append(self.lead(node))
-        self.slow[node] = self.random.sample(self.owners, self.random.randrange(3))
+        if self.chance(0.7):
+            self.held.clear()
+        self.held[node] = self.random.sample(self.owners, self.random.randrange(3))
 
     def play(self) -> None:
         for _ in range(12):
             self.disturb()
-            for _ in range(self.random.choice((5, 20, 150))):
+            for _ in range(self.random.choice((10, 150, 150))):
                 if not self.threads:
                     break
                 thread = self.random.choice(self.threads)
