@@ -3,11 +3,13 @@
 'use strict';
 
 const assert = require('assert');
+const { promisify } = require('util');
 const Redis = require('ioredis');
 const Redlock = require('redlock');
 const { RateLimiterRedis, RateLimiterRes } = require('rate-limiter-flexible');
 const { RedisStore } = require('rate-limit-redis');
 const { rateLimit } = require('express-rate-limit');
+const SlidingWindow = require('ratelimiter');
 const express = require('express');
 
 const LIMIT = 100;
@@ -49,6 +51,11 @@ function flexible(client) {
     });
 }
 
+function sliding(client) {
+    const limiter = new SlidingWindow({ id: 'ada', db: client, max: LIMIT, duration: 3600000 });
+    return async () => (await promisify(limiter.get).call(limiter)).remaining > 0;
+}
+
 async function behindExpress(client) {
     const store = new RedisStore({ sendCommand: (...args) => client.call(...args) });
     const server = express()
@@ -67,6 +74,7 @@ async function behindExpress(client) {
 async function main() {
     await redlock();
     await assertLimit('rate-limiter-flexible', flexible);
+    await assertLimit('ratelimiter', sliding);
     await assertLimit('rate-limit-redis', behindExpress);
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# redlock, rate-limiter-flexible and rate-limit-redis. Skipped without node, npm or its registry.
+# redlock, rate-limiter-flexible, rate-limit-redis and ratelimiter. Skipped without node, npm or its registry.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -12,7 +12,7 @@ folder=${TMPDIR:?}/app
 mkdir -p "$folder"
 if ! timeout 300 npm install --ignore-scripts --no-save --no-audit --no-fund --prefix "$folder" \
     ioredis@5 redlock@4.2.0 rate-limiter-flexible@11.7.1 rate-limit-redis@6.0.1 \
-    express-rate-limit@8.7.6 express@4 >"$folder/npm.log" 2>&1; then
+    express-rate-limit@8.7.6 express@4 ratelimiter@3.4.1 >"$folder/npm.log" 2>&1; then
     tail -n 5 "$folder/npm.log"
     echo 'npm cannot install the libraries (no registry?)'
     exit 77

@@ -3,6 +3,8 @@
 'use strict';
 
 const assert = require('assert');
+const http = require('http');
+const consumers = require('stream/consumers');
 const { setTimeout: sleep } = require('timers/promises');
 
 const CLIENTS = 6;
@@ -26,16 +28,23 @@ async function retry(step) {
     }
 }
 
+// Each request has its own connection. On one that it has timed out, the filer lists no entries.
+async function send(method, path, body) {
+    const options = { method, agent: false, headers: { Accept: 'application/json' } };
+    const response = await new Promise((resolve, reject) => {
+        http.request(url + path, options, resolve).on('error', reject).end(body);
+    });
+    return { status: response.statusCode, text: await consumers.text(response) };
+}
+
 async function call(method, path, body) {
-    const headers = { Accept: 'application/json' };
-    const response = await fetch(url + path, { method, body, headers });
-    const text = await response.text();
-    assert(response.ok, `${method} ${path}: ${response.status} ${text}`);
+    const { status, text } = await send(method, path, body);
+    assert(status < 300, `${method} ${path}: ${status} ${text}`);
     return text;
 }
 
 async function isAbsent(path) {
-    return (await fetch(url + path, { method: 'HEAD' })).status === 404;
+    return (await send('HEAD', path)).status === 404;
 }
 
 async function checkListing(folder) {
