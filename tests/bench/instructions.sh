@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Prints the instructions that three nodes execute together for one GET, SET and INCR through the
-# Redis port, counted by callgrind. Needs valgrind and redis-benchmark.
+# Prints the instructions that three nodes execute together for one pipelined request, counted by
+# callgrind: GET, SET and INCR through the Redis port, and native gets and puts. Needs valgrind and
+# redis-benchmark. Compare only builds with the same LTO setting.
 # Periodic background work is counted too. Many connections and few shards keep its share small.
 #   tests/bench/instructions.sh [QUORATE-NODE]      REQUESTS=20000
+# ONLY is a regular expression that selects rows. PROFILES names a folder for callgrind's files.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 export QUORATE_BIN=${QUORATE_BIN:-$PWD/build/release/bin}
@@ -25,17 +27,33 @@ counted() {
     exec valgrind -q --tool=callgrind --callgrind-out-file="$TMPDIR/counts.%p" "$binary" "$@"
 }
 
-send() {
-    redis-benchmark -h 127.0.0.1 -p "$port" -c 16 -P 16 -n "$requests" -r 500 -q "$@" >/dev/null 2>&1 ||
-        fail "redis-benchmark $* failed"
+redis() {
+    redis-benchmark -h 127.0.0.1 -p "$port" -c 16 -P 16 -n "$requests" -r 500 -q "$@" >"$TMPDIR/bench" 2>&1 ||
+        fail "redis-benchmark $* failed: $(tail -n 1 "$TMPDIR/bench")"
 }
 
+native() {
+    "$QUORATE_BIN/quorate" bench --connections 16 --depth 16 --operations "$requests" --keys 500 \
+        --warm-up 0 --timeout 30s "$@" >"$TMPDIR/bench" 2>&1 || fail "bench $* failed: $(cat "$TMPDIR/bench")"
+}
+
+# Sends a command to callgrind in each node.
+control() {
+    local pid
+    for pid in "${node_pids[@]}"; do
+        vgdb --pid="$pid" "$1" >/dev/null 2>&1 || fail "vgdb $1 failed"
+    done
+}
+
+# measure NAME COMMAND...
 measure() {
-    callgrind_control --zero "${node_pids[@]}" >/dev/null 2>&1
-    send "$@"
-    callgrind_control --dump "${node_pids[@]}" >/dev/null 2>&1
+    [[ $1 =~ ${ONLY:-.} ]] || return 0
+    control zero
+    "${@:2}"
+    control dump
     awk -v name="$1" -v n="$requests" '/^summary:/ { sum += $2 } END { printf "%s %d\n", name, sum / n }' \
         "$TMPDIR"/counts.*.*
+    [ -z "${PROFILES:-}" ] || install -D -t "$PROFILES/$1" "$TMPDIR"/counts.*.*
     rm "$TMPDIR"/counts.*.*
 }
 
@@ -45,8 +63,13 @@ done
 nodes_found 16
 port=$(sed -n 's/^redis=.*://p' "$TMPDIR/ports1")
 sleep 5 # for two seconds after a member appears, a write reads its key first
-send SET key:__rand_int__ value
-send INCR counter:__rand_int__
-measure GET key:__rand_int__
-measure SET key:__rand_int__ value
-measure INCR counter:__rand_int__
+# Valgrind translates code when it first runs, so a full load would time out at first.
+requests=5000 redis -c 1 SET key:__rand_int__ value
+requests=2000 redis -c 1 INCR counter:__rand_int__
+native --load-only write
+measure GET redis GET key:__rand_int__
+measure get-r1 native --r 1 read
+measure get-r2 native --r 2 read
+measure SET redis SET key:__rand_int__ value
+measure INCR redis INCR counter:__rand_int__
+measure put native write
