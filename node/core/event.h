@@ -12,7 +12,7 @@
 
 enum event_kind {
     EVENT_REQUEST,     // a client asks
-    EVENT_GETS,        // a client asks for several keys: those at hand are answered in place
+    EVENT_GETS,        // a client sends a batch of gets (node/data/quick_get.h)
     EVENT_CLIENT_GONE, // the client of a ticket is gone: its replies go nowhere
     EVENT_MESSAGE,     // a peer says
     EVENT_RECEIVING,   // another part of a long message has arrived from a peer

@@ -12,6 +12,7 @@
 #include "node/core/conditional/term.h"
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
+#include "node/core/get_batch.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
@@ -25,7 +26,6 @@
 #include "node/core/kv/shutdown.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
-#include "node/core/quick_get.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/damaged.h"
 #include "node/core/repair/horizon.h"
@@ -395,7 +395,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         request_asked(node, &origin, event);
         break;
     case EVENT_GETS:
-        quick_gets_asked(node, event);
+        get_batch_step(node, event);
         break;
     case EVENT_CLIENT_GONE:
         op_client_gone(node, event->ticket);

@@ -27,13 +27,17 @@ uint64_t clock_sum(const struct clock *clock)
 
 void confirm_encode(const struct confirm *confirm, struct buffer *out)
 {
-    buffer_add_varint(out, confirm->generation);
-    buffer_add_u64(out, confirm->versions);
-    buffer_add_u64(out, confirm->context);
-    buffer_add_u8(out, (uint8_t)confirm->bucket.size);
-    buffer_add_slice(out, confirm->bucket);
-    buffer_add_varint(out, confirm->key.size);
-    buffer_add_slice(out, confirm->key);
+    uint8_t *at = buffer_reserve(out, 2 * (VARINT_SIZE_MAX + sizeof(uint64_t)) + 1 +
+                                          confirm->bucket.size + confirm->key.size);
+
+    at = bytes_put_varint(at, confirm->generation);
+    bytes_put_u64(at, confirm->versions);
+    bytes_put_u64(at + 8, confirm->context);
+    at[16] = (uint8_t)confirm->bucket.size;
+    memcpy(at + 17, confirm->bucket.data, confirm->bucket.size);
+    at = bytes_put_varint(at + 17 + confirm->bucket.size, confirm->key.size);
+    memcpy(at, confirm->key.data, confirm->key.size);
+    buffer_end_at(out, at + confirm->key.size);
 }
 
 bool confirm_next(struct reader *question, struct confirm *out)

@@ -89,6 +89,10 @@ struct buffer;
 void token_encode(struct slice bucket, struct slice key, const struct clock *context,
                   struct buffer *out);
 
+// Writes the part of a token that precedes the clock.
+enum { TOKEN_HEAD_SIZE = 5 };
+void token_head(struct slice bucket, struct slice key, uint8_t out[TOKEN_HEAD_SIZE]);
+
 // ERR_TOKEN when malformed or made for another key. `out` is an empty clock.
 int token_decode(struct slice token, struct slice bucket, struct slice key, struct clock *out);
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A get as most are: of one key in a bucket of the clients' own, with no more options than r and
-// the time that it may take, and answered from the copy that the asked node has. Several travel
-// together: from the bytes that a client has sent through one step of the machine into the bytes of
-// the replies, without a request, a ticket and an action for each.
+// A get in a batch (EVENT_GETS). It has no options but a level and a timeout, and names a valid key
+// of a plain bucket or the string record of a Redis key. The latter gets no token.
 #ifndef NODE_DATA_QUICK_GET_H
 #define NODE_DATA_QUICK_GET_H
 
@@ -16,9 +14,12 @@ struct quick_get {
     uint32_t timeout_ms; // 0: the default
     struct slice bucket;
     struct slice key;
-    // The answer, good until the machine's next step.
-    bool is_answered; // false: it needs more than this, and is to be asked as a request
-    bool is_left;     // those before it have used up the room: not looked at, to be asked again
+    uint64_t ticket; // for a later reply; 0: the get must not be held
+    // At most one outcome is set. If none is, the driver submits the get as a request.
+    bool is_answered;
+    bool is_held; // the reply follows under `ticket`, never in the same step
+    bool is_left; // earlier answers have filled the output, so the driver offers it again later
+    // The answer, which is valid until the next step.
     uint32_t version_count;
     struct version *versions;
     struct slice token;

@@ -26,12 +26,18 @@ static uint32_t key_check(struct slice bucket, struct slice key)
     return (uint32_t)hash_64(slice_of(bytes, 1 + bucket.size + key.size));
 }
 
+void token_head(struct slice bucket, struct slice key, uint8_t out[TOKEN_HEAD_SIZE])
+{
+    check(key_fits(bucket, key));
+    out[0] = TOKEN_VERSION;
+    bytes_put_u32(out + 1, key_check(bucket, key));
+}
+
 void token_encode(struct slice bucket, struct slice key, const struct clock *context,
                   struct buffer *out)
 {
-    check(key_fits(bucket, key));
-    buffer_add_u8(out, TOKEN_VERSION);
-    buffer_add_u32(out, key_check(bucket, key));
+    token_head(bucket, key, buffer_reserve(out, TOKEN_HEAD_SIZE));
+    out->size += TOKEN_HEAD_SIZE;
     clock_encode(context, out);
 }
 

@@ -90,7 +90,7 @@ void typed_view(const struct version *versions, uint32_t count, struct typed_vie
         typed_integer(view.text, &view.number);
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (!counter_share(&object, text, &versions[i], &amount))
+        if (&versions[i] == text || !counter_share(&object, text, &versions[i], &amount))
             continue;
         if (!view.kind || (!text && !versions[i].expires_ms))
             view.expires_ms = versions[i].expires_ms;

@@ -7,6 +7,14 @@
 
 enum { BYTES_MAX = 8 << 10, SHORT_MAX = 127 }; // the size of a longer name takes two bytes
 
+bool ahead_is_get(struct slice bytes)
+{
+    static const char upper[] = "*2\r\n$3\r\nGET\r", lower[] = "*2\r\n$3\r\nget\r";
+
+    return bytes.size >= sizeof upper && (memcmp(bytes.data, upper, sizeof upper - 1) == 0 ||
+                                          memcmp(bytes.data, lower, sizeof lower - 1) == 0);
+}
+
 uint32_t ahead_look(const struct session *session, struct slice bytes)
 {
     uint8_t names[AHEAD_KEYS_MAX][1 + SHORT_MAX];
@@ -17,6 +25,8 @@ uint32_t ahead_look(const struct session *session, struct slice bytes)
     uint32_t looked = 0, count = 0;
     size_t at = 0, size;
 
+    if (session->all->calls->get && ahead_is_get(bytes))
+        return 0;
     bytes.size = bytes.size < BYTES_MAX ? bytes.size : BYTES_MAX;
     for (; looked < AHEAD_KEYS_MAX && at < bytes.size; looked++, at += size) {
         if (resp_command_read(&scan, slice_of(bytes.data + at, bytes.size - at), args, &size))

@@ -12,4 +12,7 @@ enum { AHEAD_KEYS_MAX = 16 };
 // at. It is a guess, and nothing is judged. Uses the arguments that all sessions share.
 uint32_t ahead_look(const struct session *session, struct slice bytes);
 
+// Whether `bytes` begins like a GET. Such commands are prefetched with their batch instead.
+bool ahead_is_get(struct slice bytes);
+
 #endif

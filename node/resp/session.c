@@ -10,6 +10,7 @@
 #include "node/resp/lock.h"
 #include "node/resp/script/api.h"
 #include "node/resp/task.h"
+#include "node/resp/text.h"
 
 #include <stdlib.h>
 
@@ -179,18 +180,26 @@ static void settle(struct session *session)
 
 // ---- beginning a command ------------------------------------------------------------------------
 
-static void run(struct session *session, const struct command *command, const struct filter *filter)
+static struct task *task_begin(struct session *session, const struct command *command,
+                               const struct filter *filter)
 {
     struct task *task = task_add(session);
 
     task->command = command;
-    task->args = session->all->args.items;
-    task->count = session->all->args.count;
     task->scope = session->scope;
     task->filter = *filter;
     task->is_admitted = session->multi == MULTI_RUNS && command != &command_block;
     note_filter(session, command, filter);
     session->all->commands++;
+    return task;
+}
+
+static void run(struct session *session, const struct command *command, const struct filter *filter)
+{
+    struct task *task = task_begin(session, command, filter);
+
+    task->args = session->all->args.items;
+    task->count = session->all->args.count;
     session->is_walking = true; // a reply to another command may come from within
     if (session->block)
         block_enter(task);
@@ -204,6 +213,130 @@ static void run(struct session *session, const struct command *command, const st
     session->is_walking = false;
     settle(session);
 }
+
+// ---- batches of GETs ----------------------------------------------------------------------------
+
+enum { BATCH_KEY_MAX = 1022 }; // bytes; a longer key takes the general path
+
+struct batch {
+    const struct command *command;
+    uint32_t count;
+    uint8_t *names_end;
+    struct quick_get gets[QUICK_GETS_MAX];
+    struct {
+        struct slice args[2];
+        struct filter filter;
+        struct slice rest; // the input after the command
+    } commands[QUICK_GETS_MAX];
+    uint8_t names[QUICK_GETS_MAX * (VARINT_SIZE_MAX + BATCH_KEY_MAX)]; // of the records
+};
+
+static bool is_batched(const struct session *session, const struct command *command)
+{
+    const struct slice *args = session->all->args.items;
+
+    return command->start == text_get && session->all->calls->get && !session->watch &&
+           session->scope.pr == LEVEL_DEFAULT && args[1].size && args[1].size <= BATCH_KEY_MAX;
+}
+
+// Adds the GET that has just been parsed. Its id names the place that its task will take.
+static void batch_add(const struct session *session, struct batch *batch,
+                      const struct filter *filter, struct slice rest)
+{
+    struct slice key = session->all->args.items[1];
+    uint8_t *name = batch->names_end, *copy = bytes_put_varint(name, key.size);
+    uint32_t at = batch->count++;
+
+    memcpy(copy, key.data, key.size);
+    batch->names_end = copy + key.size;
+    batch->gets[at] = (struct quick_get){
+        .id = ((session->first + session->count + at) & (PLACES - 1)) << TASK_PART_BITS,
+        .r = session->scope.r,
+        .bucket = at ? batch->gets[0].bucket : database_bucket(session->scope.database),
+        .key = slice_of(name, (size_t)(batch->names_end - name))};
+    batch->commands[at].args[0] = slice_of_text("get");
+    batch->commands[at].args[1] = slice_of(copy, key.size);
+    batch->commands[at].filter = *filter;
+    batch->commands[at].rest = rest;
+}
+
+// Adds the GETs that follow, up to the first that is incomplete or must wait for a write.
+static void batch_extend(struct session *session, struct batch *batch, struct slice rest)
+{
+    struct resp_args *args = &session->all->args;
+    struct resp_scan scan = session->scan;
+    size_t size;
+
+    while (batch->count < QUICK_GETS_MAX &&
+           session->count + batch->count < session->all->commands_max && ahead_is_get(rest) &&
+           resp_command_read(&scan, rest, args, &size) == 0 &&
+           is_batched(session, batch->command)) {
+        struct filter filter = {0};
+
+        filter.only = filter_add(&filter, args->items[1]);
+        if (!fits(session, batch->command, &filter))
+            return;
+        rest = slice_of(rest.data + size, rest.size - size);
+        batch_add(session, batch, &filter, rest);
+    }
+}
+
+static void batch_task_begin(struct session *session, struct batch *batch, uint32_t at)
+{
+    struct task *task = task_begin(session, batch->command, &batch->commands[at].filter);
+    const struct quick_get *get = &batch->gets[at];
+
+    check(task->place == get->id >> TASK_PART_BITS);
+    task->count = 2;
+    text_get(task);
+    if (get->is_held || get->is_answered)
+        task_made_in_batch(task);
+    if (!get->is_answered)
+        return;
+    session_reply(session, get->id,
+                  &(struct reply){.method = METHOD_GET,
+                                  .kv = {.found = get->version_count > 0,
+                                         .versions = get->versions,
+                                         .version_count = get->version_count,
+                                         .key = get->key}});
+}
+
+// Runs the GET that has just been parsed and those that follow it, and moves `rest` past them.
+// Each still has a task, which orders its answer and handles errors.
+static void batch_run(struct session *session, const struct command *command,
+                      const struct filter *filter, struct slice *rest)
+{
+    struct batch batch;
+    uint32_t taken = 0;
+
+    batch.command = command;
+    batch.count = 0;
+    batch.names_end = batch.names;
+    batch_add(session, &batch, filter, *rest);
+    batch_extend(session, &batch, *rest);
+    session->all->calls->get(session->client, batch.gets, batch.count);
+    do
+        batch_task_begin(session, &batch, taken++);
+    while (taken < batch.count && !batch.gets[taken].is_left);
+    // A request invalidates the answers, so the declined gets come last.
+    session->is_walking = true;
+    for (uint32_t i = 0; i < taken; i++) {
+        struct task *task;
+
+        if (batch.gets[i].is_answered || batch.gets[i].is_held)
+            continue;
+        task = task_at(session, batch.gets[i].id >> TASK_PART_BITS);
+        task->args = batch.commands[i].args;
+        task_make(task);
+        task->args = NULL;
+    }
+    session->is_walking = false;
+    settle(session);
+    session->ahead = session->ahead > taken ? session->ahead - (taken - 1) : 0;
+    *rest = batch.commands[taken - 1].rest;
+}
+
+// ---- admitting a command ------------------------------------------------------------------------
 
 static void queue(struct session *session, struct slice bytes)
 {
@@ -258,7 +391,8 @@ static int wait_for_earlier(struct session *session)
 }
 
 // The arguments in `bytes` have been read. ERR_AGAIN: it must wait for an earlier one.
-static int begin(struct session *session, struct slice bytes)
+// A GET may take further commands from `rest`, unless that is NULL.
+static int begin(struct session *session, struct slice bytes, struct slice *rest)
 {
     struct resp_args *args = &session->all->args;
     const struct command *command;
@@ -277,7 +411,10 @@ static int begin(struct session *session, struct slice bytes)
     filter = filter_of(command, args);
     if (!fits(session, command, &filter))
         return wait_for_earlier(session);
-    run(session, command, &filter);
+    if (rest && is_batched(session, command))
+        batch_run(session, command, &filter, rest);
+    else
+        run(session, command, &filter);
     return 0;
 }
 
@@ -311,7 +448,7 @@ static void run_queued(struct session *session)
         }
         check(resp_command_read(&scan, rest, &session->all->args, &size) == 0);
         session->queued_at += size;
-        check(begin(session, slice_of(rest.data, size)) == 0);
+        check(begin(session, slice_of(rest.data, size), NULL) == 0);
     }
 }
 
@@ -375,17 +512,18 @@ static size_t take_one(struct session *session, struct slice bytes)
 {
     size_t size = 0;
     int err = resp_command_read(&session->scan, bytes, &session->all->args, &size);
+    struct slice rest = slice_of(bytes.data + size, bytes.size - size);
 
     if (err != ERR_PROTOCOL && session->scan.is_large &&
         !session->all->calls->knows(session->client))
         err = refuse_large(session);
     if (err == 0)
-        err = begin(session, slice_of(bytes.data, size));
+        err = begin(session, slice_of(bytes.data, size), &rest);
     if (err == ERR_AGAIN)
         return 0;
     if (err)
         break_off(session);
-    return size;
+    return bytes.size - rest.size;
 }
 
 static bool output_is_full(const struct session *session)

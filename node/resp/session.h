@@ -14,6 +14,7 @@
 
 #include "node/data/key.h"
 #include "node/data/message.h"
+#include "node/data/quick_get.h"
 #include "node/resp/refusals.h"
 #include "node/resp/resp.h"
 
@@ -54,6 +55,9 @@ struct session_calls {
     struct slice (*user)(void *client);
     // Whether every member runs release 0.3 or later, and therefore has key locks.
     bool (*is_upgraded)(void *client);
+    // Offers a batch of gets to the store, which sets their outcomes. session_reply follows later
+    // for each that is held. May be NULL.
+    void (*get)(void *client, struct quick_get *gets, uint32_t count);
     // A command of this name has been refused for the first time. May be NULL.
     void (*log_refusal)(void *client, const char *name, const char *why);
     // The processor time that this thread has used. May be NULL: scripts then count only steps.

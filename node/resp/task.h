@@ -111,6 +111,13 @@ void tasks_done(struct sessions *all); // the spare ones
 void task_make(struct task *task);
 void task_take(struct task *task, uint32_t part, const struct reply *reply);
 
+// Records that the only request of the task's round has been made in a batch.
+static inline void task_made_in_batch(struct task *task)
+{
+    task->made = task->open = 1;
+    task->has_asked = true;
+}
+
 // Whether session_work would make requests for it.
 static inline bool task_is_due(const struct task *task)
 {

@@ -94,20 +94,48 @@ void frontend_after(struct frontend *frontend, uint32_t node, uint64_t us,
 
 // ---- requests -----------------------------------------------------------------------------------
 
+static const struct requester client = {.api = "simulated"}; // quotas apply only to clients
+
+static uint64_t ticket_add(struct frontend *frontend, uint32_t node,
+                           const struct frontend_question *question)
+{
+    struct pending pending = {.call = {.data = question->data, .number = question->number},
+                              .answer = question->answer};
+
+    return SIM_TICKET_LOCAL | pending_add(frontend, node, pending);
+}
+
 uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                       const struct frontend_question *question)
 {
-    static const struct requester client = {.api = "simulated"}; // quotas apply only to clients
-    struct pending pending = {.call = {.data = question->data, .number = question->number},
-                              .answer = question->answer};
     struct event event = {.kind = EVENT_REQUEST,
-                          .ticket = SIM_TICKET_LOCAL | pending_add(frontend, node, pending),
+                          .ticket = ticket_add(frontend, node, question),
                           .request = question->request,
                           .requester = &client,
                           .who = question->who};
 
     host_step(frontend->setup.sim, node, &event);
     return event.ticket;
+}
+
+void frontend_get(struct frontend *frontend, uint32_t node, struct quick_get *gets,
+                  const struct frontend_question *questions, uint32_t count)
+{
+    enum { ROOM = 16 }; // bytes; so few that some batches are cut short
+    struct event event = {.kind = EVENT_GETS,
+                          .gets = gets,
+                          .get_count = count,
+                          .get_room = ROOM,
+                          .requester = &client,
+                          .who = questions[0].who};
+
+    for (uint32_t i = 0; i < count; i++)
+        gets[i].ticket = ticket_add(frontend, node, &questions[i]);
+    host_step(frontend->setup.sim, node, &event);
+    for (uint32_t i = 0; i < count; i++) {
+        if (!gets[i].is_held)
+            free(table_remove(&frontend->pending, gets[i].ticket & ~SIM_TICKET_LOCAL));
+    }
 }
 
 void frontend_abandon(struct frontend *frontend, uint32_t node, uint64_t ticket)

@@ -122,6 +122,11 @@ struct frontend_question {
 uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                       const struct frontend_question *question);
 
+// Offers a batch of gets, each with a question that has no request. Only held gets are answered
+// through their questions.
+void frontend_get(struct frontend *frontend, uint32_t node, struct quick_get *gets,
+                  const struct frontend_question *questions, uint32_t count);
+
 // The client has disconnected: the request gets no answer. A ticket that was answered is ignored.
 void frontend_abandon(struct frontend *frontend, uint32_t node, uint64_t ticket);
 

@@ -32,19 +32,44 @@ static void answer(void *data, uint64_t id, const struct reply *reply)
         session_reply(&link->session, (uint32_t)id, reply);
 }
 
+static struct frontend_question question_of(struct redis_link *link, uint32_t id,
+                                            const struct request *request)
+{
+    struct exposed_request exposed =
+        redis_exposure_begin(link->ports->frontend, link->node, request);
+    uint64_t number = (uint64_t)(link->requests.size / sizeof exposed) << 32 | id;
+
+    buffer_add(&link->requests, &exposed, sizeof exposed);
+    return (struct frontend_question){NULL, {.user = link->ports->user}, answer, link, number};
+}
+
+static void get(void *client, struct quick_get *gets, uint32_t count)
+{
+    struct frontend_question questions[QUICK_GETS_MAX] = {0};
+    struct redis_link *link = client;
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct request request = {
+            .method = METHOD_GET, .bucket = gets[i].bucket, .key = gets[i].key};
+
+        questions[i] = question_of(link, gets[i].id, &request);
+    }
+    frontend_get(link->ports->frontend, link->node, gets, questions, count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (gets[i].is_held)
+            buffer_add_u64(&link->tickets, gets[i].ticket);
+    }
+}
+
 // No simulated user has a password, so a login changes nothing.
 static void ask(void *client, uint32_t id, const struct request *request)
 {
     struct redis_link *link = client;
-    struct exposed_request exposed =
-        redis_exposure_begin(link->ports->frontend, link->node, request);
-    uint64_t number = (uint64_t)(link->requests.size / sizeof exposed) << 32 | id;
-    struct frontend_question question = {
-        request, {.user = link->ports->user}, answer, link, number};
+    struct frontend_question question = question_of(link, id, request);
 
-    buffer_add(&link->requests, &exposed, sizeof exposed);
+    question.request = request;
     if (request->method == METHOD_LOGIN)
-        answer(link, number, &(struct reply){.method = METHOD_LOGIN});
+        answer(link, question.number, &(struct reply){.method = METHOD_LOGIN});
     else
         buffer_add_u64(&link->tickets, frontend_ask(link->ports->frontend, link->node, &question));
 }
@@ -137,6 +162,7 @@ static void note_unisolated(void *client, const char *name, const char *why)
 }
 
 static const struct session_calls calls = {.ask = ask,
+                                           .get = get,
                                            .refusal = refusal,
                                            .quota_refusal = quota_refusal,
                                            .expect = expect,

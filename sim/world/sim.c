@@ -215,7 +215,7 @@ static void reply_leave(struct sim *sim, struct happening *happening)
     happening_add(sim, happening, sim->now_us + sim_client_delay_us(sim, &sim->client_rng));
 }
 
-// As a node does with what a client sends: most gets are answered in place. False: this one is not.
+// Offers a get as a batch, as the driver does. Returns false if it must become a request.
 static bool get_arrive(struct sim *sim, struct host *host, const struct happening *asked)
 {
     struct quick_get get;
@@ -224,9 +224,12 @@ static bool get_arrive(struct sim *sim, struct host *host, const struct happenin
 
     if (!quick_get_read(buffer_slice(&asked->bytes), &get))
         return false;
+    get.ticket = asked->number;
     turn_step(&host->turn, &event);
+    if (get.is_held)
+        host_turn_end(sim, host);
     if (!get.is_answered)
-        return false;
+        return get.is_held;
     reply = happening_new(sim, HAPPEN_REPLY, host->index);
     reply->number = asked->number;
     quick_get_answer(&get, &reply->bytes);

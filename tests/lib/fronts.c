@@ -212,6 +212,14 @@ static void redis_ask(void *client, uint32_t id, const struct request *request)
     buffer_add(&fronts->pending, &pending, sizeof pending);
 }
 
+// The only node needs no confirmation, so the gets need no tickets.
+static void redis_get(void *client, struct quick_get *gets, uint32_t count)
+{
+    struct event event = {.kind = EVENT_GETS, .gets = gets, .get_count = count, .get_room = 64};
+
+    turn_step(&world_node(((struct fronts *)client)->world, 0)->turn, &event);
+}
+
 static int redis_refusal(void *client, const struct request *request, const char **out_why)
 {
     struct fronts *fronts = client;
@@ -330,6 +338,7 @@ static void redis_init(struct fronts *fronts)
                                                NULL,
                                                redis_knows,
                                                redis_log_out,
+                                               .get = redis_get,
                                                .user = redis_user,
                                                .has_lock_sets = redis_is_upgraded,
                                                .is_upgraded = redis_is_upgraded};

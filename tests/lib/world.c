@@ -197,19 +197,35 @@ uint64_t world_request(struct world *world, uint32_t node, const struct request 
     return world_request_as(world, node, request, (struct identity){0});
 }
 
+static uint64_t ticket_new(struct world *world, uint32_t node, enum method method)
+{
+    uint64_t ticket = world->next_ticket++;
+
+    check(ticket < REPLIES_MAX);
+    world->methods[ticket] = method;
+    world->asked[ticket] = (uint8_t)node;
+    return ticket;
+}
+
+void world_gets(struct world *world, uint32_t node, struct event *event)
+{
+    for (uint32_t i = 0; i < event->get_count; i++)
+        event->gets[i].ticket = ticket_new(world, node, METHOD_GET) | SIM_TICKET_LOCAL;
+    host_step(world->sim, node, event);
+    for (uint32_t i = 0; i < event->get_count; i++)
+        event->gets[i].ticket &= ~SIM_TICKET_LOCAL;
+}
+
 static uint64_t ask(struct world *world, uint32_t node, const struct request *request,
                     struct identity who)
 {
-    uint64_t ticket = world->next_ticket++;
+    uint64_t ticket = ticket_new(world, node, request->method);
     struct event event = {.kind = EVENT_REQUEST,
                           .ticket = ticket | SIM_TICKET_LOCAL,
                           .request = request,
                           .who = who,
                           .seal = world->seal};
 
-    check(ticket < REPLIES_MAX);
-    world->methods[ticket] = request->method;
-    world->asked[ticket] = (uint8_t)node;
     host_step(world->sim, node, &event);
     return ticket;
 }

@@ -53,6 +53,9 @@ uint64_t world_request(struct world *world, uint32_t node, const struct request 
 uint64_t world_request_as(struct world *world, uint32_t node, const struct request *request,
                           struct identity who);
 
+// Offers a batch of gets, in a turn that ends with the next world_request. Gives each a ticket.
+void world_gets(struct world *world, uint32_t node, struct event *event);
+
 // One of several in a turn of the node, which ends with the next world_request.
 uint64_t world_request_of_turn(struct world *world, uint32_t node, const struct request *request);
 

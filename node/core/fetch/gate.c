@@ -388,9 +388,8 @@ void gate_upkeep(struct node *node)
 bool gate_lets_get(struct node *node, const struct key *key)
 {
     const struct hold *hold = table_find(&node->gate->groups, key->low);
-    size_t bytes;
 
-    return (!hold || !hold->has_writes) && store_fetch_key(node->store, key, &bytes) == 0;
+    return (!hold || !hold->has_writes) && key_fetch(node, key) == 0;
 }
 
 // The number of shards may have changed, so the key is located again.

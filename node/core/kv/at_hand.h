@@ -8,7 +8,6 @@
 struct at_hand {
     struct object object;        // without what the shard's clock says
     const struct clock *context; // the full one; good for the step
-    struct slice token;          // of that, in the arena
     struct object lifetime;      // the expiry register, which has been applied to `object`
 };
 
@@ -17,6 +16,15 @@ struct at_hand {
 bool at_hand_view(struct node *node, const struct key *key, struct store_view *out,
                   struct object *out_lifetime);
 bool at_hand_read(struct node *node, const struct key *key, struct at_hand *out);
+
+// The full context of a stored object, which is valid for the step.
+const struct clock *at_hand_context(struct node *node, uint32_t shard, const struct object *stored);
+
+// context_token and clock_sum. Most contexts are the shard clock, so its results are cached.
+struct slice at_hand_token(struct node *node, const struct key *key, const struct clock *context);
+uint64_t at_hand_sum(struct node *node, uint32_t shard, const struct clock *context);
+
+void at_hand_done(struct node *node);
 
 // Records the latency of a get that was answered without a poll.
 static inline void at_hand_measure(struct node *node, uint64_t age_us)

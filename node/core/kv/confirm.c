@@ -28,11 +28,14 @@
 enum {
     ANSWER_BYTES = 64 << 10, // of objects in one answer: larger ones are asked for one by one
     TIME_PART = 2,           // of its time a get waits for the answer, be it never so late
-    GET_COST = 176 // bytes beside its own: not sizeof, so that every build decides the same
+    RESERVE_MAX = 128 << 10, // bytes that a buffer gets in advance
+    // Memory is charged by these sizes and not by sizeof, so that every build decides the same.
+    GET_COST = 176,
+    VERSION_COST = 48
 };
 
-// A get that waits for the other owner. Its name stands in the question, what our copy has of it in
-// op.bytes: the object without a context, and the token.
+// A get that waits for the other owner. Its key is in the question. op.bytes holds this struct and
+// then the local answer: the versions, their values and the token.
 struct asked {
     struct origin origin;
     struct bucket_properties properties;
@@ -42,9 +45,8 @@ struct asked {
     uint32_t timeout_ms;
     bool strict;
     bool is_done;
-    size_t at;   // where that begins
-    size_t size; // of both
-    size_t token_size;
+    uint32_t version_count, token_size;
+    size_t size; // of the answer, padded for the next struct
 };
 
 struct confirming {
@@ -54,7 +56,6 @@ struct confirming {
     uint32_t count; // of gets
     bool is_late;
     struct buffer question; // data/confirm.h
-    struct buffer gets;     // struct asked
 };
 
 static const struct op_form confirm_form; // at the end of this file
@@ -84,7 +85,7 @@ static bool names_next(const struct node *node, struct reader *question, struct 
 static uint64_t record_sum(const struct object *record, const struct object *lifetime)
 {
     return versions_sum(record->versions, record->count) +
-           versions_sum(lifetime->versions, lifetime->count);
+           (lifetime->count ? versions_sum(lifetime->versions, lifetime->count) : 0);
 }
 
 // ---- taking a get -------------------------------------------------------------------------------
@@ -97,34 +98,9 @@ static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner
            !member_is_dead(node, owner) && owner_serves(node, shard, owner);
 }
 
-// Of those in `ranks`; NULL: none can be asked. The same candidates give the same choice throughout
-// a turn, so the last one is remembered.
-static struct peer *other_owner(struct node *node, uint32_t shard, uint32_t ranks)
+static size_t reserve_of(size_t last_size)
 {
-    struct kv_state *kv = node->kv;
-    uint64_t owners[REPLICAS_MAX];
-    uint32_t count = owners_list(node, shard, owners);
-    bool has_chosen = false;
-    uint64_t among = 0;
-    uint32_t able = 0;
-
-    for (uint32_t rank = 0; rank < count; rank++) {
-        among += ranks >> rank & 1 ? owners[rank] : 0;
-        has_chosen |= ranks >> rank & 1 && owners[rank] == kv->chosen;
-    }
-    if (kv->gathered.size && has_chosen && among == kv->chosen_among &&
-        can_be_asked(node, shard, kv->chosen))
-        return peer_find(node, kv->chosen);
-    for (uint32_t rank = 0; rank < count; rank++) {
-        if (owners[rank] != node->settings.self.id && ranks >> rank & 1 &&
-            can_be_asked(node, shard, owners[rank]))
-            able |= 1u << rank;
-    }
-    if (!able)
-        return NULL;
-    kv->chosen = owners[ask_choose(node, owners, able)];
-    kv->chosen_among = among;
-    return peer_find(node, kv->chosen);
+    return last_size < RESERVE_MAX ? last_size + GET_COST : RESERVE_MAX;
 }
 
 // Those of this turn for this owner.
@@ -138,64 +114,146 @@ static struct confirming *gathering(struct node *node, struct peer *peer)
     op = op_new(node, &confirm_form, NULL, METHOD_GET, TIMEOUT_MS_MAX);
     confirming = (struct confirming *)op;
     confirming->owner = peer->id;
+    buffer_reserve(&confirming->question, reserve_of(node->kv->question_size));
+    buffer_reserve(&op->bytes, reserve_of(node->kv->held_size));
     peer->gathers = op->id;
     buffer_add(&node->kv->gathered, &op->id, sizeof op->id);
+    node->kv->question_size = node->kv->held_size = 0;
     return confirming;
 }
 
+// The operation for another owner of the shard, or NULL if none can be asked. The same candidates
+// give the same choice throughout a turn, so the last one is remembered.
+static struct confirming *confirming_for(struct node *node, const struct confirm_run *run,
+                                         uint32_t shard)
+{
+    uint32_t ranks = locality_of(node, run->request, shard).allowed;
+    struct kv_state *kv = node->kv;
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners);
+    bool has_chosen = false;
+    uint64_t among = 0;
+    uint32_t able = 0;
+
+    for (uint32_t rank = 0; rank < count; rank++) {
+        among += ranks >> rank & 1 ? owners[rank] : 0;
+        has_chosen |= ranks >> rank & 1 && owners[rank] == kv->chosen;
+    }
+    has_chosen &= kv->gathered.size && among == kv->chosen_among;
+    if (has_chosen && run->last && run->last->count < CONFIRMS_MAX &&
+        owner_serves(node, shard, kv->chosen))
+        return run->last;
+    if (has_chosen && can_be_asked(node, shard, kv->chosen))
+        return gathering(node, peer_find(node, kv->chosen));
+    for (uint32_t rank = 0; rank < count; rank++) {
+        if (owners[rank] != node->settings.self.id && ranks >> rank & 1 &&
+            can_be_asked(node, shard, owners[rank]))
+            able |= 1u << rank;
+    }
+    if (!able)
+        return NULL;
+    kv->chosen = owners[ask_choose(node, owners, able)];
+    kv->chosen_among = among;
+    return gathering(node, peer_find(node, kv->chosen));
+}
+
 _Static_assert(sizeof(struct asked) <= GET_COST, "a waiting get is charged in full");
+_Static_assert(sizeof(struct version) <= VERSION_COST, "and so are its versions");
 
-static size_t bytes_of(const struct confirming *confirming)
+// Appends a get with a copy of the local answer. The caller sets the fields that describe the get.
+static struct asked *answer_hold(struct buffer *held, const struct object *object,
+                                 struct slice token)
 {
-    return confirming->question.size + confirming->op.bytes.size + confirming->count * GET_COST;
+    size_t heads = (size_t)object->count * VERSION_COST;
+    size_t size =
+        arena_rounded(heads + versions_size(object->versions, object->count) + token.size);
+    uint8_t *at = buffer_reserve(held, GET_COST + size);
+    struct asked *get = (void *)at;
+    struct version *versions = (void *)(at + GET_COST);
+
+    at += GET_COST + heads;
+    for (uint32_t i = 0; i < object->count; i++) {
+        versions[i] = object->versions[i];
+        if (versions[i].value.size)
+            memcpy(at, versions[i].value.data, versions[i].value.size);
+        at += versions[i].value.size;
+    }
+    if (token.size)
+        memcpy(at, token.data, token.size);
+    get->is_done = false;
+    get->version_count = object->count;
+    get->token_size = (uint32_t)token.size;
+    get->size = size;
+    held->size += GET_COST + size;
+    return get;
 }
 
-static void get_add(struct node *node, struct confirming *confirming, struct asked *get,
-                    const struct confirm *confirm, const struct at_hand *found)
+// Copies a held answer to the arena, because the reply outlives the operation. Returns the token.
+static struct slice answer_release(struct node *node, const struct asked *get, struct object *out)
 {
-    struct object object = {found->object.versions, found->object.count, clock_in(&node->arena)};
-    uint64_t due_us = node->now_us + (uint64_t)get->timeout_ms * 1000 / TIME_PART;
-    struct buffer *kept = &confirming->op.bytes;
-    size_t before = bytes_of(confirming);
+    uint8_t *at = arena_alloc(&node->arena, get->size);
 
-    get->at = kept->size;
-    object_encode(&object, kept);
-    get->token_size = found->token.size;
-    buffer_add_slice(kept, found->token);
-    get->size = kept->size - get->at;
-    confirm_encode(confirm, &confirming->question);
-    buffer_add(&confirming->gets, get, sizeof *get);
+    memcpy(at, (const uint8_t *)get + GET_COST, get->size);
+    *out = (struct object){(void *)at, get->version_count, clock_in(&node->arena)};
+    at += (size_t)get->version_count * VERSION_COST;
+    for (uint32_t i = 0; i < out->count; i++) {
+        out->versions[i].value.data = at;
+        at += out->versions[i].value.size;
+    }
+    return slice_of(at, get->token_size);
+}
+
+static void get_add(struct node *node, const struct confirm_run *run, const struct origin *origin,
+                    const struct key *key, const struct at_hand *found)
+{
+    struct confirming *confirming = run->last;
+    struct op *op = &confirming->op;
+    size_t before = confirming->question.size + op->bytes.size;
+    // kind_tell needs a context that goes beyond the shard clock, and the token preserves it.
+    bool omits_token = run->omits_token && found->context == store_clock(node->store, key->shard);
+    struct slice token = omits_token ? (struct slice){0} : at_hand_token(node, key, found->context);
+    struct asked *get = answer_hold(&op->bytes, &found->object, token);
+    const struct confirm confirm = {.generation = owners_generation(node, key->shard),
+                                    .versions = record_sum(&found->object, &found->lifetime),
+                                    .context = at_hand_sum(node, key->shard, found->context),
+                                    .bucket = key->bucket,
+                                    .key = key->key};
+    uint64_t due_us;
+
+    get->origin = *origin;
+    get->properties = *run->properties;
+    get->low = key->low;
+    get->high = key->high;
+    get->generation = confirm.generation;
+    get->r = run->request->r;
+    get->pr = run->request->pr;
+    get->strict = run->request->strict;
+    // The timeout counts from the arrival, and the request may have waited since then.
+    get->timeout_ms =
+        run->request->timeout_ms + (uint32_t)((node->now_us - origin->since_us) / 1000);
+    confirm_encode(&confirm, &confirming->question);
     confirming->count += 1;
-    origin_count(node, &get->origin, 1);
-    op_account(node, &confirming->op, bytes_of(confirming) - before);
-    if (confirming->op.deadline.item.key > due_us)
-        op_expire_at(node, &confirming->op, due_us);
+    op_account(node, op, confirming->question.size + op->bytes.size - before);
+    due_us = node->now_us + (uint64_t)get->timeout_ms * 1000 / TIME_PART;
+    if (op->deadline.item.key > due_us)
+        op_expire_at(node, op, due_us);
 }
 
-bool confirm_start(struct node *node, const struct origin *origin, const struct request *request,
-                   const struct key *key, const struct bucket_properties *properties)
+bool confirm_start(struct node *node, struct confirm_run *run, const struct origin *origin,
+                   const struct key *key)
 {
-    struct asked get = {.origin = *origin,
-                        .properties = *properties,
-                        .low = key->low,
-                        .high = key->high,
-                        .generation = owners_generation(node, key->shard),
-                        .r = request->r,
-                        .pr = request->pr,
-                        // It counts from the arrival, and a request may have waited since then.
-                        .timeout_ms = request->timeout_ms +
-                                      (uint32_t)((node->now_us - origin->since_us) / 1000),
-                        .strict = request->strict};
-    struct confirm confirm = {.generation = get.generation, .bucket = key->bucket, .key = key->key};
     struct at_hand found;
-    struct peer *peer =
-        other_owner(node, key->shard, locality_of(node, request, key->shard).allowed);
 
-    if (!peer || !at_hand_read(node, key, &found))
+    if (!at_hand_read(node, key, &found))
         return false;
-    confirm.versions = record_sum(&found.object, &found.lifetime);
-    confirm.context = clock_sum(found.context);
-    get_add(node, gathering(node, peer), &get, &confirm, &found);
+    run->last = confirming_for(node, run, key->shard);
+    if (!run->last) {
+        node->counts.replica_reads -= 1; // the general path reads the replica again
+        return false;
+    }
+    check(run->last->owner == node->kv->chosen && !run->last->asked_us);
+    get_add(node, run, origin, key, &found);
+    origin_count(node, origin, 1);
     hedge_earn(&node->get_hedge);
     return true;
 }
@@ -213,6 +271,8 @@ void confirms_ask(struct node *node)
         if (!confirming) // the other owner went away in this very turn
             continue;
         confirming->asked_us = node->now_us;
+        node->kv->question_size = confirming->question.size;
+        node->kv->held_size = confirming->op.bytes.size;
         message.op = op_asking(&confirming->op);
         message.payload = buffer_slice(&confirming->question);
         node_send(node, confirming->owner, &message);
@@ -235,17 +295,18 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
     struct confirmed confirmed = {.state = CONFIRMED_NOT};
     size_t before = objects->size;
     struct store_view view;
-    struct object seen, lifetime;
+    struct object lifetime;
+    const struct clock *context;
     bool same;
 
     if (node->tracks_flows)
         share_note_remote(node, key->bucket);
     if (owners_generation(node, key->shard) != confirm->generation ||
-        !owner_is_self(node, key->shard) || !at_hand_view(node, key, &view, &lifetime))
+        !at_hand_view(node, key, &view, &lifetime))
         return confirmed;
-    seen = object_seen(node, key->shard, &view.object);
+    context = at_hand_context(node, key->shard, &view.object);
     same = record_sum(&view.object, &lifetime) == confirm->versions;
-    if (same && clock_sum(&seen.rest) == confirm->context) {
+    if (same && at_hand_sum(node, key->shard, context) == confirm->context) {
         confirmed.state = CONFIRMED_SAME;
         return confirmed;
     }
@@ -253,9 +314,9 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
         return confirmed;
     confirmed.state = same ? CONFIRMED_SEEN : CONFIRMED_DIFFERS;
     if (same)
-        clock_encode(&seen.rest, objects);
+        clock_encode(context, objects);
     else
-        object_encode(&seen, objects);
+        object_encode(&(struct object){view.object.versions, view.object.count, *context}, objects);
     confirmed.bytes = slice_of(objects->data + before, objects->size - before);
     return confirmed;
 }
@@ -298,7 +359,7 @@ void confirm_asked(struct node *node, uint64_t from, const struct message *messa
 
 // ---- the answer ---------------------------------------------------------------------------------
 
-// The token of what both owners have seen, which is also *out_seen.
+// The token of what both owners have seen, which is also *out_seen. An omitted token stays empty.
 static struct slice token_joined(struct node *node, const struct key *key, struct slice ours,
                                  struct slice theirs, struct clock *out_seen)
 {
@@ -306,27 +367,24 @@ static struct slice token_joined(struct node *node, const struct key *key, struc
     struct clock more = clock_in(&node->arena);
     struct reader reader = reader_of(theirs);
 
-    check(token_decode(ours, key->bucket, key->key, &seen) == 0);
+    check(!ours.size || token_decode(ours, key->bucket, key->key, &seen) == 0);
     if (clock_decode(&reader, &more))
         return ours; // the sum of the message was right: no such thing
     clock_join(&seen, &more);
     *out_seen = seen;
-    return context_token(node, key->bucket, key->key, &seen);
+    return ours.size ? context_token(node, key->bucket, key->key, &seen) : ours;
 }
 
-// `ours` is what our copy had: the reply outlives the operation, and so has it in the arena.
 static void reply_same(struct node *node, const struct asked *get, const struct key *key,
-                       struct slice ours, const struct confirmed *confirmed)
+                       const struct confirmed *confirmed)
 {
-    struct reader reader = reader_of(arena_copy(&node->arena, ours));
     uint64_t age_us = node->now_us - get->origin.since_us;
     struct reply *reply = reply_new(node, METHOD_GET);
     struct object object;
 
-    check(object_decode(&reader, &node->arena, &object) == 0);
     reply->kv.unanimous = true;
     reply->kv.replies = reply->kv.r = 2;
-    reply->kv.token = reader_slice(&reader, get->token_size);
+    reply->kv.token = answer_release(node, get, &object);
     if (confirmed->state == CONFIRMED_SEEN)
         reply->kv.token = token_joined(node, key, reply->kv.token, confirmed->bytes, &object.rest);
     reply_versions(node, reply, key, &object, get->properties.conflict);
@@ -372,8 +430,7 @@ static void get_finish(struct node *node, const struct confirming *confirming, s
         if (origin_is_slow(node, &get->origin))
             node->detached = (struct detached){get->origin, key->bucket, key->key,
                                                confirming->owner, confirming->asked_us};
-        reply_same(node, get, key, slice_of(confirming->op.bytes.data + get->at, get->size),
-                   confirmed);
+        reply_same(node, get, key, confirmed);
         return;
     }
     if (counts && confirmed->state == CONFIRMED_DIFFERS)
@@ -384,23 +441,25 @@ static void get_finish(struct node *node, const struct confirming *confirming, s
 // All that are left; where the owner is late as many as hedges are paid for. False: some are left.
 static bool gets_finish(struct node *node, struct confirming *confirming, struct slice answers)
 {
-    struct asked *get = (struct asked *)(void *)confirming->gets.data;
+    uint8_t *at = confirming->op.bytes.data;
     struct reader question = reader_of(buffer_slice(&confirming->question));
     struct reader answer = reader_of(answers);
     struct confirm confirm;
 
-    for (; confirm_next(&question, &confirm); get++) {
+    while (confirm_next(&question, &confirm)) {
+        struct asked *get = (void *)at;
         struct confirmed confirmed = confirmed_next(&answer);
         struct key key = {confirm.bucket, confirm.key, get->low, get->high,
                           (uint32_t)(get->low & (node->topology->shards - 1))};
 
+        at += GET_COST + get->size;
         if (get->is_done)
             continue;
         if (confirming->is_late && !get_pay_hedge(node, confirming->owner))
             return false;
         get_finish(node, confirming, get, &key, &confirmed);
     }
-    check(get == (struct asked *)(void *)confirming->gets.data + confirming->count);
+    check(at == confirming->op.bytes.data + confirming->op.bytes.size);
     return true;
 }
 
@@ -443,7 +502,7 @@ static void confirm_look(struct node *node, struct op *op)
 static const struct op_form confirm_form = {
     .kind = OP_CONFIRM,
     .size = sizeof(struct confirming),
-    .buffers = {offsetof(struct confirming, question), offsetof(struct confirming, gets)},
+    .buffers = {offsetof(struct confirming, question)},
     .answers = {MESSAGE_CONFIRMED},
     .answered = confirm_answered,
     .peer_gone = confirm_peer_gone,

@@ -5,10 +5,18 @@
 
 #include "node/core/runtime/machine.h"
 
+// What consecutive gets of one step share.
+struct confirm_run {
+    const struct request *request; // the current get
+    const struct bucket_properties *properties;
+    bool omits_token;        // the replies need none
+    struct confirming *last; // the operation that took the previous get; NULL at first
+};
+
 // Takes a get with r = 2 if the local replica can answer it and another owner can confirm that.
 // Otherwise returns false and does nothing.
-bool confirm_start(struct node *node, const struct origin *origin, const struct request *request,
-                   const struct key *key, const struct bucket_properties *properties);
+bool confirm_start(struct node *node, struct confirm_run *run, const struct origin *origin,
+                   const struct key *key);
 
 // At the end of a turn: what was taken in it is asked.
 void confirms_ask(struct node *node);

@@ -5,6 +5,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/at_hand.h"
 #include "node/core/kv/behind.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/expire.h"
@@ -73,11 +74,16 @@ static void coordinate_in_turn(struct node *node, const struct origin *origin,
     node->begin_ms = now.begin_ms;
 }
 
+void coordinator_note_bucket(struct node *node, struct slice bucket)
+{
+    if (!node->kv->serves_locks)
+        node->kv->serves_locks = bucket_class_of(bucket)->is_lockable;
+}
+
 void request_coordinate(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key)
 {
-    if (!node->kv->serves_locks)
-        node->kv->serves_locks = bucket_class_of(key->bucket)->is_lockable;
+    coordinator_note_bucket(node, key->bucket);
     if (lock_applies(node, request))
         coordinate_in_turn(node, origin, request, key);
     else
@@ -431,6 +437,7 @@ void kv_done(struct node *node)
     retract_done(node);
     table_done(&node->kv->reaping);
     locks_done(node);
+    at_hand_done(node);
     buffer_done(&node->kv->gathered);
     free(node->kv);
 }

@@ -15,4 +15,7 @@ bool forward_message(struct node *node, uint64_t from, const struct message *mes
 void kv_new(struct node *node);
 void kv_done(struct node *node);
 
+// Records that this node coordinates requests of the bucket (see locks_upkeep).
+void coordinator_note_bucket(struct node *node, struct slice bucket);
+
 #endif

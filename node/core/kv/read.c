@@ -9,6 +9,7 @@
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/get.h"
+#include "node/core/kv/locality.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/memory.h"
@@ -21,25 +22,35 @@ enum { MEMORY_PAUSE_US = 2000 };
 
 // Resolves r and pr. Returns NULL, or what is wrong with them.
 static const char *read_levels(struct node *node, const struct request *request,
-                               const struct bucket_properties *properties, uint32_t wanted[2])
+                               const struct bucket_properties *properties, uint32_t shard,
+                               uint32_t wanted[2])
 {
-    return levels_resolve(node, 'r', (int[]){request->r, request->pr},
-                          (int[]){properties->r, properties->pr}, wanted);
+    const char *wrong = levels_resolve(node, 'r', (int[]){request->r, request->pr},
+                                       (int[]){properties->r, properties->pr}, wanted);
+
+    if (!wrong && cluster_has_regions(node) &&
+        level_pick(request->r, properties->r, 0) == LEVEL_LOCAL)
+        levels_local(node, shard, level_pick(request->pr, properties->pr, 0), wanted);
+    return wrong;
 }
 
-// Whether this is a get without an explanation, for which exactly `count` owners must answer.
-static bool is_plain_get(const struct request *request, const uint32_t wanted[2], uint32_t count)
+// How many owners must answer a get without an explanation; 0 for any other read.
+static uint32_t plain_replicas(const struct request *request, const uint32_t wanted[2])
 {
-    return wanted[0] == count && wanted[1] <= count && request->method == METHOD_GET &&
-           !request->explain;
+    bool is_plain = wanted[1] <= wanted[0] && request->method == METHOD_GET && !request->explain;
+
+    return is_plain ? wanted[0] : 0;
 }
 
-bool read_is_local(struct node *node, const struct request *request,
-                   const struct bucket_properties *properties)
+uint32_t read_replicas(struct node *node, const struct request *request,
+                       const struct bucket_properties *properties, uint32_t shard)
 {
     uint32_t wanted[2];
 
-    return !read_levels(node, request, properties, wanted) && is_plain_get(request, wanted, 1);
+    if (read_levels(node, request, properties, shard, wanted) ||
+        !locality_of(node, request, shard).allowed)
+        return 0;
+    return plain_replicas(request, wanted);
 }
 
 // r = 1 with our own replica at hand and durable: no operation is needed.
@@ -56,7 +67,7 @@ static bool get_at_once(struct node *node, const struct origin *origin, const st
     reply->kv.replies = 1;
     reply->kv.r = 1;
     reply_versions(node, reply, key, &found.object, properties->conflict);
-    reply->kv.token = found.token;
+    reply->kv.token = at_hand_token(node, key, found.context);
     at_hand_measure(node, 0);
     reply_of_key(node, reply, key);
     reply_send(node, origin, reply);
@@ -67,7 +78,8 @@ void read_start(struct node *node, const struct origin *origin, const struct req
                 const struct key *key, const struct bucket_properties *properties)
 {
     struct get_levels levels = {.properties = properties};
-    const char *wrong = read_levels(node, request, properties, levels.wanted);
+    const char *wrong = read_levels(node, request, properties, key->shard, levels.wanted);
+    struct confirm_run run = {.request = request, .properties = properties};
 
     if (wrong) {
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
@@ -77,12 +89,9 @@ void read_start(struct node *node, const struct origin *origin, const struct req
         park_for(node, origin, request, MEMORY_PAUSE_US);
         return;
     }
-    if (cluster_has_regions(node) && level_pick(request->r, properties->r, 0) == LEVEL_LOCAL)
-        levels_local(node, key->shard, level_pick(request->pr, properties->pr, 0), levels.wanted);
-    if (is_plain_get(request, levels.wanted, 1) && get_at_once(node, origin, key, properties))
+    if (plain_replicas(request, levels.wanted) == 1 && get_at_once(node, origin, key, properties))
         return;
-    if (is_plain_get(request, levels.wanted, 2) &&
-        confirm_start(node, origin, request, key, properties))
+    if (plain_replicas(request, levels.wanted) == 2 && confirm_start(node, &run, origin, key))
         return;
     get_start(node, origin, request, key, &levels);
 }

@@ -8,8 +8,9 @@
 void read_start(struct node *node, const struct origin *origin, const struct request *request,
                 const struct key *key, const struct bucket_properties *properties);
 
-// Whether the request is a get that the local replica may answer alone.
-bool read_is_local(struct node *node, const struct request *request,
-                   const struct bucket_properties *properties);
+// How many owners must answer a plain get of a shard that this node holds. Returns 0 if only get.c
+// can serve the request, or if its levels are invalid.
+uint32_t read_replicas(struct node *node, const struct request *request,
+                       const struct bucket_properties *properties, uint32_t shard);
 
 #endif

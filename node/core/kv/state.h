@@ -26,6 +26,9 @@ struct kv_state {
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;
+
+    struct clock_memo *memos;        // at_hand.c; NULL until the first read
+    size_t question_size, held_size; // of the last confirmation, to size the buffers of the next
 };
 
 #endif

@@ -42,7 +42,7 @@ static bool has_large_values(const struct reply *reply)
 
 void reply_of_key(struct node *node, struct reply *reply, const struct key *key)
 {
-    if (!(node->seals || has_large_values(reply)) || !reply_kv(reply)->token.size)
+    if (!has_large_values(reply) && !(node->seals && reply_kv(reply)->token.size))
         return;
     reply->kv.bucket =
         arena_copy(&node->arena, key->bucket); // the operation may end with this step

@@ -180,6 +180,11 @@ void share_assign(struct node *node, const struct event *event, const struct req
     origin->cost = cost;
 }
 
+void share_withdraw(struct node *node, const struct origin *origin)
+{
+    node->shares->flows[origin->flow].demand -= origin->cost;
+}
+
 void share_note_remote(struct node *node, struct slice bucket)
 {
     if (name_hash(bucket) != node->shares->heaviest->bucket)

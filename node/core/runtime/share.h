@@ -26,6 +26,9 @@ static inline bool shares_apply(const struct node *node)
 void share_assign(struct node *node, const struct event *event, const struct request *request,
                   struct origin *origin);
 
+// Takes back the demand that share_assign recorded, for a request that will be assigned again.
+void share_withdraw(struct node *node, const struct origin *origin);
+
 // The node works for a client of another node in this bucket.
 void share_note_remote(struct node *node, struct slice bucket);
 

@@ -119,6 +119,13 @@ struct object object_there(struct node *node, const struct key *key, const struc
 // The versions that have not expired by then, as they are stored, for a write that keeps them.
 struct object object_surviving(struct node *node, const struct object *stored, uint64_t wall_ms);
 
+// Whether a read shows the object as it is stored: one value that is no counter and never expires.
+static inline bool object_is_plain(const struct object *object, bool is_typed)
+{
+    return object->count == 1 && !object->versions[0].expires_ms &&
+           (!is_typed || typed_is_text(object->versions[0].value));
+}
+
 // Fills the reply to a get. In typed buckets all versions count, and may amount to nothing.
 void reply_versions(struct node *node, struct reply *reply, const struct key *key,
                     const struct object *merged, enum conflict_rule rule);

@@ -48,9 +48,14 @@ void reply_versions(struct node *node, struct reply *reply, const struct key *ke
                     const struct object *merged, enum conflict_rule rule)
 {
     bool typed = bucket_is_typed(key->bucket);
-    struct object shown =
-        typed ? object_there(node, key, merged) : object_shown(node, merged, rule);
+    struct object shown = *merged;
 
+    if (object_is_plain(merged, typed)) {
+        shown.versions = arena_alloc(&node->arena, sizeof *shown.versions);
+        shown.versions[0] = merged->versions[0];
+    } else {
+        shown = typed ? object_there(node, key, merged) : object_shown(node, merged, rule);
+    }
     if (typed && !shown.count)
         kind_tell(node, key, merged, reply);
     reply->kv.found = shown.count > 0;

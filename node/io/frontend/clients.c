@@ -269,13 +269,13 @@ static uint32_t read_gets(const struct conn *conn, struct slice rest, struct qui
     return count;
 }
 
-// Those that have no answer, as requests.
+// Submits the declined gets as requests.
 static void start_others(struct conn *conn, const struct quick_get *gets, uint32_t count)
 {
     struct wire_request wire = {.refused = 0};
 
     for (uint32_t i = 0; i < count; i++) {
-        if (gets[i].is_answered || conn->base.stream.closing)
+        if (gets[i].is_answered || gets[i].is_held || conn->base.stream.closing)
             continue;
         wire.id = gets[i].id;
         quick_get_request(&gets[i], &wire.request);
@@ -286,31 +286,24 @@ static void start_others(struct conn *conn, const struct quick_get *gets, uint32
 // Answers are good until the next step, so those that are there go out first.
 static void carry_out(struct conn *conn, const struct quick_get *gets, uint32_t count)
 {
-    uint32_t answered = 0;
+    uint32_t served = 0;
 
     for (uint32_t i = 0; i < count; i++) {
-        answered += gets[i].is_answered;
+        served += gets[i].is_answered || gets[i].is_held;
         if (gets[i].is_answered)
             send_got(conn, &gets[i]);
     }
-    if (answered < count)
+    if (served < count)
         start_others(conn, gets, count);
 }
 
 // All in one step. Returns how many there was room for.
 static uint32_t ask_gets(struct conn *conn, struct quick_get *gets, uint32_t count)
 {
-    size_t unsent = stream_unsent(&conn->base.stream);
-    struct event event = {.kind = EVENT_GETS,
-                          .gets = gets,
-                          .get_count = count,
-                          .requester = &conn->base.requester,
-                          .get_room = unsent < PORT_UNSENT_MAX ? PORT_UNSENT_MAX - unsent : 0,
-                          .who = login_identity(&conn->base.user)};
     uint32_t asked = 1;
 
     note_asked(conn);
-    loop_step(conn->base.port->loop, &event);
+    port_conn_get(&conn->base, gets, count);
     while (asked < count && !gets[asked].is_left)
         asked++;
     return asked;

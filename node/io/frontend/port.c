@@ -91,6 +91,28 @@ bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, boo
     return true;
 }
 
+void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t count)
+{
+    struct tickets *tickets = conn->port->tickets;
+    size_t unsent = stream_unsent(&conn->stream);
+    struct event event = {.kind = EVENT_GETS,
+                          .gets = gets,
+                          .get_count = count,
+                          .requester = &conn->requester,
+                          .get_room = unsent < PORT_UNSENT_MAX ? PORT_UNSENT_MAX - unsent : 0,
+                          .who = login_identity(&conn->user)};
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (gets[i].r != 1)
+            gets[i].ticket = tickets_add(tickets, &conn->tickets, conn, gets[i].id);
+    }
+    loop_step(conn->port->loop, &event);
+    for (uint32_t i = 0; i < count; i++) {
+        if (gets[i].ticket && !gets[i].is_held)
+            tickets_remove(tickets, &conn->tickets, tickets_find(tickets, gets[i].ticket));
+    }
+}
+
 struct audit_source port_conn_source(const struct port_conn *conn)
 {
     return (struct audit_source){conn->port->protocol->name, &conn->stream,

@@ -114,6 +114,9 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
 // `is_silent` are stored in the ticket. False: the node has too many requests in flight.
 bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, bool is_silent);
 
+// Passes a batch of gets to the state machine. Those that it holds keep a ticket with their id.
+void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t count);
+
 // Starts a short pause, unless one is running. A client that retries at once after OVERLOADED costs
 // as much as one that is served, so at ten times the capacity no time would be left for replies.
 // The queue of admitted requests is longer than the pause and does not run dry.

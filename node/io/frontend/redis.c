@@ -128,6 +128,11 @@ static void ask(void *client, uint32_t id, const struct request *request)
         session_reply(&conn->session, id, &full);
 }
 
+static void get(void *client, struct quick_get *gets, uint32_t count)
+{
+    port_conn_get(client, gets, count);
+}
+
 static int refusal(void *client, const struct request *request, const char **out_why)
 {
     const struct redis_conn *conn = client;
@@ -239,6 +244,7 @@ static uint64_t cpu_us(void)
 }
 
 static const struct session_calls session_calls = {.ask = ask,
+                                                   .get = get,
                                                    .refusal = refusal,
                                                    .quota_refusal = quota_refusal,
                                                    .expect = expect,
