@@ -37,6 +37,14 @@ native() {
         --warm-up 0 --timeout 30s "$@" >"$TMPDIR/bench" 2>&1 || fail "bench $* failed: $(cat "$TMPDIR/bench")"
 }
 
+# Valgrind translates code when it first runs, so the first requests may time out.
+load() {
+    for _ in {1..10}; do
+        (requests=32 redis -c 1 "$@") 2>/dev/null && break
+    done
+    requests=2500 redis -c 2 "$@"
+}
+
 # Sends a command to callgrind in each node.
 control() {
     local pid
@@ -63,13 +71,12 @@ done
 nodes_found 16
 port=$(sed -n 's/^redis=.*://p' "$TMPDIR/ports1")
 sleep 5 # for two seconds after a member appears, a write reads its key first
-# Valgrind translates code when it first runs, so a full load would time out at first.
-requests=5000 redis -c 1 SET key:__rand_int__ value
-requests=2000 redis -c 1 INCR counter:__rand_int__
+load SET key:__rand_int__ value
 native --load-only write
 measure GET redis GET key:__rand_int__
 measure get-r1 native --r 1 read
 measure get-r2 native --r 2 read
 measure SET redis SET key:__rand_int__ value
+[[ ! INCR =~ ${ONLY:-.} ]] || load INCR counter:__rand_int__
 measure INCR redis INCR counter:__rand_int__
 measure put native write
