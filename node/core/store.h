@@ -593,4 +593,13 @@ struct store_totals {
 
 void store_totals(const struct store *store, struct store_totals *out);
 
+// Bytes of memory besides the memtables.
+struct store_buffers {
+    uint64_t spare; // kept from earlier memtables for the next ones
+    uint64_t dot_log;
+    uint64_t wal;
+};
+
+struct store_buffers store_buffers(const struct store *store);
+
 #endif

@@ -344,7 +344,7 @@ void metrics_write_memory(const struct memory_use *uses, uint64_t budget, uint64
                           struct buffer *out)
 {
     add_single(out, "quorate_memory_budget_bytes", "gauge", "the sum of all memory limits", budget);
-    add_head(out, "quorate_memory_used_bytes", "gauge", "bytes of that budget in use, by purpose");
+    add_head(out, "quorate_memory_used_bytes", "gauge", "bytes of anonymous memory, by purpose");
     for (; uses->purpose; uses++)
         buffer_add_format(out, "quorate_memory_used_bytes{purpose=\"%s\"} %" PRIu64 "\n",
                           uses->purpose, uses->bytes);

@@ -251,16 +251,23 @@ static int page_refusal(struct web_conn *conn, enum http_open open_from, enum me
 static void metrics_memory(const struct loop *loop, const struct status *status, struct buffer *out)
 {
     const struct memory *memory = &loop->memory;
-    const struct memory_use uses[] = {{"store", status->memory_bytes},
-                                      {"requests", turn_memory(&loop->turn)},
-                                      {"native", memory->native.used},
-                                      {"redis", memory->redis.used},
-                                      {"http", memory->http.used},
-                                      {"watch", memory->watch.used},
-                                      {"dynamodb", memory->dynamodb.used},
-                                      {"links", memory->outbound.used + memory->inbound.used},
-                                      {0}};
+    const struct store_buffers store = store_buffers(loop->turn.store);
+    struct memory_use uses[] = {{"other", memory_anonymous()},
+                                {"store", status->memory_bytes},
+                                {"store_spare", store.spare},
+                                {"dot_log", store.dot_log},
+                                {"wal", store.wal},
+                                {"requests", turn_memory(&loop->turn)},
+                                {"native", memory->native.used},
+                                {"redis", memory->redis.used},
+                                {"http", memory->http.used},
+                                {"watch", memory->watch.used},
+                                {"dynamodb", memory->dynamodb.used},
+                                {"links", memory->outbound.used + memory->inbound.used},
+                                {0}};
 
+    for (const struct memory_use *use = uses + 1; use->purpose; use++)
+        uses[0].bytes -= use->bytes < uses[0].bytes ? use->bytes : uses[0].bytes;
     metrics_write_memory(uses, memory_shares_total(loop->settings), memory->buffers.shortages, out);
 }
 

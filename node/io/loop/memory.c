@@ -4,6 +4,8 @@
 #include "node/io/config/memory_shares.h"
 
 #include <malloc.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 enum { MAPPED_MIN = 256 << 10, HEAP_SLACK = 8 << 20 };
 
@@ -30,4 +32,21 @@ void memory_init(struct memory *memory, struct hub *hub, const struct settings *
     pressure_init(&memory->of_clients, hub, &memory->buffers);
     pressure_init(&memory->of_peers, hub, &memory->arrivals); // it fills half of the ledger
     allocator_configure(settings);
+}
+
+uint64_t memory_anonymous(void)
+{
+    static const char field[] = "RssAnon:";
+    FILE *status = fopen("/proc/self/status", "re");
+    uint64_t kib = 0;
+    char line[256];
+
+    if (!status)
+        return 0;
+    while (!kib && fgets(line, sizeof line, status)) {
+        if (strncmp(line, field, sizeof field - 1) == 0)
+            kib = strtoull(line + sizeof field - 1, NULL, 10);
+    }
+    (void)fclose(status);
+    return kib << 10;
 }

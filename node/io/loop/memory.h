@@ -23,4 +23,7 @@ struct memory {
 // Also configures the allocator.
 void memory_init(struct memory *memory, struct hub *hub, const struct settings *settings);
 
+// The bytes of resident memory that no file backs (RssAnon); 0 if the kernel does not say.
+uint64_t memory_anonymous(void);
+
 #endif

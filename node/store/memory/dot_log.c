@@ -50,6 +50,15 @@ void dot_log_init(struct dot_log *log, uint64_t budget_bytes)
     log->count_max = count < DOT_LOG_COUNT_MAX ? (uint32_t)count : DOT_LOG_COUNT_MAX;
 }
 
+uint64_t dot_log_memory(const struct dot_log *log)
+{
+    uint64_t bytes = log->used * sizeof *log->entries + 2 * sizeof *log->dots * log->slots;
+
+    for (uint32_t shard = 0; shard < log->shards; shard++)
+        bytes += log->notes[shard].capacity;
+    return bytes + log->gone.capacity;
+}
+
 void dot_log_done(struct dot_log *log)
 {
     for (uint32_t shard = 0; shard < log->shards; shard++)

@@ -50,6 +50,8 @@ struct dot_log {
 void dot_log_init(struct dot_log *log, uint64_t budget_bytes);
 void dot_log_done(struct dot_log *log);
 
+uint64_t dot_log_memory(const struct dot_log *log); // in bytes
+
 // A dot of this shard may be added: what that touches comes into the processor's cache.
 void dot_log_expect(const struct dot_log *log, uint32_t shard);
 

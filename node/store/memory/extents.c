@@ -33,6 +33,16 @@ void extent_pool_drain(struct extent_pool *pool)
     buffer_done(&pool->spare);
 }
 
+uint64_t extent_pool_bytes(const struct extent_pool *pool)
+{
+    const struct extent *spare = (const void *)pool->spare.data;
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < pool->spare.size / sizeof *spare; i++)
+        bytes += spare[i].size;
+    return bytes;
+}
+
 // Spare ones that are too small go, as many as the new one stands for.
 static struct extent extent_for(struct extent_pool *pool, size_t size)
 {

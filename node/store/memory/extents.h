@@ -21,6 +21,8 @@ struct extent_pool {
 bool extent_pool_shrink(struct extent_pool *pool);
 void extent_pool_drain(struct extent_pool *pool);
 
+uint64_t extent_pool_bytes(const struct extent_pool *pool);
+
 // Zeroed but for the pool it is empty.
 struct extents {
     struct extent_pool *pool;

@@ -274,6 +274,13 @@ uint64_t store_end(const struct store *store)
     return log_end(&store->log);
 }
 
+struct store_buffers store_buffers(const struct store *store)
+{
+    return (struct store_buffers){extent_pool_bytes(&store->extents),
+                                  dot_log_memory(&store->dot_log),
+                                  store->log.filling.capacity + store->log.flying.capacity};
+}
+
 void store_totals(const struct store *store, struct store_totals *out)
 {
     struct store_totals totals = {

@@ -47,6 +47,10 @@ for method in put get; do
 done
 [ "$(count 'quorate_request_errors_total{method="put",code="INVALID"}')" = 1 ] ||
     fail "not one failure: $(grep "errors.* [1-9]" ./*.txt)"
+scrape 0
+awk '/^quorate_memory_used_bytes/ { used += $2 } /^RssAnon/ { rss = $2 * 1024 }
+    END { exit !(used > 0.75 * rss && used < 1.25 * rss) }' 0.txt "/proc/${pids[0]}/status" ||
+    fail "the purposes do not add up to RssAnon: $(grep -h 'memory_used\|RssAnon' 0.txt "/proc/${pids[0]}/status")"
 awk '/^```yaml rules/ { on = 1; next } /^```/ { on = 0 } on' "$rules" >rules.yml
 promtool check rules rules.yml >rules.log 2>&1 || fail "the rules of the page: $(cat rules.log)"
 grep -q 'rules found' rules.log || fail "no rules in the page: $(cat rules.log)"

@@ -245,8 +245,9 @@ def main() -> None:
     stop.set()
     for link in stalled:
         link.close()
+    lasting = {"store", "store_spare", "dot_log", "wal", "other"}
     wait_until("the accounts do not return to zero",
-               lambda: {size for name, size in accounts().items() if name != "store"} == {0})
+               lambda: {size for name, size in accounts().items() if name not in lasting} == {0})
 
 
 try:
