@@ -455,7 +455,7 @@ static bool gets_finish(struct node *node, struct confirming *confirming, struct
         at += GET_COST + get->size;
         if (get->is_done)
             continue;
-        if (confirming->is_late && !get_pay_hedge(node, confirming->owner))
+        if (confirming->is_late && !get_pay_hedge(node, &confirming->op, confirming->owner))
             return false;
         get_finish(node, confirming, get, &key, &confirmed);
     }

@@ -373,18 +373,23 @@ static void hedge_by_guests(struct node *node, struct poll *poll)
     get_settle(node, &poll->op);
 }
 
-static bool credit_pays(struct node *node)
+// A node whose disk hangs is not silent, and takes a second to notice. Reads cannot wait that long.
+static bool credit_pays(struct node *node, const struct op *op)
 {
+    enum { FREE_US = 400000 };
+
+    if (op_age_us(node, op) >= FREE_US)
+        return true;
     if (!hedge_is_earned(&node->get_hedge))
         return false;
     hedge_pay(&node->get_hedge);
     return true;
 }
 
-bool get_pay_hedge(struct node *node, uint64_t late)
+bool get_pay_hedge(struct node *node, const struct op *op, uint64_t late)
 {
     return peer_is_silent(node, late, SILENT_US) || disk_is_stalled(node, late) ||
-           credit_pays(node);
+           credit_pays(node, op);
 }
 
 // Pays for a question that should not be needed; false when that must wait.
@@ -398,7 +403,7 @@ static bool hedge_is_paid(struct node *node, const struct poll *poll)
              (id != node->settings.self.id && peer_is_silent(node, id, SILENT_US))))
             return true;
     }
-    return credit_pays(node);
+    return credit_pays(node, &poll->op);
 }
 
 static void hedge_ask(struct node *node, struct poll *poll, uint32_t rank)

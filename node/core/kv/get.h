@@ -25,7 +25,7 @@ void get_start_known(struct node *node, const struct origin *origin, const struc
                      const struct key *key, const struct get_known *known);
 
 // Pays for one more question because this one is late; false when that must wait.
-bool get_pay_hedge(struct node *node, uint64_t late);
+bool get_pay_hedge(struct node *node, const struct op *op, uint64_t late);
 
 // A read on which a write of the same request rests: of owners only, whatever the request says. Of
 // the request's bytes it keeps bucket and key; there are no others.

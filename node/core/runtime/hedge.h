@@ -5,7 +5,8 @@
 //
 // Hedges must not become the load: where all are slow because all are busy, one more question makes
 // it worse. So they are paid for: each request earns a small part of a hedge. A peer that has said
-// nothing at all for a while is taken for away, and whoever asks past it need not pay.
+// nothing at all for a while is taken for away, and whoever asks past it need not pay. Nor does a
+// read that has waited for 0.4 s.
 #ifndef NODE_CORE_RUNTIME_HEDGE_H
 #define NODE_CORE_RUNTIME_HEDGE_H
 
