@@ -65,6 +65,10 @@ fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
         echo moves-ms=0,fold-ms=0,old=0,shards=1,seconds=5,keys=600,think-us=5000,dot-log-kib=1,fighters=0,\
 counting=0,nodes=3,replicas=3,empty=0,isolate=50,kill=20,fault-ms=400,fault-length-ms=600,repair-keys=300
         ;;
+    abandon-keeps-*) # coordinators are cut off in one direction
+        echo retriers=8,nodes=3,replicas=3,moves-ms=0,fold-ms=0,seconds=20,finalized=1,one-way=100,\
+fault-ms=1000,fault-length-ms=3000,delay-us=200,tail-us=0,think-us=300000,fighters=0,counting=0
+        ;;
     abandon-*) # requests wait in paused nodes and held packets, and gossip is slow
         echo retriers=4,nodes=3,replicas=3,moves-ms=0,fold-ms=0,seconds=20,long-pause=3,late=3,\
 fault-ms=3600000,loss=0,corrupt=0,detect-ms=5000,break-ms=10000,delay-us=200,tail-us=0,\

@@ -62,6 +62,7 @@ struct event {
     // member
     const struct member_view *member; // member, state, epoch, digest
     uint64_t cluster;                 // that it says it belongs to; 0: none
+    uint64_t life;                    // link: the actor of the process that has answered
 };
 
 enum action_kind {

@@ -73,6 +73,10 @@ void peer_link(struct node *node, const struct event *event)
         return;
     peer->linked = event->up;
     peer->features = event->up ? event->features : 0;
+    // The link has been up before, and nothing has arrived since it broke. A probe follows below.
+    peer->is_one_way = peer->features & FEATURE_CLOCKS && peer->release &&
+                       (peer->received_us <= peer->changed_us ||
+                        peer_is_silent(node, peer->id, FORWARD_SILENT_US));
     peer->received_us = node->now_us;
     peer->forwarded_us = 0;
     peer->stalled_until_us = 0;
@@ -81,6 +85,7 @@ void peer_link(struct node *node, const struct event *event)
         release_linked(node, peer);
         typed_linked(node, peer);
         shutdown_linked(peer);
+        peer->life = event->life;
         peer->linked_epoch = event->epoch;
         peer->era_unknown = event->era_unknown;
         era_look(node);

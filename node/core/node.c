@@ -14,6 +14,7 @@
 #include "node/core/fetch/api.h"
 #include "node/core/get_batch.h"
 #include "node/core/kinds.h"
+#include "node/core/kv/abandoned.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
@@ -22,7 +23,6 @@
 #include "node/core/kv/lock.h"
 #include "node/core/kv/reap.h"
 #include "node/core/kv/replica.h"
-#include "node/core/kv/retract.h"
 #include "node/core/kv/shutdown.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
@@ -150,6 +150,7 @@ int node_new(const struct node_settings *settings, struct store *store, uint64_t
         return err;
     }
     buckets_load(node);
+    abandoned_load(node);
     *out = node;
     return 0;
 }
@@ -361,7 +362,7 @@ static void upkeep(struct node *node)
     gate_upkeep(node);
     locks_upkeep(node);
     leases_upkeep(node);
-    retract_upkeep(node);
+    abandoned_upkeep(node);
     shutdown_upkeep(node);
     shares_upkeep(node);
     quotas_upkeep(node);

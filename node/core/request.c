@@ -17,6 +17,7 @@
 #include "node/core/conditional/api.h"
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
+#include "node/core/kv/abandoned.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/relay.h"
@@ -319,6 +320,7 @@ void request_asked(struct node *node, const struct origin *origin, const struct 
     node->uncounted = event->requester || !event->who.is_node ? event : NULL;
     if (shares_apply(node) && method_has_key(event->request->method))
         share_assign(node, event, event->request, &asker);
+    abandoned_watch(node, &asker, event->request);
     request_step(node, &asker, event->request);
     node->uncounted = NULL;
 }

@@ -224,6 +224,10 @@ struct list_params {
     bool recount;                // sizes: an earlier count is not good enough
 };
 
+// A front end deletes with a causal context even if its command removes whatever is there. It says
+// so to its own node, for the sake of abandoned puts (core/kv/abandoned.c).
+enum { REMOVES_RECORD = 1, REMOVES_KEY };
+
 struct request {
     enum method method;
     uint32_t timeout_ms; // 0: TIMEOUT_MS_DEFAULT
@@ -240,6 +244,7 @@ struct request {
     bool may_overfill;  // the size quota does not apply, because its command must finish
     bool is_admitted;   // the quotas were checked in advance: they count it, but do not refuse it
     bool is_led;        // a plain write that goes through the leader; each node decides that itself
+    uint8_t removes;    // REMOVES_*, or 0; it is not sent
     uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
     struct premise premise;
@@ -590,8 +595,8 @@ enum {
     X(RESUME, "resume", NONE, false)             /* restarted: forward requests again */           \
     X(USAGE, "usage", PAYLOAD, false)            /* of buckets with quotas (core/admin/quota.c) */ \
     X(EXTEND, "extend", PAYLOAD, false)          /* new leases of forwards (core/kv/lease.c) */    \
-    X(RETRACT, "retract", PAYLOAD, false)        /* delete the put that was forwarded as op */     \
-    X(RETRACTED, "retracted", NONE, false)       /* it is gone (core/kv/retract.c) */              \
+    X(RETRACT, "retract", PAYLOAD, false)        /* name or change an abandoned put */             \
+    X(RETRACTED, "retracted", PAYLOAD, false)    /* its dot (core/kv/retract.c) */                 \
     X(DISK, "disk", NONE, false)                 /* IO: the sender's disk is stalled */
 
 #define X(id, ...) MESSAGE_##id,

@@ -33,6 +33,7 @@ struct gather {
     struct slice after; // with one key: where to go on
     bool wants_values;
     bool wants_tokens;
+    bool removes; // the command deletes the key, and is done if this read finds nothing
     void (*then)(struct task *task);
     enum group_kind only;    // a hash or a set is wanted, and other records are passed over
     struct gathered *groups; // by key

@@ -65,6 +65,7 @@ static void delete_make(struct task *task, uint32_t part, struct request *out)
     const struct record *record = ((struct pick *)task->state)->picked[part];
 
     task_record(task, METHOD_DELETE, task->args[1], record->rest, out);
+    out->removes = REMOVES_RECORD;
     out->write.has_token = true;
     out->write.token = record->token;
 }

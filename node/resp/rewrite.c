@@ -30,6 +30,7 @@ static void record_make(struct task *task, uint32_t part, struct request *out)
                 record->rest, out);
     out->write.has_token = true;
     out->write.token = record->token;
+    out->removes = wish->expires || wish->spares ? 0 : REMOVES_KEY;
     if (part == 0 && wish->precedes_put)
         out->write.prepares = &task->rewriting->bucket;
     if (!wish->expires)
@@ -96,12 +97,15 @@ static void page_write(struct task *task)
 
 static void page_read(struct task *task, struct slice after)
 {
+    const struct rewrite *all = &task->rewriting->wish;
     const struct gather wish = {.arg = task->rewriting->wish.arg,
                                 .count = 1,
                                 .after = after,
                                 .items_max = task->rewriting->renews,
                                 .wants_values = task->rewriting->wish.expires,
                                 .wants_tokens = true,
+                                .removes =
+                                    all->is_last && !all->approve && !all->spares && !all->expires,
                                 .then = page_write};
 
     gather_start(task, &wish);

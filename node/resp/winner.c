@@ -86,6 +86,7 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
         task_value(task, winner->change.value, out);
         task_expiry(task, out);
     }
+    out->removes = deletes && winner->is_there ? REMOVES_RECORD : 0;
     out->write.condition = winner->is_there ? CONDITION_UNCHANGED : CONDITION_ABSENT;
     out->write.has_token = winner->is_there;
     if (winner->is_there)

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/core/shard/keeper.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
 #include "sim/world/host.h"
@@ -22,18 +23,41 @@ enum {
     READS_MAX = 8,    // attempts at a final read
     TIMED_US = 3000000,
     TIMED_KEYS = 16,
+    FIELDS = 4,
+    BRIEF_MS = 500,
     LAST = 0 // the value of a last put; other values count from 1
 };
 
 enum stage { STAGE_WRITES, STAGE_RETRIES, STAGE_LAST, STAGE_DONE, STAGE_READ };
 
+// The last write. The keys of ENDING_DEL are hashes, which are read and deleted as Redis DEL does.
+enum ending {
+    ENDING_PUT,
+    ENDING_DELETE,
+    ENDING_BRIEF_PUT,
+    ENDING_EXPIRE,
+    ENDING_BRIEF_EXPIRE,
+    ENDING_DEL,
+    ENDINGS
+};
+
+static const struct {
+    const char *title;
+    enum method method;
+    uint64_t ttl_ms;
+} endings[] = {[ENDING_PUT] = {"put", METHOD_PUT, 0},
+               [ENDING_DELETE] = {"delete", METHOD_DELETE, 0},
+               [ENDING_BRIEF_PUT] = {"put with a TTL", METHOD_PUT, BRIEF_MS},
+               [ENDING_EXPIRE] = {"expire", METHOD_EXPIRE, 86400000},
+               [ENDING_BRIEF_EXPIRE] = {"expire", METHOD_EXPIRE, BRIEF_MS},
+               [ENDING_DEL] = {"DEL", METHOD_GROUP, 0}};
+
 struct retried_key {
     enum stage stage;
+    enum ending ending;
     bool is_conditional;      // the writes before the last one go through the leader
     bool last_is_conditional; // the last one does
-    bool last_deletes;
     bool is_strict;
-    bool is_unchecked;
     uint64_t ended_us; // when the last write was acknowledged
 };
 
@@ -44,6 +68,7 @@ struct retrier {
     uint32_t attempts;
     uint64_t began_us; // the first attempt at a timed request
     bool is_waiting;
+    uint32_t found; // the fields that a DEL has read and not yet deleted
 };
 
 enum mode { MODE_IDLE, MODE_WRITES, MODE_TIMED, MODE_READS };
@@ -59,6 +84,9 @@ struct retriers {
     struct retrier clients[CLIENTS_MAX];
     struct retried_key keys[KEYS_MAX];
     uint32_t key_count;
+    struct {
+        struct buffer key, token;
+    } found[CLIENTS_MAX][FIELDS];
 };
 
 static bool chance(struct retriers *all, uint32_t one_in)
@@ -82,8 +110,27 @@ struct wish {
     void (*answer)(void *data, uint64_t client, const struct reply *reply);
 };
 
+static void last_make(struct retriers *all, uint64_t number, struct request *request)
+{
+    const struct retrier *client = &all->clients[number];
+    enum ending ending = all->keys[client->key].ending;
+
+    request->removes = ending == ENDING_DEL ? REMOVES_KEY : 0;
+    request->set = request->method == METHOD_EXPIRE ? EXPIRE_SET_TTL : 0;
+    if (ending != ENDING_DEL) {
+        request->write.ttl_ms = endings[ending].ttl_ms;
+    } else if (client->found) {
+        request->key = buffer_slice(&all->found[number][client->found - 1].key);
+        request->write.token = buffer_slice(&all->found[number][client->found - 1].token);
+        request->write.has_token = true;
+    }
+}
+
 static void ask(struct retriers *all, uint64_t number, struct wish wish)
 {
+    const struct retried_key *own = wish.key < KEYS_MAX ? &all->keys[wish.key] : NULL;
+    bool has_field = own && own->ending == ENDING_DEL && wish.method == METHOD_PUT;
+    const uint8_t field[] = {GROUP_HASH, (uint8_t)('a' + wish.value % FIELDS)};
     struct buffer key = {0}, value = {0};
     struct request request;
     char text[16];
@@ -91,7 +138,7 @@ static void ask(struct retriers *all, uint64_t number, struct wish wish)
     request_init(&request, wish.method);
     request.bucket = slice_of_text("$redis.retried");
     snprintf(text, sizeof text, "k%" PRIu32, wish.key);
-    group_encode(slice_of_text(text), (struct slice){0}, &key);
+    group_encode(slice_of_text(text), slice_of(field, has_field ? sizeof field : 0), &key);
     request.key = buffer_slice(&key);
     snprintf(text, sizeof text, "%" PRIu32, wish.value);
     typed_write_text(slice_of_text(text), &value);
@@ -100,8 +147,10 @@ static void ask(struct retriers *all, uint64_t number, struct wish wish)
     if (wish.is_conditional)
         request.write.condition = CONDITION_ANY;
     else
-        *(wish.method == METHOD_GET ? &request.r : &request.w) = LEVEL_QUORUM;
+        *(method_writes(wish.method) ? &request.w : &request.r) = LEVEL_QUORUM;
     request.strict = wish.is_strict && !wish.is_conditional;
+    if (own && own->stage == STAGE_LAST)
+        last_make(all, number, &request);
     sim_tell(all->sim, (int)all->clients[number].node,
              "retrier %" PRIu64 ": %s%s of k%" PRIu32 ", value %" PRIu32, number,
              wish.is_conditional ? "conditional " : "", method_name(wish.method), wish.key,
@@ -126,6 +175,27 @@ static struct retrier *answered(struct retriers *all, uint64_t number, const str
 
 // ---- under faults -------------------------------------------------------------------------------
 
+// Returns whether this successful request completes the last write.
+static bool last_succeeded(struct retriers *all, uint64_t number, const struct reply *reply)
+{
+    struct retrier *client = &all->clients[number];
+
+    if (reply->method == METHOD_EXPIRE && !reply->kv.found) { // it has written nothing
+        all->keys[client->key].ending = ENDING_DELETE;
+        return false;
+    }
+    if (reply->method != METHOD_GROUP)
+        return !client->found || --client->found == 0;
+    check(reply->scan.item_count <= FIELDS);
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        all->found[number][i].key.size = all->found[number][i].token.size = 0;
+        buffer_add_slice(&all->found[number][i].key, reply->scan.items[i].key);
+        buffer_add_slice(&all->found[number][i].token, reply->scan.items[i].token);
+    }
+    client->found = reply->scan.item_count;
+    return !client->found;
+}
+
 static void written(void *data, uint64_t number, const struct reply *reply)
 {
     struct retriers *all = data;
@@ -136,7 +206,7 @@ static void written(void *data, uint64_t number, const struct reply *reply)
         key->stage = chance(all, 2) ? STAGE_RETRIES : STAGE_LAST;
     } else if (key->stage == STAGE_RETRIES && !reply->err) {
         key->stage = STAGE_LAST;
-    } else if (key->stage == STAGE_LAST && !reply->err) {
+    } else if (key->stage == STAGE_LAST && !reply->err && last_succeeded(all, number, reply)) {
         key->stage = STAGE_DONE;
         key->ended_us = sim_now_us(all->sim);
         client->key = KEYS_MAX;
@@ -144,16 +214,20 @@ static void written(void *data, uint64_t number, const struct reply *reply)
 }
 
 // A plain delete is promised to remove only plain puts that a quorum of owners has acknowledged.
-// It cannot retract a put whose replica has moved away from its coordinator.
 static void key_begin(struct retriers *all, struct retrier *client)
 {
     struct retried_key *key = &all->keys[all->key_count];
 
     client->key = all->key_count++;
     key->is_conditional = chance(all, 3);
-    key->last_deletes = chance(all, 2) && (key->is_conditional || !all->frontend->setup.has_moves);
-    key->last_is_conditional = key->last_deletes ? key->is_conditional : chance(all, 3);
-    key->is_strict = key->last_deletes || chance(all, 2);
+    key->ending =
+        (enum ending)rng_below(&all->rng, key->is_conditional ? ENDING_DELETE + 1 : ENDINGS);
+    if (endings[key->ending].method == METHOD_EXPIRE &&
+        !node_is_finalized(host_node(all->sim, client->node)))
+        key->ending = ENDING_DELETE;
+    key->last_is_conditional = key->ending == ENDING_PUT ? chance(all, 3) : key->is_conditional;
+    key->is_strict = key->ending != ENDING_PUT || chance(all, 2);
+    client->found = 0;
 }
 
 static void write_next(struct retriers *all, uint64_t number)
@@ -161,35 +235,43 @@ static void write_next(struct retriers *all, uint64_t number)
     struct retrier *client = &all->clients[number];
     const struct retried_key *key = &all->keys[client->key];
     bool is_last = key->stage == STAGE_LAST;
+    enum method last = client->found ? METHOD_DELETE : endings[key->ending].method;
 
     client->value += key->stage == STAGE_WRITES;
     ask(all, number,
-        (struct wish){is_last && key->last_deletes ? METHOD_DELETE : METHOD_PUT,
+        (struct wish){is_last ? last : METHOD_PUT,
                       is_last ? key->last_is_conditional : key->is_conditional, key->is_strict,
                       client->key, is_last ? LAST : client->value, written});
 }
 
 // ---- the final reads ----------------------------------------------------------------------------
 
+static bool is_as_left(enum ending ending, const struct typed_view *view)
+{
+    if (ending == ENDING_PUT)
+        return slice_is(view->text, "0");
+    return ending == ENDING_EXPIRE ? view->expires_ms != 0 : view->kind == TYPED_NOTHING;
+}
+
 static void read_back(void *data, uint64_t number, const struct reply *reply)
 {
     struct retriers *all = data;
     struct retrier *client = answered(all, number, reply);
     const struct retried_key *key = &all->keys[client->key];
-    struct typed_view view;
+    struct typed_view view = {0};
 
     if (reply->err && ++client->attempts < READS_MAX)
         return;
-    typed_view(reply->kv.versions, reply->kv.version_count, &view);
-    sim_counts(all->sim)->probes[PROBE_ABANDONED] += !reply->err && !key->is_unchecked;
-    if (!reply->err && !key->is_unchecked &&
-        (key->last_deletes ? view.kind != TYPED_NOTHING : !slice_is(view.text, "0")))
+    if (reply->scan.item_count)
+        typed_view(reply->scan.items->versions, reply->scan.items->version_count, &view);
+    sim_counts(all->sim)->probes[PROBE_ABANDONED] += !reply->err;
+    if (!reply->err && !is_as_left(key->ending, &view))
         verdict_add(all->frontend->setup.verdict, VERDICT_ABANDONED,
                     "k%" PRIu32 " holds '%.*s', which was written before the %s acknowledged at "
                     "%" PRIu64,
                     client->key, (int)view.text.size,
-                    view.text.size ? (const char *)view.text.data : "",
-                    key->last_deletes ? "delete" : "put", key->ended_us);
+                    view.text.size ? (const char *)view.text.data : "", endings[key->ending].title,
+                    key->ended_us);
     client->key = KEYS_MAX;
 }
 
@@ -255,7 +337,7 @@ static void request_next(void *data, uint64_t number)
     else if (all->mode == MODE_TIMED)
         timed_next(all, number);
     else if (all->mode == MODE_READS)
-        ask(all, number, (struct wish){METHOD_GET, false, true, client->key, 0, read_back});
+        ask(all, number, (struct wish){METHOD_GROUP, false, true, client->key, 0, read_back});
     else
         client->is_waiting = false;
 }
@@ -330,8 +412,7 @@ static void phase_begin(void *data, enum frontend_phase phase)
     mode_begin(all, MODE_IDLE);
 }
 
-// A node that ends reports nothing, so its clients' keys are not checked. A retraction needs the
-// memory of two processes, of which a client knows only one.
+// A node that ends reports nothing, so its clients' unfinished keys are not checked.
 static void crashed(void *data, uint32_t node)
 {
     struct retriers *all = data;
@@ -340,8 +421,6 @@ static void crashed(void *data, uint32_t node)
         if (all->clients[i].node == node)
             all->clients[i] = (struct retrier){.key = KEYS_MAX, .value = all->clients[i].value};
     }
-    for (uint32_t i = 0; i < all->key_count; i++)
-        all->keys[i].is_unchecked |= all->keys[i].last_deletes && !all->keys[i].is_conditional;
 }
 
 static void *create(struct frontend *frontend)
@@ -355,8 +434,19 @@ static void *create(struct frontend *frontend)
     return all;
 }
 
+static void destroy(void *data)
+{
+    struct retriers *all = data;
+
+    for (uint32_t i = 0; i < CLIENTS_MAX * FIELDS; i++) {
+        buffer_done(&all->found[i / FIELDS][i % FIELDS].key);
+        buffer_done(&all->found[i / FIELDS][i % FIELDS].token);
+    }
+    free(all);
+}
+
 const struct frontend_workload retriers_workload = {.create = create,
-                                                    .destroy = free,
+                                                    .destroy = destroy,
                                                     .phase = phase_begin,
                                                     .is_busy = is_busy,
                                                     .crashed = crashed};

@@ -136,6 +136,7 @@ static void tell_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
     event.features = up ? features_of(sim, who) & features_of(sim, about) : 0;
     event.is_refused = !up && sim->hosts[about].state == HOST_DOWN;
     event.epoch = sim->hosts[about].topology_epoch;
+    event.life = host_store(sim, about) ? store_life(host_store(sim, about)) : 0;
     event.era_unknown = !host_node(sim, about) || !node_knows_era(host_node(sim, about));
     sim_mark(sim, 'l', who << 8 | about, up);
     sim_tell(sim, (int)who, "link to n%" PRIu32 " is %s", about + 1, up ? "up" : "down");

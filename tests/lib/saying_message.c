@@ -185,7 +185,7 @@ bool saying_to_the_end(enum message_kind kind)
            kind == MESSAGE_LED || kind == MESSAGE_DECIDE || kind == MESSAGE_ACCESS ||
            kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED || kind == MESSAGE_FEED ||
            kind == MESSAGE_FED || kind == MESSAGE_USAGE || kind == MESSAGE_EXTEND ||
-           kind == MESSAGE_RETRACT;
+           kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)

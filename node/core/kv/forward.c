@@ -4,6 +4,7 @@
 #include "node/core/kv/forward.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/kv/abandoned.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/behind.h"
@@ -62,8 +63,12 @@ static void coordinate_in_turn(struct node *node, const struct origin *origin,
     const struct lock_time now = {node->expiry_ms, node->begin_ms};
     struct lock_time time = now;
     struct origin holder = *origin;
-    bool is_admitted = lock_admit(node, &holder, request, key, &time);
+    bool is_admitted;
 
+    // The leader drops a cancelled request without a reply, which would never release the lock.
+    if (origin->kind == ORIGIN_NONE && request_is_led(request) && !request->lock.is_bare)
+        return;
+    is_admitted = lock_admit(node, &holder, request, key, &time);
     lock_set_ranks(node, &holder, locality_of(node, request, key->shard).first);
     if (!is_admitted)
         return;
@@ -224,11 +229,9 @@ static void outcome_note(struct node *node, const struct forward *forward, uint6
 {
     const struct request *request = &forward->request;
 
-    if (request->method == METHOD_PUT && err_outcome_unknown(err) && !request_is_led(request))
-        retract_note_abandoned(node, &forward->poll, coordinator);
-    if (request->method == METHOD_DELETE && !err && !request->write.has_token &&
-        !request_is_led(request))
-        retract_note_deleted(node, &forward->poll);
+    if (err_outcome_unknown(err) && !request_is_led(request))
+        abandoned_add(node, &forward->poll, coordinator, (struct dot){.actor = forward->life},
+                      request_write(request)->value);
 }
 
 // Slices of the reply belong to the event: they are good until the step ends, like all actions.
@@ -406,8 +409,10 @@ bool forward_message(struct node *node, uint64_t from, const struct message *mes
         op_cancelled(node, from, message->op);
     else if (message->kind == MESSAGE_EXTEND)
         leases_extended(node, from, message->payload);
-    else if (message->kind == MESSAGE_RETRACT || message->kind == MESSAGE_RETRACTED)
-        retract_message(node, from, message);
+    else if (message->kind == MESSAGE_RETRACT)
+        retract_asked(node, from, message);
+    else if (message->kind == MESSAGE_RETRACTED)
+        abandoned_named(node, from, message);
     else
         return false;
     return true;
@@ -434,7 +439,8 @@ void kv_done(struct node *node)
 {
     buckets_done(node);
     behind_done(node);
-    retract_done(node);
+    abandoned_done(node);
+    free(node->kv->made);
     table_done(&node->kv->reaping);
     locks_done(node);
     at_hand_done(node);

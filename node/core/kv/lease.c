@@ -71,13 +71,15 @@ static uint64_t lease_extend(struct node *node, struct forward *forward, const s
 uint64_t lease_grant(struct node *node, struct forward *forward, uint64_t to)
 {
     const struct request *request = &forward->request;
+    const struct peer *peer = peer_find(node, to);
     bool locks = request->lock.mode >= LOCK_EXCLUSIVE && !request->lock.releases;
 
     forward->lease_end_us = 0;
     forward->is_cut = false;
     if (!(method_writes(request->method) || locks) || !peer_has(node, to, FEATURE_0_5))
         return 0;
-    return lease_extend(node, forward, peer_find(node, to));
+    forward->life = peer->life;
+    return lease_extend(node, forward, peer);
 }
 
 bool lease_is_over(const struct node *node, const struct forward *forward, uint64_t coordinator)
@@ -164,6 +166,8 @@ void leases_upkeep(struct node *node)
         peer->patience_us -= (peer->patience_us + PATIENCE_DECAY - 1) / PATIENCE_DECAY;
         if (!node_reachable(node, peer->id))
             continue;
+        if (peer->is_one_way)
+            clocks_ask(node, peer->id, 0);
         if (peer_is_stuck(node, peer->id))
             coordinator_probe(node, peer->id);
         else if (count && !peer_is_overdue(node, peer->id, COORDINATOR_LATE_US))

@@ -19,6 +19,7 @@
 #include "node/core/kv/api.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/kv/abandoned.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/lock.h"
 #include "node/core/kv/put_send.h"
@@ -330,7 +331,6 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
     struct poll *poll = &put->poll;
 
     put->deletes = write->deletes;
-    put->is_blind = !write->params->has_token;
     put->completed = write->completed;
     poll->explain = request->explain;
     poll->levels[0] = request->w;
@@ -360,8 +360,8 @@ static void put_fail(struct node *node, struct put *put, int err, const char *te
         reply->kv.dot = put->dot;
         reply->kv.token = arena_copy(&node->arena, buffer_slice(&put->token));
     }
-    if (reply->method == METHOD_PUT && err_outcome_unknown(err))
-        retract_note_abandoned(node, &put->poll, node->settings.self.id);
+    if (put->dot.counter)
+        abandoned_add(node, &put->poll, node->settings.self.id, put->dot, (struct slice){0});
     reply_of_key(node, reply, &put->poll.key);
     reply_send(node, &put->poll.op.origin, reply);
     poll_end(node, &put->poll);
@@ -452,7 +452,7 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
     if (put->poll.op.origin.claim)
         lock_applied(node, &put->poll.op.origin);
     put->dot = write->version.dot;
-    if (write->request->method == METHOD_PUT)
+    if (write_stores_value(write->request->method, write->key->bucket))
         retract_note_made(node, &put->poll.op, put->dot);
     token_encode(write->key->bucket, write->key->key, &write->delta.context, &put->token);
     put_send(node, put, write->key, &write->delta);
@@ -618,8 +618,6 @@ static void put_reply(struct node *node, struct put *put)
     histogram_add(&node->put_us, op_age_us(node, &put->poll.op));
     if (put->poll.op.method == METHOD_BUCKET_SET)
         bucket_changed(node, &put->poll, !put->deletes, reply);
-    if (reply->method == METHOD_DELETE && put->is_blind)
-        retract_note_deleted(node, &put->poll);
     if (put->completed)
         put->completed(node, reply);
     reply_outcome(node, &put->poll.op, reply);

@@ -11,7 +11,6 @@ struct put {
     struct dot dot;
     uint64_t expires_ms;      // 0: never
     bool deletes;             // it leaves no value
-    bool is_blind;            // it came without a causal context
     bool replaced;            // typed buckets: there was a value
     int64_t total;            // add: what the key now holds
     put_completed *completed; // NULL: none

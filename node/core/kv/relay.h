@@ -19,6 +19,7 @@ struct forward {
     bool was_sent;         // to at least one owner
     bool is_cut;           // the coordinator of a write has become unreachable
     uint64_t lease_end_us; // on this node's clock; 0: the coordinator has no lease (lease.c)
+    uint64_t life;         // the process that has the lease
 };
 
 // A write that this owner must refuse for a reason of its own goes to another owner, who may have

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A coordinator can make a put within its lease (lease.c), and then be paused or cut off before any
-// other replica has it. A later put wins by its timestamp. A later delete leaves no tombstone and
-// cannot cover a dot that it has never seen, so the abandoned put would bring the key back.
+// The part of abandoned.c that runs on other nodes. A coordinator names the dot of a put, and a
+// replica changes exactly that version by a write of its own. Both can be repeated.
 //
-// A node therefore remembers the puts for which it has reported an unknown outcome. Once one of its
-// clients has deleted such a key, it asks the put's coordinator to retract the put. The coordinator
-// knows the dot, and deletes exactly that version by a write of its own.
+//     question   op; u64 life, u64 since          answer   u64 actor, u64 counter; empty: forgotten
+//     change     op 0; u64 each: actor, counter, stamp, deadline; u8 size, bucket, key
 #include "node/core/kv/retract.h"
 
 #include "node/core/kv/state.h"
@@ -16,192 +14,152 @@
 #include "node/core/runtime/send.h"
 #include "node/data/counter.h"
 
-#include <stdlib.h>
-
-enum {
-    MADE_MAX = 8192, // the latest puts, of which a coordinator that is cut off gets no more
-    ABANDONED_MAX = 1024,
-    ABANDONED_US = 600000000 // for how long a delete is awaited
-};
+enum { MADE_MAX = 8192 }; // the latest puts, of which a coordinator that is cut off gets no more
 
 struct made {
     uint64_t op; // at the client's node; ids start at a random number in each process
     struct dot dot;
+    uint64_t at_ms;
 };
 
-struct abandoned {
-    uint64_t op;
-    uint64_t coordinator;
-    uint64_t at_us;
-    uint64_t low, high; // the key's hash
-    bool is_deleted;
-    struct buffer name; // the payload of MESSAGE_RETRACT: u8 size, bucket, key
+struct made_ring {
+    struct made items[MADE_MAX];
+    uint64_t count;
 };
 
-struct retractions {
-    struct made made[MADE_MAX]; // a ring
-    uint64_t made_count;
-    struct abandoned abandoned[ABANDONED_MAX]; // the oldest first
-    uint32_t abandoned_count;
-};
-
-static struct retractions *state_take(struct node *node)
+static void scratch_send(struct node *node, uint64_t to, enum message_kind kind, uint64_t op)
 {
-    if (!node->kv->retractions)
-        node->kv->retractions = memory_new(sizeof *node->kv->retractions);
-    return node->kv->retractions;
+    struct message message = {.kind = kind, .op = op};
+
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    if (to == node->settings.self.id || peer_has(node, to, FEATURE_0_5))
+        node_send(node, to, &message);
 }
 
-// ---- the coordinator ----------------------------------------------------------------------------
+// ---- the dot of a put ---------------------------------------------------------------------------
 
 void retract_note_made(struct node *node, const struct op *op, struct dot dot)
 {
-    struct retractions *state = state_take(node);
-    uint64_t asking = op->origin.kind == ORIGIN_PEER ? op->origin.id : op->id;
+    struct made_ring *ring = node->kv->made;
 
-    state->made[state->made_count++ % MADE_MAX] = (struct made){op_id_of(asking), dot};
+    if (op->origin.kind != ORIGIN_PEER)
+        return;
+    if (!ring)
+        ring = node->kv->made = memory_new(sizeof *ring);
+    ring->items[ring->count++ % MADE_MAX] =
+        (struct made){op_id_of(op->origin.id), dot, node->wall_ms};
 }
 
-// Whether the version may be an increment or a change of expiry that was made on the put.
-static bool builds_on(const struct version *version, struct dot put)
+void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life, uint64_t since_ms)
 {
+    node->scratch.size = 0;
+    buffer_add_u64(&node->scratch, life);
+    buffer_add_u64(&node->scratch, since_ms);
+    scratch_send(node, to, MESSAGE_RETRACT, op);
+}
+
+// The lease has ended, so a put that has not been made by now never will be. Its dot is 0.
+static void dot_tell(struct node *node, uint64_t to, uint64_t op, struct reader *question)
+{
+    const struct made_ring *ring = node->kv->made;
+    uint64_t life = reader_u64(question), since_ms = reader_u64(question);
+    bool remembers = life == store_life(node->store) &&
+                     (!ring || ring->items[ring->count % MADE_MAX].at_ms < since_ms);
+    struct dot dot = {0};
+
+    for (uint32_t i = 0; ring && i < MADE_MAX && i < ring->count; i++) {
+        if (ring->items[i].op == op)
+            dot = ring->items[i].dot;
+    }
+    node->scratch.size = 0;
+    if (dot.counter || remembers) {
+        buffer_add_u64(&node->scratch, dot.actor);
+        buffer_add_u64(&node->scratch, dot.counter);
+    }
+    scratch_send(node, to, MESSAGE_RETRACTED, op);
+}
+
+// ---- the change ---------------------------------------------------------------------------------
+
+// A client that has seen the put may have renewed it or added to it. That write must stay.
+bool fate_is_due(const struct key *key, const struct object *object, const struct version *put,
+                 struct fate fate)
+{
+    struct renewed renewed = renewals_apply(object, put);
     struct typed_sum sum;
 
-    if (typed_read_sum(version->value, &sum) == 0)
-        return dot_compare(sum.text, put) == 0;
-    return version_is_renewal(version) && !version_is_reset(version);
-}
-
-// Writes that build on the put have been acknowledged since, so the put stays with them.
-static int version_delete(struct node *node, const struct key *key, struct dot dot)
-{
-    struct clock seen = clock_in(&node->arena);
-    struct store_view own;
-    int err = store_read(node->store, key, &node->arena, &own);
-
-    for (uint32_t i = 0; !err && bucket_is_typed(key->bucket) && i < own.object.count; i++) {
-        if (builds_on(&own.object.versions[i], dot))
-            return 0;
+    if (renewed.by && renewed.by->stamp >= fate.stamp)
+        return false;
+    if (fate.deadline_ms != FATE_DELETED)
+        return renewed.deadline_ms != fate.deadline_ms;
+    for (uint32_t i = 0; bucket_is_typed(key->bucket) && i < object->count; i++) {
+        if (!typed_read_sum(object->versions[i].value, &sum) && !dot_compare(sum.text, put->dot))
+            return false;
     }
-    clock_add(&seen, dot);
-    return err ? err : minted_delete(node, key, &seen);
+    return true;
 }
 
-static void retract_asked(struct node *node, uint64_t from, const struct message *message)
+// As in expire.c, a Redis record gets a renewal, and any other value is replaced by a copy.
+static int fate_apply(struct node *node, const struct key *key, const struct object *stored,
+                      const struct version *put, struct fate fate)
 {
-    const struct retractions *state = node->kv->retractions;
-    struct reader reader = reader_of(message->payload);
-    struct slice bucket = reader_slice(&reader, reader_u8(&reader));
-    struct slice name = reader_slice(&reader, reader_left(&reader));
+    struct clock replaced = clock_in(&node->arena);
+    struct version copy = *put;
+
+    if (fate.deadline_ms != FATE_DELETED && bucket_is_typed(key->bucket))
+        return minted_replace(node, key, stored, &replaced,
+                              renewal_of(&node->arena, put, fate.stamp, fate.deadline_ms));
+    clock_add(&replaced, put->dot);
+    if (fate.deadline_ms == FATE_DELETED)
+        return minted_delete(node, key, &replaced);
+    copy.expires_ms = fate.deadline_ms;
+    copy.value = arena_copy(&node->arena, put->value);
+    return minted_replace(node, key, stored, &replaced, copy);
+}
+
+void retract_send(struct node *node, uint64_t to, const struct key *key, struct dot dot,
+                  struct fate fate)
+{
+    node->scratch.size = 0;
+    buffer_add_u64(&node->scratch, dot.actor);
+    buffer_add_u64(&node->scratch, dot.counter);
+    buffer_add_u64(&node->scratch, fate.stamp);
+    buffer_add_u64(&node->scratch, fate.deadline_ms);
+    buffer_add_u8(&node->scratch, (uint8_t)key->bucket.size);
+    buffer_add_slice(&node->scratch, key->bucket);
+    buffer_add_slice(&node->scratch, key->key);
+    scratch_send(node, to, MESSAGE_RETRACT, 0);
+}
+
+static void change_asked(struct node *node, struct reader *reader)
+{
+    uint64_t actor = reader_u64(reader), counter = reader_u64(reader), stamp = reader_u64(reader);
+    struct fate fate = {stamp, reader_u64(reader)};
+    struct slice bucket = reader_slice(reader, reader_u8(reader));
+    struct slice name = reader_slice(reader, reader_left(reader));
+    struct store_view own;
     struct key key;
 
-    if (reader.failed || !node->topology || key_locate(node, bucket, name, &key))
+    if (reader->failed || !node->topology || key_locate(node, bucket, name, &key) ||
+        store_read(node->store, &key, &node->arena, &own))
         return;
-    for (uint32_t i = 0; state && i < MADE_MAX && i < state->made_count; i++) {
-        if (state->made[i].op == message->op && version_delete(node, &key, state->made[i].dot))
-            return; // the sender asks again
-    }
-    node_send(node, from, &(struct message){.kind = MESSAGE_RETRACTED, .op = message->op});
-}
+    for (uint32_t i = 0; i < own.object.count; i++) {
+        const struct version *put = &own.object.versions[i];
 
-// ---- the client's node --------------------------------------------------------------------------
-
-static void abandoned_drop(struct retractions *state, uint32_t at)
-{
-    buffer_done(&state->abandoned[at].name);
-    state->abandoned_count -= 1;
-    memmove(&state->abandoned[at], &state->abandoned[at + 1],
-            (state->abandoned_count - at) * sizeof *state->abandoned);
-}
-
-void retract_note_abandoned(struct node *node, const struct poll *poll, uint64_t coordinator)
-{
-    struct retractions *state = state_take(node);
-    struct abandoned *put;
-
-    if (poll->op.origin.kind != ORIGIN_CLIENT)
-        return;
-    if (state->abandoned_count == ABANDONED_MAX)
-        abandoned_drop(state, 0);
-    put = &state->abandoned[state->abandoned_count++];
-    *put = (struct abandoned){.op = poll->op.id,
-                              .coordinator = coordinator,
-                              .at_us = node->now_us,
-                              .low = poll->key.low,
-                              .high = poll->key.high};
-    buffer_add_u8(&put->name, (uint8_t)poll->key.bucket.size);
-    buffer_add_slice(&put->name, poll->key.bucket);
-    buffer_add_slice(&put->name, poll->key.key);
-}
-
-static void retract_send(struct node *node, const struct abandoned *put)
-{
-    struct message message = {.kind = MESSAGE_RETRACT, .op = put->op};
-
-    if (put->coordinator != node->settings.self.id &&
-        !peer_has(node, put->coordinator, FEATURE_0_5))
-        return;
-    message.payload = arena_copy(&node->arena, buffer_slice(&put->name));
-    node_send(node, put->coordinator, &message);
-}
-
-// The delete of a Redis string succeeds only if the key has no fields or members either.
-void retract_note_deleted(struct node *node, const struct poll *poll)
-{
-    struct retractions *state = node->kv->retractions;
-    const struct key *key = &poll->key;
-    bool is_whole;
-
-    if (!state || !state->abandoned_count || poll->op.origin.kind != ORIGIN_CLIENT)
-        return;
-    is_whole = bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) == GROUP_TEXT;
-    for (uint32_t i = 0; i < state->abandoned_count; i++) {
-        struct abandoned *put = &state->abandoned[i];
-
-        if (put->low != key->low || (put->high != key->high && !is_whole) || put->is_deleted ||
-            put->at_us > poll->op.origin.since_us)
-            continue;
-        put->is_deleted = true;
-        retract_send(node, put);
+        if (!dot_compare(put->dot, (struct dot){actor, counter}) &&
+            fate_is_due(&key, &own.object, put, fate)) {
+            (void)fate_apply(node, &key, &own.object, put, fate); // the sender reads the result
+            return;
+        }
     }
 }
 
-void retract_upkeep(struct node *node)
+void retract_asked(struct node *node, uint64_t from, const struct message *message)
 {
-    struct retractions *state = node->kv->retractions;
+    struct reader reader = reader_of(message->payload);
 
-    for (uint32_t i = state ? state->abandoned_count : 0; i-- > 0;) {
-        const struct abandoned *put = &state->abandoned[i];
-
-        if (!put->is_deleted && node->now_us - put->at_us > ABANDONED_US)
-            abandoned_drop(state, i);
-        else if (put->is_deleted && node_reachable(node, put->coordinator) &&
-                 !peer_is_stuck(node, put->coordinator))
-            retract_send(node, put);
-    }
-}
-
-// ---- both ---------------------------------------------------------------------------------------
-
-void retract_message(struct node *node, uint64_t from, const struct message *message)
-{
-    struct retractions *state = node->kv->retractions;
-
-    if (message->kind == MESSAGE_RETRACT) {
-        retract_asked(node, from, message);
-        return;
-    }
-    for (uint32_t i = state ? state->abandoned_count : 0; i-- > 0;) {
-        if (state->abandoned[i].op == message->op && state->abandoned[i].coordinator == from)
-            abandoned_drop(state, i);
-    }
-}
-
-void retract_done(struct node *node)
-{
-    struct retractions *state = node->kv->retractions;
-
-    while (state && state->abandoned_count)
-        abandoned_drop(state, state->abandoned_count - 1);
-    free(state);
+    if (message->op)
+        dot_tell(node, from, message->op, &reader);
+    else
+        change_asked(node, &reader);
 }

@@ -1,23 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-// Removes an abandoned put that its client's later delete could not see.
+// Applies a later delete or change of expiry to the version that an abandoned put has made.
 #ifndef NODE_CORE_KV_RETRACT_H
 #define NODE_CORE_KV_RETRACT_H
 
 #include "node/core/quorum/poll.h"
 
+enum { FATE_DELETED = 1 }; // as a deadline
+
+// What the later write has done to the key.
+struct fate {
+    uint64_t stamp;       // when it began; 0: there has been none
+    uint64_t deadline_ms; // 0: never
+};
+
 // This node, as the coordinator, has made the put of this operation.
 void retract_note_made(struct node *node, const struct op *op, struct dot dot);
 
-// The client of this operation, an unconditional put, is told that its outcome is unknown.
-void retract_note_abandoned(struct node *node, const struct poll *poll, uint64_t coordinator);
+// Asks a coordinator for the dot of a put that was sent to its process `life` at `since_ms`.
+void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life, uint64_t since_ms);
 
-// This operation, a delete without a causal context or a condition, has succeeded.
-void retract_note_deleted(struct node *node, const struct poll *poll);
+// Whether the fate has yet to be applied to this version of the object.
+bool fate_is_due(const struct key *key, const struct object *object, const struct version *put,
+                 struct fate fate);
 
-// MESSAGE_RETRACT or MESSAGE_RETRACTED.
-void retract_message(struct node *node, uint64_t from, const struct message *message);
+// Asks a replica to apply the fate if it has the version. There is no answer.
+void retract_send(struct node *node, uint64_t to, const struct key *key, struct dot dot,
+                  struct fate fate);
 
-void retract_upkeep(struct node *node);
-void retract_done(struct node *node);
+// Handles MESSAGE_RETRACT, which carries both requests.
+void retract_asked(struct node *node, uint64_t from, const struct message *message);
 
 #endif

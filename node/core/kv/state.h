@@ -22,7 +22,8 @@ struct kv_state {
     struct table claims;      // command and group -> struct claim
     uint64_t handover_end_us; // see locks_hand_over
     bool serves_locks;        // it has coordinated a request in a lockable bucket
-    struct retractions *retractions; // retract.c; NULL until the first put
+    struct made_ring *made;   // retract.c; NULL until the first forwarded put
+    struct abandoned_list *abandoned; // abandoned.c; NULL until the first one
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;

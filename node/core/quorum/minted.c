@@ -109,15 +109,24 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
     return state_write(node, key, &state, &own.object.rest);
 }
 
-int minted_put(struct node *node, const struct key *key, const struct object *stored,
-               struct version version)
+int minted_replace(struct node *node, const struct key *key, const struct object *stored,
+                   const struct clock *seen, struct version version)
 {
-    struct object state = {&version, 1, object_seen(node, key->shard, stored).rest};
+    struct object state = {&version, 1, *seen};
     uint64_t actor = store_mint(node->store, key->shard).actor;
 
     store_skip(node->store, key->shard, clock_last(&state.rest, actor));
+    store_skip(node->store, key->shard, clock_last(&stored->rest, actor));
     version.dot = store_mint(node->store, key->shard);
     return state_write(node, key, &state, &stored->rest);
+}
+
+int minted_put(struct node *node, const struct key *key, const struct object *stored,
+               struct version version)
+{
+    struct object all = object_seen(node, key->shard, stored);
+
+    return minted_replace(node, key, stored, &all.rest, version);
 }
 
 int minted_delete(struct node *node, const struct key *key, const struct clock *seen)

@@ -88,6 +88,9 @@ struct peer {
     uint32_t window;       // the pages of repair that may be in flight (repair/window.c)
     uint32_t feed_shift;   // pages of the feed are halved this often (feed/steer.c)
     uint64_t feed_late_us; // when a feed last abandoned a page that was still arriving
+    // Our latest link to the peer.
+    uint64_t life;   // the process at its other end
+    bool is_one_way; // it has returned, but the link from the peer may still be down
 };
 
 // ---- operations (operation.c) -------------------------------------------------------------------
@@ -102,6 +105,7 @@ struct origin {
     bool is_past_gate : 1; // the request does not wait for uncached pages again (fetch/)
     bool has_read : 1;     // the record that the request changes has been read for it
     bool needs_majority : 1; // the request fails unless a majority answers that read (kv/behind.c)
+    bool is_watched : 1;     // its key has an abandoned put (kv/abandoned.c)
     int8_t repair_err;       // why the local replica could not apply what was read, or 0
     uint8_t rereads;         // how often an expire has had to read again
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
@@ -150,6 +154,7 @@ enum op_kind {
     OP_SIZES,            // the members are asked for the sizes of buckets
     OP_CHANGES,          // a request for a page of the change feed
     OP_FED,              // an owner's answer to one, which waits for the disk
+    OP_WATCH,            // a write of a key that has an abandoned put (kv/abandoned.c)
     OP_POLLS = OP_PARKED // those before are a struct poll
 };
 
@@ -305,6 +310,8 @@ struct node {
     uint64_t ready_flows;  // a bit for each flow whose first waiting request may be able to start
     bool tracks_flows;     // the node has recently been busy
     bool has_quotas;       // set by kv/: it has seen a bucket with a quota
+    // Set by kv/: is given the reply to a watched request. Returns true if it sends that itself.
+    bool (*on_watched)(struct node *node, const struct origin *origin, const struct reply *reply);
 };
 
 enum {

@@ -121,6 +121,16 @@ void op_origin_done(struct node *node, struct op *op)
     op->origin.claim = 0;
 }
 
+// No reply will tell the request's lock that the request is over.
+static void origin_left(struct node *node, struct op *op)
+{
+    struct claim_event event = {op->origin.claim, !op->origin.is_applied, true};
+
+    if (event.claim)
+        buffer_add(&node->claim_events, &event, sizeof event);
+    op_origin_done(node, op);
+}
+
 void op_client_gone(struct node *node, uint64_t ticket)
 {
     size_t at = 0;
@@ -128,7 +138,7 @@ void op_client_gone(struct node *node, uint64_t ticket)
 
     while ((op = table_next(&node->ops, &at))) {
         if (op->origin.kind == ORIGIN_CLIENT && op->origin.id == ticket)
-            op_origin_done(node, op);
+            origin_left(node, op);
     }
 }
 
@@ -140,7 +150,7 @@ void op_cancelled(struct node *node, uint64_t peer, uint64_t id)
     while ((op = table_next(&node->ops, &at))) {
         if (op->origin.kind == ORIGIN_PEER && op->origin.peer == peer &&
             (!id || op->origin.id == id))
-            op_origin_done(node, op);
+            origin_left(node, op);
     }
 }
 

@@ -76,6 +76,7 @@ void peer_received(struct node *node, uint64_t id)
     if (!peer)
         return;
     peer->received_us = node->now_us;
+    peer->is_one_way = false;
     speed_heard(&peer->speed);
 }
 
@@ -183,7 +184,7 @@ bool peer_is_avoided(const struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);
 
-    return peer && (node->now_us < peer->avoided_us || peer_is_stuck(node, id));
+    return peer && (peer->is_one_way || node->now_us < peer->avoided_us || peer_is_stuck(node, id));
 }
 
 void peer_forwarded(struct node *node, uint64_t id)

@@ -21,7 +21,8 @@ bool peer_is_overdue(const struct node *node, uint64_t id, uint64_t by_us);
 // It is overdue by half a second, so it is taken to be paused or cut off.
 bool peer_is_stuck(const struct node *node, uint64_t id);
 
-// Whether other owners lead and coordinate in its place: it is stuck, or has just been repeatedly.
+// Whether other owners lead and coordinate in its place: it is stuck, has just been repeatedly, or
+// may have no link by which to reply.
 bool peer_is_avoided(const struct node *node, uint64_t id);
 
 // The peer's distance, or the time of its slowest recent reply if that is longer.

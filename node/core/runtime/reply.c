@@ -83,6 +83,8 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
     if (is_failure(reply) && origin->kind == ORIGIN_CLIENT)
         latencies_add_failure(&node->latencies, reply->method, reply->err);
     if (origin->kind == ORIGIN_CLIENT) {
+        if (origin->is_watched && node->on_watched(node, origin, reply))
+            return;
         action = node_act(node, ACTION_REPLY);
         action->ticket = origin->id;
         action->reply = reply;

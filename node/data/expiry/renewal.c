@@ -40,6 +40,14 @@ static struct slice renewal_encode(struct arena *arena, const struct renewal *re
     return slice_of(bytes, (size_t)(at - bytes));
 }
 
+bool renewal_read_deadline(const struct version *version, uint64_t *out_ms)
+{
+    if (!version_is_renewal(version) || version_is_reset(version))
+        return false;
+    *out_ms = renewal_decode(version).deadline_ms;
+    return true;
+}
+
 // ---- deadlines ----------------------------------------------------------------------------------
 
 static bool belongs_to_text(const struct version *version, struct dot text)
@@ -231,6 +239,15 @@ static uint64_t since_needed(const struct version *version)
     if (version_is_renewal(version))
         return renewal_decode(version).since_ms;
     return version->expires_ms ? version->expires_ms - 1 : UINT64_MAX;
+}
+
+struct version renewal_of(struct arena *arena, const struct version *text, uint64_t stamp,
+                          uint64_t deadline_ms)
+{
+    struct renewal renewal = {.text = text->dot, .deadline_ms = deadline_ms};
+
+    return (struct version){
+        .stamp = stamp, .expires_ms = EXPIRES_RENEWAL, .value = renewal_encode(arena, &renewal)};
 }
 
 void delta_renew(struct arena *arena, struct delta *delta, struct version wanted, uint64_t wall_ms)

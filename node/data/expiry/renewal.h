@@ -54,6 +54,13 @@ uint32_t object_drop_expired(struct object *object, uint64_t wall_ms);
 // all versions. The result is only for readers.
 void renewals_resolve(struct object *object, uint64_t wall_ms);
 
+// Returns false if the version is not a renewal, or is a reset.
+bool renewal_read_deadline(const struct version *version, uint64_t *out_ms);
+
+// A renewal without a dot, which applies to this text whatever its own deadline.
+struct version renewal_of(struct arena *arena, const struct version *text, uint64_t stamp,
+                          uint64_t deadline_ms);
+
 // The delta has all unexpired versions of a record, as they are stored. Keeps those that make up
 // its value, and adds a renewal with the dot, stamp and expiry of `wanted`.
 void delta_renew(struct arena *arena, struct delta *delta, struct version wanted, uint64_t wall_ms);

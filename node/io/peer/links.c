@@ -73,6 +73,7 @@ static void tell(struct link *link, bool up)
     struct event event = {.kind = EVENT_LINK, .from = link->id, .up = up, .epoch = link->epoch};
 
     event.features = up ? link->features : 0;
+    event.life = link->answered;
     event.era_unknown = link->era_unknown;
     loop_step(link->links->loop, &event);
 }

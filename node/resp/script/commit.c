@@ -148,6 +148,10 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     out->pw = out->pw == LEVEL_ALL ? LEVEL_ALL : LEVEL_QUORUM;
     if (part == 0 && commit->stores_in.size) // the size quota cannot refuse a later phase
         out->write.prepares = &commit->stores_in;
+    if (commit->phase != PHASE_GONE && method != METHOD_EXPIRE)
+        out->removes = commit->draft->removes    ? REMOVES_KEY
+                       : method == METHOD_DELETE ? REMOVES_RECORD
+                                                 : 0;
     out->write.follows_read = method == METHOD_ADD || method == METHOD_EXPIRE;
     if (method == METHOD_ADD) {
         add_make(commit, record, out);

@@ -257,6 +257,7 @@ static void record_serve(struct draft *draft, const struct request *request, str
     } else if (request->method == METHOD_EXPIRE) {
         record_expire(draft, record, request);
     } else if (request->method == METHOD_DELETE) {
+        draft->removes |= request->removes == REMOVES_KEY;
         record_remove(draft, record);
     }
 }
@@ -436,7 +437,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     draft->is_void = false;
     draft->spans.wanted_items = draft->misses = draft->wants_count = 0;
     draft->refused = (struct slice){0};
-    draft->wants_whole = draft->has_other_key = draft->renews = false;
+    draft->wants_whole = draft->has_other_key = draft->renews = draft->removes = false;
     for (struct draft_record *record = draft->first; record; record = record->next) {
         record->is = record->was;
         record->is_replaced = record->is_added = record->is_conditional = false;

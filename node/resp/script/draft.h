@@ -74,6 +74,7 @@ struct draft {
     uint32_t misses;      // records that were not known
     bool wants_whole;     // a command needed all records
     bool renews;          // a command has changed the expiry of the whole key
+    bool removes;         // a command has deleted the whole key
     bool has_other_key;   // a command named a second key
     uint8_t wants_count;  // a command needed the number of records of this group_kind; 0: none did
     struct slice refused; // the last unsupported command that a script has called

@@ -9,6 +9,7 @@ enum { GONE_MAX = 1024, POPS_MAX = 1000000 };
 struct deletion {
     struct slice key, token;
     struct deletion *next;
+    bool is_selected; // otherwise the member is already gone
 };
 
 struct key_span selection_everything(bool by_name, bool reverse)
@@ -27,13 +28,14 @@ static bool is_complete(const struct selection *selection)
 
 // ---- deleting -----------------------------------------------------------------------------------
 
-static void deletion_add(struct task *task, const struct scan_item *item)
+static void deletion_add(struct task *task, const struct scan_item *item, bool is_selected)
 {
     struct selection *selection = task->state;
     struct deletion *deletion = arena_alloc(&task->pages, sizeof *deletion);
 
-    *deletion = (struct deletion){arena_copy(&task->pages, item->key),
-                                  arena_copy(&task->pages, item->token), selection->deletions};
+    *deletion =
+        (struct deletion){arena_copy(&task->pages, item->key),
+                          arena_copy(&task->pages, item->token), selection->deletions, is_selected};
     selection->deletions = deletion;
     selection->deletion_count += 1;
 }
@@ -44,6 +46,7 @@ static void delete_make(struct task *task, uint32_t part, struct request *out)
 
     task_database(task, METHOD_DELETE, out);
     out->key = deletion->key;
+    out->removes = deletion->is_selected ? REMOVES_RECORD : 0;
     out->write.has_token = true;
     out->write.token = deletion->token;
 }
@@ -100,7 +103,7 @@ static void item_take(struct task *task, const struct scan_item *item)
     typed_view(item->versions, item->version_count, &view);
     if (view.kind == TYPED_NOTHING) {
         if (selection->deletes && selection->gone_count++ < GONE_MAX)
-            deletion_add(task, item);
+            deletion_add(task, item, false);
         return;
     }
     selection->has_members = true;
@@ -115,7 +118,7 @@ static void item_take(struct task *task, const struct scan_item *item)
     if (selection->keeps)
         keep(task, selection->last_member, view.text);
     if (selection->deletes)
-        deletion_add(task, item);
+        deletion_add(task, item, true);
 }
 
 // A selection that only counts takes whole pages, so that it can continue after its limit.

@@ -94,6 +94,48 @@ static void test_holder_keeps_others_out(void **state)
     assert_in_range(world_reply(world, read_ticket).reply->scan.item_count, 2, 3);
 }
 
+// A conditional write holds the key's lock, and another waits for it, when their clients leave.
+static void test_cancelled_requests_release(void **state)
+{
+    struct world *world = *state;
+    struct request removal = typed_request(METHOD_DELETE, "s", "sx");
+    struct host *first = world_node(world, owner(world, 0));
+    uint64_t tickets[2];
+
+    world_set_mute(world, MESSAGE_LED, true);
+    for (uint32_t i = 0; i < 2; i++) {
+        struct request put = locked(typed_put("s", "sy", ""), 7 + i, true);
+
+        put.write.condition = CONDITION_ABSENT;
+        tickets[i] = world_request(world, owner(world, 0), &put);
+    }
+    world_run(world, MOMENT_US);
+    for (uint32_t i = 0; i < 2; i++)
+        host_event(
+            first->sim, first,
+            &(struct event){.kind = EVENT_CLIENT_GONE, .ticket = tickets[i] | SIM_TICKET_LOCAL});
+    removal.timeout_ms = 500;
+    ask_ok(world, owner(world, 1), removal);
+}
+
+// Links return one after another, and the first owner would drop its reply.
+static void test_owner_without_a_link_back_is_passed_over(void **state)
+{
+    struct world *world = *state;
+    uint32_t first = owner(world, 0), second = owner(world, 1);
+    struct sim *sim = world_node(world, first)->sim;
+
+    net_set_link(sim, first, second, false);
+    net_set_link(sim, second, first, false);
+    world_run(world, 1000000);
+    net_set_link(sim, second, first, true);
+    ask_ok(world, second, typed_put("k", "", "1"));
+    net_set_link(sim, first, second, true);
+    world_run(world, MOMENT_US);
+    assert_int_equal(ask_ok(world, second, typed_put("k", "", "2"))->kv.dot.actor,
+                     store_life(host_store(sim, first)));
+}
+
 // The first owner's disk stalls for half a second, so the other two replicas answer a read first.
 static uint64_t read_after_unsynced_write(struct world *world, struct request read)
 {
@@ -616,6 +658,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_readers_of_a_record_take_turns, begin, end),
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_waiters_do_not_keep_the_holder_out, begin, end),
+        cmocka_unit_test_setup_teardown(test_cancelled_requests_release, begin, end),
+        cmocka_unit_test_setup_teardown(test_owner_without_a_link_back_is_passed_over, begin, end),
         cmocka_unit_test_setup_teardown(test_crash_of_holder_releases, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_set_lasts_while_any_key_is_used, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_passes_on_before_acknowledgement, begin, end),

@@ -1,0 +1,534 @@
+// SPDX-License-Identifier: Apache-2.0
+// A coordinator can make a put within its lease (lease.c), and then be paused or cut off before any
+// other replica has it. A later put wins by its timestamp, but only until it expires. A later
+// delete or change of expiry cannot cover a dot that it has never seen.
+//
+// The rule is that an abandoned put shares the fate of its key. The client's node keeps a list of
+// such puts on disk, and records there what its clients' later writes do to their keys. It asks the
+// coordinator for each put's dot. It then reads the key from a majority of the owners, and has the
+// fate applied (retract.c), until a read shows that nothing is left to do.
+//
+// A coordinator that has restarted no longer knows the dot. The put is then the version that its
+// previous process wrote with the same value while the request was in flight.
+#include "node/core/kv/abandoned.h"
+
+#include "node/core/kv/api.h"
+#include "node/core/kv/retract.h"
+#include "node/core/kv/state.h"
+#include "node/core/runtime/action.h"
+#include "node/core/runtime/disk_watch.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
+#include "node/core/runtime/wait.h"
+#include "node/core/shard/first.h"
+#include "node/core/shard/reports.h"
+#include "node/data/era.h"
+#include "node/data/expiry/renewal.h"
+#include "node/data/hash.h"
+
+#include <stdlib.h>
+
+enum {
+    ABANDONED_MAX = 1024,
+    FILTER_SIZE = 16 * ABANDONED_MAX,
+    STEPS_MAX = 128,    // questions and reads in one upkeep
+    RETRY_US = 1000000, // between two of them for one put
+    HOLD_MS = 500,      // the longest that a reply waits for the list to be durable
+    SKEW_MS = 1000      // by which the coordinator's clock may be behind
+};
+
+static const char abandoned_meta[] = "abandoned";
+
+struct abandoned {
+    uint64_t op, coordinator;
+    struct dot dot; // until the counter is known, the actor is the coordinator's process
+    uint64_t value_hash;
+    uint64_t since_ms, until_stamp; // when the request was in flight
+    struct fate fate;
+    // The rest is not stored, except for the names in the key.
+    struct key key;
+    uint64_t number;   // the order of the reports
+    uint64_t known_us; // when the coordinator answered; 0: it has yet to
+    uint64_t due_us;
+    uint64_t read; // the latest read since the fate was set
+    uint8_t names[];
+};
+
+#define STORED_FIELDS(put)                                                                         \
+    {                                                                                              \
+        &(put)->op, &(put)->coordinator, &(put)->dot.actor, &(put)->dot.counter,                   \
+            &(put)->value_hash, &(put)->since_ms, &(put)->until_stamp, &(put)->fate.stamp,         \
+            &(put)->fate.deadline_ms, NULL                                                         \
+    }
+
+struct abandoned_list {
+    struct abandoned *puts[ABANDONED_MAX]; // the oldest first
+    uint32_t count;
+    uint32_t turn;                // where the next upkeep begins
+    uint16_t filter[FILTER_SIZE]; // how many puts there are, by the hash of their group
+    struct table watches;         // by ticket + 1
+    uint64_t added;
+    uint64_t position; // of the log, at which the last saved list is durable
+    bool has_changed;  // since then
+};
+
+// ---- the list -----------------------------------------------------------------------------------
+
+static uint16_t *filter_at(struct abandoned_list *list, const struct key *key)
+{
+    return &list->filter[(key->low >> 32) % FILTER_SIZE];
+}
+
+static void list_drop(struct abandoned_list *list, uint32_t at)
+{
+    *filter_at(list, &list->puts[at]->key) -= 1;
+    free(list->puts[at]);
+    list->count -= 1;
+    memmove(&list->puts[at], &list->puts[at + 1], (list->count - at) * sizeof(void *));
+    list->has_changed = true;
+}
+
+// A full list forgets the oldest put that has no fate, if there is one.
+static void list_append(struct node *node, const struct abandoned *fields)
+{
+    struct slice bucket = fields->key.bucket, name = fields->key.key;
+    struct abandoned *put = memory_new(sizeof *put + bucket.size + name.size);
+    struct abandoned_list *list = node->kv->abandoned;
+    uint32_t oldest = 0;
+
+    if (!list)
+        list = node->kv->abandoned = memory_new(sizeof *list);
+    while (oldest < list->count && list->puts[oldest]->fate.stamp)
+        oldest += 1;
+    if (list->count == ABANDONED_MAX)
+        list_drop(list, oldest % ABANDONED_MAX);
+    *put = *fields;
+    put->key.bucket.data = memcpy(put->names, bucket.data, bucket.size);
+    put->key.key.data = memcpy(put->names + bucket.size, name.data, name.size);
+    put->number = ++list->added;
+    put->known_us = put->dot.counter ? node->now_us : 0;
+    *filter_at(list, &put->key) += 1;
+    list->puts[list->count++] = put;
+    list->has_changed = true;
+}
+
+// One save is in flight at a time, so a burst of changes costs few writes.
+static void list_save(struct node *node)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+    struct buffer bytes = {0};
+
+    if (!list->has_changed || !wait_durable(node, list->position))
+        return;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct abandoned *put = list->puts[i];
+        const uint64_t *fields[] = STORED_FIELDS(put);
+
+        for (size_t k = 0; fields[k]; k++)
+            buffer_add_varint(&bytes, *fields[k]);
+        buffer_add_varint(&bytes, put->key.bucket.size);
+        buffer_add_slice(&bytes, put->key.bucket);
+        buffer_add_varint(&bytes, put->key.key.size);
+        buffer_add_slice(&bytes, put->key.key);
+    }
+    if (!store_meta_put(node->store, abandoned_meta, buffer_slice(&bytes), &list->position))
+        list->has_changed = false;
+    buffer_done(&bytes);
+}
+
+void abandoned_load(struct node *node)
+{
+    struct buffer bytes = {0};
+    struct reader reader;
+
+    (void)store_meta_get(node->store, abandoned_meta, &bytes);
+    reader = reader_of(buffer_slice(&bytes));
+    while (node->topology && reader_left(&reader) && !reader.failed) {
+        struct abandoned put = {0};
+        uint64_t *fields[] = STORED_FIELDS(&put);
+        struct slice bucket, name;
+
+        for (size_t k = 0; fields[k]; k++)
+            *fields[k] = reader_varint(&reader);
+        bucket = reader_slice(&reader, reader_varint(&reader));
+        name = reader_slice(&reader, reader_varint(&reader));
+        if (!reader.failed && !key_locate(node, bucket, name, &put.key))
+            list_append(node, &put);
+    }
+    buffer_done(&bytes);
+}
+
+void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordinator, struct dot dot,
+                   struct slice value)
+{
+    const struct op *op = &poll->op;
+
+    if (op->origin.kind != ORIGIN_CLIENT || !write_stores_value(op->method, poll->key.bucket) ||
+        !cluster_runs(node, RELEASE_0_5))
+        return;
+    list_append(node, &(struct abandoned){.op = op->id,
+                                          .coordinator = coordinator,
+                                          .dot = dot,
+                                          .value_hash = hash_64(value),
+                                          .since_ms = node->wall_ms - op_age_us(node, op) / 1000,
+                                          .until_stamp = stamp_next(&node->stamp, node->stamp_us),
+                                          .key = poll->key});
+    list_save(node);
+}
+
+void abandoned_done(struct node *node)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+
+    while (list && list->count)
+        list_drop(list, list->count - 1);
+    if (list)
+        table_done(&list->watches);
+    free(list);
+}
+
+// ---- replies that wait for the list -------------------------------------------------------------
+
+struct held {
+    struct op op;
+    struct reply reply;
+    uint64_t position; // of a save that has the fate; 0: none has begun
+};
+
+// The write has succeeded on its owners, so a hung or full disk here does not fail it.
+static void held_release(struct node *node, struct op *op)
+{
+    struct reply *reply = arena_alloc(&node->arena, sizeof *reply);
+    struct reader bytes = reader_of(arena_copy(&node->arena, buffer_slice(&op->bytes)));
+    struct action *action;
+
+    *reply = ((struct held *)op)->reply;
+    if (reply->method != METHOD_GROUP) {
+        reply->kv.token = reader_slice(&bytes, reply->kv.token.size);
+        reply->kv.bucket = reader_slice(&bytes, reply->kv.bucket.size);
+        reply->kv.key = reader_slice(&bytes, reply->kv.key.size);
+    }
+    if (op->origin.kind == ORIGIN_CLIENT) {
+        action = node_act(node, ACTION_REPLY);
+        action->ticket = op->origin.id;
+        action->reply = reply;
+    }
+    op_end(node, op);
+}
+
+static void held_step(struct node *node, struct op *op)
+{
+    const struct abandoned_list *list = node->kv->abandoned;
+    struct held *held = (struct held *)op;
+    uint64_t position;
+
+    list_save(node);
+    if (!held->position && !list->has_changed)
+        held->position = list->position;
+    position = held->position ? held->position : list->position;
+    if (wait_durable(node, position))
+        held_release(node, op);
+    else
+        wait_new(node, WAIT_OP, position)->op = op_asking(op);
+}
+
+static bool reply_hold(struct node *node, const struct origin *origin, const struct reply *reply)
+{
+    static const struct op_form form = {.kind = OP_WATCH,
+                                        .size = sizeof(struct held),
+                                        .durable = held_step,
+                                        .timed_out = held_release};
+    const struct kv_result *kv = reply_kv(reply);
+    struct held *held;
+
+    list_save(node);
+    if (kv->has_explain || kv->version_count || node_disk_is_stalled(node))
+        return false;
+    held = (struct held *)op_new(node, &form, origin, reply->method, HOLD_MS);
+    if (origin->lease_end_us < held->op.deadline.item.key) // the end of the request's timeout
+        op_expire_at(node, &held->op, origin->lease_end_us);
+    held->reply = *reply;
+    held->reply.slow_client = NULL;
+    held->reply.after = held->reply.text = (struct slice){0};
+    buffer_add_slice(&held->op.bytes, kv->token);
+    buffer_add_slice(&held->op.bytes, kv->bucket);
+    buffer_add_slice(&held->op.bytes, kv->key);
+    held_step(node, &held->op);
+    return true;
+}
+
+// ---- later writes -------------------------------------------------------------------------------
+
+// What a request does if it succeeds.
+struct effect {
+    bool to_record;       // it gives its own record this deadline
+    uint64_t deadline_ms; // FATE_DELETED if it removes or replaces the value
+    bool to_others;       // it leaves the key without its other records
+};
+
+struct watch {
+    struct op op;
+    struct effect effect;
+    uint64_t low, high; // the record's hash
+    uint64_t ticket, stamp;
+    uint64_t added; // the puts that were reported later are concurrent with it
+};
+
+static bool changes_expiry(const struct request *request, bool states_expiry)
+{
+    if (request->method == METHOD_ADD)
+        return request->write.follows_read && request->write.value.size && states_expiry;
+    return request->method == METHOD_EXPIRE ||
+           (bucket_is_typed(request->bucket) && slice_is(request->write.value, RENEWAL_REQUEST));
+}
+
+// A client that passes a causal context, or whose bucket keeps siblings, asks to keep what it has
+// not seen. The expiry register of a set or hash covers unseen members by itself.
+static struct effect effect_of(const struct node *node, const struct request *request)
+{
+    const struct bucket_properties *properties = bucket_last_known(node, request->bucket);
+    const struct write_params *write = request_write(request);
+    bool is_redis = bucket_class_of(request->bucket)->has_kinds;
+    bool is_string = is_redis && group_kind_of(request->key) == GROUP_TEXT;
+    bool is_lww = !bucket_is_typed(request->bucket) && properties->conflict == CONFLICT_LWW;
+    bool is_blind = !write->has_token && !write->condition;
+    bool is_moment = request->set & PUT_SET_EXPIRES;
+    uint64_t deadline_ms = write->ttl_ms ? node->begin_ms + write->ttl_ms : 0;
+
+    deadline_ms = is_moment ? write->expires_ms : deadline_ms;
+    if (request->removes)
+        return (struct effect){true, FATE_DELETED, request->removes == REMOVES_KEY};
+    if (changes_expiry(request, deadline_ms || is_moment))
+        return (struct effect){is_lww || (is_redis && (is_string || !write->follows_read) &&
+                                          cluster_finalized(node, RELEASE_0_4)),
+                               deadline_ms, false};
+    if (request->method == METHOD_DELETE)
+        return (struct effect){is_blind, FATE_DELETED, is_blind && is_string};
+    if (request->method != METHOD_PUT)
+        return (struct effect){0};
+    return (struct effect){(deadline_ms || properties->ttl_ms) &&
+                               (is_lww || (is_redis && (is_blind || write->condition))),
+                           FATE_DELETED, is_blind && is_string};
+}
+
+// The read of a DEL is its last request if it finds nothing.
+static bool has_taken_effect(const struct reply *reply)
+{
+    if (reply->method == METHOD_GROUP)
+        return !reply->err && !reply->scan.item_count && !reply->more;
+    return !reply->err && (reply->method != METHOD_EXPIRE || reply->kv.found);
+}
+
+static bool watched_reply(struct node *node, const struct origin *origin, const struct reply *reply)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+    struct watch *watch = table_find(&list->watches, origin->id + 1);
+    bool has_changed = false;
+
+    if (!watch)
+        return false;
+    if (reply->method == METHOD_EXPIRE && reply->kv.expires_ms)
+        watch->effect.deadline_ms = reply->kv.expires_ms;
+    for (uint32_t i = 0; has_taken_effect(reply) && i < list->count; i++) {
+        struct abandoned *put = list->puts[i];
+
+        if (put->key.low != watch->low || put->number > watch->added ||
+            put->fate.deadline_ms == FATE_DELETED ||
+            !(put->key.high == watch->high ? watch->effect.to_record : watch->effect.to_others))
+            continue;
+        put->fate = (struct fate){watch->stamp, watch->effect.deadline_ms};
+        put->read = put->due_us = 0;
+        list->has_changed = has_changed = true;
+    }
+    op_end(node, &watch->op);
+    return has_changed && reply_hold(node, origin, reply);
+}
+
+static void watch_ended(struct node *node, struct op *op)
+{
+    struct table *watches = &node->kv->abandoned->watches;
+    uint64_t name = ((struct watch *)op)->ticket + 1;
+
+    if (table_find(watches, name) == op) // the ticket of a client that has left may be used again
+        table_remove(watches, name);
+}
+
+void abandoned_watch(struct node *node, struct origin *origin, const struct request *request)
+{
+    static const struct op_form form = {
+        .kind = OP_WATCH, .size = sizeof(struct watch), .ended = watch_ended, .timed_out = op_end};
+    struct abandoned_list *list = node->kv->abandoned;
+    struct watch *watch;
+    struct key key;
+
+    if (!list || !list->count || !node->topology || !method_has_key(request->method) ||
+        !(method_writes(request->method) || request->removes) ||
+        key_locate(node, request->bucket, request->key, &key) || !*filter_at(list, &key))
+        return;
+    watch = (struct watch *)op_new(node, &form, NULL, request->method, 0);
+    op_expire_at(node, &watch->op, origin->lease_end_us + RETRY_US); // if the client has left
+    watch->effect = effect_of(node, request);
+    watch->low = key.low;
+    watch->high = key.high;
+    watch->stamp = stamp_next(&node->stamp, node->stamp_us);
+    watch->added = list->added;
+    watch->ticket = origin->id;
+    table_set(&list->watches, origin->id + 1, watch);
+    origin->is_watched = true;
+    node->on_watched = watched_reply;
+}
+
+// ---- applying a fate ----------------------------------------------------------------------------
+
+static const struct version *version_find(const struct abandoned *put, const struct object *object)
+{
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *at = &object->versions[i];
+
+        if (put->dot.counter
+                ? !dot_compare(at->dot, put->dot)
+                : era_actor_is_of(at->dot.actor, put->dot.actor) && at->stamp <= put->until_stamp &&
+                      (at->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
+                      hash_64(at->value) == put->value_hash)
+            return at;
+    }
+    return NULL;
+}
+
+// A client of another node may have changed the expiry again, also without seeing the put.
+static struct fate fate_latest(const struct abandoned *put, const struct object *object,
+                               const struct version *own)
+{
+    struct fate fate = put->fate;
+
+    for (uint32_t i = 0; put->fate.deadline_ms != FATE_DELETED && i < object->count; i++) {
+        const struct version *at = &object->versions[i];
+
+        if (!bucket_is_typed(put->key.bucket) && at->stamp < own->stamp)
+            fate.deadline_ms = at->expires_ms;
+        else if (at->stamp > fate.stamp && renewal_read_deadline(at, &fate.deadline_ms))
+            fate.stamp = at->stamp;
+    }
+    return fate;
+}
+
+// A put whose expiry is right stays in the list, because the next write may miss it again.
+static void key_fetched(struct node *node, const struct poll *poll, int err,
+                        const struct object *merged)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+    const struct version *own;
+    struct abandoned *put;
+    struct fate fate;
+    uint32_t at = 0;
+
+    while (at < list->count && list->puts[at]->read != poll->op.id)
+        at += 1;
+    if (at == list->count || err || quorum_count(&poll->quorum) <= poll->owner_count / 2)
+        return;
+    put = list->puts[at];
+    own = version_find(put, merged);
+    if (!own) {
+        if (put->dot.counter && clock_contains(&merged->rest, put->dot))
+            list_drop(list, at);
+        return;
+    }
+    fate = fate_latest(put, merged, own);
+    list->has_changed |= !put->dot.counter;
+    put->dot = own->dot;
+    if (fate_is_due(&put->key, merged, own, fate)) {
+        retract_send(node, first_owner(node, poll->key.shard, RANKS_ALL), &put->key, own->dot,
+                     fate);
+    } else {
+        put->fate = (struct fate){0};
+        list->has_changed = true;
+    }
+}
+
+// The coordinator can delete the put before it spreads. The read may drop the put from the list.
+static void fate_pursue(struct node *node, struct abandoned *put)
+{
+    struct key key = put->key;
+
+    key.shard = key_shard(&key, node->topology->shards);
+    if (put->dot.counter && put->fate.deadline_ms == FATE_DELETED)
+        retract_send(node, put->coordinator, &key, put->dot, put->fate);
+    get_start_internal(
+        node, &key,
+        (struct internal_read){.fetched = key_fetched, .timeout_ms = TIMEOUT_MS_DEFAULT},
+        &put->read);
+}
+
+void abandoned_named(struct node *node, uint64_t from, const struct message *message)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+    struct reader reader = reader_of(message->payload);
+    uint64_t actor = reader_u64(&reader), counter = reader_u64(&reader);
+
+    for (uint32_t i = 0; list && node->topology && i < list->count; i++) {
+        struct abandoned *put = list->puts[i];
+
+        if (put->op != message->op || put->coordinator != from || put->known_us)
+            continue;
+        put->known_us = node->now_us;
+        put->dot = reader.failed ? put->dot : (struct dot){actor, counter};
+        list->has_changed = true;
+        if (!put->dot.actor)
+            list_drop(list, i);
+        else if (put->fate.stamp)
+            fate_pursue(node, put);
+        return;
+    }
+}
+
+// Once the cluster has long been healthy, the put is on all owners or nowhere.
+static bool has_settled(struct node *node, struct abandoned *put)
+{
+    if (!put->known_us)
+        return false;
+    if (owners_reachable(node, key_shard(&put->key, node->topology->shards)) < replicas_count(node))
+        put->known_us = node->now_us;
+    if (node->now_us - put->known_us < node->settings.repair_cool_down_us)
+        return false;
+    repair_ask_all(node);
+    return repair_all_well(node);
+}
+
+// Returns whether it has sent anything.
+static bool put_step(struct node *node, struct abandoned *put)
+{
+    uint64_t id = put->coordinator;
+
+    if (!put->known_us && (!member_is(node, id) || member_is_dead(node, id)))
+        put->known_us = node->now_us;
+    if (node->now_us < put->due_us ||
+        (put->known_us ? !put->fate.stamp || op_find(node, put->read)
+                       : !node_reachable(node, id) || peer_is_stuck(node, id)))
+        return false;
+    put->due_us = node->now_us + RETRY_US;
+    if (put->known_us)
+        fate_pursue(node, put);
+    else
+        retract_ask_dot(node, id, put->op, put->dot.actor, put->since_ms);
+    return true;
+}
+
+void abandoned_upkeep(struct node *node)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+    uint32_t steps = 0;
+
+    if (!list || !node->topology)
+        return;
+    for (uint32_t left = list->count; left && list->count && steps < STEPS_MAX; left--) {
+        uint32_t at = list->turn++ % list->count;
+
+        if (has_settled(node, list->puts[at]))
+            list_drop(list, at);
+        else
+            steps += put_step(node, list->puts[at]);
+    }
+    list_save(node);
+}
