@@ -261,9 +261,10 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
 }
 
 // A rebuild asks owners without a complete copy for what little they have, as it asks guests.
+// Such an owner answers a survey of bucket properties from its cache.
 static void see_asked(struct running *run, const struct message *message)
 {
-    if (message->kind == MESSAGE_READ && message->replica.guest)
+    if (message->kind == MESSAGE_READ && (message->replica.guest || message->replica.is_survey))
         run->asked_for_little[message->op % ASKED_KEPT] = message->op;
 }
 
