@@ -65,10 +65,11 @@ static void period_look(struct store *store, struct reclaim *reclaim, uint64_t w
 
     if (store->now_ms < period->end_ms)
         return;
-    period->is_settled = period->end_ms && weight <= period->weight + noise &&
-                         period->weight <= weight + noise &&
-                         !store->checkpointer->compression.is_rewriting;
+    period->is_settled =
+        period->end_ms && weight <= period->weight + noise && period->weight <= weight + noise;
     period->is_quiet = end - period->position <= noise;
+    if (period->is_quiet) // pacing protects no writer now, and would delay the survey
+        store->checkpointer->checkpoint.urgent = true;
     period->weight = weight;
     period->position = end;
     period->end_ms = store->now_ms + (uint64_t)PERIOD_RETRIES * store->settings.retry_ms;

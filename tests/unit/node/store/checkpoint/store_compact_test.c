@@ -226,6 +226,8 @@ static void test_packing_waits_until_the_store_has_settled(void **state)
     kit.store->settings.reclaim_bytes = 1 << 20;
     assert_false(starts_within(&kit, 100));
     kit.store->settings.reclaim_bytes = 1;
+    kit.store->checkpointer->compression.is_rewriting = true; // that pass can take hours
+    kit.store->checkpointer->compression.step_ms = UINT64_MAX;
     assert_true(starts_within(&kit, 31));
     ends(&kit, COMPACTION_DONE, 0);
     assert_false(starts_within(&kit, 200));
