@@ -9,20 +9,21 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
-# Runs the section's script, and copies its output to the page under a line that describes the machine.
+# Runs the section's script, or the named one, and copies its output to the page under a line about the machine.
 capture() {
     local machine
     machine=$(bench_machine)
     {
         printf '%s\n\n' "$machine"
-        "tests/bench/$section.sh" | grep -vxF "$machine"
-    } | cat -s | tee "$output" && bench_page "$section.sh"
+        "tests/bench/${1:-$section}.sh" | grep -vxF "$machine"
+    } | cat -s | tee "$output" && bench_page "${1:-$section}.sh${1:+ $section}"
 }
 
-for section in ${SECTIONS:-peers uncached scale grow regions tls processes load ordered}; do
+for section in ${SECTIONS:-peers uncached space scale grow regions tls processes load ordered}; do
     case $section in
     peers) ROUNDS=3 DURATION=1 SETTLE=0.3 tests/bench/peers.sh --write ;;
     uncached) WORKS='read a write' DURATION=4 capture ;;
+    space) WORKS=space capture uncached ;;
     scale)
         PARTS='size nodes values overload' SIZES='10000 1000000' NODES='3 9' DURATION=1 IDLE=1 OVERLOAD=3 AFTER=3 \
             tests/bench/scale.sh --write
