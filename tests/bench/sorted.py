@@ -37,22 +37,35 @@ class Cluster:
         sys.exit(f"{command:.40}: {line}")
 
     def cpu_ms(self):
-        paths = [path for pid in self.pids for path in Path(f"/proc/{pid}").glob("task/*/schedstat")]
+        paths = [one for pid in self.pids for one in Path(f"/proc/{pid}").glob("task/*/schedstat")]
         return sum(int(path.read_text().split()[0]) for path in paths) / 1e6
 
     def settle(self):
-        """Waits until checkpoints and repairs are over."""
-        for _ in range(120):
+        """Waits out the checkpoint and the compaction that begin when a node becomes idle."""
+        quiet = 0
+        for _ in range(300):
             before = self.cpu_ms()
             time.sleep(1)
-            if self.cpu_ms() - before < 30:
+            quiet = quiet + 1 if self.cpu_ms() - before < 30 else 0
+            if quiet == 35:
                 return
 
-    def cost(self, command, strings=10, calls=CALLS):
+    def cost(self, command):
         before = self.cpu_ms()
-        for _ in range(calls):
-            assert self.call(command.format(random.randrange(self.first, self.size - 10))) == strings
-        return (self.cpu_ms() - before) / calls
+        for _ in range(CALLS):
+            assert self.call(command.format(random.randrange(self.first, self.size - 10))) == 10
+        return (self.cpu_ms() - before) / CALLS
+
+    def pop(self, count):
+        before = self.cpu_ms()
+        for _ in range(count // CALLS):
+            self.file.write(b"zpopmin z\r\n" * CALLS)
+            self.file.flush()
+            for _ in range(CALLS):
+                assert self.file.readline() == b"*2\r\n"
+                assert int([self.file.readline() for _ in range(4)][-1]) == self.first
+                self.first += 1
+        return (self.cpu_ms() - before) / count
 
 
 def compare(small, large, suffix):
@@ -70,10 +83,9 @@ def main():
     print(f"\n| Page of ten | 1,000 members, ms | {size:,} members, ms | Ratio |")
     print("|---|---:|---:|---:|")
     compare(small, large, "")
-    tenths = [large.cost("zpopmin z", 2, pops // 10) for _ in range(10)]
-    large.first = pops
+    tenths = [large.pop(pops // 10) for _ in range(10)]
     compare(small, large, f", after {pops:,} pops")
-    print(f"\nA pop took {tenths[0]:.2f} ms in the first tenth and {tenths[-1]:.2f} ms in the last.")
+    print(f"\nA pop took {tenths[0]:.2f} ms in the first tenth, {tenths[-1]:.2f} ms in the last.")
 
 
 main()

@@ -64,7 +64,7 @@ static int step_end(struct index_merge *merge, int err)
 static void notes_begin(struct index_merge *merge, struct index_notes *notes)
 {
     merge->note_count += index_notes_between(notes, merge->span.after, merge->span.before,
-                                             merge->notes + merge->note_count);
+                                             merge->span.reverse, merge->notes + merge->note_count);
 }
 
 static int run_begin(struct index_merge *merge, uint32_t number)

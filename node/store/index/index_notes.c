@@ -114,6 +114,12 @@ static size_t notes_rank(const struct index_note *notes, size_t count, struct sl
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
+        // Each step would miss the processor's cache twice, so the next two steps are prefetched.
+        for (size_t eighth = 1; high - low >= 8 && eighth < 8; eighth += 2)
+            __builtin_prefetch(&notes[low + (high - low) * eighth / 8]);
+        __builtin_prefetch(notes[(low + middle) / 2].name.data);
+        if (middle + 1 < high)
+            __builtin_prefetch(notes[(middle + 1 + high) / 2].name.data);
         if (slice_compare(notes[middle].name, name) < (int)inclusive)
             low = middle + 1;
         else
@@ -185,7 +191,7 @@ static size_t stretch_seek(const struct index_note *notes, size_t count, struct 
 }
 
 size_t index_notes_between(struct index_notes *notes, struct slice after, struct slice before,
-                           struct index_stretch *out)
+                           bool reverse, struct index_stretch *out)
 {
     size_t found = 0;
 
@@ -200,7 +206,7 @@ size_t index_notes_between(struct index_notes *notes, struct slice after, struct
         count -= passed;
         if (count == 0 || (before.size && slice_compare(at->name, before) >= 0))
             continue;
-        if (before.size)
+        if (before.size && reverse)
             count = notes_rank(at, count, before, false);
         out[found++] = (struct index_stretch){at, at + count};
     }

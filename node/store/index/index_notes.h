@@ -58,9 +58,10 @@ void index_notes_join(struct index_notes *notes);
 size_t index_notes_stretches(const struct index_notes *notes); // at most
 
 // The parts of the stretches that lie strictly between two names (an empty `before` is no bound),
-// and how many are not empty. The notes must be settled.
+// and how many are not empty. The notes must be settled. Only a `reverse` reader needs the exact
+// end of a part, so otherwise it may extend beyond `before`.
 size_t index_notes_between(struct index_notes *notes, struct slice after, struct slice before,
-                           struct index_stretch *out);
+                           bool reverse, struct index_stretch *out);
 
 // Adds them to a run, as the entries are now: what came and went again is nothing.
 void index_notes_write(const struct index_notes *notes, struct index_writer *writer);

@@ -331,6 +331,10 @@ int index_cursor_previous(struct index_cursor *cursor)
 // is the current one, or there is none in the run.
 static bool block_seek(struct index_cursor *cursor, struct slice after)
 {
+    struct reader reader;
+
+    if (cursor->block > 0 && slice_compare(entry_at(cursor, 0, &reader).rest, after) > 0)
+        return false;
     cursor->name = index_name_slice(&cursor->last);
     while (cursor->count > 1 && slice_compare(cursor->name, after) > 0)
         name_read_back(cursor);
@@ -345,21 +349,50 @@ static bool block_seek(struct index_cursor *cursor, struct slice after)
     return true;
 }
 
+static int probe_read(struct index_cursor *cursor, uint64_t probe, uint32_t block,
+                      struct slice *out)
+{
+    struct index_probes *probes = &cursor->probes;
+    bool has_place = probe < sizeof probes->names / sizeof *probes->names;
+    int err;
+
+    if (probes->seed != cursor->run->seed) {
+        memset(probes, 0, offsetof(struct index_probes, bytes));
+        probes->seed = cursor->run->seed;
+    }
+    if (has_place && probes->names[probe].size) {
+        *out = slice_of(probes->bytes + probes->names[probe].at, probes->names[probe].size);
+        return 0;
+    }
+    err = block_go(cursor, block);
+    *out = cursor->name;
+    if (!err && has_place && out->size && out->size <= sizeof probes->bytes - probes->used) {
+        memcpy(probes->bytes + probes->used, out->data, out->size);
+        probes->names[probe].at = (uint16_t)probes->used;
+        probes->names[probe].size = (uint16_t)out->size;
+        probes->used += (uint32_t)out->size;
+    }
+    return err;
+}
+
 // To the first name of the last block that does not begin after `after`.
 static int block_find(struct index_cursor *cursor, struct slice after)
 {
     uint32_t low = 0;
     uint32_t high = cursor->run->blocks;
+    uint64_t probe = 0;
     int err = 0;
 
     while (high - low > 1 && after.size && !err) {
         uint32_t middle = low + (high - low) / 2;
+        struct slice first;
 
-        err = block_go(cursor, middle);
-        if (slice_compare(cursor->name, after) <= 0)
+        err = probe_read(cursor, probe, middle, &first);
+        if (slice_compare(first, after) <= 0)
             low = middle;
         else
             high = middle;
+        probe = 2 * probe + 1 + (low == middle);
     }
     return err ? err : block_go(cursor, low);
 }

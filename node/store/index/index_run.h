@@ -59,6 +59,16 @@ int index_writer_end(struct index_writer *writer, struct index_run *out);
 
 // ---- reading
 
+// The first names of the blocks that binary searches of one run have probed, as far as they fit.
+struct index_probes {
+    uint64_t seed; // of the run
+    uint32_t used; // bytes
+    struct {
+        uint16_t at, size; // size 0: not known
+    } names[2048];         // the search goes from probe i to 2 i + 1 or 2 i + 2
+    uint8_t bytes[UINT16_MAX];
+};
+
 // Zeroed before its first use. A seek within the block that it has loaded reads nothing.
 struct index_cursor {
     const struct index_run *run;
@@ -71,6 +81,7 @@ struct index_cursor {
     uint32_t count;                   // names of the block up to `last`; 0: no block is loaded
     uint16_t starts[INDEX_BLOCK / 2]; // where they begin
     uint8_t bytes[INDEX_BLOCK];
+    struct index_probes probes;
 };
 
 // To the first name greater than `after`, and to the next one. ERR_DAMAGED, also when it cannot be

@@ -228,7 +228,8 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
     }
     if (!err)
         trail_end(&trail, &merge);
-    if (deleted > DELETED_MAX)
+    // A purge rewrites the whole index, which is needless while gaps can cover the names.
+    if (deleted > DELETED_MAX && (!span.skips_gaps || store->index->gaps.count == INDEX_GAPS_MAX))
         index_purge(store);
     if (!err)
         *out = page;

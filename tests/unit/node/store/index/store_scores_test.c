@@ -175,6 +175,9 @@ static void pops_do_not_pass_earlier_pops(void **state)
             slice_equal(alias_resolve(&arena, item->bucket, item->key), key_of(member).key));
         change(member, -1, false);
     }
+    while (page_read(0, MANY, false, false, 1).more)
+        kit_turn(&kit);
+    assert_int_equal(kit.store->index->purge, PURGE_NONE);
     assert_int_equal(kit.store->index->purge_ms, 0);
 }
 
