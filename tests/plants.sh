@@ -131,6 +131,7 @@ rollback=0,empty=0,hide=0"
         ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;
+    redis-sorted-*) echo redis=1,redis-sorted=1,finalized=1,old=0,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
     redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,old=0,nodes=3,native=0,$healthy" ;;
     redis-*) echo redis=4 ;;
     regions-*) # short runs on machines that keep up, so that the WAN is watched

@@ -6,6 +6,8 @@
 
 #include <inttypes.h>
 
+enum { SITUATIONS_MAX = 5000 }; // after which the search stops trying writes of unknown outcome
+
 // ---- the sequential model -----------------------------------------------------------------------
 
 static int rank_among(const struct board_op *op, const struct board_state *state, unsigned members,
@@ -93,33 +95,40 @@ static bool order_exists(const struct board *board, uint32_t left, struct board_
                          struct table *tried)
 {
     uint64_t situation = hash_128(slice_of(&state, sizeof state), left).low, first_end = UINT64_MAX;
+    bool is_complete = true;
 
-    if (!left || table_find(tried, situation))
-        return !left;
+    if (table_find(tried, situation))
+        return false;
     table_set(tried, situation, tried);
     for (uint32_t i = 0; i < board->count && board->ops[i].began <= first_end; i++) {
         struct board_state next = state;
+        bool is_optional = board->ops[i].outcome == OUTCOME_UNKNOWN;
 
-        if (!(left >> i & 1))
+        if (!(left >> i & 1) || (is_optional && tried->count > SITUATIONS_MAX))
             continue;
-        if (op_apply(&board->ops[i], &next) && order_exists(board, left & ~(1u << i), next, tried))
+        is_complete &= is_optional;
+        if ((op_apply(&board->ops[i], &next) || is_optional) &&
+            order_exists(board, left & ~(1u << i), next, tried))
             return true;
         first_end = board->ops[i].ended < first_end ? board->ops[i].ended : first_end;
     }
-    return false;
+    return is_complete;
 }
 
 static bool is_sequential(const struct board *board)
 {
     struct table tried = {0};
-    uint32_t answered = 0;
+    uint32_t commands = 0;
     bool exists;
 
-    for (uint32_t i = 0; i < board->count; i++)
-        answered |= (uint32_t)(board->ops[i].outcome == OUTCOME_ANSWERED &&
-                               board->ops[i].verb != BOARD_PEEK)
-                    << i;
-    exists = order_exists(board, answered, (struct board_state){0}, &tried);
+    for (uint32_t i = 0; i < board->count; i++) {
+        const struct board_op *op = &board->ops[i];
+
+        if (op->outcome != OUTCOME_REFUSED &&
+            op->verb < (op->outcome == OUTCOME_UNKNOWN ? BOARD_LIST : BOARD_PEEK))
+            commands |= 1u << i;
+    }
+    exists = order_exists(board, commands, (struct board_state){0}, &tried);
     table_done(&tried);
     return exists;
 }

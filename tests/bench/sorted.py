@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The client of sorted.sh: LARGE POPS "PORT PID..." "PORT PID...". Each set has its own cluster."""
 import random
+import re
 import socket
 import statistics
 import sys
@@ -8,6 +9,7 @@ import time
 from pathlib import Path
 
 ROUNDS, CALLS, BATCH = 9, 100, 500
+SLOT = 8157  # of the key
 PAGES = {"From a random score": "zrangebyscore z {0} inf limit 0 10",
          "From a random name": "zrangebylex z [m{0:08} + limit 0 10",
          "The first names": "zrangebylex z - + limit 0 10",
@@ -15,10 +17,24 @@ PAGES = {"From a random score": "zrangebyscore z {0} inf limit 0 10",
          "The highest ranks": "zrange z -10 -1"}
 
 
+def connect(port):
+    return socket.create_connection(("127.0.0.1", int(port))).makefile("rwb")
+
+
+def first_owner(file):
+    """Returns its port. Any other node would add a hop, perhaps in only one of the clusters."""
+    file.write(b"cluster nodes\r\n")
+    file.flush()
+    for line in file.read(int(file.readline()[1:]) + 2).decode().splitlines():
+        if any(int(low) <= SLOT <= int(high) for low, high in re.findall(r" (\d+)-(\d+)", line)):
+            return re.search(r":(\d+)@", line)[1]
+    sys.exit("no node serves the key")
+
+
 class Cluster:
     def __init__(self, description, size):
         port, *self.pids = description.split()
-        self.file = socket.create_connection(("127.0.0.1", int(port))).makefile("rwb")
+        self.file = connect(port)
         self.first, self.size = 0, size
         numbers = random.sample(range(size), size)
         for at in range(0, size, BATCH):
@@ -70,6 +86,8 @@ class Cluster:
 
 def compare(small, large, suffix):
     large.settle()
+    for cluster in small, large:
+        cluster.file = connect(first_owner(cluster.file))
     for title, command in PAGES.items():
         rounds = [(small.cost(command), large.cost(command)) for _ in range(ROUNDS)]
         little, much = map(statistics.median, zip(*rounds))

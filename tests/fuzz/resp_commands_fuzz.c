@@ -39,9 +39,10 @@ static const char *draw_argument(bool is_key)
                                            "*",
                                            "[a-"};
     static const char *const options[] = {
-        "nx",      "xx",      "gt",    "lt",    "get",    "ex",    "px",     "exat", "pxat",
-        "keepttl", "persist", "match", "count", "type",   "limit", "put",    "del",  "level",
-        "context", "all",     "info",  "slots", "shards", "nodes", "setname"};
+        "nx",      "xx",         "gt",    "lt",    "get",    "ex",    "px",      "exat", "pxat",
+        "keepttl", "persist",    "match", "count", "type",   "limit", "put",     "del",  "level",
+        "context", "all",        "info",  "slots", "shards", "nodes", "setname", "rev",  "byscore",
+        "bylex",   "withscores", "incr",  "ch",    "-",      "+",     "(1"};
     uint64_t draw = rng_below(&bench.rng, 10);
 
     if (is_key || draw == 0)
@@ -174,6 +175,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bench = (struct bench){0};
     sim_settings_init(&settings);
     settings.segment_bytes = 1 << 20;
+    settings.finalizes = settings.indexed = size % 2;
     settings.calls =
         (struct sim_calls){.local_reply = on_local_reply, .resume = on_resume, .closed = on_closed};
     sim = sim_new(&settings);

@@ -33,6 +33,11 @@ write expire t 99, pexpire t 99000, expireat t 9999999999, pexpireat t 999999999
 both append t x, setrange t 0 x, getdel t, getex t EX 99, getset t x, set t x GET, set u x NX GET
 both incrbyfloat c 1.5, hincrbyfloat h n 1.5, rename t u, renamenx t u
 write del t, del t h, unlink t, persist t, expire h 99, set h x, flushdb
+read zcard z, zcount z 0 1, zlexcount z - +, zscore z m, zmscore z m, zrank z m, zrevrank z m, zscan z 0
+read zrange z 0 -1, zrevrange z 0 -1, zrangebyscore z 0 1, zrevrangebyscore z 1 0, zrandmember z
+read zrangebylex z - +, zrevrangebylex z + -
+write zadd z 1 m, zadd z NX 1 m, zrem z m, zremrangebyrank z 0 0, zremrangebyscore z 0 1, zremrangebylex z - +
+both zadd z GT 1 m, zadd z CH 1 m, zadd z INCR 1 m, zincrby z 1 m, zpopmin z, zpopmax z
 all flushall, slowlog get, slowlog len, slowlog reset'
 declare -A may=([nothing]='nobody none reader writer both' [login]='none reader writer both'
     [read]='reader both' [write]='writer both' [both]=both [all]='') listed=()
@@ -49,7 +54,8 @@ sends() {
 }
 
 keys_reset() {
-    sends both 'DEL t u c h s' 'SET t SECRET EX 999' 'INCR c' 'HSET h f SECRET' 'SADD s SECRET m'
+    sends both 'DEL t u c h s z' 'SET t SECRET EX 999' 'INCR c' 'HSET h f SECRET' 'SADD s SECRET m' \
+        'ZADD z 1 SECRET'
     [[ $out != *$'\n-'* ]] || fail "no keys: $out"
 }
 

@@ -98,7 +98,7 @@ class Key:
             ["zlexcount", *self.bounds(order)] if order == "lex"
             else ["zcount", *self.bounds("score")],
             maybe("zremrangeby" + order, *self.bounds(order), chance=self.size**-0.3) or ["zcard"],
-            random.choice([["type"], ["exists"], ["expire", 9999], ["persist"], ["scard"], ["get"]]),
+            random.choice([["type"], ["exists"], ["expire", 999], ["persist"], ["scard"], ["get"]]),
             *[self.listing(order)] * 5,
         ])
         if words and name[0] == "z" and not self.flat and maybe(1, chance=0.08):
