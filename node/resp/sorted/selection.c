@@ -4,7 +4,7 @@
 
 #include "node/resp/gather.h"
 
-enum { GONE_MAX = 1024, POPS_MAX = 1000000 };
+enum { PAGE_EXTRA = 32, GONE_MAX = 1024, POPS_MAX = 1000000 };
 
 struct deletion {
     struct slice key, token;
@@ -121,6 +121,19 @@ static void item_take(struct task *task, const struct scan_item *item)
         deletion_add(task, item, true);
 }
 
+// The outdated scores of a lagging replica take up room in a page. A first page that falls short is
+// read again with more room, so that a small range comes from one request even if the lock is lost.
+static bool is_read_again(struct selection *selection, const struct reply *reply)
+{
+    uint64_t members = 0;
+
+    if (selection->pages++ || !reply->more || selection->page_size == SCAN_ITEMS_MAX)
+        return false;
+    for (uint32_t i = 0; i < reply->scan.item_count; i++)
+        members += reply->scan.items[i].version_count > 0;
+    return members < selection->page_size;
+}
+
 // A selection that only counts takes whole pages, so that it can continue after its limit.
 static void page_take(struct task *task, uint32_t part, const struct reply *reply)
 {
@@ -128,6 +141,8 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     bool only_counts = !selection->keeps && !selection->deletes;
 
     (void)part;
+    if (is_read_again(selection, reply))
+        return;
     for (uint32_t i = 0; i < reply->scan.item_count && (only_counts || !is_complete(selection));
          i++)
         item_take(task, &reply->scan.items[i]);
@@ -148,7 +163,7 @@ static void page_start(struct task *task, struct selection *selection)
     uint64_t size = selection->limit - selection->count;
 
     if (size < SCAN_ITEMS_MAX)
-        size += selection->skip + 2 * (uint64_t)selection->page_size;
+        size += selection->skip + (selection->pages ? 2 * selection->page_size + PAGE_EXTRA : 0);
     selection->page_size = size < SCAN_ITEMS_MAX ? (uint32_t)size : SCAN_ITEMS_MAX;
     task_ask(task, &round, 1);
 }

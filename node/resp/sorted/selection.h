@@ -28,7 +28,7 @@ struct selection {
     struct selected *last;
     struct deletion *deletions, **round; // in task->pages
     uint32_t deletion_count, gone_count;
-    uint32_t page_size;
+    uint32_t page_size, pages;
     bool has_members;
 };
 
