@@ -327,6 +327,31 @@ int index_cursor_previous(struct index_cursor *cursor)
     return 0;
 }
 
+// The current name is at most `after`. A following name that keeps the first byte in which they
+// differ is less than `after` too, so this passes the short ones among them without comparing.
+static void names_skip(struct index_cursor *cursor, struct slice after)
+{
+    enum { SHORT = 16 };
+    size_t matched = index_name_common(cursor->name, after), size = cursor->last.size;
+    const uint8_t *at = cursor->behind.at, *end = at + reader_left(&cursor->behind);
+    uint32_t count = cursor->count;
+
+    while (end - at > 2 + SHORT && at[0] < 0x80 && at[1] < 2 * SHORT && at[0] > matched &&
+           at[0] <= size) {
+        size_t common = at[0], rest = at[1] >> 1;
+
+        cursor->gone = at[1] & 1;
+        cursor->starts[count++] = (uint16_t)(at - cursor->bytes);
+        memcpy(cursor->last.bytes + common, at + 2, SHORT);
+        size = common + rest;
+        at += 2 + rest;
+    }
+    cursor->count = count;
+    cursor->behind.at = at;
+    cursor->last.size = size;
+    cursor->name = index_name_slice(&cursor->last);
+}
+
 // Moves within the loaded block to a name near `after`. True if the first name greater than `after`
 // is the current one, or there is none in the run.
 static bool block_seek(struct index_cursor *cursor, struct slice after)
@@ -341,6 +366,7 @@ static bool block_seek(struct index_cursor *cursor, struct slice after)
     if (slice_compare(cursor->name, after) > 0)
         return cursor->block == 0;
     while (slice_compare(cursor->name, after) <= 0) {
+        names_skip(cursor, after);
         if (reader_finished(&cursor->behind))
             return cursor->block + 1 == cursor->run->blocks;
         if (name_read(cursor))
@@ -405,8 +431,10 @@ int index_cursor_seek(struct index_cursor *cursor, const struct index_run *run, 
     cursor->run = run;
     if (!is_loaded || !block_seek(cursor, after))
         err = block_find(cursor, after);
-    while (!err && cursor->name.size && slice_compare(cursor->name, after) <= 0)
+    while (!err && cursor->name.size && slice_compare(cursor->name, after) <= 0) {
+        names_skip(cursor, after);
         err = index_cursor_next(cursor);
+    }
     return err;
 }
 

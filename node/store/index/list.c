@@ -8,9 +8,10 @@
 #include "node/store/read/sums.h"
 
 enum {
-    LOOKS_MAX = 4096, // names in one listing; deleted names in one page of a span
-    GAP_MIN = 8,      // consecutive deleted names that are worth remembering
-    DELETED_MAX = 256 // a page that skips more deleted names has them purged
+    LOOKS_MAX = 4096,       // names in one listing; deleted names in one page of a span
+    LARGE_BYTES = 16 << 20, // of a data file that does not fit into the processor's cache
+    GAP_MIN = 8,            // consecutive deleted names that are worth remembering
+    DELETED_MAX = 256       // a page that skips more deleted names has them purged
 };
 
 static struct slice joined(struct arena *arena, struct slice a, struct slice b)
@@ -196,6 +197,29 @@ static void trail_follow(struct trail *trail, const struct index_merge *merge, b
     }
 }
 
+// The records of a page are scattered over the tree. Searching for them together overlaps the waits
+// for memory.
+static void records_expect(struct store *store, const struct index_span *span,
+                           const struct store_range *ask, struct arena *arena)
+{
+    uint8_t tree_keys[STORE_EXPECT_MAX][TREE_KEY_SIZE];
+    struct index_merge merge;
+    size_t count = 0;
+    int err = index_merge_begin(&merge, store, span, arena);
+
+    for (; !err && merge.name.size && count < STORE_EXPECT_MAX && count < ask->items_max; count++) {
+        struct slice bucket, text;
+        struct key key;
+
+        index_name_read(merge.name, &bucket, &text);
+        if (key_make(ask->seed, store->shards, bucket, alias_resolve(arena, bucket, text), &key))
+            break;
+        key_tree(&key, tree_keys[count]);
+        err = index_merge_next(&merge);
+    }
+    store->tree->calls->expect(store->tree, tree_keys, count);
+}
+
 int store_range(struct store *store, const struct store_range *ask, struct arena *arena,
                 struct store_page *out)
 {
@@ -205,8 +229,12 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
     struct trail trail = {.start = span.reverse ? index_name_below(span.before) : span.after};
     uint32_t deleted = 0;
     size_t bytes = 0;
-    int err = index_merge_begin(&merge, store, &span, arena);
+    int err;
 
+    if (span.skips_gaps && ask->items_max > 2 && store->tree_bytes > LARGE_BYTES &&
+        !store_cache(store)->is_partial)
+        records_expect(store, &span, ask, arena);
+    err = index_merge_begin(&merge, store, &span, arena);
     if (!err && range_is_damaged(store, ask))
         return ERR_DAMAGED;
     index_relied_on(store);
