@@ -26,12 +26,6 @@ static uint64_t ticket_epoch(const struct node *node, uint64_t ticket)
     return epoch <= node->conditional->premise_epoch ? epoch : 0;
 }
 
-void premise_term_begun(struct node *node, struct leading *leading)
-{
-    leading->begun_epoch = leading->fenced_epoch = ++node->conditional->premise_epoch;
-    leading->fenced_number = leading->number;
-}
-
 static bool is_verified(struct node *node, const struct leading *leading, struct premise premise)
 {
     struct verified *slot = &node->conditional->verified[premise.id % VERIFIED_SLOTS];

@@ -5,9 +5,6 @@
 
 #include "node/core/conditional/term.h"
 
-// The term has begun to lead, so earlier tickets do not count for it.
-void premise_term_begun(struct node *node, struct leading *leading);
-
 // Returns 0, or why the request must fail. Call it in the step that proposes the request's write,
 // or that answers it after a majority has confirmed the term.
 int premise_refusal(struct node *node, struct leading *leading, const struct request *request,

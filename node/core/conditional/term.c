@@ -17,7 +17,6 @@
 
 #include "base/backoff.h"
 #include "node/core/conditional/acceptor.h"
-#include "node/core/conditional/premise.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
 #include "node/core/quorum/poll.h"
@@ -75,7 +74,8 @@ static void phase_set(struct node *node, struct leading *leading, enum term_phas
 {
     if (phase == TERM_LEADS && leading->phase != phase) {
         leading->led_us = node->now_us;
-        premise_term_begun(node, leading);
+        leading->begun_epoch = leading->fenced_epoch = ++node->conditional->premise_epoch;
+        leading->fenced_number = leading->number;
     }
     leading->phase = phase;
     waiters_dismiss(node, &leading->poll.op);
