@@ -52,7 +52,8 @@ struct abandoned {
     uint64_t number;   // the order of the reports
     uint64_t known_us; // when the coordinator answered; 0: it has yet to
     uint64_t due_us;
-    uint64_t read; // the latest read since the fate was set
+    uint64_t read;    // the latest read since the fate was set
+    bool has_arrived; // in this region; until then, the reads do not cross the WAN
     uint8_t names[];
 };
 
@@ -423,16 +424,20 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
     struct abandoned *put;
     struct fate fate;
     uint32_t at = 0;
+    bool is_gone;
 
     while (at < list->count && list->puts[at]->read != poll->op.id)
         at += 1;
-    if (at == list->count || err || quorum_count(&poll->quorum) <= poll->owner_count / 2)
+    if (at == list->count || err)
         return;
     put = list->puts[at];
     own = version_find(put, merged);
-    if (!own) {
-        if (put->dot.counter && clock_contains(&merged->rest, put->dot))
-            list_drop(list, at);
+    is_gone = !own && put->dot.counter && clock_contains(&merged->rest, put->dot);
+    put->has_arrived = own || is_gone;
+    if (!put->has_arrived || quorum_count(&poll->quorum) <= poll->owner_count / 2)
+        return;
+    if (is_gone) {
+        list_drop(list, at);
         return;
     }
     fate = fate_latest(put, merged, own);
@@ -450,15 +455,14 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
 // The coordinator can delete the put before it spreads. The read may drop the put from the list.
 static void fate_pursue(struct node *node, struct abandoned *put)
 {
+    struct internal_read read = {.fetched = key_fetched, .timeout_ms = TIMEOUT_MS_DEFAULT};
     struct key key = put->key;
 
     key.shard = key_shard(&key, node->topology->shards);
     if (put->dot.counter && put->fate.deadline_ms == FATE_DELETED)
         retract_send(node, put->coordinator, &key, put->dot, put->fate);
-    get_start_internal(
-        node, &key,
-        (struct internal_read){.fetched = key_fetched, .timeout_ms = TIMEOUT_MS_DEFAULT},
-        &put->read);
+    read.is_local = !put->has_arrived && cluster_has_regions(node) && owners_local(node, key.shard);
+    get_start_internal(node, &key, read, &put->read);
 }
 
 void abandoned_named(struct node *node, uint64_t from, const struct message *message)
