@@ -63,10 +63,12 @@ void buffer_drop(struct buffer *buffer, size_t size)
 
 struct varint varint_read(struct slice bytes)
 {
-    size_t size = bytes.size < VARINT_SIZE_MAX ? bytes.size : VARINT_SIZE_MAX;
     uint64_t value = 0;
 
-    for (size_t i = 0; i < size; i++) {
+#pragma GCC unroll 10
+    for (size_t i = 0; i < VARINT_SIZE_MAX; i++) {
+        if (i == bytes.size)
+            break;
         uint8_t byte = bytes.data[i];
 
         value |= (uint64_t)(byte & 0x7f) << (7 * i);

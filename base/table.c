@@ -29,7 +29,7 @@ static struct table_slot *slot_of(const struct table *table, uint64_t id)
 
 void *table_find(const struct table *table, uint64_t id)
 {
-    return table->capacity ? slot_of(table, id)->value : NULL;
+    return table->count ? slot_of(table, id)->value : NULL;
 }
 
 static void table_grow(struct table *table)

@@ -257,6 +257,10 @@ void clock_join(struct clock *into, const struct clock *from)
     uint32_t end = into->count + from->count;
     uint32_t at;
 
+    if (into->count == 0) {
+        clock_copy(into, from);
+        return;
+    }
     if (from->count <= JOIN_FEW) {
         for (uint32_t i = 0; i < from->count; i++)
             clock_add_run(into, from->runs[i]);

@@ -75,6 +75,9 @@ enum group_kind group_kind_of(struct slice key)
 {
     struct slice group, rest;
 
+    if (key.size && key.data[0] < 0x80) // the length of the group takes one byte
+        return key.size > 1u + key.data[0] ? (enum group_kind)key.data[1 + key.data[0]]
+                                           : GROUP_TEXT;
     if (group_decode(key, &group, &rest) || !rest.size)
         return GROUP_TEXT;
     return (enum group_kind)rest.data[0];

@@ -234,7 +234,9 @@ int object_decode(struct reader *reader, struct arena *arena, struct object *out
 
     if (versions_decode(reader, arena, &object.versions, &object.count))
         return ERR_PROTOCOL;
-    if (clock_decode(reader, &object.rest))
+    if (reader_left(reader) && *reader->at == 0) // most objects have an empty context
+        reader->at += 1;
+    else if (clock_decode(reader, &object.rest))
         return ERR_PROTOCOL;
     *out = object;
     return 0;

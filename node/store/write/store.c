@@ -85,7 +85,7 @@ static enum log_use delta_use(const struct delta *delta)
 
 // What must hold before a delta may be written.
 static int apply_admit(const struct store *store, const struct change *change,
-                       const struct delta *delta)
+                       const struct delta *delta, enum log_use use)
 {
     int err;
 
@@ -99,15 +99,15 @@ static int apply_admit(const struct store *store, const struct change *change,
     err = delta_deletes(delta) ? 0 : room_refusal(store); // also what comes from other owners
     if (err)
         return err;
-    return delta_use(delta) == LOG_USE_PUT ? room_admit_put(store, change->key.bucket)
-                                           : store_admit(store, LOG_USE_RESERVE);
+    return use == LOG_USE_PUT ? room_admit_put(store, change->key.bucket)
+                              : store_admit(store, LOG_USE_RESERVE);
 }
 
 // A log that cannot have another segment lives on those that checkpoints give back: there puts may
 // use the last one too, since they are taken only when the next checkpoint has room.
-static enum log_use append_use(const struct store *store, const struct delta *delta)
+static enum log_use append_use(const struct store *store, enum log_use use)
 {
-    return store->log.full ? LOG_USE_RESERVE : delta_use(delta);
+    return store->log.full ? LOG_USE_RESERVE : use;
 }
 
 // A log without another segment gets one back from the next checkpoint, unless that has no room.
@@ -124,6 +124,7 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
     struct log_record record = {.type = LOG_APPLY, .key = *key, .delta = *delta};
     struct change change;
     uint64_t position;
+    enum log_use use = delta_use(delta);
     int err = !key_is_named(key) && delta->count ? ERR_INVALID : 0;
 
     if (!err)
@@ -135,10 +136,10 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
         *out_position = change.old_position;
         return 0;
     }
-    err = apply_admit(store, &change, delta);
+    err = apply_admit(store, &change, delta, use);
     if (err)
         return err;
-    err = log_append(&store->log, &record, append_use(store, delta), &position);
+    err = log_append(&store->log, &record, append_use(store, use), &position);
     if (err)
         return append_refusal(store, err);
     if (store->settings.watch)
@@ -162,7 +163,7 @@ int store_apply_corrupt(struct store *store, const struct key *key, const struct
     if (err || !key_set_has(&store->damaged_keys, change.tree_key))
         return ERR_DAMAGED;
     change_new_dots(store, &change, delta);
-    err = apply_admit(store, &change, delta);
+    err = apply_admit(store, &change, delta, delta_use(delta));
     if (!err)
         err = log_append(&store->log, &record, LOG_USE_RESERVE, &position);
     if (!err)
