@@ -402,21 +402,13 @@ static const char *version_line(const char *program)
     return text;
 }
 
-// Omits the note that argp adds about the arguments of short options.
-static char *help_filter(int key, const char *text, void *input)
-{
-    (void)input;
-    return key == ARGP_KEY_HELP_DUP_ARGS_NOTE ? NULL : (char *)text;
-}
-
 int option_read_line(const struct option_line *line, int argc, char **argv)
 {
     struct arena arena = {0};
     struct argp argp = {.options = options_make(line, argc, argv, &arena),
                         .parser = take_key,
                         .args_doc = line->arguments,
-                        .doc = line->text,
-                        .help_filter = help_filter};
+                        .doc = line->text};
     struct reading reading = {line, argv + 1,
                               arena_new(&arena, (size_t)row_count(line) * sizeof *reading.given)};
 
@@ -424,6 +416,7 @@ int option_read_line(const struct option_line *line, int argc, char **argv)
     argv[0] = (char *)line->program;
     argp_program_version = line->version ? version_line(line->version) : NULL;
     argp_err_exit_status = EXIT_USAGE;
+    (void)setenv("ARGP_HELP_FMT", "no-dup-args-note", 0); // argp has no other switch for that note
     (void)argp_parse(&argp, argc, argv, 0, NULL, &reading);
     arena_done(&arena);
     return (int)(reading.arguments - argv) - 1;
