@@ -26,6 +26,16 @@ bool leftover_is_open(const struct node *node, uint32_t shard); // as far as thi
 // Asks the front end to resolve the provisional value of a key. It may drop the request.
 void leftover_report(struct node *node, const struct key *key);
 
+// ---- premise.c ----------------------------------------------------------------------------------
+
+#define PREMISES_BUCKET "$tables"
+
+// A plain write to that bucket, as from `load`, can replace a table without a fence. Its
+// coordinator makes all members forget their verified premises, and repeats that on each new link.
+void premises_overwritten(struct node *node);
+void premises_linked(struct node *node, const struct peer *peer);
+void premises_forget(struct node *node);
+
 // ---- task.c -------------------------------------------------------------------------------------
 
 // For a bucket whose class is_led. Returns the request, or a copy in the step's arena that the

@@ -160,11 +160,30 @@ static struct version version_make(struct node *node, const struct task *task,
     return version;
 }
 
+// The versions that a plain delete leaves, because its causal context does not contain them.
+static struct object unseen_by(struct node *node, const struct request *request,
+                               const struct object *before)
+{
+    struct clock seen = clock_in(&node->arena);
+    struct object unseen = {0};
+
+    if (!request->is_led || request->method != METHOD_DELETE || !request->write.has_token)
+        return unseen;
+    check(token_decode(request->write.token, request->bucket, request->key, &seen) == 0);
+    unseen.versions = arena_alloc(&node->arena, before->count * sizeof *unseen.versions);
+    for (uint32_t i = 0; i < before->count; i++) {
+        if (!clock_contains(&seen, before->versions[i].dot))
+            unseen.versions[unseen.count++] = before->versions[i];
+    }
+    return unseen;
+}
+
 // Issues the version's dot. If the proposal turns out to be void, that dot stays unused.
 static struct delta delta_make(struct node *node, const struct evaluation *run,
                                const struct request *request, struct version *version)
 {
     const struct object *before = &run->state.object;
+    struct object unseen = unseen_by(node, request, before);
     struct delta delta = {.versions = version,
                           .count = request->method == METHOD_PUT,
                           .context = clock_in(&node->arena),
@@ -180,6 +199,9 @@ static struct delta delta_make(struct node *node, const struct evaluation *run,
         delta.versions = left.versions;
         delta.count = left.count;
         delta_renew(&node->arena, &delta, *version, node->expiry_ms);
+    } else if (unseen.count) {
+        delta.versions = unseen.versions;
+        delta.count = unseen.count;
     } else {
         // This node may add to its own sums before the write is decided, so they need a reset too.
         struct counter_removal removal = {
@@ -224,6 +246,8 @@ static void write_add(struct node *node, struct evaluation *run, struct task *ta
     reply->kv.replaced = found.replaced;
     reply->kv.expires_ms = version->expires_ms;
     reply->kv.token = context_token(node, request->bucket, request->key, &delta.context);
+    if (request->is_led && request->method == METHOD_DELETE && request->write.has_token)
+        reply->kv.token = request->write.token; // the client has not seen the remaining versions
     task_hold(node, task, reply);
 }
 
@@ -265,8 +289,9 @@ static enum evaluation_stop write_execute(struct node *node, struct evaluation *
     }
     if (is_alone && run->dots.count)
         return STOP_FULL;
-    run->batch->room_size = put_renews(&request) ? versions_size(before->versions, before->count)
-                                                 : request.write.value.size;
+    run->batch->room_size = put_renews(&request) || unseen_by(node, &request, before).count
+                                ? versions_size(before->versions, before->count)
+                                : request.write.value.size;
     if (!room_suffices(node, run->batch))
         return STOP_ROOM;
     write_add(node, run, task, &request, &reply);

@@ -6,7 +6,10 @@
 // decide nothing more, and a newer term begins with no verified premises.
 #include "node/core/conditional/premise.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/conditional/state.h"
+#include "node/core/runtime/release.h"
+#include "node/core/runtime/send.h"
 
 #include <inttypes.h>
 
@@ -68,4 +71,40 @@ int premise_refusal(struct node *node, struct leading *leading, const struct req
     *out_text = arena_text(&node->arena, "%016" PRIx64,
                            ticket_base(node) + node->conditional->premise_epoch);
     return ERR_UNVERIFIED;
+}
+
+// ---- plain writes of descriptions ---------------------------------------------------------------
+
+void premises_forget(struct node *node)
+{
+    uint64_t epoch = ++node->conditional->premise_epoch;
+    struct leading *leading;
+
+    for (size_t at = 0; (leading = table_next(&node->conditional->terms, &at));)
+        leading->fenced_epoch = epoch;
+}
+
+static struct message notice_make(void)
+{
+    return (struct message){.kind = MESSAGE_PROPERTIES,
+                            .changed_bucket = slice_of_text(PREMISES_BUCKET)};
+}
+
+void premises_overwritten(struct node *node)
+{
+    struct message notice = notice_make();
+
+    if (!cluster_runs(node, RELEASE_0_5))
+        return;
+    node->conditional->has_overwritten = true;
+    premises_forget(node);
+    members_send(node, &notice);
+}
+
+void premises_linked(struct node *node, const struct peer *peer)
+{
+    struct message notice = notice_make();
+
+    if (node->conditional->has_overwritten)
+        node_send(node, peer->id, &notice);
 }

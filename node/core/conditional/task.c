@@ -39,7 +39,8 @@ int task_check(struct node *node, const struct request *request, uint32_t shard,
                 "w, pr and pw";
     if (wants_more(node, request, shard))
         return ERR_INVALID;
-    if (request->write.condition != CONDITION_UNCHANGED)
+    if (request->write.condition != CONDITION_UNCHANGED &&
+        !(request->is_led && request->write.has_token))
         return 0;
     *out_text = "the condition unchanged requires the causal context of an earlier get or write";
     if (!request->write.has_token)
@@ -58,8 +59,7 @@ const struct request *leader_include(struct node *node, const struct request *re
         return request;
     copy = arena_alloc(&node->arena, sizeof *copy);
     *copy = *request;
-    copy->is_led = (request->method == METHOD_PUT ||
-                    (request->method == METHOD_DELETE && !request->write.has_token)) &&
+    copy->is_led = (request->method == METHOD_PUT || request->method == METHOD_DELETE) &&
                    !wants_more(node, request, shard);
     if (!copy->is_led)
         copy->w = copy->pw = LEVEL_ALL;

@@ -20,6 +20,7 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
+#include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -31,6 +32,21 @@
 #include "node/core/topology/api.h"
 
 #include <stdlib.h>
+
+// As in other buckets, a blind delete removes a table's record that no replica can read. The leader
+// repeats its read until the record has been rebuilt.
+static void lead(struct node *node, const struct origin *origin, const struct request *request,
+                 const struct key *key, const struct bucket_properties *properties)
+{
+    struct store_view stored;
+
+    if (request->method == METHOD_DELETE && bucket_class_of(key->bucket)->is_led &&
+        !request->write.has_token &&
+        (request->is_led || request->write.condition == CONDITION_ANY) &&
+        store_read(node->store, key, &node->arena, &stored) == ERR_DAMAGED)
+        (void)rebuild_for_delete(node, key);
+    leader_start(node, origin, request, key, properties);
+}
 
 static void coordinate(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key)
@@ -48,7 +64,7 @@ static void coordinate(struct node *node, const struct origin *origin,
              !guests_allowed(node, request->strict || properties.strict))
         forward_refuse(node, origin, request, key->shard);
     else if (request_is_led(request))
-        leader_start(node, origin, request, key, &properties);
+        lead(node, origin, request, key, &properties);
     else if (request->method == METHOD_GET || request->method == METHOD_GROUP)
         read_start(node, origin, request, key, &properties);
     else if (request->method == METHOD_EXPIRE)

@@ -7,7 +7,7 @@
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/schema/shapes.h"
 
-enum { RETURNS_OLD = 1, MAY_CREATE = 2 };
+enum { RETURNS_OLD = 1, MAY_CREATE = 2, IF_REPEATABLE = 4 };
 
 // ---- at the front end ---------------------------------------------------------------------------
 
@@ -54,7 +54,8 @@ void program_encode(struct operation *op, const struct write *write, struct buff
 {
     buffer_add_u8(out, (uint8_t)write->kind);
     buffer_add_u8(out, (uint8_t)(program_needs_old(op, write) * RETURNS_OLD |
-                                 may_create(op, write) * MAY_CREATE));
+                                 may_create(op, write) * MAY_CREATE |
+                                 program_is_repeatable(write) * IF_REPEATABLE));
     buffer_add_varint(out, op->expiry_ms);
     buffer_add_varint(out, op->now_ms);
     buffer_add_varint(out, write->table->time_to_live.size);
@@ -62,27 +63,64 @@ void program_encode(struct operation *op, const struct write *write, struct buff
     json_write_tree(op->request, out);
 }
 
-// A list index can name another element the second time, or append again.
-static bool change_is_idempotent(const struct change *change)
+// The first change that affects an operand of the expression, or NULL.
+static const struct change *change_under(const struct write *write, const struct expression *of)
+{
+    const struct change *found = of->kind == OPERAND_PATH ? write->changes : NULL;
+
+    while (found && path_relation(&found->path, &of->path) == PATH_APART)
+        found = found->next;
+    for (const struct expression *one = of->first; one && !found; one = one->next)
+        found = change_under(write, one);
+    return found;
+}
+
+// Whether a second run of the change probably has a further effect.
+static bool accumulates(const struct write *write, const struct change *change)
 {
     const struct expression *value = change->value;
 
-    for (uint32_t i = 0; i < change->path.count; i++) {
-        if (change->path.steps[i].is_index)
-            return false;
-    }
     if (change->kind == CHANGE_ADD)
-        return attribute_is_set(value->value);
-    return change->kind != CHANGE_SET || value->kind == OPERAND_VALUE ||
-           (value->kind == OPERAND_IF_NOT_EXISTS &&
-            path_compare(&value->first->path, &change->path) == 0);
+        return !attribute_is_set(value->value);
+    if (change->kind != CHANGE_SET)
+        return change->path.steps[change->path.count - 1].is_index;
+    return change_under(write, value) && (value->kind != OPERAND_IF_NOT_EXISTS ||
+                                          path_compare(&value->first->path, &change->path) != 0);
 }
 
-bool program_is_idempotent(const struct change *changes)
+// Whether the update probably makes its condition false. A bound on a counter usually still holds.
+static bool guards(const struct write *write, const struct expression *condition, bool is_negated)
 {
-    while (changes && change_is_idempotent(changes))
-        changes = changes->next;
-    return !changes;
+    enum expression_kind kind = condition->kind;
+    const struct change *change;
+
+    if (kind == CONDITION_NOT)
+        return guards(write, condition->first, !is_negated);
+    if (kind == CONDITION_AND || kind == CONDITION_OR) {
+        bool one_suffices = (kind == CONDITION_AND) != is_negated;
+
+        for (const struct expression *one = condition->first; one; one = one->next) {
+            if (guards(write, one, is_negated) == one_suffices)
+                return one_suffices;
+        }
+        return !one_suffices;
+    }
+    change = change_under(write, condition);
+    if (kind == (is_negated ? CONDITION_EXISTS : CONDITION_NOT_EXISTS))
+        return change || path_find(&write->given, &condition->first->path);
+    if (kind == CONDITION_EXISTS || kind == CONDITION_NOT_EXISTS)
+        return change && change->kind == CHANGE_REMOVE;
+    return change &&
+           (kind == CONDITION_EQUAL || kind == CONDITION_CONTAINS || !accumulates(write, change));
+}
+
+bool program_is_repeatable(const struct write *write)
+{
+    const struct change *one = write->changes;
+
+    while (one && !accumulates(write, one))
+        one = one->next;
+    return !one || (write->condition && guards(write, write->condition, false));
 }
 
 // ---- at the leader ------------------------------------------------------------------------------
@@ -129,6 +167,8 @@ static bool program_run(struct program *program, struct slice old)
         return false;
     if (write->kind == WRITE_DELETE)
         return write->found;
+    if (program->flags & IF_REPEATABLE && !write_is_repeatable(write))
+        return false;
     return write->new.count && (write->old.count || program->flags & MAY_CREATE);
 }
 

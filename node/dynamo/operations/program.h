@@ -20,7 +20,8 @@ bool program_needs_old(const struct operation *op, const struct write *write);
 // dynamo_update runs the result.
 void program_encode(struct operation *op, const struct write *write, struct buffer *out);
 
-// Whether a second run of the changes has no effect, whatever the item.
-bool program_is_idempotent(const struct change *changes);
+// Whether a client may repeat the request after an unknown outcome. The front end predicts that
+// without the item, and the leader declines the program if a prediction of true is wrong.
+bool program_is_repeatable(const struct write *write);
 
 #endif

@@ -50,14 +50,13 @@ static void ask(struct operation *op, const struct write *write, struct dynamo_q
 
 // ---- unknown outcomes ---------------------------------------------------------------------------
 
-// Whether the same request would leave the item as it is once this write has taken effect.
-static bool is_repeatable(struct write *write)
+bool write_is_repeatable(struct write *write)
 {
     struct scope scope = {.arena = &write->arena};
     struct attribute again;
 
     if (write->is_delegated)
-        return program_is_idempotent(write->changes);
+        return program_is_repeatable(write);
     return write->kind != WRITE_UPDATE ||
            (write->condition && !judge_condition(&write->arena, write->condition, &write->new)) ||
            judge_changes(&scope, write->changes, &write->new, &again) ||
@@ -67,7 +66,7 @@ static bool is_repeatable(struct write *write)
 // SDKs retry status 500 by themselves, which would apply an ADD twice.
 static void finish_uncertain(struct operation *op, struct write *write, const char *why)
 {
-    bool repeatable = is_repeatable(write);
+    bool repeatable = write_is_repeatable(write);
 
     write->is_uncertain = true;
     scope_forgive(&write->scope);

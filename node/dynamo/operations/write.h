@@ -76,6 +76,9 @@ int write_check(struct scope *scope, const struct write *write);
 // arena. A refusal is noted in its scope. Every write is refused after its request's deadline.
 int write_evaluate(struct operation *op, struct write *write, const struct dynamo_answer *answer);
 
+// Whether the same request would leave the item as it is once this write has taken effect.
+bool write_is_repeatable(struct write *write);
+
 // The entries that `old` and `new` have in a global index.
 struct entry_move {
     bool had, has;

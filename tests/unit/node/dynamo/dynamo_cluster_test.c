@@ -2,6 +2,7 @@
 // The DynamoDB API on simulated nodes that are far apart. All other delays are negligible, so the
 // virtual time of a call counts its rounds between nodes. In requests, ' stands for ".
 #include "node/core/shard/keeper.h"
+#include "node/data/group.h"
 #include "sim/dynamo/servers.h"
 #include "sim/world/host.h"
 
@@ -49,7 +50,8 @@ static struct server servers[NODES_MAX];
 static struct arena arena;
 static uint32_t leader, other, third; // `leader` leads the shard of the descriptions
 static uint64_t calls;
-static bool loses_applies; // of the table's items
+static struct slice value_read; // by the last native get
+static bool loses_applies;      // of the table's items
 
 // ---- the cluster --------------------------------------------------------------------------------
 
@@ -57,6 +59,14 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
 {
     (void)data;
     frontend_reply(frontend, ticket, reply);
+}
+
+static void on_native_reply(void *data, uint64_t ticket, const struct reply *reply)
+{
+    (void)data;
+    (void)ticket;
+    if (reply->method == METHOD_GET && reply->kv.version_count)
+        value_read = arena_copy(&arena, reply->kv.versions->value);
 }
 
 static bool on_resume(void *data, uint32_t node)
@@ -166,8 +176,11 @@ static void cluster_begin(uint32_t nodes, uint32_t shards, bool is_finalized, ui
     settings.nodes = nodes;
     settings.apart_us = apart_us;
     settings.finalizes = is_finalized;
-    settings.calls = (struct sim_calls){
-        .local_reply = on_reply, .resume = on_resume, .closed = on_closed, .drops = drops};
+    settings.calls = (struct sim_calls){.reply = on_native_reply,
+                                        .local_reply = on_reply,
+                                        .resume = on_resume,
+                                        .closed = on_closed,
+                                        .drops = drops};
     sim = sim_new(&settings);
     frontend =
         frontend_new(&(struct frontend_setup){.sim = sim, .verdict = &verdict}, &workload, NULL);
@@ -261,6 +274,42 @@ static void cached_descriptions_do_not_miss_a_new_index(void **state)
     assert_says(begin(leader, "Scan", TABLE ",'IndexName':'byG'}"), "\"Count\":3");
 }
 
+static void description_ask(enum method method)
+{
+    struct buffer key = {0};
+    struct request request;
+
+    group_encode(slice_of_text(DYNAMO_TABLES_GROUP), slice_of_text("tab"), &key);
+    request_init(&request, method);
+    request.bucket = slice_of_text(DYNAMO_TABLES_BUCKET);
+    request.key = buffer_slice(&key);
+    if (method == METHOD_PUT)
+        request.write.value = value_read;
+    sim_ask(sim, leader, sim_ticket(++calls, method), &request);
+    pass(SECOND / 10);
+    buffer_done(&key);
+}
+
+// `load` writes the saved description with a plain put. The items have different leaders.
+static void writes_follow_a_loaded_description(void **state)
+{
+    (void)state;
+    cluster_begin(3, 8, true, 1000);
+    description_ask(METHOD_GET);
+    for (int item = 0; item < 6; item++) {
+        const char *put = arena_text(&arena, PUT("%d"), item);
+
+        succeed(third, "DeleteTable", TABLE "}");
+        succeed(third, "CreateTable", create_table);
+        succeed(other, "PutItem", put);
+        description_ask(METHOD_PUT);
+        succeed(other, "PutItem", put);
+        assert_says(
+            begin(third, "GetItem", arena_text(&arena, KEY("%d") ",'ConsistentRead':true}", item)),
+            "Item");
+    }
+}
+
 // The leader still believes in its term and in the description.
 static void a_paused_leader_does_not_write_to_a_deleted_table(void **state)
 {
@@ -317,6 +366,37 @@ static void assert_in_time(struct call *call)
         fail_msg("%s: %s", call->operation, call->response);
 }
 
+// SDKs retry status 500. Each update finds n = 1.
+static void an_unknown_outcome_is_retried_only_if_that_is_harmless(void **state)
+{
+    static const struct {
+        const char *update, *condition;
+        int status;
+    } cases[] = {{"ADD n :i", "n = :i", 500},
+                 {"SET n = n + :i", "attribute_not_exists(n) OR n = :i", 500},
+                 {"ADD n :i SET seen = :i", "attribute_exists(k) AND seen <> :i", 500},
+                 {"SET m = n + :i", "attribute_exists(k)", 500},
+                 {"ADD n :i", "n >= :i", 400},
+                 {"ADD m :i SET n = :i", "n = :i", 400}}; // it only looks guarded
+
+    (void)state;
+    cluster_begin(3, 1, true, 1000);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct call *call;
+
+        loses_applies = false;
+        succeed(other, "UpdateItem", arena_text(&arena, ADD("%zu"), i));
+        loses_applies = true;
+        call = begin(other, "UpdateItem",
+                     arena_text(&arena,
+                                KEY("%zu") ",'UpdateExpression':'%s','ConditionExpression':'%s',"
+                                           "'ExpressionAttributeValues':{':i':{'N':'1'}}}",
+                                i, cases[i].update, cases[i].condition));
+        assert_says(call, "InternalServerError");
+        assert_int_equal(call->status, cases[i].status);
+    }
+}
+
 // Idle terms end after a minute, which makes the next calls as slow as they can be.
 static void a_transaction_that_waits_meets_its_deadline(void **state)
 {
@@ -371,8 +451,10 @@ int main(void)
                                        TEST(a_table_is_replaced_while_a_node_is_down),
                                        TEST(cached_descriptions_do_not_miss_a_new_index),
                                        TEST(a_paused_leader_does_not_write_to_a_deleted_table),
+                                       TEST(writes_follow_a_loaded_description),
                                        TEST(a_change_reaches_many_shards),
                                        TEST(a_change_fails_while_a_write_is_stuck),
+                                       TEST(an_unknown_outcome_is_retried_only_if_that_is_harmless),
                                        TEST(a_transaction_that_waits_meets_its_deadline),
                                        TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
 
