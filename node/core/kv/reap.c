@@ -86,6 +86,17 @@ static void reap_fetched(struct node *node, const struct poll *poll, int err,
         lifetime_delete(node, poll);
 }
 
+// The read needs every owner. Its failures would use up the budget that repairs the corruption.
+static bool has_corrupt_owner(const struct node *node, uint32_t shard)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+    bool any = own && own->ours.unknown && !copy_is_alone(node, shard);
+
+    for (uint32_t i = 0; own && i < own->other_count; i++)
+        any |= own->others[i]->owner && own->others[i]->offer.unknown;
+    return any;
+}
+
 static bool may_reap(const struct node *node, const struct store_lapsed *lapsed)
 {
     uint32_t shard = lapsed->key.shard;
@@ -94,6 +105,7 @@ static bool may_reap(const struct node *node, const struct store_lapsed *lapsed)
            node->memory <= node->settings.memory_max / LOAD_SHARE &&
            !table_find(&node->kv->reaping, lapsed->key.high) && node_serves(node, shard) &&
            owners_reachable(node, shard) == replicas_count(node) &&
+           !has_corrupt_owner(node, shard) &&
            (lapsed->deadline_ms + OVERDUE_MS < node->expiry_ms ||
             !first_owner_is_another(node, shard, RANKS_ALL));
 }

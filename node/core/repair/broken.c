@@ -156,7 +156,9 @@ static void blocks_settle(struct node *node)
     uint32_t left = 0;
 
     settle_longer(node);
-
+    // A record that was visible only while the owners answered leaves the block's checksum as it was.
+    for (size_t at = 0; at < blocks->named.size; at += TREE_KEY_SIZE)
+        (void)store_broken_key(node->store, blocks->named.data + at);
     for (uint32_t i = 0; i < blocks->count; i++) {
         int err = block_make_whole(node, &blocks->items[i]);
 
@@ -296,8 +298,10 @@ static void item_note(struct node *node, const struct page *page, struct page_it
     struct blocks *blocks = &node->repair->blocks;
     struct key key;
 
-    if (page_item_key(node, page->shard, item, &key) || !in_blocks(blocks, item->tree_key) ||
-        !store_broken_key(node->store, item->tree_key))
+    if (page_item_key(node, page->shard, item, &key) || !in_blocks(blocks, item->tree_key))
+        return;
+    buffer_add(&blocks->named, item->tree_key, TREE_KEY_SIZE);
+    if (!store_broken_key(node->store, item->tree_key))
         return;
     blocks->no_room |= !key_is_corrupt(node, page->shard, item->tree_key);
     if (key_is_named(&key))
@@ -531,6 +535,7 @@ static void blocks_begin(struct node *node)
     blocks->all = true;
     blocks->settling = blocks->some_whole = blocks->no_room = false;
     blocks->seen.count = 0;
+    blocks->named.size = 0;
     repair_ask_all(node);
     if (copy_is_alone(node, blocks->shard))
         blocks_alone(node);

@@ -28,6 +28,7 @@ static void blocks_reset(struct repair *repair)
 {
     clock_done(&repair->blocks.part);
     clock_done(&repair->blocks.seen);
+    buffer_done(&repair->blocks.named);
     repair->blocks = (struct blocks){0};
 }
 

@@ -70,7 +70,8 @@ struct blocks {
     bool settling;                // keys are being rebuilt, until due_us
     uint64_t unknown;             // the least damaged keys of the shard meanwhile
     bool some_whole;
-    bool found; // the log has named some
+    bool found;          // the log has named some
+    struct buffer named; // the tree keys that the owners have in these blocks
 };
 
 struct repair {
