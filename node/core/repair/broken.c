@@ -156,7 +156,7 @@ static void blocks_settle(struct node *node)
     uint32_t left = 0;
 
     settle_longer(node);
-    // A record that was visible only while the owners answered leaves the block's checksum as it was.
+    // A record that was visible only while the owners answered leaves the checksum unchanged.
     for (size_t at = 0; at < blocks->named.size; at += TREE_KEY_SIZE)
         (void)store_broken_key(node->store, blocks->named.data + at);
     for (uint32_t i = 0; i < blocks->count; i++) {
