@@ -94,7 +94,8 @@ static int data_refusal(struct node *node, const struct request *request, const 
         *out_text = reply_no_cluster;
         return ERR_NO_CLUSTER;
     }
-    if (request_write(request)->value.size > node->settings.value_size_max) {
+    if (request_write(request)->value.size > node->settings.value_size_max &&
+        !request->lock.is_set) {
         *out_text = arena_text(&node->arena, "a value of %zu bytes is over the limit of %zu bytes",
                                request->write.value.size, node->settings.value_size_max);
         return ERR_TOO_LARGE;

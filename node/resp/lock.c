@@ -449,7 +449,6 @@ void lock_set_use(struct task *task, struct request *request)
         lock_set_keep(task);
         return;
     }
-    request->lock.releases |= !request->lock.id;
     request->lock.id = set->lock.id;
     if (!request->lock.mode)
         request->lock.mode = LOCK_SHARED;

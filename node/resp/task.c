@@ -174,6 +174,7 @@ static void make_one(struct task *task, uint32_t part)
     quota_mark(task, &request);
     if (task->lock.mode)
         lock_use(task, &request);
+    request.lock.releases |= !request.lock.id; // if it has to wait, it locks only while it runs
     if (task->set)
         lock_set_use(task, &request);
     session->all->calls->ask(session->client,

@@ -13,6 +13,7 @@
 #include "node/core/kv/abandoned.h"
 
 #include "node/core/kv/api.h"
+#include "node/core/kv/lease.h"
 #include "node/core/kv/retract.h"
 #include "node/core/kv/state.h"
 #include "node/core/runtime/action.h"
@@ -369,7 +370,8 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
         key_locate(node, request->bucket, request->key, &key) || !*filter_at(list, &key))
         return;
     watch = (struct watch *)op_new(node, &form, NULL, request->method, 0);
-    op_expire_at(node, &watch->op, origin->lease_end_us + RETRY_US); // if the client has left
+    op_expire_at(node, &watch->op, // if the client has left
+                 origin->lease_end_us + (may_be_prolonged(request) ? PROLONGED_US_MAX : RETRY_US));
     watch->effect = effect_of(node, request);
     watch->low = key.low;
     watch->high = key.high;

@@ -423,6 +423,8 @@ bool forward_message(struct node *node, uint64_t from, const struct message *mes
 {
     if (message->kind == MESSAGE_CANCEL)
         op_cancelled(node, from, message->op);
+    else if (message->kind == MESSAGE_EXTEND && message->op)
+        forward_prolonged(node, from, message->op);
     else if (message->kind == MESSAGE_EXTEND)
         leases_extended(node, from, message->payload);
     else if (message->kind == MESSAGE_RETRACT)

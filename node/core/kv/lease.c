@@ -39,6 +39,22 @@ struct extension {
     uint64_t end_us;
 };
 
+void wait_prolong(struct node *node, struct op *op, const struct request *request)
+{
+    enum { STEP_US = 2 * UPKEEP_US };
+    struct origin *origin = &op->origin;
+
+    if (op_time_us(op) + STEP_US > PROLONGED_US_MAX || lease_has_ended(node, origin))
+        return;
+    if (origin->kind == ORIGIN_PEER && peer_has(node, origin->peer, FEATURE_0_5))
+        node_send(node, origin->peer, &(struct message){.kind = MESSAGE_EXTEND, .op = origin->id});
+    else if (origin->kind == ORIGIN_CLIENT && may_be_prolonged(request))
+        origin->lease_end_us += STEP_US;
+    else
+        return;
+    op_expire_at(node, op, op->deadline.item.key + STEP_US);
+}
+
 // ---- the node that forwards ---------------------------------------------------------------------
 
 // Without a reading the lease has already ended. The coordinator's refusal then brings one.
@@ -173,6 +189,14 @@ void leases_upkeep(struct node *node)
         else if (count && !peer_is_overdue(node, peer->id, COORDINATOR_LATE_US))
             extensions_send(node, peer, ids, count);
     }
+}
+
+void forward_prolonged(struct node *node, uint64_t from, uint64_t id)
+{
+    struct op *op = op_asked(node, id);
+
+    if (op && op->form->kind == OP_FORWARD && forward_waiting((struct forward *)op, from))
+        wait_prolong(node, op, &((struct forward *)op)->request);
 }
 
 // ---- the coordinator ----------------------------------------------------------------------------

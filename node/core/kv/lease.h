@@ -7,6 +7,18 @@
 
 enum { COORDINATOR_LATE_US = 90000 }; // overdue by this much, it has missed its first probe
 
+enum { PROLONGED_US_MAX = 30000000 }; // a request's timeout after all calls of wait_prolong
+
+// Whether the request belongs to a Redis command, whose client has not stated the timeout.
+static inline bool may_be_prolonged(const struct request *request)
+{
+    return (request->lock.mode || request->lock.releases) &&
+           bucket_class_of(request->bucket)->is_lockable;
+}
+
+// Gives a request that waits for a lock more time, here and at the node that has forwarded it.
+void wait_prolong(struct node *node, struct op *op, const struct request *request);
+
 // ---- the node that forwards
 
 // Starts a lease for this coordinator. Returns its end on the coordinator's clock, or 0 if the
@@ -29,6 +41,9 @@ void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind);
 
 // Extends the leases of coordinators that answer, and probes the peers that are stuck.
 void leases_upkeep(struct node *node);
+
+// Takes a MESSAGE_EXTEND that names an operation: its coordinator has called wait_prolong.
+void forward_prolonged(struct node *node, uint64_t from, uint64_t id);
 
 // ---- the coordinator
 

@@ -28,6 +28,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/lease.h"
 #include "node/core/kv/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -51,6 +52,8 @@ enum {
     URGENT_WAIT_US = 3500000, // the same for an urgent one, which must outlast the holder
     // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
     HEARTBEAT_US = 50000,
+    PROGRESS_US = 250000, // a lock set that has started a request this recently is making progress
+    PROLONG_US = 1200000, // a request behind a lock set then gets more time if it has less left
     HANDOVER_US = 2000000 // covers the requests that were in flight when a first owner changed
 };
 
@@ -77,12 +80,14 @@ struct claim {
     struct claim *set; // of a member
     struct claim *members;
     uint32_t key_count, member_count; // all members but the last have been granted
+    uint64_t busy_until_us;           // see PROGRESS_US
 };
 
 struct key_lock {
     uint64_t group;
     uint32_t holders;
     uint32_t exclusive; // claims, granted or waiting
+    uint32_t sets;      // members of lock sets, granted or waiting
     struct wait_queue waiting_shared;
     struct wait_queue waiting_exclusive;
 };
@@ -140,6 +145,7 @@ static void claim_ended(struct node *node, struct op *op)
     queue_remove(&claim->turn);
     lock->holders -= claim->is_granted;
     lock->exclusive -= claim->is_exclusive;
+    lock->sets -= claim->set != NULL;
     lock_pass(node, lock);
     if (lock->holders == 0)
         free(table_remove(&node->kv->locks, lock->group));
@@ -172,6 +178,7 @@ static void claim_enqueue(struct node *node, struct claim *claim, uint64_t group
     claim->lock = lock_of(node, group);
     (claim->is_urgent ? queue_prepend : queue_append)(queue_of(claim), &claim->turn, &claim->op);
     claim->lock->exclusive += claim->is_exclusive;
+    claim->lock->sets += claim->set != NULL;
     lock_pass(node, claim->lock);
 }
 
@@ -228,6 +235,8 @@ static void claim_enter(struct node *node, struct claim *claim, struct origin *o
     claim->peer = origin->peer;
     claim->pending += 1;
     claim->open += 1;
+    if (claim->members && !request->lock.is_bare)
+        claim->busy_until_us = node->now_us + PROGRESS_US;
     if (claim->members)
         claim->is_released |= request->lock.is_set && request->lock.releases;
     else
@@ -275,6 +284,38 @@ static bool needs_heartbeat(const struct node *node, const struct op *op)
            op->form->kind != OP_CHANGES && op->form->kind != OP_FED;
 }
 
+static void claim_prolong(struct node *node, struct claim *claim)
+{
+    for (const struct waiter *turn = claim->op.waiters.first; turn; turn = turn->next) {
+        struct op *op = turn->op;
+        const struct request *request = &((struct parked *)op)->request;
+
+        // A RENAME that waits for its second lock would outlast the lease of its first.
+        if (op_left_us(node, op) < PROLONG_US && !(request->lock.is_bare && request->is_continued))
+            wait_prolong(node, op, request);
+        if (op->deadline.item.key + IDLE_US > claim->op.deadline.item.key)
+            op_expire_at(node, &claim->op, op->deadline.item.key + IDLE_US);
+    }
+}
+
+// A block can take longer than the timeout of the requests that wait for it. They keep their places
+// while any lock set makes progress, because the set ahead of them may itself wait for another.
+static void claims_prolong(struct node *node)
+{
+    size_t count;
+    const uint64_t *ids = ops_of(node, OP_LOCK, &count);
+    bool has_progress = false;
+
+    for (size_t i = 0; i < count; i++)
+        has_progress |= ((struct claim *)op_find(node, ids[i]))->busy_until_us > node->now_us;
+    for (size_t i = 0; has_progress && i < count; i++) {
+        struct claim *claim = (struct claim *)op_find(node, ids[i]);
+
+        if (claim->members || claim->lock->sets)
+            claim_prolong(node, claim);
+    }
+}
+
 // A node that hears nothing while its request waits would take this owner for stuck and send the
 // key's next commands to the second owner, past the lock. Any message prevents that, and clocks_ask
 // sends at most one to each node.
@@ -287,6 +328,7 @@ void locks_upkeep(struct node *node)
 
     if (!node->kv->serves_locks)
         return;
+    claims_prolong(node);
     peers = arena_alloc(&node->arena, (node->ops.count + 1) * sizeof *peers);
     while ((op = table_next(&node->ops, &at))) {
         if (needs_heartbeat(node, op))

@@ -122,6 +122,7 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     (void)part;
     learn_items(atomic, reply);
     atomic->draft.is_whole = !reply->more;
+    atomic->draft.is_paged |= reply->more;
     atomic->after = arena_copy(&task->arena, reply->after);
     atomic->has_first_page = true;
 }
@@ -354,6 +355,28 @@ static void commit_next(struct task *task, uint32_t rank)
     commit_start(task);
 }
 
+// The most urgent renewal is written first, while the run can still be repeated if it is too late.
+static void renewal_promote(struct atomic *first)
+{
+    uint64_t earliest_ms = UINT64_MAX;
+    uint32_t rank = 0;
+
+    for (const struct atomic *atomic = first; atomic < first->end; atomic++) {
+        uint64_t due_ms = draft_renewal_due_ms(&atomic->draft);
+
+        if (due_ms < earliest_ms) {
+            earliest_ms = due_ms;
+            rank = atomic->draft.write_rank;
+        }
+    }
+    for (struct atomic *atomic = first; atomic < first->end; atomic++) {
+        uint32_t *own = &atomic->draft.write_rank;
+
+        if (*own && *own <= rank)
+            *own = *own == rank ? 1 : *own + 1;
+    }
+}
+
 // Keys are committed in the order of their first writes, so a value that the run has moved reaches
 // its new key before it leaves the old one. Keys that were only read come first (PHASE_GONE).
 static void commit_all(struct task *task)
@@ -361,6 +384,7 @@ static void commit_all(struct task *task)
     struct atomic *first = task->state;
     uint32_t count = (uint32_t)(first->end - first), unwritten = 0;
 
+    renewal_promote(first);
     first->run_stores = false;
     for (struct atomic *atomic = first; atomic < first->end; atomic++) {
         const struct draft *draft = &atomic->draft;

@@ -472,14 +472,31 @@ void draft_end(struct draft *draft)
     buffer_done(&draft->items);
 }
 
+static bool may_have_expired(const struct draft *draft, const struct draft_record *record)
+{
+    return record->was.expiry.at_ms &&
+           record->was.expiry.at_ms <= draft->task->session->all->expiry_ms + EXPIRY_SKEW_MS;
+}
+
+uint64_t draft_renewal_due_ms(const struct draft *draft)
+{
+    for (const struct draft_record *record = draft->first; record && draft->is_paged;
+         record = record->next) {
+        if (may_have_expired(draft, record) &&
+            (draft->renews ||
+             (!record->is_replaced && record->is.expiry.at_ms != record->was.expiry.at_ms)))
+            return record->was.expiry.at_ms;
+    }
+    return UINT64_MAX;
+}
+
 bool draft_outlive(struct draft *draft)
 {
-    uint64_t horizon_ms = draft->task->session->all->expiry_ms + EXPIRY_SKEW_MS;
     bool has_expired = false;
 
     for (const struct draft_record *record = draft->first; record; record = record->next)
-        has_expired |= record->was.expiry.at_ms && record->was.expiry.at_ms <= horizon_ms;
-    if (!has_expired || (!draft->is_whole && draft->renews))
+        has_expired |= may_have_expired(draft, record);
+    if (!has_expired || draft_renewal_due_ms(draft) != UINT64_MAX)
         return false;
     for (struct draft_record *record = draft->first; record; record = record->next) {
         record->is_gone |= record->was.bytes.size > 0;

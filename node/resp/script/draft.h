@@ -57,6 +57,7 @@ struct draft {
     struct slice key;     // without data: no command has named one yet
     uint64_t seed;        // the same for every run, so that each reads the same records
     bool is_whole;        // all records of the key have been read
+    bool is_paged;        // its first page did not have all of them
     bool had_conflict;    // the store has refused the writes of an earlier run
     uint64_t fingerprint; // of the versions that have been read
     int64_t stored_count; // fields or members, as the owners have counted them; 0: unknown
@@ -99,6 +100,10 @@ void draft_end(struct draft *draft);
 
 // The present value of a record, for a reply.
 struct scan_item draft_item(struct draft *draft, struct draft_record *record);
+
+// If the run renews a key of several pages that is about to expire, returns its old deadline, and
+// otherwise UINT64_MAX. The draft may lack entries of such a key, so draft_outlive cannot save it.
+uint64_t draft_renewal_due_ms(const struct draft *draft);
 
 // The key has expired since the run. Makes the draft's values new ones, so that its commit has the
 // effect that it would have had just before the expiry. Returns false if that is impossible.

@@ -290,6 +290,40 @@ static void test_lock_set_lasts_while_any_key_is_used(void **state)
     assert_int_equal(world_reply(world, ticket).err, 0);
 }
 
+// Only Redis commands, which set lock.releases, wait for longer than their timeout.
+static void test_commands_outwait_a_long_block(void **state)
+{
+    struct world *world = *state;
+    uint32_t holder = owner(world, 1);
+    uint64_t tickets[4];
+
+    assert_int_equal(world_wait(world, set_acquire(world, holder)).err, 0);
+    for (uint32_t i = 0; i < 4; i++) {
+        struct request put = typed_put("b", "", i < 2 ? "1" : "late");
+
+        put.lock.releases = i < 2;
+        tickets[i] = world_request(world, owner(world, i % 2 * 2), &put);
+    }
+    for (int i = 0; i < 80; i++) {
+        ask_ok(world, holder, locked(typed_put("a", "", "x"), 7, true));
+        world_run(world, MOMENT_US);
+    }
+    for (uint32_t i = 0; i < 4; i++)
+        assert_int_equal(world_reply(world, tickets[i]).came, i >= 2);
+    for (uint32_t i = 0; i < 4; i++)
+        assert_int_equal(world_wait(world, tickets[i]).err != 0, i >= 2);
+    assert_int_equal(ask_ok(world, 0, typed_request(METHOD_GET, "b", ""))->kv.versions->value.size,
+                     2);
+}
+
+static void test_value_limit_spares_lock_sets(void **state)
+{
+    *state =
+        world_new(&(struct world_settings){.nodes = 1, .delay_us_max = 1, .value_size_max = 8});
+    assert_int_equal(world_init(*state, 1, 1), 0);
+    assert_int_equal(world_wait(*state, set_acquire(*state, 0)).err, 0);
+}
+
 static void test_crash_of_holder_releases(void **state)
 {
     struct world *world = *state;
@@ -662,6 +696,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_owner_without_a_link_back_is_passed_over, begin, end),
         cmocka_unit_test_setup_teardown(test_crash_of_holder_releases, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_set_lasts_while_any_key_is_used, begin, end),
+        cmocka_unit_test_setup_teardown(test_commands_outwait_a_long_block, begin, end),
+        cmocka_unit_test_teardown(test_value_limit_spares_lock_sets, end),
         cmocka_unit_test_setup_teardown(test_lock_passes_on_before_acknowledgement, begin, end),
         cmocka_unit_test_setup_teardown(test_one_deadline_for_a_command, begin, end),
         cmocka_unit_test_setup_teardown(test_expired_value_is_not_revived, begin, end),

@@ -479,6 +479,24 @@ static void a_later_key_may_expire_during_the_commit(void **state)
     assert_string_equal(say("MGET {t}a {t}b\n"), "*2\r\n$1\r\n1\r\n$3\r\nnew\r\n");
 }
 
+// The key expires between two of its pages, or before the first write.
+static void an_expiring_large_key_is_not_renewed_in_part(void **state)
+{
+    (void)state;
+    for (int reads = 2; reads <= 3; reads++) {
+        say("SET {t}a 0\nSADD {t}b 1 2 3 4 5 6 7 8\nPEXPIRE {t}b 50\n");
+        store.holds = true;
+        say(ON_TWO("redis.call('incr', KEYS[1]) return redis.call('expire', KEYS[2], 9)"));
+        for (int i = 0; i < reads; i++) {
+            typed_store_release(&store, 0);
+            session_work(&store.session);
+        }
+        store.all.expiry_ms = store.all.now_ms += 100;
+        release_all();
+        assert_string_equal(say("SCARD {t}b\nGET {t}a\n"), ":0\r\n:0\r\n$1\r\n1\r\n");
+    }
+}
+
 static void a_conflict_on_a_later_key_is_incomplete(void **state)
 {
     (void)state;
@@ -660,6 +678,7 @@ int main(void)
         TEST(a_block_that_has_written_waits_out_an_overload),
         TEST(blocks_without_isolation_are_counted_or_refused),
         TEST(a_later_key_may_expire_during_the_commit),
+        TEST(an_expiring_large_key_is_not_renewed_in_part),
         TEST(a_conflict_on_a_later_key_is_incomplete),
         TEST(only_permitted_and_declared_keys_are_used),
         TEST(refusals_are_counted_in_a_bounded_table),
