@@ -549,13 +549,16 @@ static struct clock answer_context(struct node *node, const struct poll *poll, u
 }
 
 // Only the local replica certainly has the previous holder's writes, and its answer counts once
-// they are durable. A quorum that has all writes of this node need not wait for a stalled disk.
+// they are durable. A quorum that has all writes of this node need not wait for a stalled disk,
+// or for the remaining parts of an ordered read without an index.
 bool lock_awaits_local(struct node *node, const struct poll *poll)
 {
     int own = poll->op.origin.claim ? poll_rank(poll, node->settings.self.id) : -1;
     struct clock unseen;
 
-    if (own < 0 || poll->answers[own].state != ANSWER_WAITING || poll->answers[own].busy)
+    if (own < 0 || poll->answers[own].state != ANSWER_WAITING)
+        return false;
+    if (poll->answers[own].busy && !(poll->range.question.size && poll->answers[own].object.size))
         return false;
     unseen = answer_context(node, poll, (uint32_t)own);
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {

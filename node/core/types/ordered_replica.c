@@ -242,6 +242,8 @@ static int tree_read(struct reading *reading, const struct page *previous)
     if (!part.more || (!reading->key->key.size && end.size &&
                        slice_compare(slice_of(part.reached, SPAN_HALF), end) > 0))
         return candidates_read(reading, reading->count == kept);
+    if (previous) // lock_awaits_local needs only the writes that preceded the first part
+        reading->page.context = previous->context;
     reading->page.has_upto = true;
     memcpy(reading->page.upto, part.reached, TREE_KEY_SIZE);
     for (uint32_t i = 0; i < reading->count; i++)
