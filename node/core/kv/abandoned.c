@@ -9,7 +9,8 @@
 // fate applied (retract.c), until a read shows that nothing is left to do.
 //
 // A coordinator that has restarted no longer knows the dot. The put is then the version that its
-// previous process wrote with the same value while the request was in flight.
+// previous process wrote with the same value while the request was in flight. Timestamps cannot
+// tell it from an immediate retry, so the dots of later writes are excluded.
 #include "node/core/kv/abandoned.h"
 
 #include "node/core/kv/api.h"
@@ -47,6 +48,7 @@ struct abandoned {
     struct dot dot; // until the counter is known, the actor is the coordinator's process
     uint64_t value_hash;
     uint64_t since_ms, until_stamp; // when the request was in flight
+    struct dot later; // the first dot that this process gave to a later write of the key
     struct fate fate;
     // The rest is not stored, except for the names in the key.
     struct key key;
@@ -62,7 +64,7 @@ struct abandoned {
     {                                                                                              \
         &(put)->op, &(put)->coordinator, &(put)->dot.actor, &(put)->dot.counter,                   \
             &(put)->value_hash, &(put)->since_ms, &(put)->until_stamp, &(put)->fate.stamp,         \
-            &(put)->fate.deadline_ms, NULL                                                         \
+            &(put)->fate.deadline_ms, &(put)->later.actor, &(put)->later.counter, NULL             \
     }
 
 struct abandoned_list {
@@ -323,6 +325,13 @@ static bool has_taken_effect(const struct reply *reply)
     return !reply->err && (reply->method != METHOD_EXPIRE || reply->kv.found);
 }
 
+// Whether this can be the dot of a put whose dot is not known.
+static bool may_have_dot(const struct abandoned *put, struct dot dot)
+{
+    return !put->dot.counter && dot.counter && era_actor_is_of(dot.actor, put->dot.actor) &&
+           (dot.actor != put->later.actor || dot.counter < put->later.counter);
+}
+
 static bool watched_reply(struct node *node, const struct origin *origin, const struct reply *reply)
 {
     struct abandoned_list *list = node->kv->abandoned;
@@ -336,8 +345,14 @@ static bool watched_reply(struct node *node, const struct origin *origin, const 
     for (uint32_t i = 0; has_taken_effect(reply) && i < list->count; i++) {
         struct abandoned *put = list->puts[i];
 
-        if (put->key.low != watch->low || put->number > watch->added ||
-            put->fate.deadline_ms == FATE_DELETED ||
+        if (put->key.low != watch->low || put->number > watch->added)
+            continue;
+        if (reply->method == METHOD_PUT && may_have_dot(put, reply->kv.dot)) {
+            put->later = reply->kv.dot;
+            list->has_changed = true;
+            has_changed |= put->fate.stamp != 0;
+        }
+        if (put->fate.deadline_ms == FATE_DELETED ||
             !(put->key.high == watch->high ? watch->effect.to_record : watch->effect.to_others))
             continue;
         put->fate = (struct fate){watch->stamp, watch->effect.deadline_ms};
@@ -390,14 +405,26 @@ static const struct version *version_find(const struct abandoned *put, const str
     for (uint32_t i = 0; i < object->count; i++) {
         const struct version *at = &object->versions[i];
 
-        if (put->dot.counter
-                ? !dot_compare(at->dot, put->dot)
-                : era_actor_is_of(at->dot.actor, put->dot.actor) && at->stamp <= put->until_stamp &&
-                      (at->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
-                      hash_64(at->value) == put->value_hash)
+        if (put->dot.counter ? !dot_compare(at->dot, put->dot)
+                             : may_have_dot(put, at->dot) && at->stamp <= put->until_stamp &&
+                                   (at->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
+                                   hash_64(at->value) == put->value_hash)
             return at;
     }
     return NULL;
+}
+
+// Whether a later put of the record has yet to report its dot.
+static bool is_being_replaced(const struct abandoned_list *list, const struct abandoned *put)
+{
+    const struct watch *watch;
+
+    for (size_t at = 0; (watch = table_next(&list->watches, &at));) {
+        if (watch->op.method == METHOD_PUT && watch->low == put->key.low &&
+            watch->high == put->key.high)
+            return true;
+    }
+    return false;
 }
 
 // A client of another node may have changed the expiry again, also without seeing the put.
@@ -433,6 +460,8 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
     if (at == list->count || err)
         return;
     put = list->puts[at];
+    if (!put->dot.counter && is_being_replaced(list, put))
+        return;
     own = version_find(put, merged);
     is_gone = !own && put->dot.counter && clock_contains(&merged->rest, put->dot);
     put->has_arrived = own || is_gone;
