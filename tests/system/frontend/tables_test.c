@@ -188,17 +188,17 @@ static void expired_items_are_gone(void **state)
     cluster_pass(cluster);
 }
 
-// An item with a text of this size.
-static void large_put(struct buffer *out, size_t size)
+// A padded read. A write would give up on a silent leader before the second request is refused.
+static void large_get(struct buffer *out, size_t size)
 {
     struct buffer body = {0};
 
-    add_quoted(&body, "{'TableName':'things','Item':{'h':{'S':'l'},'r':{'N':'1'}},'Unknown':'");
+    add_quoted(&body, "{'TableName':'things','Key':{'h':{'S':'l'},'r':{'N':'1'}},'Unknown':'");
     memset(buffer_reserve(&body, size), 'x', size);
     body.size += size;
     add_quoted(&body, "'}");
     buffer_add_u8(&body, 0);
-    request_make("PutItem", (char *)body.data, out);
+    request_make("GetItem", (char *)body.data, out);
     buffer_done(&body);
 }
 
@@ -226,7 +226,7 @@ static void bounds(void **state)
     table_make(cluster, 0);
     assert_says(cluster, 0, "GetItem", "{'TableName':'things','Key':{'h':{'S':'l'},'r':{'N':'1'}}}",
                 "{}");
-    large_put(&large, LARGE);
+    large_get(&large, LARGE);
     cluster_node_pause(cluster, 1);
     cluster_node_pause(cluster, 2);
     first = raw_connect(cluster->nodes[0].http);
