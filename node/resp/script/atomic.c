@@ -2,6 +2,7 @@
 // Runs share the event loop with all other clients. A short run can always start, but a session
 // yields once its runs have used a short run's time. After a long run, the next long run of any
 // client waits for as long as that one took, so long runs get at most half of the loop.
+// A job that has to read more and run again keeps its turn until its long runs add up to LONG_US.
 #include "node/resp/script/atomic.h"
 
 #include "base/rng.h"
@@ -47,6 +48,8 @@ struct atomic {
     bool is_watched;
     bool run_stores;
     uint64_t waits_since_ms; // for a long run; 0: it has not waited
+    uint64_t long_us;        // that its long runs have taken
+    uint64_t rest_until_ms;  // that the last of them has set
 };
 
 static void run(struct task *task);
@@ -78,8 +81,7 @@ static void read_levels(struct request *out)
 
 static void learn(struct atomic *atomic, const struct scan_item *item)
 {
-    draft_learn(&atomic->draft, item);
-    atomic->records += 1;
+    atomic->records += draft_learn(&atomic->draft, item);
     for (uint32_t i = 0; i < item->version_count; i++)
         atomic->bytes += item->versions[i].value.size;
 }
@@ -406,6 +408,11 @@ static bool may_run_long(const struct sessions *all)
     return all->now_ms >= all->rest_until_ms || all->rest_until_ms - all->now_ms > REST_MS_MAX;
 }
 
+static bool keeps_turn(const struct atomic *atomic, const struct sessions *all)
+{
+    return atomic->rest_until_ms == all->rest_until_ms && atomic->long_us < LONG_US;
+}
+
 static bool has_waited_too_long(const struct task *task)
 {
     const struct atomic *atomic = task->state;
@@ -450,7 +457,8 @@ static void begin_when_ready(struct task *task)
     task->is_ready = is_ready;
 }
 
-// The lock would expire during the wait, so the job releases it and starts over.
+// The lock would expire during the wait, so the job releases it and starts over. If repeated runs
+// have used up its turn, it then reads whole keys, so that one run is enough.
 static void wait_for_turn(struct task *task)
 {
     struct atomic *atomic = task->state;
@@ -461,7 +469,8 @@ static void wait_for_turn(struct task *task)
     if (task->owns_set)
         task_unlock_set(task);
     for (struct atomic *each = atomic; each < atomic->end; each++) {
-        each->wants_whole |= each->miss_rounds > 0;
+        each->wants_whole |=
+            atomic->long_us >= LONG_US && (each->miss_rounds || each->draft.spans.pages);
         forget(each);
     }
     begin_when_ready(task);
@@ -504,8 +513,13 @@ static bool run_once(struct task *task, struct execution *once)
     buffer_done(&once->out);
     us = budget_elapsed_us(budget);
     session->script_us += us;
-    if (us > SHORT_US && budget->us_max > SHORT_US)
-        session->all->rest_until_ms = session->all->now_ms + 2 * us / 1000;
+    if (us > SHORT_US && budget->us_max > SHORT_US) {
+        struct sessions *all = session->all;
+
+        all->rest_until_ms = (may_run_long(all) ? all->now_ms : all->rest_until_ms) + 2 * us / 1000;
+        atomic->rest_until_ms = all->rest_until_ms;
+        atomic->long_us += us;
+    }
     return commits;
 }
 
@@ -566,7 +580,7 @@ static void run(struct task *task)
 {
     struct atomic *atomic = task->state;
     const struct sessions *all = task->session->all;
-    bool is_long = may_run_long(all);
+    bool is_long = may_run_long(all) || keeps_turn(atomic, all);
     struct execution once = {.budget = {.cpu_us = all->calls->cpu_us,
                                         .steps_max = is_long ? LONG_STEPS : SHORT_STEPS,
                                         .us_max = is_long ? LONG_US : SHORT_US,

@@ -76,10 +76,11 @@ static uint64_t fingerprint_of(const struct scan_item *item, const struct typed_
     return sum;
 }
 
-void draft_learn(struct draft *draft, const struct scan_item *item)
+bool draft_learn(struct draft *draft, const struct scan_item *item)
 {
     struct draft_record *record = record_of(draft, item->key);
     struct arena *arena = &draft->task->arena;
+    bool is_new = !record->is_known;
     struct typed_view view;
 
     typed_view(item->versions, item->version_count, &view);
@@ -89,12 +90,13 @@ void draft_learn(struct draft *draft, const struct scan_item *item)
     record->is_gone = view.kind == TYPED_NOTHING && item->token.size;
     record->base = typed_base(item->versions, item->version_count);
     if (view.kind == TYPED_NOTHING)
-        return;
+        return is_new;
     draft->fingerprint += fingerprint_of(item, &view);
     record->was = (struct draft_value){.bytes = bytes_of(draft, arena, &view),
                                        .expiry.at_ms = view.expires_ms,
                                        .stamp = view.stamp};
     record->is_one_sum = item->version_count == 1 && view.kind == TYPED_NUMBER;
+    return is_new;
 }
 
 static uint32_t *present_of(struct draft *draft, enum group_kind kind)

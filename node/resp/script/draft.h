@@ -91,8 +91,8 @@ struct draft {
 };
 
 // Stores what a read has found of a record. If the record does not exist, `item` has a token only
-// if some replica still holds it.
-void draft_learn(struct draft *draft, const struct scan_item *item);
+// if some replica still holds it. Returns false if the record had been read before.
+bool draft_learn(struct draft *draft, const struct scan_item *item);
 
 // Begins a run from the records as they were read. Replies use RESP3 if `is_3`.
 void draft_begin(struct draft *draft, struct budget *budget, bool is_3);

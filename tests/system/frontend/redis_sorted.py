@@ -50,7 +50,7 @@ class Key:
     """Ranges by name are defined only if all scores are equal, as in a key that is `flat`."""
 
     def __init__(self, name, size, flat=False):
-        self.name, self.size, self.flat = name, size, flat
+        self.name, self.size, self.flat = "{t}" + name, size, flat
 
     def member(self):
         return random.choice(NAMES) if maybe(1, chance=0.2) else f"m{random.randrange(self.size)}"
@@ -98,20 +98,23 @@ class Key:
             ["zlexcount", *self.bounds(order)] if order == "lex"
             else ["zcount", *self.bounds("score")],
             maybe("zremrangeby" + order, *self.bounds(order), chance=self.size**-0.3) or ["zcard"],
-            random.choice([["type"], ["exists"], ["expire", 999], ["persist"], ["scard"], ["get"]]),
+            random.choice([["type"], ["exists"], ["persist"], ["scard"], ["get"]]),
+            maybe("expireat", 2**32 + random.randrange(9)) or ["expiretime"],
             *[self.listing(order)] * 5,
         ])
         if words and name[0] == "z" and not self.flat and maybe(1, chance=0.08):
             words[random.randrange(len(words))] = random.choice(INVALID)
         return [name, self.name, *words]
 
-    def step(self):
-        commands = [self.command() for _ in range(random.randint(1, 5))]
+    def step(self, other):
+        keys = [self, *maybe(other)]
+        commands = [random.choice(keys).command() for _ in range(random.randint(1, 5))]
         draw = random.random()
         if draw < 0.15:
-            return [["multi"], *commands, ["exec"]]
+            return [*maybe(["watch", self.name]), ["multi"], *commands, ["exec"]]
         if draw < 0.3:
-            return [["eval", SCRIPT, 1, self.name, *[w for c in commands for w in (len(c), *c)]]]
+            return [["eval", SCRIPT, len(keys), *[key.name for key in keys],
+                     *[w for c in commands for w in (len(c), *c)]]]
         if draw < 0.33:
             return [["zadd", self.name, *self.add(self.size)]]
         if draw < 0.35 and self.size < 100:
@@ -121,16 +124,16 @@ class Key:
 
 def steps(count):
     keys = [Key("small", 8), Key("names", 8, True), Key("medium", 400), Key("words", 200, True)]
-    yield [["set", "string", 1], ["hset", "hash", "m1", 1], ["zadd", "one", 1.5, "a"]]
+    yield [["set", "{t}string", 1], ["hset", "{t}hash", "m1", 1], ["zadd", "one", 1.5, "a"]]
     yield [["zadd", "scan", 3, "a", 1, "c", 2.5, "b"], ["zscan", "scan", 0, "match", "[ab]"]]
-    for name in ("one", "none", "hash"):
+    for name in ("one", "none", "{t}hash"):
         for words in ([], [0], [5], [-3, "withscores"], [1, "withvalues"], ["x"]):
             yield [["zrandmember", name, *words], ["zscan", name, 0]]
     keys = keys * 5 + [Key("large", 2500), Key("string", 3), Key("hash", 3)]
     for key in keys[-7:]:
         yield [["zadd", key.name, *key.add(key.size)]]
     for _ in range(count):
-        yield random.choice(keys).step()
+        yield random.choice(keys).step(random.choice(keys))
     yield [["zrange", key.name, 0, -1, "withscores"] for key in keys[-7:]]
 
 

@@ -21,9 +21,9 @@ python3 tests/system/frontend/redis_sorted.py "${SEED:-1}" "${STEPS:-400}" "$the
     "${redis_urls[@]##*:}" || fail 'the replies differ'
 
 ours=${redis_urls[1]##*:}
-sets=(small names medium words)
+sets=('{t}'{small,names,medium,words})
 contents() { printf 'ZRANGE %s 0 -1 WITHSCORES\n' one "${sets[@]}" | at "$1" --csv; }
-at "$ours" DEL large >/dev/null
+at "$ours" DEL '{t}large' >/dev/null
 says 0 watch -b "\$redis.0" one --from snapshot --once
 has '"type":"zset","field":"a"'
 "$QUORATE_BIN/quorate" dump >"$TMPDIR/dump.jsonl" || fail 'dump failed'
@@ -51,4 +51,9 @@ for command in "ZADD k 1 a 1 x$longest" 'RENAME k kk'; do
     [[ $(at "$ours" <<<"$command") == *TOO_LARGE* ]] || fail "${command:0:12} accepts too long a name"
 done
 [ "$(at "$ours" --csv ZREVRANK scan a WITHSCORE)" = '0,"3"' ] || fail 'WITHSCORE is wrong'
+
+# A member that a script reads in both orders counts once towards its limit.
+seq 9000 | sed p | xargs redis-cli -h 127.0.0.1 -p "$ours" ZADD big >/dev/null
+script="return redis.call('zcount', KEYS[1], 1, 9000) + redis.call('zlexcount', KEYS[1], '[1', '+')"
+redis_says "$ours" "EVAL \"$script\" 1 big" 18000
 [ "$failures" = 0 ]

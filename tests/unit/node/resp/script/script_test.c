@@ -606,6 +606,24 @@ static void long_scripts_take_turns_with_other_work(void **state)
     assert_string_equal(say("GET k\r\n"), "$1\r\n3\r\n");
 }
 
+static void a_long_script_does_not_read_the_whole_key(void **state)
+{
+    static const char script[] =
+        "local n = redis.call('hexists', KEYS[1], 'x') for i = 1, 1e5 do end return n";
+
+    (void)state;
+    for (int i = 0; i < 200; i++)
+        say("HSET k %d v\r\n", i);
+    tick_us = 100;
+    store.asked = 0;
+    assert_string_equal(eval(script), ":0\r\n"); // its second run is part of the same turn
+    assert_string_equal(eval(script), "");
+    store.all.now_ms += 400;
+    session_resume(&store.session);
+    assert_string_equal(say("%s", ""), ":0\r\n");
+    assert_in_range(store.asked, 4, 12);
+}
+
 static void a_pipeline_of_scripts_yields(void **state)
 {
     (void)state;
@@ -685,6 +703,7 @@ int main(void)
         TEST(only_the_fields_that_a_script_uses_are_read),
         TEST(a_block_beyond_the_limits_runs_command_by_command),
         TEST(long_scripts_take_turns_with_other_work),
+        TEST(a_long_script_does_not_read_the_whole_key),
         TEST(a_pipeline_of_scripts_yields),
         TEST(a_loaded_script_reaches_other_nodes_but_not_other_users),
         TEST(both_caches_are_bounded),
