@@ -331,8 +331,11 @@ static void bucket_fetched(struct node *node, const struct poll *poll, int err,
 }
 
 // May finish before it returns, when the answer is at hand.
-static void bucket_fetch(struct node *node, struct bucket *bucket, const struct key *key)
+static void bucket_fetch(struct node *node, struct bucket *bucket, const struct key *key,
+                         bool is_for_change)
 {
+    bool is_refresh = !is_for_change && bucket->is_confirmed && !bucket->stale;
+
     bucket->tried_us = node->now_us;
     bucket->outdated = false;
     get_start_internal(node, key,
@@ -340,6 +343,7 @@ static void bucket_fetch(struct node *node, struct bucket *bucket, const struct 
                                               .timeout_ms = FETCH_TIMEOUT_MS,
                                               .is_local = true,
                                               .may_leave_region = true,
+                                              .is_refresh = is_refresh,
                                               .is_impatient = bucket_may_survey(node, bucket)},
                        &bucket->fetching);
 }
@@ -409,7 +413,7 @@ static int entry_lookup(struct node *node, struct slice name, uint64_t since_us,
         return bucket_fetch_far(node, bucket, since_us, out_waits_for);
     if (!bucket->fetching && (bucket->tried_us < since_us || bucket_wants_fetch(node, bucket))) {
         check(bucket_key(node, name, &key) == 0);
-        bucket_fetch(node, bucket, &key);
+        bucket_fetch(node, bucket, &key, since_us != 0);
     }
     *out_waits_for = bucket->fetching;
     good = since_us ? !bucket->fetching && bucket->read_us >= since_us
@@ -540,7 +544,7 @@ void bucket_forget(struct node *node, struct slice name)
     bucket_expire(bucket);
     // Read at once: later this node may be alone, and what it knew must do then.
     if (!bucket->fetching)
-        bucket_fetch(node, bucket, &key);
+        bucket_fetch(node, bucket, &key, true);
 }
 
 // A bucket_set was acknowledged: everybody is to read it afresh.

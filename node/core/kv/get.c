@@ -43,6 +43,7 @@ struct get {
     bool replied;          // it stays for late answers
     bool may_leave_region; // if no replica in it can answer
     bool is_impatient;     // see struct internal_read
+    bool is_refresh;       // likewise
     bool awaits_time;      // see time_await
     struct buffer merged;  // what was replied, for those
     get_fetched *fetched;  // of the node itself: who wants it
@@ -491,6 +492,31 @@ static bool region_is_silent(struct node *node, struct get *get)
     return false;
 }
 
+// Requests for all shards may wait for a refresh, so it soon treats an owner as down if its handoff
+// is slow or its disk is stalled. Returns whether it has done so, and has therefore settled.
+static bool refresh_skips_owners(struct node *node, struct get *get)
+{
+    struct poll *poll = &get->poll;
+    bool skips = false;
+
+    if (!get->is_refresh || op_age_us(node, &poll->op) <= IMPATIENT_US ||
+        !op_left_us(node, &poll->op))
+        return false;
+    op_look_at(node, &poll->op, node->now_us + FORWARD_LOOK_US);
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (answer->state == ANSWER_WAITING &&
+            (answer->busy || (poll->quorum.ok && disk_is_stalled(node, answer->node)))) {
+            answer_fail(poll, rank, ERR_NOT_SERVING);
+            skips = true;
+        }
+    }
+    if (skips)
+        settle(node, get);
+    return skips;
+}
+
 static void get_look(struct node *node, struct op *op)
 {
     struct poll *poll = (struct poll *)op;
@@ -505,7 +531,7 @@ static void get_look(struct node *node, struct op *op)
             get_renewed(node, op);
         return;
     }
-    if (region_is_silent(node, (struct get *)op))
+    if (region_is_silent(node, (struct get *)op) || refresh_skips_owners(node, (struct get *)op))
         return;
     if (node->now_us < late_us) {
         op_look_at(node, op, late_us);
@@ -698,6 +724,7 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->fetched = read.fetched;
     get->may_leave_region = read.may_leave_region;
     get->is_impatient = read.is_impatient;
+    get->is_refresh = read.is_refresh;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;
