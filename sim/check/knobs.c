@@ -220,8 +220,10 @@ static void suit_processes(uint64_t *at)
 }
 
 // Release 0.1 cannot follow topology changes. Regions, processes and the feed need release 0.3.
-static void releases_reconcile(uint64_t *at)
+static void releases_reconcile(struct knobs *knobs)
 {
+    uint64_t *at = knobs->at;
+    uint64_t founders = layout_of_knobs(knobs).nodes[0]; // 0 without regions
     uint64_t all = (UINT64_C(1) << at[KNOB_NODES]) - 1;
 
     if (at[KNOB_QUOTAS]) // they need a finalized cluster
@@ -230,10 +232,13 @@ static void releases_reconcile(uint64_t *at)
     at[KNOB_OLD_0_2] &= at[KNOB_REGIONS] || at[KNOB_PROCESSES] ? 0 : all & ~at[KNOB_OLD];
     at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
     // Other regions join later, and a cluster that newer nodes have founded refuses older ones.
-    if (at[KNOB_REGIONS] && at[KNOB_OLD_0_3] && at[KNOB_FINALIZED])
+    if (at[KNOB_REGIONS] && at[KNOB_OLD_0_3] &&
+        (at[KNOB_FINALIZED] || !(at[KNOB_OLD_0_3] & founders)))
         at[KNOB_OLD_0_3] |= 1;
     if (at[KNOB_REGIONS] && (at[KNOB_OLD_0_4] & all))
         at[KNOB_OLD_0_4] |= 1;
+    if (founders == 1) // a simulated node is old only to its peers, so a sole founder is new
+        at[KNOB_OLD_0_3] = at[KNOB_OLD_0_4] = 0;
     at[KNOB_OLD_0_4] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2] & ~at[KNOB_OLD_0_3];
     if (at[KNOB_OLD_0_3]) // it forwards requests to a node that is stopping
         at[KNOB_ROLLING] = 0;
@@ -266,7 +271,7 @@ static void reconcile(struct knobs *knobs)
 
     if (at[KNOB_PROCESSES] && !at[KNOB_REGIONS])
         suit_processes(at);
-    releases_reconcile(at);
+    releases_reconcile(knobs);
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
     if (!at[KNOB_MOVES_MS])
         at[KNOB_BURY] = 0;
