@@ -9,8 +9,9 @@
 // fate applied (retract.c), until a read shows that nothing is left to do.
 //
 // A coordinator that has restarted no longer knows the dot. The put is then the version that its
-// previous process wrote with the same value while the request was in flight. Timestamps cannot
-// tell it from an immediate retry, so the dots of later writes are excluded.
+// previous process wrote with the same value while the request was in flight. That time ends
+// early enough to exclude every write that follows the report. In case the coordinator's clock was
+// set back, the dots of this node's later writes are excluded too.
 #include "node/core/kv/abandoned.h"
 
 #include "node/core/kv/api.h"
@@ -26,6 +27,7 @@
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/first.h"
 #include "node/core/shard/reports.h"
+#include "node/core/time/api.h"
 #include "node/data/era.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/hash.h"
@@ -177,7 +179,7 @@ void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordina
                                           .dot = dot,
                                           .value_hash = hash_64(value),
                                           .since_ms = node->wall_ms - op_age_us(node, op) / 1000,
-                                          .until_stamp = stamp_next(&node->stamp, node->stamp_us),
+                                          .until_stamp = clocks_stamp_bound(node, coordinator),
                                           .key = poll->key});
     list_save(node);
 }

@@ -34,6 +34,9 @@ bool clocks_heard(const struct node *node, uint64_t id, uint64_t since_us);
 // Whether any node has answered since the previous call.
 bool clocks_take_heard(struct node *node);
 
+// A timestamp below all that the member issues from now on, unless its wall clock is set back.
+uint64_t clocks_stamp_bound(const struct node *node, uint64_t id);
+
 void clocks_status(const struct node *node, struct status *status);
 
 #endif

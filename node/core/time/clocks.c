@@ -225,6 +225,11 @@ void clocks_answered(struct node *node, uint64_t from, const struct message *mes
 
 // ---- what time it is ----------------------------------------------------------------------------
 
+uint64_t clocks_stamp_bound(const struct node *node, uint64_t id)
+{
+    return wall_stamp_bound_ms(&node->time->wall, id, node->now_us) << STAMP_LOGICAL_BITS;
+}
+
 static void take_time(struct node *node)
 {
     struct wall_time time = wall_time(&node->time->wall, node->now_us);

@@ -183,6 +183,16 @@ struct wall_time wall_time(struct wall *wall, uint64_t now_us)
     return time;
 }
 
+uint64_t wall_stamp_bound_ms(const struct wall *wall, uint64_t member, uint64_t now_us)
+{
+    const struct wall_said *said = said_find(wall, member);
+    int64_t ahead_ms = wall->by == WALL_BY_MEMBERS ? wall->early_ms : wall->own_ms;
+
+    if (said)
+        ahead_ms = (said->ahead_ms < ahead_ms ? said->ahead_ms : ahead_ms) - said->lag_ms;
+    return at(ahead_ms - ROUNDING_MS, now_us);
+}
+
 int64_t wall_off_ms(const struct wall *wall)
 {
     return wall->by == WALL_BY_MEMBERS ? wall->own_ms - wall->early_ms : 0;

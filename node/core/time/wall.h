@@ -92,6 +92,10 @@ struct wall_time {
 
 struct wall_time wall_time(struct wall *wall, uint64_t now_us);
 
+// A lower bound of the member's `stamp_ms`. The member follows its own clock or its median, which
+// can lag behind ours.
+uint64_t wall_stamp_bound_ms(const struct wall *wall, uint64_t member, uint64_t now_us);
+
 // How far our clock is ahead of the members' (negative: behind); 0 where only it counts.
 int64_t wall_off_ms(const struct wall *wall);
 
