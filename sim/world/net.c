@@ -115,7 +115,7 @@ static void break_by_silence(struct sim *sim, uint32_t from, uint32_t to)
              true);
 }
 
-static uint32_t features_of(const struct sim *sim, uint32_t index)
+uint32_t net_features(const struct sim *sim, uint32_t index)
 {
     uint64_t bit = index < 64 ? UINT64_C(1) << index : 0;
 
@@ -133,7 +133,7 @@ static void tell_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
     struct host *host = &sim->hosts[who];
     struct event event = {.kind = EVENT_LINK, .from = sim->hosts[about].member.id, .up = up};
 
-    event.features = up ? features_of(sim, who) & features_of(sim, about) : 0;
+    event.features = up ? net_features(sim, who) & net_features(sim, about) : 0;
     event.is_refused = !up && sim->hosts[about].state == HOST_DOWN;
     event.epoch = sim->hosts[about].topology_epoch;
     event.life = host_store(sim, about) ? store_life(host_store(sim, about)) : 0;
@@ -410,7 +410,7 @@ static void send_aside(struct sim *sim, struct host *from, uint32_t to, const st
     uint64_t last_us = wire->last_us;
 
     // The first release would not know what that is.
-    check(features_of(sim, from->index) & features_of(sim, to) & FEATURE_CLOCKS);
+    check(net_features(sim, from->index) & net_features(sim, to) & FEATURE_CLOCKS);
     wire->rng = wire->aside;
     wire_send(sim, from, to, action);
     wire->aside = wire->rng;

@@ -113,7 +113,9 @@ const struct member *member_against_finalize(const struct node *node, const stru
     for (uint32_t i = 0; i < next->member_count; i++) {
         const struct member *member = &next->members[i];
 
-        if (member_counts(node, member) && !peer_has(node, member->id, feature))
+        if (member->id == node->settings.self.id
+                ? !(node->settings.features & feature)
+                : member_counts(node, member) && !peer_has(node, member->id, feature))
             return member;
     }
     return NULL;
