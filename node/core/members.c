@@ -4,7 +4,6 @@
 #include "node/core/members.h"
 
 #include "node/core/auth/users.h"
-#include "node/core/conditional/api.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/relay.h"
@@ -93,7 +92,6 @@ void peer_link(struct node *node, const struct event *event)
         users_linked(node, peer);     // before a record by which it could begin to serve
         offers_greet(node, peer->id); // before anything that it could answer
         forward_linked(node, peer);
-        premises_linked(node, peer);
         unsent_send(node, peer->id);
         clocks_linked(node, peer);
         cluster_learn(node, peer);

@@ -6,7 +6,6 @@
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users.h"
 #include "node/core/conditional/acceptor.h"
-#include "node/core/conditional/api.h"
 #include "node/core/conditional/batch.h"
 #include "node/core/conditional/leader.h"
 #include "node/core/conditional/leftover.h"
@@ -266,8 +265,6 @@ static void message_step(struct node *node, uint64_t from, const struct message 
         break;
     case MESSAGE_PROPERTIES:
         bucket_forget(node, message->changed_bucket);
-        if (slice_is(message->changed_bucket, PREMISES_BUCKET))
-            premises_forget(node);
         break;
     case MESSAGE_USAGE:
         quotas_reported(node, from, message);

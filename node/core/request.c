@@ -217,6 +217,9 @@ static void data_request(struct node *node, const struct origin *origin,
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;
     }
+    if (!err && slice_is(request->bucket, PREMISES_BUCKET) && method_writes(request->method))
+        err = premises_protect(node, &request, node->uncounted && !node->uncounted->who.is_node,
+                               &text);
     if (!err && node->uncounted) {
         count(node, request, &key);
         if (is_kept_out(node, origin, request, &key))

@@ -206,6 +206,8 @@ struct record_update {
     struct slice new;    // empty: the record is deleted
     uint64_t expires_ms; // 0: the bucket's default
     bool returns_old;    // in the reply
+    // If this is set, there is no program. The updater declines if `old` is leased (premise.h).
+    struct slice probed_key;
 };
 
 // Must be deterministic. Returns false to decline, which is reported like a failed condition.

@@ -17,6 +17,9 @@
 // Nothing was done. The reply's text is the ticket, as text_read_id reads it.
 #define ERR_UNVERIFIED ERR_GAP
 
+// Marks a client's write to a record that holds such a fact. No leader may still rely on that fact.
+#define PREMISE_UNLEASED (UINT64_C(1) << 62)
+
 struct premise {
     uint64_t id;     // 0: none. A fence is a latest read that has the number of shards here.
     uint64_t ticket; // from the refusal of the previous attempt, or 0

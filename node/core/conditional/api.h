@@ -23,18 +23,17 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
 
 bool leftover_is_open(const struct node *node, uint32_t shard); // as far as this owner knows
 
-// Asks the front end to resolve the provisional value of a key. It may drop the request.
+// Asks the front end to resolve a provisional value or to end a lease. It may drop the request.
 void leftover_report(struct node *node, const struct key *key);
 
 // ---- premise.c ----------------------------------------------------------------------------------
 
 #define PREMISES_BUCKET "$tables"
 
-// A plain write to that bucket, as from `load`, can replace a table without a fence. Its
-// coordinator makes all members forget their verified premises, and repeats that on each new link.
-void premises_overwritten(struct node *node);
-void premises_linked(struct node *node, const struct peer *peer);
-void premises_forget(struct node *node);
+// For a write to that bucket. Unless it comes from the front end, which fences its own changes,
+// *request becomes a copy in the step's arena that has PREMISE_UNLEASED and goes to the leader.
+int premises_protect(struct node *node, const struct request **request, bool is_of_client,
+                     const char **out_text);
 
 // ---- task.c -------------------------------------------------------------------------------------
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/conditional/evaluate.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/conditional/premise.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
@@ -141,6 +143,37 @@ static bool update_run(struct node *node, const struct object *live, struct requ
     return true;
 }
 
+// ---- leased records -----------------------------------------------------------------------------
+
+static bool is_leased(struct node *node, const struct key *key, const struct object *live)
+{
+    struct typed_view view;
+
+    typed_view(live->versions, live->count, &view);
+    return view.kind == TYPED_TEXT && node->settings.update &&
+           !node->settings.update(
+               &node->arena, &(struct record_update){.old = view.text, .probed_key = key->key});
+}
+
+// Asks the front end to end the lease, and repeats the write for as long as it has time to finish.
+static void lease_await(struct node *node, struct task *task)
+{
+    enum { PAUSE_US = 50000, SPARE_US = 500000 };
+    struct op *op = &task->poll.op;
+    struct request request;
+
+    leftover_report(node, &task->poll.key);
+    if (op_left_us(node, op) < SPARE_US) {
+        task_reply_error(node, task, ERR_UNAVAILABLE,
+                         "not all shards have confirmed the change of the table, and each needs a "
+                         "majority of its replicas: nothing was written; retry");
+        return;
+    }
+    request = request_again(node, op, task_request(task));
+    park_for(node, &op->origin, &request, PAUSE_US);
+    task_end(node, task);
+}
+
 // ---- writes -------------------------------------------------------------------------------------
 
 // Everything but the dot. A field inherits the expiry of its hash.
@@ -157,6 +190,8 @@ static struct version version_make(struct node *node, const struct task *task,
         version.expires_ms = inherited_ms;
     if (request->set & PUT_SET_EXPIRES)
         version.expires_ms = request->write.expires_ms;
+    if (slice_is(request->bucket, PREMISES_BUCKET))
+        version.expires_ms = 0; // no fence would precede the expiry
     return version;
 }
 
@@ -285,6 +320,10 @@ static enum evaluation_stop write_execute(struct node *node, struct evaluation *
     }
     if (refusal) {
         show(node, run, task, refusal);
+        return STOP_NONE;
+    }
+    if (request.premise.id == PREMISE_UNLEASED && is_leased(node, run->key, &live)) {
+        lease_await(node, task);
         return STOP_NONE;
     }
     if (is_alone && run->dots.count)

@@ -9,7 +9,6 @@
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/state.h"
 #include "node/core/runtime/release.h"
-#include "node/core/runtime/send.h"
 
 #include <inttypes.h>
 
@@ -58,7 +57,7 @@ int premise_refusal(struct node *node, struct leading *leading, const struct req
 {
     struct premise premise = request->premise;
 
-    if (!premise.id)
+    if (!premise.id || premise.id == PREMISE_UNLEASED)
         return 0;
     check(leading->begun_epoch && leading->begun_epoch <= leading->fenced_epoch);
     if (premise.id < node->topology->shards) {
@@ -73,38 +72,26 @@ int premise_refusal(struct node *node, struct leading *leading, const struct req
     return ERR_UNVERIFIED;
 }
 
-// ---- plain writes of descriptions ---------------------------------------------------------------
-
-void premises_forget(struct node *node)
+int premises_protect(struct node *node, const struct request **request, bool is_of_client,
+                     const char **out_text)
 {
-    uint64_t epoch = ++node->conditional->premise_epoch;
-    struct leading *leading;
+    const struct request *given = *request;
+    struct request *copy;
 
-    for (size_t at = 0; (leading = table_next(&node->conditional->terms, &at));)
-        leading->fenced_epoch = epoch;
-}
-
-static struct message notice_make(void)
-{
-    return (struct message){.kind = MESSAGE_PROPERTIES,
-                            .changed_bucket = slice_of_text(PREMISES_BUCKET)};
-}
-
-void premises_overwritten(struct node *node)
-{
-    struct message notice = notice_make();
-
-    if (!cluster_runs(node, RELEASE_0_5))
-        return;
-    node->conditional->has_overwritten = true;
-    premises_forget(node);
-    members_send(node, &notice);
-}
-
-void premises_linked(struct node *node, const struct peer *peer)
-{
-    struct message notice = notice_make();
-
-    if (node->conditional->has_overwritten)
-        node_send(node, peer->id, &notice);
+    if ((request_is_led(given) && !is_of_client) ||
+        (!cluster_runs(node, RELEASE_0_5) && given->premise.id != PREMISE_UNLEASED))
+        return 0;
+    if (given->method != METHOD_PUT && given->method != METHOD_DELETE) {
+        *out_text = "a table's description can only be put or deleted";
+        return ERR_INVALID;
+    }
+    *request = copy = arena_alloc(&node->arena, sizeof *copy);
+    *copy = *given;
+    copy->premise = (struct premise){.id = PREMISE_UNLEASED};
+    if (!request_is_led(given)) {
+        copy->is_led = true;
+        copy->r = copy->pr = copy->w = copy->pw = LEVEL_DEFAULT;
+        copy->write.has_token = false; // ending the lease writes a version that no client has seen
+    }
+    return 0;
 }

@@ -24,7 +24,6 @@ struct conditional_state {
     bool terms_changed;        // in this step: batches may have to start again
     struct buffer turns;       // ids of the batches that continue at the end of this step
     struct buffer provisional; // for node_take_provisional
-    bool has_overwritten;      // premises_overwritten has sent a notice
 };
 
 #endif

@@ -40,9 +40,9 @@ static void lead(struct node *node, const struct origin *origin, const struct re
 {
     struct store_view stored;
 
-    if (request->method == METHOD_DELETE && bucket_class_of(key->bucket)->is_led &&
-        !request->write.has_token &&
-        (request->is_led || request->write.condition == CONDITION_ANY) &&
+    if (request->method == METHOD_DELETE && !request->write.has_token &&
+        (request->is_led ||
+         (bucket_class_of(key->bucket)->is_led && request->write.condition == CONDITION_ANY)) &&
         store_read(node->store, key, &node->arena, &stored) == ERR_DAMAGED)
         (void)rebuild_for_delete(node, key);
     leader_start(node, origin, request, key, properties);

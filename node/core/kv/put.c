@@ -362,8 +362,6 @@ static void put_fail(struct node *node, struct put *put, int err, const char *te
     }
     if (put->dot.counter)
         abandoned_add(node, &put->poll, node->settings.self.id, put->dot, (struct slice){0});
-    if (put->dot.counter && slice_is(put->poll.key.bucket, PREMISES_BUCKET))
-        premises_overwritten(node);
     reply_of_key(node, reply, &put->poll.key);
     reply_send(node, &put->poll.op.origin, reply);
     poll_end(node, &put->poll);
@@ -620,8 +618,6 @@ static void put_reply(struct node *node, struct put *put)
     histogram_add(&node->put_us, op_age_us(node, &put->poll.op));
     if (put->poll.op.method == METHOD_BUCKET_SET)
         bucket_changed(node, &put->poll, !put->deletes, reply);
-    if (slice_is(put->poll.key.bucket, PREMISES_BUCKET))
-        premises_overwritten(node);
     if (put->completed)
         put->completed(node, reply);
     reply_outcome(node, &put->poll.op, reply);

@@ -226,6 +226,8 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
         !peer_has(node, answer->node,
                   bucket_class_of(request->bucket)->locks_records ? FEATURE_0_4 : FEATURE_0_3))
         request->lock = (struct lock_use){0};
+    if (request->premise.id == PREMISE_UNLEASED && !peer_has(node, answer->node, FEATURE_0_5))
+        request->premise = (struct premise){0};
     if (request->latest && !peer_has(node, answer->node, FEATURE_0_5)) {
         request->lock.is_urgent = false;
         if (premise_is_fence(request->premise)) // such a leader has verified no premises

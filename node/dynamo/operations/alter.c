@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/dynamo/operations/deadline.h"
+#include "node/dynamo/operations/engine.h"
 #include "node/dynamo/operations/fence.h"
 #include "node/dynamo/operations/lease.h"
 
@@ -94,6 +95,8 @@ static void fenced(struct operation *op, void *what, int err)
 
     if (err)
         altered(op, alteration, &(struct dynamo_answer){.err = err});
+    else if (alteration->releases)
+        description_put(op, alteration, lease_released(op, &alteration->table), altered);
     else
         description_put(op, alteration, alteration->text, altered);
 }
@@ -185,6 +188,37 @@ struct alteration *alteration_new(struct operation *op, struct slice name)
 
     alteration->name = name;
     return alteration;
+}
+
+// The empty record makes alter_put revoke and fence, as for a deletion.
+static int release_edit(struct operation *op, struct alteration *alteration,
+                        const struct table *old, struct buffer *out)
+{
+    (void)op;
+    (void)alteration;
+    (void)out;
+    return lease_state(old).size ? 0 : ERR_PRECONDITION;
+}
+
+static void released(struct operation *op, struct alteration *alteration, const struct table *now)
+{
+    (void)alteration;
+    (void)now; // the leader asks again if the lease stays
+    op->dynamo->releases--;
+    op->dynamo->has_released = true;
+}
+
+void alter_release(struct dynamo *dynamo, struct slice name)
+{
+    struct operation *op = operation_new_own(dynamo, dynamo->duty.now_ms);
+    struct alteration *alteration = alteration_new(op, arena_copy(&op->arena, name));
+
+    alteration->edit = release_edit;
+    alteration->then = released;
+    alteration->releases = true;
+    dynamo->releases++;
+    alter(op, alteration);
+    operation_leave(op);
 }
 
 // Release 0.2 adds an index without marking the change.

@@ -20,12 +20,16 @@ struct alteration {
     struct table table;
     struct slice text, token; // of the pending compare-and-set
     struct slice fenced;      // the revocation (lease.h) for which the shards were fenced
+    bool releases;            // see alter_release
 };
 
 struct alteration *alteration_new(struct operation *op, struct slice name);
 
 // Calls `then` once.
 void alter(struct operation *op, struct alteration *alteration);
+
+// Revokes the table's lease, fences the shards and stores the description without a lease.
+void alter_release(struct dynamo *dynamo, struct slice name);
 
 // Whether no index has been created or removed between two descriptions of one table.
 bool alter_same_indexes(const struct table *a, const struct table *b);

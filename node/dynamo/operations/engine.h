@@ -31,6 +31,8 @@ struct dynamo {
     bool is_ending;                   // the store takes no more questions
     uint32_t tidying;                 // reads of items that delay a feed (transactions/sweeper.c)
     uint64_t locks;                   // the last ID of an item's lock
+    uint32_t releases;                // calls of alter_release in progress
+    bool has_released;                // one has ended since the last tick
 };
 
 // With one use, which the caller leaves when it has begun.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/dynamo/operations/lease.h"
 
+#include "node/data/group.h"
 #include "node/data/hash.h"
 #include "node/data/topology.h"
 #include "node/dynamo/operations/catalog.h"
@@ -64,9 +65,24 @@ struct slice lease_revoked(struct operation *op, const struct table *table, stru
                       arena_text(&op->arena, "%" PRIu64, marks_now_ms(op)));
 }
 
+// The time keeps lease_upkeep from granting the lease before the native write is repeated.
+struct slice lease_released(struct operation *op, const struct table *table)
+{
+    return with_state(op, table, "", arena_text(&op->arena, "%" PRIu64, marks_now_ms(op)));
+}
+
 struct slice lease_state(const struct table *table)
 {
     return json_member_text(table->record, TABLE_LEASE);
+}
+
+bool lease_exists(struct arena *arena, struct slice key, struct slice value)
+{
+    struct slice group, name;
+    struct table table;
+
+    return group_decode(key, &group, &name) == 0 && slice_is(group, DYNAMO_TABLES_GROUP) &&
+           table_parse(arena, value, &table) == 0 && lease_state(&table).size;
 }
 
 // A time far in the future was written by a node whose clock is wrong.

@@ -4,6 +4,7 @@
 // here depends on a clock. Its state is a member of the description:
 //
 //   absent    The table was created before the cluster was finalized. Writes follow recheck.h.
+//             Only in this state may a native write replace the description (alter_release).
 //   held      The version cannot change.
 //   revoked   Premises can no longer be verified, and new writes follow recheck.h. Once every shard
 //             is fenced, a compare-and-set changes the version and grants the lease again.
@@ -27,7 +28,11 @@ const struct table *lease_cached(struct operation *op, struct slice name);
 // of the stored description makes each revocation's state unique.
 struct slice lease_granted(struct operation *op, const struct table *table);
 struct slice lease_revoked(struct operation *op, const struct table *table, struct slice token);
+struct slice lease_released(struct operation *op, const struct table *table);
 struct slice lease_state(const struct table *table); // empty if it is absent
+
+// Whether a record of $tables is a description whose lease is held or revoked.
+bool lease_exists(struct arena *arena, struct slice key, struct slice value);
 
 // Grants the lease in the background if it is absent, or if a change has been abandoned.
 void lease_upkeep(struct operation *op, const struct table *table, struct slice token);

@@ -4,6 +4,7 @@
 #include "node/data/item_mark.h"
 #include "node/data/message.h"
 #include "node/dynamo/operations/capacity.h"
+#include "node/dynamo/operations/lease.h"
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/schema/shapes.h"
 
@@ -176,9 +177,12 @@ bool dynamo_update(struct arena *arena, struct record_update *update)
 {
     struct program program = {0};
     const struct attribute *item = &program.write.new;
-    bool changes = program_decode(update->program, &program) && program_run(&program, update->old);
+    bool changes;
     struct buffer text = {0};
 
+    if (update->probed_key.size)
+        return !lease_exists(arena, update->probed_key, update->old);
+    changes = program_decode(update->program, &program) && program_run(&program, update->old);
     if (changes && item->count) {
         attribute_write_members(item, &text);
         update->new = arena_copy(arena, buffer_slice(&text));

@@ -5,6 +5,7 @@
 // one of its feeds is waiting for.
 #include "base/check.h"
 #include "node/data/group.h"
+#include "node/dynamo/operations/alter.h"
 #include "node/dynamo/operations/engine.h"
 #include "node/dynamo/transactions/api.h"
 #include "node/dynamo/transactions/completion.h"
@@ -114,14 +115,22 @@ static void provisional_tidy(struct dynamo *dynamo)
     struct operation *op = operation_new_own(dynamo, dynamo->duty.now_ms);
     struct reader names = reader_of(arena_copy(&op->arena, dynamo->duty.provisional));
     struct marks_reader reader = {.policy = MARKS_TIDY};
+    bool may_tidy = !dynamo->tidying;
+    // A report from before the end of a release would end the lease of the new description.
+    bool may_release = !dynamo->releases && !dynamo->has_released;
 
     while (reader_left(&names)) {
         reader.place.bucket = reader_slice(&names, reader_varint(&names));
         if (group_decode(reader_slice(&names, reader_varint(&names)), &reader.place.group,
                          &reader.place.rest))
             continue;
-        dynamo->tidying++;
-        marks_get(op, &reader, tidied, NULL);
+        if (slice_is(reader.place.bucket, DYNAMO_TABLES_BUCKET)) {
+            if (may_release)
+                alter_release(dynamo, reader.place.rest);
+        } else if (may_tidy) {
+            dynamo->tidying++;
+            marks_get(op, &reader, tidied, NULL);
+        }
     }
     operation_leave(op);
 }
@@ -131,8 +140,9 @@ void transact_sweeper_tick(struct dynamo *dynamo)
     struct transact_sweeper *sweeper = dynamo->sweeper;
     struct operation *op;
 
-    if (dynamo->duty.provisional.size && !dynamo->tidying)
+    if (dynamo->duty.provisional.size)
         provisional_tidy(dynamo);
+    dynamo->has_released = false;
     if (!dynamo->duty.is_keeper || !dynamo->duty.has_keepers)
         return;
     if (!sweeper) {

@@ -73,6 +73,16 @@ for input in "$TMPDIR/all.json" -; do
     dynamo_ask Query "$by_owner" 200 '"Count":1003,'
 done
 
+# A load replaces a table that was created again, and later writes go to the saved table.
+late='{"TableName":"links","Item":{"code":{"S":"late"}}}'
+dynamo_ask DeleteTable '{"TableName":"links"}' 200 DELETING
+dynamo_ask CreateTable "$dynamo_links" 200 '"TableName":"links"'
+dynamo_ask PutItem "$late" 200 '{}'
+says 0 load "$TMPDIR/all.json"
+has 'the saved table replaces it'
+dynamo_ask PutItem "$late" 200 '{}'
+dynamo_ask Scan '{"TableName":"links","Select":"COUNT"}' 200 '"Count":1005,'
+
 # The items before a bad line are loaded.
 dynamo_ask DeleteItem '{"TableName":"links","Key":{"code":{"S":"b"}}}' 200 '{}'
 echo '{"bucket":' >>"$TMPDIR/all.json"

@@ -51,6 +51,7 @@ static struct arena arena;
 static uint32_t leader, other, third; // `leader` leads the shard of the descriptions
 static uint64_t calls;
 static struct slice value_read; // by the last native get
+static int native_err;          // of the last native request; 1: no reply yet
 static bool loses_applies;      // of the table's items
 
 // ---- the cluster --------------------------------------------------------------------------------
@@ -65,6 +66,7 @@ static void on_native_reply(void *data, uint64_t ticket, const struct reply *rep
 {
     (void)data;
     (void)ticket;
+    native_err = reply->err;
     if (reply->method == METHOD_GET && reply->kv.version_count)
         value_read = arena_copy(&arena, reply->kv.versions->value);
 }
@@ -274,7 +276,7 @@ static void cached_descriptions_do_not_miss_a_new_index(void **state)
     assert_says(begin(leader, "Scan", TABLE ",'IndexName':'byG'}"), "\"Count\":3");
 }
 
-static void description_ask(enum method method)
+static void description_send(uint32_t node, enum method method, enum condition condition)
 {
     struct buffer key = {0};
     struct request request;
@@ -285,9 +287,19 @@ static void description_ask(enum method method)
     request.key = buffer_slice(&key);
     if (method == METHOD_PUT)
         request.write.value = value_read;
-    sim_ask(sim, leader, sim_ticket(++calls, method), &request);
-    pass(SECOND / 10);
+    if (condition)
+        request.write.condition = condition;
+    native_err = 1;
+    sim_ask(sim, node, sim_ticket(++calls, method), &request);
     buffer_done(&key);
+}
+
+static int description_ask(enum method method, enum condition condition)
+{
+    description_send(third, method, condition);
+    while (native_err == 1)
+        assert_true(sim_step(sim, UINT64_MAX));
+    return native_err;
 }
 
 // `load` writes the saved description with a plain put. The items have different leaders.
@@ -295,19 +307,66 @@ static void writes_follow_a_loaded_description(void **state)
 {
     (void)state;
     cluster_begin(3, 8, true, 1000);
-    description_ask(METHOD_GET);
+    assert_int_equal(description_ask(METHOD_GET, CONDITION_NONE), 0);
     for (int item = 0; item < 6; item++) {
         const char *put = arena_text(&arena, PUT("%d"), item);
 
         succeed(third, "DeleteTable", TABLE "}");
         succeed(third, "CreateTable", create_table);
         succeed(other, "PutItem", put);
-        description_ask(METHOD_PUT);
+        assert_int_equal(description_ask(METHOD_PUT, item % 2 ? CONDITION_PRESENT : CONDITION_NONE),
+                         0);
         succeed(other, "PutItem", put);
         assert_says(
             begin(third, "GetItem", arena_text(&arena, KEY("%d") ",'ConsistentRead':true}", item)),
             "Item");
     }
+    assert_int_equal(description_ask(METHOD_DELETE, CONDITION_NONE), 0);
+    assert_says(begin(other, "PutItem", PUT("5")), "ResourceNotFound");
+}
+
+// Whichever table remains has the later writes.
+static void a_load_may_lose_its_coordinator_at_any_step(void **state)
+{
+    for (uint64_t delay_us = 15000;; delay_us += 40000) {
+        bool has_ended;
+
+        cluster_begin(3, 8, true, 20000);
+        assert_int_equal(description_ask(METHOD_GET, CONDITION_NONE), 0);
+        succeed(third, "DeleteTable", TABLE "}");
+        succeed(third, "CreateTable", create_table);
+        for (int item = 0; item < 6; item++)
+            succeed(other, "UpdateItem", arena_text(&arena, ADD("%d"), item));
+        description_send(leader, METHOD_PUT, CONDITION_NONE);
+        pass(delay_us);
+        has_ended = native_err != 1;
+        host_stop(sim, leader, HOST_KILLED);
+        pass(5 * SECOND);
+        for (int item = 0; item < 6; item++) {
+            succeed(other, "PutItem", arena_text(&arena, PUT("%d"), item));
+            assert_says(begin(third, "GetItem",
+                              arena_text(&arena, KEY("%d") ",'ConsistentRead':true}", item)),
+                        "\"g\"");
+        }
+        assert_int_equal(description_ask(METHOD_PUT, CONDITION_NONE), 0);
+        if (has_ended)
+            return;
+        cluster_end(state);
+    }
+}
+
+static void a_load_waits_for_a_stuck_write(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1, true, 1000);
+    assert_int_equal(description_ask(METHOD_GET, CONDITION_NONE), 0);
+    loses_applies = true;
+    begin(leader, "PutItem", PUT("b"));
+    pass(SECOND / 10);
+    assert_int_equal(description_ask(METHOD_PUT, CONDITION_NONE), ERR_UNAVAILABLE);
+    loses_applies = false;
+    pass(10 * SECOND);
+    assert_int_equal(description_ask(METHOD_PUT, CONDITION_NONE), 0);
 }
 
 // The leader still believes in its term and in the description.
@@ -452,6 +511,8 @@ int main(void)
                                        TEST(cached_descriptions_do_not_miss_a_new_index),
                                        TEST(a_paused_leader_does_not_write_to_a_deleted_table),
                                        TEST(writes_follow_a_loaded_description),
+                                       TEST(a_load_may_lose_its_coordinator_at_any_step),
+                                       TEST(a_load_waits_for_a_stuck_write),
                                        TEST(a_change_reaches_many_shards),
                                        TEST(a_change_fails_while_a_write_is_stuck),
                                        TEST(an_unknown_outcome_is_retried_only_if_that_is_harmless),
