@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The client of sorted.sh: LARGE POPS "PORT PID..." "PORT PID...". Each set has its own cluster."""
+import mmap
 import random
 import re
 import socket
@@ -9,6 +10,7 @@ import time
 from pathlib import Path
 
 ROUNDS, CALLS, BATCH = 9, 100, 500
+WARM_SECONDS = 5  # a node needs over 3 s to notice that its data file is cached
 SLOT = 8157  # of the key
 PAGES = {"From a random score": "zrangebyscore z {0} inf limit 0 10",
          "From a random name": "zrangebylex z [m{0:08} + limit 0 10",
@@ -56,6 +58,20 @@ class Cluster:
         paths = [one for pid in self.pids for one in Path(f"/proc/{pid}").glob("task/*/schedstat")]
         return sum(int(path.read_text().split()[0]) for path in paths) / 1e6
 
+    def read_kib(self):
+        texts = [Path(f"/proc/{pid}/io").read_text() for pid in self.pids]
+        return sum(int(re.search(r"read_bytes: (\d+)", text)[1]) for text in texts) / 1024
+
+    def cache(self):
+        """Touches each page of the trees and indexes. Readahead would create large folios."""
+        for pid in self.pids:
+            words = Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+            data = Path(words[words.index("--data") + 1])
+            for path in data / "tree/data.mdb", *data.glob("index/*-*"):
+                with path.open() as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as pages:
+                    pages.madvise(mmap.MADV_RANDOM)
+                    _ = pages[::mmap.PAGESIZE]
+
     def settle(self):
         """Waits out the checkpoint and the compaction that begin when a node becomes idle."""
         quiet = 0
@@ -84,22 +100,42 @@ class Cluster:
         return (self.cpu_ms() - before) / count
 
 
+def measure(small, large, command):
+    before = large.read_kib()
+    rounds = [(small.cost(command), large.cost(command)) for _ in range(ROUNDS)]
+    little, much = map(statistics.median, zip(*rounds))
+    kib = (large.read_kib() - before) / (ROUNDS * CALLS)
+    return f"{little:.2f} | {much:.2f} | {much / little:.2f} | {kib:.1f}"
+
+
+def warm(clusters, command):
+    for cluster in clusters:
+        cluster.cache()
+    end = time.monotonic() + WARM_SECONDS
+    while time.monotonic() < end:
+        for cluster in clusters:
+            cluster.cache()
+            cluster.cost(command)
+
+
 def compare(small, large, suffix):
     large.settle()
     for cluster in small, large:
         cluster.file = connect(first_owner(cluster.file))
+    first = {title: measure(small, large, command) for title, command in PAGES.items()}
     for title, command in PAGES.items():
-        rounds = [(small.cost(command), large.cost(command)) for _ in range(ROUNDS)]
-        little, much = map(statistics.median, zip(*rounds))
-        print(f"| {title}{suffix} | {little:.2f} | {much:.2f} | {much / little:.2f} |", flush=True)
+        warm((small, large), command)
+        steady = measure(small, large, command)
+        print(f"| {title}{suffix} | {first[title]} | {steady} |", flush=True)
 
 
 def main():
     random.seed(1)
     size, pops = map(int, sys.argv[1:3])
     small, large = Cluster(sys.argv[3], 1000), Cluster(sys.argv[4], size)
-    print(f"\n| Page of ten | 1,000 members, ms | {size:,} members, ms | Ratio |")
-    print("|---|---:|---:|---:|")
+    columns = f"1,000 members, ms | {size:,} members, ms | Ratio | KiB read"
+    print(f"\n| Page of ten | First: {columns} | Warm: {columns} |")
+    print("|---|" + "---:|" * 8)
     compare(small, large, "")
     tenths = [large.pop(pops // 10) for _ in range(10)]
     compare(small, large, f", after {pops:,} pops")

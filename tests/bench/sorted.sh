@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The processor time of three nodes for a page of ten members, from a sorted set of a thousand and
-# from one of LARGE (1000000), before and after POPS (100000) single pops.
+# from one of LARGE (1000000), before and after POPS (100000) single pops. Each page is measured
+# after an idle period, and again after the data files have been read into the page cache.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
