@@ -172,12 +172,16 @@ static bool wants_read(const struct node *node, const struct key *key,
            owners_reachable_among(node, key->shard, locality.allowed) > 1;
 }
 
-// A client that asks for one replica, by the bucket's r or by the request's w, accepts the risk.
+// A client that asks for one replica, by the bucket's r or by the request's w, accepts the risk. A
+// sole replica is a majority, but may lack acknowledged writes until its handoff ends.
 static bool needs_majority(const struct node *node, const struct request *request,
-                           const struct bucket_properties *properties)
+                           const struct key *key, const struct bucket_properties *properties)
 {
-    return request->method == METHOD_DELETE &&
-           level_resolve(properties->r, replicas_count(node)) != 1 &&
+    if (request->method != METHOD_DELETE)
+        return false;
+    if (replicas_count(node) == 1)
+        return node_holds(node, key->shard) && takeover_waits(node, key->shard);
+    return level_resolve(properties->r, replicas_count(node)) != 1 &&
            (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas_count(node)) > 1);
 }
 
@@ -214,8 +218,8 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     locality = locality_of(node, request, key->shard);
     is_local = locality.allowed != RANKS_ALL;
     line = table_find(&node->kv->behind, line_name(key, is_local));
-    must_read =
-        !origin->has_read && !request->write.has_token && needs_majority(node, request, properties);
+    must_read = !origin->has_read && !request->write.has_token &&
+                needs_majority(node, request, key, properties);
     if (!line && !must_read && !request->write.has_token &&
         (origin->has_read || !wants_read(node, key, properties, locality)))
         return false;
