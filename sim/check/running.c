@@ -265,7 +265,7 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
 static void see_asked(struct running *run, const struct message *message)
 {
     if (message->kind == MESSAGE_READ && (message->replica.guest || message->replica.is_survey))
-        run->asked_for_little[message->op % ASKED_KEPT] = message->op;
+        table_set(&run->asked_for_little, message->op, run);
 }
 
 // What an owner whose copy is not complete says of a key is worth nothing to a reader. An answer
@@ -276,7 +276,7 @@ static void see_unborn(struct running *run, uint32_t node, const struct message 
 
     if (message->kind != MESSAGE_OBJECT || message->err ||
         store_shards(host_store(run->sim, node)) != 1 ||
-        run->asked_for_little[message->op % ASKED_KEPT] == message->op ||
+        table_find(&run->asked_for_little, message->op) ||
         !recorder_is_owner(&run->recorder, node, &(struct key){0}))
         return;
     store_shard(host_store(run->sim, node), 0, &shard);

@@ -3,6 +3,7 @@
 #ifndef SIM_CHECK_RUNNING_H
 #define SIM_CHECK_RUNNING_H
 
+#include "base/table.h"
 #include "sim/check/counting.h"
 #include "sim/check/folds.h"
 #include "sim/check/frontends.h"
@@ -16,8 +17,6 @@
 #include "sim/check/watchers.h"
 #include "sim/checker/issued.h"
 #include "sim/checker/proposed.h"
-
-enum { ASKED_KEPT = 1024 }; // questions remembered
 
 struct running {
     const struct trial *trial;
@@ -44,7 +43,7 @@ struct running {
     struct table deltas;                        // that have changed an owner's replica, by delta_id
     uint64_t healthy_from_us, healthy_until_us; // when no fault can excuse a failed request
     bool whole;                                 // all nodes are up at the end
-    uint64_t asked_for_little[ASKED_KEPT]; // by the last bits: ops of reads that take what there is
+    struct table asked_for_little;              // ops of reads that take what there is
 };
 
 // Once owners change, what a node is to a key changes with them.

@@ -444,6 +444,7 @@ static void run_done(struct running *run)
     recorder_done(&run->recorder);
     proposed_done(&run->proposed);
     table_done(&run->deltas);
+    table_done(&run->asked_for_little);
 }
 
 void trial_run(const struct trial *trial, struct trial_result *out)
