@@ -10,6 +10,7 @@
 // Once a second the window is emptied, so that stuck keys do not block the others.
 #include "node/core/repair/damaged.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/broken.h"
 #include "node/core/repair/inquiry.h"
@@ -288,7 +289,7 @@ static bool owners_have_answered(const struct node *node, const struct damaged *
 }
 
 // Whether all other owners lack the key or have a corrupt record too, and no other member can have
-// its writes. For a key with a readable name, rebuild.c asks the members.
+// its writes. For a key with a readable name, rebuild.c asks the members and the local acceptor.
 static bool nothing_is_final(struct node *node, const struct damaged *damaged,
                              const struct clock *seen)
 {
@@ -300,7 +301,7 @@ static bool nothing_is_final(struct node *node, const struct damaged *damaged,
         rebuild_claims_since(node, shard, damaged->asked_us))
         return false;
     if (name_recover(node, damaged->tree_key, &key))
-        return damaged->nothing && rebuild_is_last(node, shard);
+        return damaged->nothing && !leftover_is_open(node, shard) && rebuild_is_last(node, shard);
     if (!damaged->nothing && !rebuild_is_awaited(node, shard))
         return false;
     clock_copy(&known, seen);

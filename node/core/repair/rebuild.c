@@ -341,19 +341,49 @@ static bool complete_one_answered(const struct node *node, const struct poll *po
 
 // Whether the answers know all that our clock claimed when they were asked for, apart from
 // writes of other keys.
-static bool answers_cover(struct node *node, const struct rebuild *rebuild,
-                          struct object *out_merged)
+static bool claims_covered(struct node *node, const struct rebuild *rebuild,
+                           const struct object *merged)
 {
     struct reader reader = reader_of(buffer_slice(&rebuild->claims));
     struct clock claimed = clock_in(&node->arena);
 
     check(clock_decode(&reader, &claimed) == 0);
+    clock_subtract(&claimed, &merged->rest);
+    return !claimed.count || (complete_one_answered(node, &rebuild->poll) &&
+                              store_dots_exclude(node->store, &rebuild->poll.key, &claimed));
+}
+
+static bool answers_cover(struct node *node, const struct rebuild *rebuild,
+                          struct object *out_merged)
+{
     if (quorum_verdict(&rebuild->poll.quorum) != QUORUM_MET)
         return false;
     answers_merge(node, &rebuild->poll, out_merged);
-    clock_subtract(&claimed, &out_merged->rest);
-    return !claimed.count || (complete_one_answered(node, &rebuild->poll) &&
-                              store_dots_exclude(node->store, &rebuild->poll.key, &claimed));
+    return claims_covered(node, rebuild, out_merged);
+}
+
+// Adds the key's open proposals that only this replica has applied, and returns whether there are
+// any. They are decided, and a later term cannot store them again because the clock has their dots.
+static bool proposals_merge(struct node *node, const struct key *key, struct object *merged)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, key->shard, &position);
+    struct written written;
+    const struct delta *delta = &written.delta;
+    bool has_merged = false;
+
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        if (acceptor->opens[i].low != key->low ||
+            written_decode(acceptor->opens[i].bytes, &node->arena, &written) ||
+            !slice_equal(written.bucket, key->bucket) || !slice_equal(written.key, key->key) ||
+            !clock_covers(store_clock(node->store, key->shard), &delta->dots) ||
+            clock_covers(&merged->rest, &delta->dots))
+            continue;
+        answer_merge_into(node, merged,
+                          &(struct object){delta->versions, delta->count, delta->context});
+        has_merged = true;
+    }
+    return has_merged;
 }
 
 static uint32_t answers_given(const struct node *node, const struct poll *poll, uint32_t count)
@@ -479,8 +509,7 @@ static bool inquiry_covers(struct node *node, const struct key *key, const struc
 
 // All other owners have reported what they hold, some perhaps that it is damaged there too; and so
 // have all who could stand in, or nobody does.
-static bool damage_is_final(struct node *node, const struct rebuild *rebuild,
-                            const struct object *merged)
+static bool damage_is_final(struct node *node, const struct rebuild *rebuild, struct object *merged)
 {
     const struct poll *poll = &rebuild->poll;
     bool is_final = rebuild->is_second_round;
@@ -492,7 +521,9 @@ static bool damage_is_final(struct node *node, const struct rebuild *rebuild,
             (rebuild_is_last(node, poll->key.shard) || inquiry_covers(node, &poll->key, merged));
     if (!is_final || rebuild_claims_since(node, poll->key.shard, poll->op.started_us))
         return false;
-    rebuild_lost(node, &poll->key);
+    if (!complete_one_answered(node, poll) || !proposals_merge(node, &poll->key, merged) ||
+        !claims_covered(node, rebuild, merged))
+        rebuild_lost(node, &poll->key);
     return true;
 }
 
