@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/check/wan.h"
 
+#include "node/core/kv/api.h"
 #include "node/data/region.h"
 #include "sim/check/machines.h"
 #include "sim/check/running.h"
@@ -15,6 +16,7 @@ enum { SECOND_US = 1000000, FORM_SECONDS = 900, PLAN_SECONDS = 5, STEADY_TAIL_US
 void wan_done(struct wan *wan)
 {
     table_done(&wan->crossed);
+    table_done(&wan->background);
 }
 
 // ---- observers ----------------------------------------------------------------------------------
@@ -96,12 +98,25 @@ static bool has_clients(const struct running *run, uint32_t node)
     return copies_in(run->moves.newest, layout_region(&run->layout, node)) > 0;
 }
 
+// An abandoned put must be read from a majority of all owners. The read is remembered, because it
+// may ask further owners after the node has lost interest in it.
+static bool is_background_read(struct running *run, uint32_t from, const struct message *message)
+{
+    uint64_t id = rng_mix(message->op) + from;
+
+    if (message->kind != MESSAGE_READ || !run->layout.count)
+        return false;
+    if (abandoned_is_read_by(host_node(run->sim, from), message->op))
+        table_set(&run->wan.background, id, run);
+    return table_find(&run->wan.background, id);
+}
+
 void wan_see_message(struct running *run, uint32_t from, uint32_t to, const struct message *message)
 {
     uint32_t region = layout_region(&run->layout, to);
     enum wan_watch watch = run->wan.watch;
 
-    if (region == layout_region(&run->layout, from))
+    if (is_background_read(run, from, message) || region == layout_region(&run->layout, from))
         return;
     if (message->kind == MESSAGE_APPLY && message->replica.guest)
         verdict_add(&run->verdict, VERDICT_WAN,

@@ -19,11 +19,12 @@ enum wan_watch {
 struct wan {
     struct layout_network network;
     enum wan_watch watch;
-    bool is_formed;       // the regions have got their first replicas
-    bool has_defaults;    // the default levels have been set
-    bool has_last;        // the last region has replicas
-    uint64_t epoch;       // of the last topology that was checked
-    struct table crossed; // by key, dot and region
+    bool is_formed;          // the regions have got their first replicas
+    bool has_defaults;       // the default levels have been set
+    bool has_last;           // the last region has replicas
+    uint64_t epoch;          // of the last topology that was checked
+    struct table crossed;    // by key, dot and region
+    struct table background; // the reads for abandoned puts
 };
 
 void wan_done(struct wan *wan);

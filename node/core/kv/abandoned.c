@@ -498,6 +498,17 @@ static void fate_pursue(struct node *node, struct abandoned *put)
     get_start_internal(node, &key, read, &put->read);
 }
 
+bool abandoned_is_read_by(const struct node *node, uint64_t op)
+{
+    const struct abandoned_list *list = node->kv->abandoned;
+
+    for (uint32_t i = 0; list && i < list->count; i++) {
+        if (list->puts[i]->read == op_id_of(op))
+            return true;
+    }
+    return false;
+}
+
 void abandoned_named(struct node *node, uint64_t from, const struct message *message)
 {
     struct abandoned_list *list = node->kv->abandoned;

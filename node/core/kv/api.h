@@ -99,4 +99,7 @@ void put_start_derived(struct node *node, const struct origin *origin,
 // Handles MESSAGE_APPLY, and returns the error of its answer.
 int replica_apply(struct node *node, uint64_t from, const struct message *message);
 
+// Whether this operation is the background read for an abandoned put. No request waits for it.
+bool abandoned_is_read_by(const struct node *node, uint64_t op);
+
 #endif

@@ -2,16 +2,20 @@
 // A replica that awaits a handoff may have missed a change of the properties, and so may a cache
 // that was saved before a restart. But every member that was reachable at the time of the change
 // has read it. The survey therefore waits for all reachable members, up to ANSWERS_MAX, and merges
-// their answers by their causal contexts. It finds the change if any of them has seen it.
+// their answers by their causal contexts. It finds the change if any of them has seen it. A member
+// with a stalled disk may be unable to answer, so it is awaited only for STALLED_US.
 #include "node/core/kv/survey.h"
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/pool.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+
+enum { STALLED_US = 500000 };
 
 struct survey {
     struct poll poll;
@@ -54,6 +58,30 @@ static void survey_settle(struct node *node, struct op *op)
     survey_end(node, op);
 }
 
+// This needs no tick of its own.
+static void look_at_upkeep(struct node *node, struct op *op)
+{
+    uint64_t next_us = node->next_upkeep_us;
+
+    op_look_at(node, op, next_us > node->now_us ? next_us : node->now_us + UPKEEP_US);
+}
+
+static void survey_look(struct node *node, struct op *op)
+{
+    const struct poll *poll = (struct poll *)op;
+    bool waits = op_age_us(node, op) < STALLED_US || !poll->quorum.ok || !most_have_answered(poll);
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        waits |= answer->state == ANSWER_WAITING && !disk_is_stalled(node, answer->node);
+    }
+    if (waits)
+        look_at_upkeep(node, op);
+    else
+        survey_end(node, op);
+}
+
 static void survey_answered(struct node *node, struct op *op, uint64_t from,
                             const struct message *message)
 {
@@ -68,6 +96,7 @@ static const struct op_form survey_form = {
     .answered = survey_answered,
     .peer_gone = poll_peer_gone,
     .settle = survey_settle,
+    .look = survey_look,
     .timed_out = survey_end,
 };
 
@@ -89,6 +118,7 @@ uint64_t survey_start(struct node *node, const struct key *key, uint32_t timeout
     uint64_t self = node->settings.self.id;
 
     ((struct survey *)poll)->fetched = fetched;
+    look_at_upkeep(node, &poll->op);
     poll->key = op_copy_key(node, &poll->op, key);
     poll_begin(node, poll, 1, 0);
     member_add(node, poll, self);
