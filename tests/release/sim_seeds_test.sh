@@ -13,6 +13,7 @@ cd "${TMPDIR:?}" || exit 1
 grep '^--replay' "$seeds" >runs || { echo 'tests/seeds.txt has no seeds' && exit 1; }
 while read -r run; do
     for knob in mix moves-ms fighters bury fold-ms page-keys step-bytes hosts; do
+        [[ $knob == moves-ms && $run == *balance=1* ]] && continue # a balance needs moves
         [[ $run == *mix=1* || $run == *$knob* ]] || run="$run --set $knob=0"
     done
     # shellcheck disable=SC2086

@@ -300,6 +300,11 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
         reply_error(node, origin, request->method, err, text);
         return;
     }
+    if (origin->kind == ORIGIN_PEER && moved_back(node, key->shard)) {
+        reply_error(node, origin, request->method, ERR_NOT_SERVING,
+                    "another owner leads the shard again: nothing was done; retry");
+        return;
+    }
     if (request->method != METHOD_GET && clocks_wait(node)) {
         clocks_park(node, origin, request);
         return;
@@ -464,7 +469,7 @@ static bool belongs_elsewhere(const struct node *node, const struct batch *batch
     return leading && leading->phase == TERM_YIELDS &&
            (!batch->dot.counter || moved_successor(node, shard)) &&
            (origin->kind != ORIGIN_PEER || peer_knows_shutdown(node, origin->peer) ||
-            self_steps_aside(node, shard)) &&
+            self_steps_aside(node, shard) || moved_back(node, shard)) &&
            !leader_is_self(node, shard);
 }
 
@@ -553,7 +558,7 @@ static void turn_take(struct node *node, struct batch *batch)
         batch_settle(node, &batch->poll.op);
     else if (!line_is_first(batch) || batch->state != BATCH_QUEUED)
         return;
-    else if (is_handed_over(node, batch))
+    else if (is_handed_over(node, batch) || moved_back(node, batch->poll.key.shard))
         batch_move(node, batch);
     else
         batch_start(node, batch);

@@ -6,14 +6,35 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/reports.h"
 
-enum { SUCCESSOR_US = 250000 }; // between the reads that a stopping leader sends to its successor
+enum {
+    SUCCESSOR_US = 250000, // between the reads that a stopping leader sends to its successor
+    RETURN_US = 5000000    // covers the requests that were forwarded before an owner was back
+};
+
+static bool first_has_returned(const struct node *node, uint32_t shard)
+{
+    uint64_t first = first_owner(node, shard, UINT32_MAX);
+
+    return first && first != node->settings.self.id && node_serves(node, shard) &&
+           !leader_is_self(node, shard) && node->now_us < life_since_us(node, first) + RETURN_US;
+}
+
+bool moved_back(const struct node *node, uint32_t shard)
+{
+    const struct leading *leading = term_find(node, shard);
+
+    return leading && leading->phase == TERM_YIELDS && first_has_returned(node, shard);
+}
 
 uint64_t moved_successor(const struct node *node, uint32_t shard)
 {
-    return node->draining || self_steps_aside(node, shard) ? first_owner(node, shard, UINT32_MAX)
-                                                           : 0;
+    return node->draining || self_steps_aside(node, shard) || first_has_returned(node, shard)
+               ? first_owner(node, shard, UINT32_MAX)
+               : 0;
 }
 
 // The task with the latest deadline.

@@ -10,7 +10,7 @@
 
 #include "node/core/conditional/batch.h"
 
-// The owner that leads in place of this stopping node, or 0.
+// The owner that leads in place of this node, which stops, stalls or was its substitute; or 0.
 uint64_t moved_successor(const struct node *node, uint32_t shard);
 
 void moved_ask(struct node *node, struct batch *batch);
@@ -21,5 +21,9 @@ void moved_begin(struct node *node, struct batch *batch);
 // Returns true once the outcome is known. The batch has then been committed or made void.
 bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
                     const struct message *message);
+
+// Whether this node has yielded the shard, and its first owner has just restarted. Forwarded
+// requests then go there too. Otherwise the two could keep deposing each other.
+bool moved_back(const struct node *node, uint32_t shard);
 
 #endif

@@ -11,7 +11,7 @@
 #include "node/dynamo/operations/program.h"
 #include "node/dynamo/operations/recheck.h"
 
-enum { ATTEMPTS_MAX = 1000, SLOW_MS = 1000 };
+enum { ATTEMPTS_MAX = 1000, SLOW_MS = 1000, LAST_ATTEMPT_MS = 6000 };
 
 // An index entry of the item.
 struct entry {
@@ -254,6 +254,12 @@ static bool must_repair(const struct write *write)
     return write->kind == WRITE_RENEW || (write->fresh && write->table->time_to_live.size);
 }
 
+static void give_way(struct operation *op, struct write *write)
+{
+    op->why = "OVERLOADED too many requests are writing the item: nothing was written";
+    operation_store_fault(&write->scope, ERR_OVERLOADED);
+}
+
 static void item_written(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
     struct write *write = what;
@@ -272,8 +278,7 @@ static void item_written(struct operation *op, void *what, const struct dynamo_a
                          arena_text(&write->arena, "%s %s", err_code(answer->err),
                                     scope_shown(&write->scope, why)));
     } else if (answer->err == ERR_PRECONDITION) {
-        op->why = "OVERLOADED too many requests are writing the item: nothing was written";
-        operation_store_fault(&write->scope, ERR_OVERLOADED);
+        give_way(op, write);
         finish(op, write);
     } else if (answer->err) {
         operation_store_fault(&write->scope, answer->err);
@@ -504,6 +509,9 @@ static void judge(struct operation *op, void *what, const struct dynamo_answer *
     } else if ((write->kind == WRITE_DELETE && !write->found) || creates_nothing(write)) {
         operation_unlock(op, &write->place, &write->lock);
         conclude(op, write);
+    } else if (write->attempts && write->kind != WRITE_RENEW && op->age_ms >= LAST_ATTEMPT_MS) {
+        give_way(op, write); // the time that is left may only suffice to repair the entries
+        refuse(op, write);
     } else {
         indexes_update(op, write);
     }

@@ -502,6 +502,30 @@ static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
     }
 }
 
+// The first owner returns while its substitute still has a forwarded write, so both want to lead.
+static void a_substitute_gives_way_to_a_restarted_leader(void **state)
+{
+    for (uint32_t i = 0; i < 24; i++) {
+        struct call *puts[6];
+
+        cluster_begin(3, 1, false, 300000);
+        succeed(other, "PutItem", PUT("a"));
+        succeed(third, "PutItem", PUT("a"));
+        host_stop(sim, leader, HOST_KILLED);
+        pass(SECOND);
+        for (uint32_t k = 0; k < 6; k++) {
+            if (k == i % 3)
+                host_start(sim, leader);
+            puts[k] = begin(k % 2 ? other : third, "PutItem", PUT("a"));
+            pass((2 + i / 3) * SECOND / 20);
+        }
+        for (uint32_t k = 0; k < 6; k++)
+            assert_in_time(puts[k]);
+        if (i < 23)
+            cluster_end(state);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, cluster_end)
 
 int main(void)
@@ -517,6 +541,7 @@ int main(void)
                                        TEST(a_change_fails_while_a_write_is_stuck),
                                        TEST(an_unknown_outcome_is_retried_only_if_that_is_harmless),
                                        TEST(a_transaction_that_waits_meets_its_deadline),
+                                       TEST(a_substitute_gives_way_to_a_restarted_leader),
                                        TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
