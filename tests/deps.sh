@@ -29,7 +29,7 @@ extra='libclang-rt-dev curl openssl valgrind iproute2 libfaketime nodejs npm chr
 redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build'
 # Release 0.1 is built with the first two.
 release='libinih-dev uthash-dev debhelper lintian debootstrap serf
-golang-github-hashicorp-memberlist-dev python3-redis python3-django-redis python3-flask-limiter
+golang-github-hashicorp-memberlist-dev python3-redis python3-django-redis python3-flask-limiter python3-botocore
 php-cli php-redis default-jdk-headless maven'
 # Debian lacks these, or has versions that are too old. They come from conda-forge.
 release_tools='seaweedfs terraform terraform-provider-aws go'
