@@ -14,6 +14,7 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/first.h"
@@ -230,7 +231,8 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
         request->premise = (struct premise){0};
     if (request->latest && !peer_has(node, answer->node, FEATURE_0_5)) {
         request->lock.is_urgent = false;
-        if (premise_is_fence(request->premise)) // such a leader has verified no premises
+        // Leaders verify premises only in a finalized cluster, where all of them know fences.
+        if (premise_is_fence(request->premise) && !cluster_finalized(node, RELEASE_0_5))
             request->premise = (struct premise){0};
     }
     if (!cluster_has_regions(node) && !peer_has(node, answer->node, FEATURE_0_3)) {
