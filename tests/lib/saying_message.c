@@ -156,7 +156,7 @@ static void some_tallied(struct saying *saying, struct message *out)
 {
     struct tallied tallied = {
         .state = (enum tallied_state)below(saying, 3),
-        .tally = {number(saying), number(saying), number(saying), number(saying)},
+        .tally = {number(saying), number(saying), number(saying), number(saying), 0},
         .rests = coin(saying),
         .clock = some_clock(saying)};
     struct buffer bytes = {0};

@@ -59,7 +59,7 @@ static void line_classify(const char *line, struct buffer lists[FINDINGS])
 
 static char *info_fetch(struct redis_link *link, const char *command, struct buffer *out)
 {
-    redis_link_add(link, (struct slice){0}, command);
+    redis_link_add(link, (struct slice){0}, "%s", command);
     out->size = 0;
     buffer_add_slice(out, redis_link_reply(link).text);
     buffer_add_u8(out, 0);

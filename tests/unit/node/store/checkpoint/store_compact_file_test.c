@@ -363,7 +363,7 @@ static int die_at(struct site *site, size_t n, struct compaction (*run)(struct s
     if (child == 0) {
         site_open(site);
         calls_reset(n, 0);
-        _exit(run(site).state);
+        _exit((int)run(site).state);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFEXITED(status));
