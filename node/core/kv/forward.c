@@ -250,6 +250,23 @@ static void outcome_note(struct node *node, const struct forward *forward, uint6
                       request_write(request)->value);
 }
 
+// The coordinator has refused an expired lease. A new lease cannot outlast the request's own.
+static void forward_resend(struct node *node, struct forward *forward, struct answer *answer)
+{
+    struct op *op = &forward->poll.op;
+
+    op->round += 1; // a duplicate of the refusal must not repeat the write
+    answer->state = ANSWER_FAILED;
+    if (lease_has_ended(node, &op->origin)) {
+        reply_lease_ended(node, &op->origin, op->method);
+        poll_end(node, &forward->poll);
+    } else if (node_reachable(node, answer->node)) { // our one-way link may have broken meanwhile
+        forward_send(node, forward, answer);
+    } else if (!forward_further(node, forward)) {
+        forward_nobody(node, forward);
+    }
+}
+
 // Slices of the reply belong to the event: they are good until the step ends, like all actions.
 static void forward_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
@@ -261,12 +278,7 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
     if (!message->reply || !answer)
         return;
     if (lease_was_too_short(node, forward, answer, message->reply)) {
-        op->round += 1; // a duplicate of the refusal must not repeat the write
-        answer->state = ANSWER_FAILED;
-        if (node_reachable(node, from)) // links are one-way, and ours may have broken meanwhile
-            forward_send(node, forward, answer);
-        else if (!forward_further(node, forward))
-            forward_nobody(node, forward);
+        forward_resend(node, forward, answer);
         return;
     }
     answer->state = ANSWER_FAILED;
