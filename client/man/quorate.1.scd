@@ -315,7 +315,7 @@ key's causal context. Colour and progress appear only on terminals.
 	_staged_ lists the steps of a plan that has not been committed.
 
 *cluster finalize*
-	Completes an upgrade, and enables the features whose data release 0.3 cannot read. Every member must be
+	Completes an upgrade, and enables the features whose data the previous release cannot read. Every member must be
 	up and run this release. No member can be downgraded afterwards. A new cluster starts finalized.
 
 *cluster can-stop* [NODE...] [*--zone*=ZONE]... [*--wait*=TIME]
