@@ -80,9 +80,7 @@ with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
 .PHONY: all asan clang tsan demo quick test test-unit test-system test-s3 release-check check check-static other-system bench \
-        bench-peers bench-scale bench-tls profile fuzz soak soak-cluster plants sim-reference install dist deb clean \
-        bench-balance bench-members bench-uncached bench-regions bench-grow bench-processes bench-large bench-size \
-        bench-release deps deps-extra help
+        bench-programs profile fuzz soak soak-cluster plants sim-reference install dist deb clean deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -136,62 +134,18 @@ test-s3:
 other-system: ## run make test in a Debian 13 root directory; COMMAND='make check'
 	$(Q)MAKEFLAGS= tests/other_system.sh trixie $(COMMAND)
 
-bench: deps ## benchmark clusters against baseline servers; BENCH=full runs all
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/disk_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/nodes.sh
+bench: bench-programs ## run benchmarks; PARTS='peers ycsb failures' compares with other stores, WRITE=1 updates the manual
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh $(if $(WRITE),--write) $(PARTS)
 
-bench-release: deps ## measure the release, and write the figures of the manual and the README; needs root
-	@tests/deps.sh --peers || true
-	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers \
-	    $(addprefix build/release/tests/bench/,etcd_main disk_main shake_main cache_limit.so)
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/release.sh
+bench-programs: deps
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers $(patsubst %,build/release/tests/bench/%.so,cache_limit slow_disk)
 
-bench-peers: deps ## benchmark against Redis and etcd (installs both); WRITE=1 updates the manual
-	@tests/deps.sh --peers || true
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/etcd_main \
-	    build/release/tests/system/free_port_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/peers.sh $(if $(WRITE),--write)
+# Older names. In these, PARTS selects the steps of one part.
+$(addprefix bench-,balance grow large members peers processes regions scale size tls uncached): bench-programs
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh $(if $(WRITE),--write) '$(@:bench-%=%):$(PARTS)'
 
-bench-scale: deps ## benchmark scaling (keys, shards, nodes, values) and overload; PARTS=..., BENCH=full, WRITE=1
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/disk_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/scale.sh $(if $(WRITE),--write)
-
-bench-regions: deps ## benchmark the consistency levels across a simulated WAN; needs root
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/system/wan_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/regions.sh
-
-bench-tls: deps ## benchmark the cost of TLS and of many concurrent handshakes
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/shake_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/tls.sh
-
-bench-uncached: deps ## benchmark more data than memory, beside Kvrocks if it is on the PATH; needs fio
-	$(Q)$(MAKE) CFG=release cfg-programs build/release/tests/bench/cache_limit.so \
-	    build/release/tests/system/free_port_main
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/uncached.sh
-
-bench-processes: deps ## benchmark a node with several processes against a node with one
-	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/processes.sh
-
-bench-large: deps ## benchmark writes to a large data file against RocksDB; needs rocksdb-tools
-	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/large.sh
-
-bench-size: deps ## measure writes, restart, compaction and join under a memory limit; MB=2000; needs root
-	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/size.sh
-
-bench-balance: deps ## measure what cluster plan balance does to ten nodes under Zipfian load
-	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/balance.sh
-
-bench-members: deps ## benchmark writes to large sets and hashes against single keys
-	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/members.sh
-
-bench-grow: deps ## benchmark node joins, node removals and shard doubling; PARTS=..., WRITE=1
-	$(Q)$(MAKE) CFG=release cfg-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/grow.sh $(if $(WRITE),--write)
+bench-release: bench-programs
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh --write $(or $(SECTIONS:space=uncached:space),peers ycsb failures)
 
 profile: deps ## profile a node's CPU time and allocations under PUT and GET
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-malloc-count

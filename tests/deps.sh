@@ -10,7 +10,6 @@
 #                            service is started
 #   deps.sh --release        install what make release-check needs as well, or fail
 #   deps.sh --packages       install what make deb packs with
-#   deps.sh --peers          install what make bench-peers measures; their services are not started
 set -u
 cd "$(dirname "$0")/.." || exit 1
 
@@ -36,7 +35,6 @@ release_tools='seaweedfs terraform terraform-provider-aws go'
 
 # command:package
 packaging='dh:debhelper dpkg-buildpackage:dpkg-dev'
-peers='redis-server:redis-server redis-cli:redis-tools etcd:etcd-server etcdctl:etcd-client'
 
 # missing_commands COMMAND:PACKAGE...: prints the packages of those that are missing.
 missing_commands() {
@@ -224,15 +222,6 @@ install_packaging() {
     install_missing $wanted || by_hand "$wanted"
 }
 
-install_peers() {
-    wanted=$(echo $(missing_commands $peers))
-    [ -n "$wanted" ] || return 0
-    as_root=$(privilege) || by_hand "$wanted"
-    keep_services_down
-    # shellcheck disable=SC2086
-    install_missing $wanted
-}
-
 mkdir -p build || exit 1
 case "${1:-}" in
 --tools)
@@ -252,10 +241,6 @@ case "${1:-}" in
     ;;
 --packages)
     install_packaging
-    exit
-    ;;
---peers)
-    install_peers
     exit
     ;;
 esac

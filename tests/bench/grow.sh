@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A cluster that grows, and what requests notice of it.
-#   make bench-grow             PARTS='join switch double nine'; WRITE=1 puts join and double into the page
+#   make bench PARTS=grow:join,switch,double,nine
 #
 #   join     KEYS=1000000 on three nodes: a fourth joins while nobody asks, a fifth beside requests
 #   switch   places change hands SWITCHES=21 times, while all requests want all copies
@@ -311,6 +311,5 @@ for part in ${PARTS:-join switch double nine}; do
     cluster_stop
     say
     say "CPU steal time: $(bench_stolen "$times") %."
-    [[ ${1:-} != --write || $part =~ switch|nine ]] || bench_page "make bench-grow PARTS=$part"
     echo
 done

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Prints the instructions that three nodes execute together for one pipelined request, counted by
-# callgrind: GET, SET and INCR through the Redis port, and native gets and puts. Needs valgrind and
+# callgrind: strings, counters and hashes through the Redis port, and native gets and puts. Needs valgrind and
 # redis-benchmark. Compare only builds with the same LTO setting.
 # Periodic background work is counted too. Many connections and few shards keep its share small.
 #   tests/bench/instructions.sh [QUORATE-NODE]      REQUESTS=20000
@@ -29,7 +29,7 @@ counted() {
 
 redis() {
     redis-benchmark -h 127.0.0.1 -p "$port" -c 16 -P 16 -n "$requests" -r 500 -q "$@" >"$TMPDIR/bench" 2>&1 ||
-        fail "redis-benchmark $* failed: $(tail -n 1 "$TMPDIR/bench")"
+        fail "redis-benchmark $* failed: $(tail -c 200 "$TMPDIR/bench")"
 }
 
 native() {
@@ -80,3 +80,13 @@ measure SET redis SET key:__rand_int__ value
 [[ ! INCR =~ ${ONLY:-.} ]] || load INCR counter:__rand_int__
 measure INCR redis INCR counter:__rand_int__
 measure put native write
+
+# A YCSB record is a hash of ten fields of 100 bytes.
+value=$(printf 'x%099d' 0) fields=() requests=$((requests / 4))
+for n in {0..9}; do
+    fields+=("field$n" "$value")
+done
+[[ HGETALL =~ ${ONLY:-.} || HMSET =~ ${ONLY:-.} ]] || exit 0
+requests=150 redis -c 2 -P 1 -r 30 HMSET hash:__rand_int__ "${fields[@]}"
+measure HGETALL redis -c 2 -r 30 HGETALL hash:__rand_int__
+measure HMSET redis -c 4 -r 30 HMSET hash:__rand_int__ field3 "$value"

@@ -3,7 +3,7 @@
 #
 # Writes to a large data file: one node with one replica of each key, beside RocksDB's db_bench
 # (Debian's rocksdb-tools). Each loads the keys in random order and then overwrites random ones.
-#   make bench-large            SETS='KEYS:BYTES:OVERWRITES ...', where BYTES is the size of a value
+#   make bench PARTS=large      SETS='KEYS:BYTES:OVERWRITES ...', where BYTES is the size of a value
 #
 # Both sync their log, with 256 writes in flight or in a batch. RocksDB does not compress, and its
 # CPU time includes the compactions that the writes cause. It is a library: it has no network, and a

@@ -133,6 +133,62 @@ bench_memory() {
     done
 }
 
+# ---- other stores -------------------------------------------------------------------------------
+
+# Numbers with commas between them.
+joined() { (IFS=, && echo "$*"); }
+
+free_port() { "$bench_programs/../system/free_port_main" || bench_fail 'no free port'; }
+
+# bench_conda NAME PACKAGE...: installs packages from conda-forge in build/peers/NAME, and adds them to the PATH.
+bench_conda() {
+    local prefix=$PWD/build/peers/$1
+    shift
+    if [ "$(cat "$prefix/installed" 2>/dev/null)" != "$*" ]; then
+        command -v micromamba >/dev/null || bench_fail "install micromamba, which gets $* from conda-forge"
+        micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "$@" >&2 ||
+            bench_fail "cannot install $*"
+        echo "$*" >"$prefix/installed"
+    fi
+    PATH=$prefix/bin:$PATH
+}
+
+# Unpacks Debian's etcd in build/peers/etcd, and adds it to the PATH.
+etcd_install() {
+    local prefix=$PWD/build/peers/etcd
+    [ -x "$prefix/usr/bin/etcd" ] || (
+        mkdir -p "$prefix" && cd "$bench_dir" && apt-get download etcd-client etcd-server &&
+            dpkg -x etcd-client_*.deb "$prefix" && dpkg -x etcd-server_*.deb "$prefix"
+    ) >"$bench_dir/apt.log" 2>&1 || bench_fail 'cannot download etcd; try apt-get update' "$bench_dir/apt.log"
+    PATH=$prefix/usr/bin:$PATH
+}
+
+etcd_is_whole() { ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint health; }
+
+# Starts three members, and sets etcd_pids, etcd_endpoints and etcd_leader.
+etcd_start() {
+    local i members='' client=() peer=()
+    etcd_install
+    etcd_pids=() etcd_endpoints=''
+    for i in 1 2 3; do
+        client[i]=127.0.0.1:$(free_port) peer[i]=127.0.0.1:$(free_port)
+        members+=${members:+,}e$i=http://${peer[i]}
+        etcd_endpoints+=${etcd_endpoints:+,}${client[i]}
+    done
+    for i in 1 2 3; do
+        bench_spawn "$bench_dir/etcd$i.log" etcd --name "e$i" --data-dir "$bench_dir/etcd$i" \
+            --listen-client-urls "http://${client[i]}" \
+            --advertise-client-urls "http://${client[i]}" \
+            --listen-peer-urls "http://${peer[i]}" \
+            --initial-advertise-peer-urls "http://${peer[i]}" --initial-cluster "$members"
+        etcd_pids+=("$bench_pid")
+    done
+    bench_await etcd_is_whole || bench_fail 'etcd does not start' "$bench_dir/etcd1.log"
+    etcd_leader=$(ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint status |
+        awk -F ', ' '/, true, false, / { print $1 }')
+    [ -n "$etcd_leader" ] || bench_fail 'etcd has no leader' "$bench_dir/etcd1.log"
+}
+
 # ---- runs ---------------------------------------------------------------------------------------
 
 # bench_load OPTION...: writes every key.

@@ -5,7 +5,7 @@
 # one shard. Needs redis-benchmark. The sets and hashes have MEMBERS members, more or less, and there are
 # as many single keys. Checkpoints slow down some of the runs, whichever: so each round begins with another
 # command, and medians are told.
-#   make bench-members          MEMBERS=100000, ROUNDS=9, REQUESTS=10000 a run, CONNECTIONS=64
+#   make bench PARTS=members    MEMBERS=100000, ROUNDS=9, REQUESTS=10000 a run, CONNECTIONS=64
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh

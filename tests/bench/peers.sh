@@ -1,241 +1,175 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# quorate beside Redis (a primary and two replicas) and etcd (three members), on loopback, with the
-# same number of copies, the same values, the same connections, and the same promise when a write is
-# answered. Each round measures all of them, every second one in the other order.
-#   make bench-peers            ROUNDS=5 DURATION=2 CONNECTIONS=64 DEPTH='1 16' SIZE=100 KEYS=20000
-#                               PARTS='durable conditional interval reads'
-# Redis is driven by `quorate bench --protocol redis`, and so are nodes of quorate as Redis clients see
-# them; etcd over gRPC by tests/bench/etcd_main.c, with one request a connection only.
-# Valkey is used if it is on the PATH. --write updates the benchmarks page, its chart and the README.
-set -u
+# Compares quorate with Valkey (a primary and two replicas) and etcd (three members), which it installs
+# under build/peers. All have three replicas, and the same values, connections and durability.
+#   make bench PARTS=peers      ROUNDS=3 CONNECTIONS=64 DEPTH='1 16' SIZE=100 KEYS=20000 MEMTABLE=8M
+#                               steps: durable, conditional, reads, and on request interval
+#
+# The systems take turns, in reverse order in every second round. A round of quorate's writes has
+# enough operations to reach a checkpoint, and the report shows how many each node completed.
+# DURATION gives every round that many seconds instead.
+#
+# Raw results stay in build/bench/peers. The report merges all complete runs of the same sources
+# and settings, so ROUNDS=0 only repeats the report. --write puts it into the manual.
+set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
-rounds=${ROUNDS:-5}
-duration=${DURATION:-2}
-connections=${CONNECTIONS:-64}
-depths=${DEPTH:-1 16} depth=1
-size=${SIZE:-100}
-keys=${KEYS:-20000}
-parts=${PARTS:-durable conditional interval reads}
-settle=${SETTLE:-2} # after writes, whose servers may tidy up yet
-shared="--connections $connections --value-size $size --keys $keys --warm-up 0.5"
+rounds=${ROUNDS:-3} connections=${CONNECTIONS:-64} depths=${DEPTH:-1 16} size=${SIZE:-100}
+keys=${KEYS:-20000} memtable=${MEMTABLE:-8M} steps=${PARTS:-durable conditional reads}
+shared=(--connections "$connections" --value-size "$size" --keys "$keys" --warm-up 0.3)
+declare -A endpoints pids # by target
 
-for part in $parts; do
-    [[ $part =~ ^(durable|conditional|interval|reads)$ ]] ||
-        bench_fail "PARTS: there is no $part: take durable, conditional, interval or reads"
+for step in $steps; do
+    [[ $step =~ ^(durable|conditional|interval|reads)$ ]] ||
+        bench_fail "peers has no step $step: choose durable, conditional, interval or reads"
 done
 
-has() { command -v "$1" >/dev/null; }
-has_etcd() { [ "$depth" = 1 ] && has etcd && has etcdctl; }
+wants() { [[ " $steps " == *" $1 "* ]]; }
 
-# wants PART...: one of them is to be measured.
-wants() {
-    local part
-    for part in "$@"; do
-        [[ " $parts " == *" $part "* ]] && return
+# ---- servers ------------------------------------------------------------------------------------
+
+valkey() { valkey-cli -h 127.0.0.1 -p "$@"; }
+valkey_is_whole() { [ "$(valkey "$1" info replication | grep -c state=online)" = 2 ]; }
+
+# valkey_start TARGET APPENDFSYNC
+valkey_start() {
+    local dir port primary='' follow=() started=()
+    for dir in "$bench_dir/$1"{1,2,3}; do
+        mkdir "$dir"
+        port=$(free_port)
+        bench_spawn "$dir.log" valkey-server --bind 127.0.0.1 --port "$port" --dir "$dir" --save '' \
+            --appendonly yes --appendfsync "$2" --repl-diskless-sync-delay 0 "${follow[@]}"
+        started+=("$bench_pid")
+        bench_await valkey "$port" ping || bench_fail 'Valkey does not start' "$dir.log"
+        follow=(--replicaof 127.0.0.1 "${primary:=$port}")
     done
-    return 1
+    bench_await valkey_is_whole "$primary" || bench_fail "Valkey's replicas do not connect" "$dir.log"
+    endpoints[$1]=127.0.0.1:$primary pids[$1]=$(joined "${started[@]}")
+    bench_load --protocol redis --endpoint "${endpoints[$1]}" "${shared[@]}" --depth 16
 }
 
-# Numbers with commas between them.
-joined() { (IFS=, && echo "$*"); }
-
-free_port() { "$bench_programs/../system/free_port_main" || bench_fail 'no free port'; }
-
-# ---- Redis --------------------------------------------------------------------------------------
-
-redis_server=$(command -v valkey-server || echo redis-server)
-redis_settings=(--save '' --appendonly yes --appendfsync always)
-
-redis_one() {
-    local name=$1 port=$2
-    shift 2
-    mkdir -p "$bench_dir/$name"
-    bench_spawn "$bench_dir/$name.log" "$redis_server" --bind 127.0.0.1 --port "$port" \
-        --dir "$bench_dir/$name" "${redis_settings[@]}" --repl-diskless-sync-delay 0 "$@"
-    redis_pids+=("$bench_pid")
-    redis_ports+=("$port")
-    bench_await redis-cli -p "$port" ping || bench_fail "$name does not start" "$bench_dir/$name.log"
+# quorate_start TARGET DURABILITY
+quorate_start() {
+    cluster_start "$1" 3 --durability "$2" --memtable "$memtable" --redis 127.0.0.1:0 --http 127.0.0.1:0
+    endpoints[$1]=$cluster_endpoints pids[$1]=$cluster_watch
+    bench_load --endpoint "$cluster_endpoints" "${shared[@]}" --depth 16
 }
 
-redis_is_whole() {
-    redis-cli -p "${redis_ports[0]}" info replication | grep -c 'state=online' | grep -qx 2
-}
-
-redis_start() {
-    local i
-    redis_pids=() redis_ports=()
-    redis_one redis1 "$(free_port)"
-    for i in 2 3; do
-        redis_one "redis$i" "$(free_port)" --replicaof 127.0.0.1 "${redis_ports[0]}"
-    done
-    bench_await redis_is_whole || bench_fail 'the replicas do not follow' "$bench_dir/redis2.log"
-    redis_aof=$(redis-cli -p "${redis_ports[0]}" command info waitaof | grep -m 1 -o waitaof)
-    # shellcheck disable=SC2086
-    bench_load --protocol redis --endpoint "127.0.0.1:${redis_ports[0]}" $shared
-}
-
-redis_sync() {
-    local port
-    for port in "${redis_ports[@]}"; do
-        redis-cli -p "$port" config set appendfsync "$1" >/dev/null || bench_fail "appendfsync $1"
-    done
-}
-
-# ---- etcd ---------------------------------------------------------------------------------------
-
-etcd_is_whole() { ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint health; }
-
-etcd_start() {
-    local i members='' client=() peer=()
-    etcd_pids=() etcd_endpoints=''
-    for i in 1 2 3; do
-        client[i]=127.0.0.1:$(free_port) peer[i]=127.0.0.1:$(free_port)
-        members+=${members:+,}e$i=http://${peer[i]}
-        etcd_endpoints+=${etcd_endpoints:+,}${client[i]}
-    done
-    for i in 1 2 3; do
-        bench_spawn "$bench_dir/etcd$i.log" etcd --name "e$i" --data-dir "$bench_dir/etcd$i" \
-            --listen-client-urls "http://${client[i]}" \
-            --advertise-client-urls "http://${client[i]}" \
-            --listen-peer-urls "http://${peer[i]}" \
-            --initial-advertise-peer-urls "http://${peer[i]}" --initial-cluster "$members"
-        etcd_pids+=("$bench_pid")
-    done
-    bench_await etcd_is_whole || bench_fail 'etcd does not start' "$bench_dir/etcd1.log"
-    # Its best: nothing is forwarded when the leader is asked.
-    etcd_leader=$(ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint status |
-        awk -F ', ' '/, true, false, / { print $1 }')
-    [ -n "$etcd_leader" ] || bench_fail 'etcd has no leader' "$bench_dir/etcd1.log"
+servers_start() {
+    quorate_start quorate sync
+    endpoints[quorate.redis]=$(sed -n 's/^redis=//p' "$cluster_dir"/n?.ports | paste -sd ,)
+    valkey_start valkey always
+    etcd_start
     "$bench_programs/etcd_main" load "$etcd_leader" "$connections" "$keys" "$size" 1 \
         >"$bench_dir/load.out" 2>&1 || bench_fail 'etcd: loading failed' "$bench_dir/load.out"
-}
-
-# ---- works --------------------------------------------------------------------------------------
-
-quorate_start() {
-    cluster_start quorate 3 --durability sync --redis 127.0.0.1:0
-    sync_endpoints=$cluster_endpoints sync_pids=$cluster_watch
-    resp_endpoints=$(sed -n 's/^redis=//p' "$cluster_dir"/n?.ports | paste -sd ,)
-    # shellcheck disable=SC2086
-    bench_load --endpoint "$cluster_endpoints" $shared
-    # shellcheck disable=SC2086
-    bench_load --protocol redis --endpoint "$resp_endpoints" $shared
+    bench_load --protocol redis --endpoint "${endpoints[quorate.redis]}" "${shared[@]}" --depth 16
     wants interval || return 0
-    cluster_start quorate-interval 3 --durability interval=1000
-    # shellcheck disable=SC2086
-    bench_load --endpoint "$cluster_endpoints" $shared
+    quorate_start quorate_interval interval=1000
+    valkey_start valkey_interval everysec
 }
 
-# one GROUP ROUND WORK: a run of quorate bench, or of etcd_main.
-one() {
-    local group=$1 round=$2 work=$3 options keys=$keys
+# Prints the checkpoint counter of each node of a target.
+checkpoints() {
+    local port
+    [[ $1 == quorate* ]] || return 0
+    sed -n 's/^http=.*://p' "$bench_dir/${1%.*}"/n?.ports | while read -r port; do
+        {
+            printf 'GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n' >&0
+            awk '/^quorate_checkpoints_total/ { print $2 }'
+        } <>"/dev/tcp/127.0.0.1/$port"
+    done
+}
+
+# ---- rounds -------------------------------------------------------------------------------------
+
+# Prints a round: the target, work, length and options of each measurement. A length is a number of
+# seconds or operations. Neighbours are compared. etcd's client does not pipeline, nor can WAIT.
+plan() {
+    if wants durable && [ "$depth" = 1 ]; then
+        echo 'etcd put 4s
+              quorate put 220000 write --w 2
+              valkey put 6s write --wait 1 --fsync'
+    elif wants durable; then
+        echo 'quorate put 500000 write --w 2
+              valkey put 6s write --wait 1 --fsync
+              quorate.redis put 400000 write'
+    fi
+    ! wants reads || echo 'quorate.redis get 1.5s read
+                           quorate get-r1 1.5s read --r 1
+                           valkey get 1.5s read
+                           quorate get 1.5s read --r 2'
+    [ "$depth" = 1 ] || return 0
+    ! wants reads || echo 'etcd get 2s'
+    ! wants conditional || echo 'quorate txn 100000 write --conditional
+                                 etcd txn 4s
+                                 quorate txn-one-key 2s write --conditional
+                                 etcd txn-one-key 2s'
+    ! wants interval || echo 'quorate_interval put 220000 write --w 2
+                              valkey_interval put 6s write --wait 1'
+}
+
+# measure TARGET WORK LENGTH OPTION...: appends a line of result.awk to the raw results, followed
+# by the fewest checkpoints that a node completed.
+measure() {
+    local target=$1 work=$2 length=$3 options=("${@:4}") keys=$keys before
+    progress "depth $depth, round $round of $rounds: $target $work"
+    [ -z "${DURATION:-}" ] || length=${DURATION}s
     [[ $work != *-one-key ]] || keys=1
-    progress "$group: round $round of $rounds, $work"
-    case $work in
-    echo | fanout | fanout-log) options="--workload write --floor $work" ;;
-    quorate-sync) options="--workload write --w 2 --endpoint $sync_endpoints --watch $sync_pids" ;;
-    quorate-interval)
-        options="--workload write --w 2 --endpoint $cluster_endpoints --watch $cluster_watch"
-        ;;
-    quorate-r?)
-        options="--workload read --r ${work#quorate-r} --endpoint $sync_endpoints"
-        options+=" --watch $sync_pids"
-        ;;
-    quorate-r1-at-one) # as Redis is asked
-        options="--workload read --r 1 --spread first --endpoint ${sync_endpoints%%,*} --watch $sync_pids"
-        ;;
-    quorate-if | quorate-if-one-key) # a write that is refused fails the run
-        options="--workload write --conditional --endpoint $sync_endpoints --watch $sync_pids"
-        ;;
-    quorate-resp-set | quorate-resp-get)
-        options="--protocol redis --endpoint $resp_endpoints --watch $sync_pids --workload"
-        options+=" $([ "$work" = quorate-resp-set ] && echo write || echo read)"
-        ;;
-    redis-always) options="--workload write --wait 1 ${redis_aof:+--fsync}" && redis_sync always ;;
-    redis-everysec) options='--workload write --wait 1' && redis_sync everysec ;;
-    redis-get) options='--workload read' ;;
+    [[ ! $target =~ valkey|redis ]] || options+=(--protocol redis)
+    case $length in
+    *s) options+=(--duration "${length%s}") ;;
+    *) options+=(--operations "$length") ;;
     esac
-    case $work in
-    redis-*)
-        options+=" --protocol redis --endpoint 127.0.0.1:${redis_ports[0]}"
-        options+=" --watch $(joined "${redis_pids[@]}")"
-        ;;
-    etcd-*)
-        options=${work%-one-key}
-        bench_take "$group" "$work" "$round" "$bench_programs/etcd_main" "${options#etcd-}" \
-            "$etcd_leader" "$connections" "$keys" "$size" "$(printf '%.0f' "$duration")" \
-            "$(joined "${etcd_pids[@]}")"
-        return
-        ;;
-    esac
-    # shellcheck disable=SC2086
-    bench_run "$group" "$work" "$round" $options $shared --depth "$depth" --keys "$keys" --duration "$duration"
+    before=$(checkpoints "$target")
+    if [ "$target" = etcd ]; then
+        bench_take "$depth" "etcd $work" "$round" "$bench_programs/etcd_main" "${work%-one-key}" "$etcd_leader" \
+            "$connections" "$keys" "$size" "$(calc "${length%s} + 0.99" %d)" "$(joined "${etcd_pids[@]}")"
+    else
+        bench_run "$depth" "$target $work" "$round" "${shared[@]}" "${options[@]}" --depth "$depth" --keys "$keys" \
+            --endpoint "${endpoints[$target]}" --watch "${pids[${target%.*}]}"
+    fi
+    checkpoints "$target" | paste - <(echo "$before") | awk '{ print $1 - $2 }' | sort -n | head -n 1 |
+        paste "$bench_dir/run.row" - >>"$bench_dir/raw"
+    [[ $work == get* ]] || sleep "${SETTLE:-0.3}"
 }
 
-# group TITLE FLOORS WORK...
-group() {
-    local title="$1, ${connections}x$depth" floors=$2 round work
-    shift 2
+measure_all() {
+    local depth round words orders=(tac cat)
+    servers_start
     for round in $(seq "$rounds"); do
-        sleep "$settle"
-        for work in $(printf '%s\n' "$@" | if [ $((round % 2)) = 1 ]; then cat; else tac; fi); do
-            one "$title" "$round" "$work"
+        for depth in $depths; do
+            while read -ra words -u 3; do
+                measure "${words[@]}"
+            done 3< <(plan | "${orders[round % 2]}")
         done
     done
-    cut -f 2- "$bench_dir/results" | sed "s/^/$depth\t/" >>"$bench_dir/all"
-    show_tables "$floors"
+    progress ''
 }
 
-redis_works() { has "$redis_server" && printf 'redis-%s\n' "$@"; }
-etcd_works() { has_etcd && printf 'etcd-%s\n' "$@"; }
-
-times=$(bench_times)
-say "$(bench_machine)"
-say
-say "Three replicas of $keys values of $size bytes; medians of $rounds rounds of $duration s."
-say
-say '- quorate has three nodes, and each request goes to an owner. "resp" uses its Redis port, and reads at R=2.'
-redis_aof='' redis_name=Redis
-if wants durable interval reads && has "$redis_server" && has redis-cli; then
-    redis_start
-    redis_name=$("$redis_server" --version | awk '{ print $1, substr($3, 3) }')
-    say "- $redis_name (\"redis\") has a primary and two replicas, with an append-only file and no snapshots." \
-        'Reads go to the primary. A durable pipeline ends with one WAITAOF if the server has that command; other' \
-        'writes are followed by WAIT 1.'
-elif wants durable interval reads; then
-    say '- redis-server or redis-cli is missing and left out.'
+bench_conda valkey valkey-server
+etcd_install
+{
+    printf '#\t%s\t%s\t' "$(valkey-server --version | awk '{ print $1, substr($3, 3) }')" \
+        "$(etcd --version | awk 'NR == 1 { print $1, $3 }')"
+    echo "$keys keys, values of $size bytes, $connections connections, pipelines of ${depths##* }," \
+        "\`--memtable $memtable\`${DURATION:+, rounds of $DURATION s}"
+} >"$bench_dir/raw"
+results=build/bench/peers
+series=$results/$(find base net gossip node -name '*.[ch]' | sort | xargs cat "$bench_dir/raw" |
+    cat - <(echo "$steps $depths $bench_bin") | cksum | cut -d ' ' -f 1)
+mkdir -p "$results"
+bench_machine
+if [ "$rounds" != 0 ]; then
+    times=$(bench_times)
+    measure_all
+    cp "$bench_dir/raw" "$series-$(date -u +%Y%m%dT%H%M%S).tsv"
+    echo "CPU steal time: $(bench_stolen "$times")%"
 fi
-if has_etcd; then
-    say "- $(etcd --version | awk '{ print $1, $3; exit }') has three members with default settings, and its leader gets" \
-        'all requests over gRPC. "get" is linearizable, and "local" is serializable.'
-    etcd_start
-else
-    say '- etcd is left out: it or etcdctl is missing.'
-fi
-quorate_start
-# A WAIT after each write would serialise a pipeline, so those comparisons have no pipelined form.
-# shellcheck disable=SC2046,SC2086
-for depth in $depths; do
-    durable=$([ "$depth" = 1 ] || [ -n "$redis_aof" ] && redis_works always)
-    wants durable && group 'Writes that are on two of three disks before the reply' "fanout-log $durable" \
-        fanout-log quorate-sync quorate-resp-set $durable $(etcd_works put)
-    wants reads && group Reads "echo $(redis_works get)" \
-        echo quorate-r1 quorate-r1-at-one quorate-r2 quorate-resp-get $(redis_works get) $(etcd_works local get)
-    [ "$depth" = "${depths%% *}" ] || continue
-    wants conditional && group 'Writes if the key exists' "quorate-if $(etcd_works txn)" \
-        quorate-if quorate-if-one-key $(etcd_works txn txn-one-key)
-    lazy=$([ "$depth" = 1 ] && redis_works everysec)
-    wants interval && group 'Writes that two of three nodes have received, synced within a second' \
-        "fanout $lazy" fanout quorate-interval $lazy
-done
-say "CPU steal time: $(bench_stolen "$times") %."
+compgen -G "$series-*.tsv" || bench_fail "$results has no run of these sources and settings"
+python3 tests/bench/summary.py "$results" "$series"-*.tsv | tee "$output" || bench_fail 'the report failed'
 [ "${1:-}" = --write ] || exit 0
-bench_page 'make bench-peers'
-python3 tests/bench/summary.py "$redis_name" docs/reference/peers.svg <"$bench_dir/all" >"$output" ||
-    bench_fail 'the summary needs all parts, both depths, Valkey and etcd'
-bench_page 'make bench-peers' README.md
+bench_page peers
+cp "$results/peers.svg" docs/reference/

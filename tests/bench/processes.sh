@@ -3,7 +3,7 @@
 #
 # The throughput of a node with several processes against one with a single process, with one replica
 # of each key. It takes about three minutes.
-#   make bench-processes        PROCESSES=2, ROUNDS=5, DURATION=8 seconds a run, KEYS=100000
+#   make bench PARTS=processes  PROCESSES=2, ROUNDS=5, DURATION=8 seconds a run, KEYS=100000
 #
 # The client runs on the same machine. If it leaves the node fewer cores than it has processes, the
 # net rate is the measured one scaled up to a core for each process. That is an extrapolation, so the

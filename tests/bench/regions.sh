@@ -3,7 +3,7 @@
 #
 # Latency at each consistency level on seven nodes in three regions (eu=3,us=3,ap=1), at a light load
 # from a client in us, and the bytes that a write sends across the WAN. Needs root.
-#   make bench-regions          DELAY=40 ms each way, RATE=100 a second, DURATION=10 s, SIZE=1000 bytes
+#   make bench PARTS=regions    DELAY=40 ms each way, RATE=100 a second, DURATION=10 s, SIZE=1000 bytes
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh

@@ -3,10 +3,9 @@
 #
 # What grows with keys, shards, nodes and values, and what overload, checkpoints and time do to a
 # cluster on this machine.
-#   make bench-scale            short, some thirteen minutes
-#   BENCH=full make bench-scale larger and longer: an hour
-#   make bench-scale WRITE=1    writes docs/reference/benchmarks.md as well
-# PARTS (size memory shards nodes cores values beside overload checkpoint sustained) chooses; the last one is
+#   make bench PARTS=scale      short, some thirteen minutes
+#   BENCH=full make bench PARTS=scale  larger and longer: an hour
+# The steps are size, memory, shards, nodes, cores, values, beside, overload, checkpoint and sustained; the last one is
 # run when SUSTAINED, its seconds, is given. KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 # IDLE, AFTER and CHECKPOINT are the seconds of those phases, and MEMORY sets --memory.
@@ -567,4 +566,3 @@ for part in size memory shards nodes cores values beside overload checkpoint sus
     "part_$part"
 done
 say "CPU steal time: $(bench_stolen "$times") %."
-[ "${1:-}" != --write ] || bench_page 'make bench-scale'

@@ -3,9 +3,9 @@
 #
 # One node with more data than its memory limit: writes, a restart after kill -9, a compaction under
 # writes, and the join of a second node. Run it at two sizes to see what grows faster than the data.
-#   make bench-size     MB=2000 of values of SIZE=1000 bytes, LIMIT=1024 MiB for each node,
+#   make bench PARTS=size  MB=2000 of values of SIZE=1000 bytes, LIMIT=1024 MiB for each node,
 #                       OPERATIONS=200000, RATE=1000 writes per second during compaction and join,
-#                       PARTS='overwrite insert absent restart compact join'
+#                       steps: overwrite, insert, absent, restart, compact, join
 #
 # It needs free disk space of up to four times the data, and permission to create memory cgroups inside
 # its own. Pages read are those of the nodes alone, so other users of the disk do not distort them.

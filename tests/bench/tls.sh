@@ -3,8 +3,8 @@
 #
 # What TLS costs. Reads and writes of two clusters take turns, one with TLS everywhere and one without;
 # then reads at a fixed rate, without and with 10,000 handshakes within 30 seconds beside them.
-#   make bench-tls              ROUNDS=5, DURATION=5 seconds each, SHAPE=64x16, SIZE=100, KEYS=100000,
-#                               PARTS='read write handshakes'
+#   make bench PARTS=tls        ROUNDS=5, DURATION=5 seconds each, SHAPE=64x16, SIZE=100, KEYS=100000,
+#                               steps: read, write, handshakes
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Reads, writes and disk space with more data than memory, beside fio, and beside Kvrocks if that is on the PATH.
-#   make bench-uncached   NODES=1, LIMIT=192 MiB for each, DURATION=5 seconds for each of WORKS='read hot b a write'
+#   make bench PARTS=uncached  NODES=1, LIMIT=192 MiB for each, DURATION=5 seconds for each of WORKS='read hot b a write'
 #   SETS='KEYS:BYTES ...' random values of that size; KEYS:json takes apt's package index as JSON documents
 #   BASE=DIR              also measures the older quorate-node in DIR
 #   WORKS=space           measures only disk space and the cost of compactions, without a memory limit or fio;
@@ -14,6 +14,8 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
+
+WORKS=${WORKS:-${PARTS:-}}
 
 nodes=${NODES:-1} limit=${LIMIT:-192} duration=${DURATION:-5} own_bin=$bench_bin fio_rate=''
 memory=$((limit / 3)) # for a server's own buffers; the rest is page cache

@@ -37,6 +37,22 @@ printf 'a\n<!-- made: x -->\nold\n<!-- end: x -->\nb\n' >"$TMPDIR/table"
 echo new | awk -v name=y -f tests/bench/page.awk - "$TMPDIR/table" >/dev/null &&
     fail 'a page without the part is written all the same'
 
+# Two runs are merged. The ratios are 1/2, 3/4 and 4/1 again, and one round has no checkpoint.
+mkdir "$TMPDIR/peers"
+printf '#\tValkey 9\tetcd 3\tsettings\n' | tee "$TMPDIR/peers/a" >"$TMPDIR/peers/b"
+for line in 'a 1 2 1' 'a 3 4 2' 'b 4 1 0'; do
+    read -r run ours theirs checkpoints <<<"$line"
+    printf '16\t%s put\t1\t%s000\t1\t2000\t3\t9\t3\t2\t%s\n' \
+        quorate "$ours" "$checkpoints" valkey "$theirs" 5 >>"$TMPDIR/peers/$run"
+done
+row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/a,/b} | tail -n 1)
+[ "$row" = '| Durable writes, pipelined | Valkey | 0.75 (0.50–4.00) | 3.0 / 2.0 | 2.0 / 2.0 | 9.0 / 9.0 | 0 |' ] ||
+    fail "summary.py: $row"
+rm -r "$TMPDIR/peers"
+
+[[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: balance '* ]] ||
+    fail 'an unknown part is not refused before the others run'
+
 # By their number: while a disk that others keep busy stalls, a short time may have no operation at all.
 BENCH=full PARTS=rates NODES=3 MODES=sync SIZES=100 SHAPES=4x1 DISTRIBUTIONS=uniform ROUNDS=1 \
     WORKS='get1 put2 d' OPERATIONS=400 SETTLE=0 KEYS=500 tests/bench/nodes.sh >"$TMPDIR/out" 2>&1 ||
