@@ -12,6 +12,9 @@
 // previous process wrote with the same value while the request was in flight. That time ends
 // early enough to exclude every write that follows the report. In case the coordinator's clock was
 // set back, the dots of this node's later writes are excluded too.
+//
+// In a plain bucket, a replica applies a new expiry by replacing the put with a copy. A later write
+// can miss that copy in the same way, so each requested copy joins the list as a put of its own.
 #include "node/core/kv/abandoned.h"
 
 #include "node/core/kv/api.h"
@@ -52,6 +55,7 @@ struct abandoned {
     uint64_t since_ms, until_stamp; // when the request was in flight
     struct dot later; // the first dot that this process gave to a later write of the key
     struct fate fate;
+    struct dot original; // of a copy: the version that it replaces, whose stamp is `until_stamp`
     // The rest is not stored, except for the names in the key.
     struct key key;
     uint64_t number;   // the order of the reports
@@ -66,7 +70,8 @@ struct abandoned {
     {                                                                                              \
         &(put)->op, &(put)->coordinator, &(put)->dot.actor, &(put)->dot.counter,                   \
             &(put)->value_hash, &(put)->since_ms, &(put)->until_stamp, &(put)->fate.stamp,         \
-            &(put)->fate.deadline_ms, &(put)->later.actor, &(put)->later.counter, NULL             \
+            &(put)->fate.deadline_ms, &(put)->later.actor, &(put)->later.counter,                  \
+            &(put)->original.actor, &(put)->original.counter, NULL                                 \
     }
 
 struct abandoned_list {
@@ -113,7 +118,7 @@ static void list_append(struct node *node, const struct abandoned *fields)
     *put = *fields;
     put->key.bucket.data = memcpy(put->names, bucket.data, bucket.size);
     put->key.key.data = memcpy(put->names + bucket.size, name.data, name.size);
-    put->number = ++list->added;
+    put->number = fields->number ? fields->number : ++list->added;
     put->known_us = put->dot.counter ? node->now_us : 0;
     *filter_at(list, &put->key) += 1;
     list->puts[list->count++] = put;
@@ -402,14 +407,21 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
 
 // ---- applying a fate ----------------------------------------------------------------------------
 
+static bool stamp_fits(const struct abandoned *put, const struct version *version)
+{
+    if (put->original.counter)
+        return version->stamp == put->until_stamp && dot_compare(version->dot, put->original) != 0;
+    return version->stamp <= put->until_stamp &&
+           (version->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms;
+}
+
 static const struct version *version_find(const struct abandoned *put, const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
         const struct version *at = &object->versions[i];
 
         if (put->dot.counter ? !dot_compare(at->dot, put->dot)
-                             : may_have_dot(put, at->dot) && at->stamp <= put->until_stamp &&
-                                   (at->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
+                             : may_have_dot(put, at->dot) && stamp_fits(put, at) &&
                                    hash_64(at->value) == put->value_hash)
             return at;
     }
@@ -429,21 +441,64 @@ static bool is_being_replaced(const struct abandoned_list *list, const struct ab
     return false;
 }
 
-// A client of another node may have changed the expiry again, also without seeing the put.
-static struct fate fate_latest(const struct abandoned *put, const struct object *object,
-                               const struct version *own)
+static bool is_listed(const struct abandoned_list *list, const struct key *key,
+                      struct version version)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct abandoned *put = list->puts[i];
+
+        if (put->key.low == key->low && put->key.high == key->high &&
+            version_find(put, &(struct object){.versions = &version, .count = 1}))
+            return true;
+    }
+    return false;
+}
+
+// A client of another node may have changed the expiry again, also without seeing the put. In a
+// plain bucket, that replaces the older value which has the fate's deadline.
+static struct fate fate_latest(const struct abandoned_list *list, const struct abandoned *put,
+                               const struct object *object, const struct version *own)
 {
     struct fate fate = put->fate;
 
     for (uint32_t i = 0; put->fate.deadline_ms != FATE_DELETED && i < object->count; i++) {
         const struct version *at = &object->versions[i];
+        bool is_older = !bucket_is_typed(put->key.bucket) && at->stamp < own->stamp &&
+                        !is_listed(list, &put->key, *at);
 
-        if (!bucket_is_typed(put->key.bucket) && at->stamp < own->stamp)
+        if (is_older && at->expires_ms == put->fate.deadline_ms)
+            return put->fate;
+        if (is_older)
             fate.deadline_ms = at->expires_ms;
         else if (at->stamp > fate.stamp && renewal_read_deadline(at, &fate.deadline_ms))
             fate.stamp = at->stamp;
     }
     return fate;
+}
+
+// A copy takes the put's `number`, so that writes in flight apply to both. It may evict the put.
+static void fate_send(struct node *node, const struct key *key, const struct version *own,
+                      struct fate fate, uint64_t number)
+{
+    uint64_t to = first_owner(node, key->shard, RANKS_ALL);
+    struct retraction change = {.dot = own->dot, .fate = fate};
+
+    if (to && fate_makes_copy(key, fate)) {
+        change.op = node->next_op++;
+        change.life =
+            to == node->settings.self.id ? store_life(node->store) : peer_find(node, to)->life;
+        list_append(node, &(struct abandoned){.op = change.op,
+                                              .coordinator = to,
+                                              .dot.actor = change.life,
+                                              .value_hash = hash_64(own->value),
+                                              .since_ms = node->wall_ms,
+                                              .until_stamp = own->stamp,
+                                              .original = own->dot,
+                                              .key = *key,
+                                              .number = number});
+        list_save(node);
+    }
+    retract_send(node, to, key, change);
 }
 
 // A put whose expiry is right stays in the list, because the next write may miss it again.
@@ -473,12 +528,11 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
         list_drop(list, at);
         return;
     }
-    fate = fate_latest(put, merged, own);
+    fate = fate_latest(list, put, merged, own);
     list->has_changed |= !put->dot.counter;
     put->dot = own->dot;
     if (fate_is_due(&put->key, merged, own, fate)) {
-        retract_send(node, first_owner(node, poll->key.shard, RANKS_ALL), &put->key, own->dot,
-                     fate);
+        fate_send(node, &poll->key, own, fate, put->number);
     } else {
         put->fate = (struct fate){0};
         list->has_changed = true;
@@ -493,7 +547,8 @@ static void fate_pursue(struct node *node, struct abandoned *put)
 
     key.shard = key_shard(&key, node->topology->shards);
     if (put->dot.counter && put->fate.deadline_ms == FATE_DELETED)
-        retract_send(node, put->coordinator, &key, put->dot, put->fate);
+        retract_send(node, put->coordinator, &key,
+                     (struct retraction){.dot = put->dot, .fate = put->fate});
     read.is_local = !put->has_arrived && cluster_has_regions(node) && owners_local(node, key.shard);
     get_start_internal(node, &key, read, &put->read);
 }

@@ -198,7 +198,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
 {
     struct forward *forward;
 
-    if (origin->kind == ORIGIN_PEER) {
+    if (origin->peer) { // even after a cancellation: that peer asks only this node for a put's dot
         const struct peer *peer = peer_find(node, origin->peer);
 
         if (peer && peer->view.epoch < node->topology->epoch && node->topology->epoch > 1)

@@ -118,6 +118,51 @@ static void test_cancelled_requests_release(void **state)
     ask_ok(world, owner(world, 1), removal);
 }
 
+// The second owner forwards a put, which waits for the lock of command 7, and then cancels all its
+// requests, as it does on a new link. Returns the put's ticket.
+static uint64_t put_and_cancel(struct world *world)
+{
+    struct host *first = world_node(world, owner(world, 0));
+    struct request put = typed_put("k", "", "old");
+    uint64_t ticket;
+
+    put.w = 1;
+    ask_ok(world, owner(world, 1), typed_put("k", "", "first"));
+    ask_ok(world, owner(world, 0), locked(typed_request(METHOD_GET, "k", ""), 7, false));
+    ticket = world_request(world, owner(world, 1), &put);
+    world_run(world, MOMENT_US);
+    host_event(first->sim, first,
+               &(struct event){.kind = EVENT_MESSAGE,
+                               .from = host_member(first->sim, owner(world, 1))->id,
+                               .message = &(struct message){.kind = MESSAGE_CANCEL}});
+    return ticket;
+}
+
+static void test_cancelled_put_follows_a_later_delete(void **state)
+{
+    struct world *world = *state;
+    uint64_t ticket = put_and_cancel(world);
+
+    world_cut(world, owner(world, 0), owner(world, 1), true);
+    world_cut(world, owner(world, 0), owner(world, 2), true);
+    assert_true(err_outcome_unknown(world_wait(world, ticket).err));
+    ask_ok(world, owner(world, 1), typed_request(METHOD_DELETE, "k", ""));
+    world_heal(world);
+    world_run(world, 10000000);
+    assert_false(ask_ok(world, owner(world, 0), typed_request(METHOD_GET, "k", ""))->kv.found);
+}
+
+static void test_cancelled_put_is_not_forwarded_again(void **state)
+{
+    struct world *world = *state;
+    uint64_t ticket = put_and_cancel(world);
+    uint64_t forwards = world_sent(world, MESSAGE_FORWARD);
+
+    node_drain(host_node(world_node(world, 0)->sim, owner(world, 0)));
+    assert_true(err_outcome_unknown(world_wait(world, ticket).err));
+    assert_int_equal(world_sent(world, MESSAGE_FORWARD), forwards);
+}
+
 // Links return one after another, and the first owner would drop its reply.
 static void test_owner_without_a_link_back_is_passed_over(void **state)
 {
@@ -693,6 +738,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_waiters_do_not_keep_the_holder_out, begin, end),
         cmocka_unit_test_setup_teardown(test_cancelled_requests_release, begin, end),
+        cmocka_unit_test_setup_teardown(test_cancelled_put_follows_a_later_delete, begin, end),
+        cmocka_unit_test_setup_teardown(test_cancelled_put_is_not_forwarded_again, begin, end),
         cmocka_unit_test_setup_teardown(test_owner_without_a_link_back_is_passed_over, begin, end),
         cmocka_unit_test_setup_teardown(test_crash_of_holder_releases, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_set_lasts_while_any_key_is_used, begin, end),
