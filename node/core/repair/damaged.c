@@ -10,7 +10,6 @@
 // Once a second the window is emptied, so that stuck keys do not block the others.
 #include "node/core/repair/damaged.h"
 
-#include "node/core/conditional/api.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/broken.h"
 #include "node/core/repair/inquiry.h"
@@ -42,14 +41,32 @@ static struct damaged *damaged_find(struct repair *repair, struct slice tree_key
     return NULL;
 }
 
+static bool name_in_proposals(struct node *node, const struct key *hashed, struct key *out)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, hashed->shard, &position);
+    struct written written;
+
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        const struct open_write *at = &acceptor->opens[i];
+
+        if (at->low == hashed->low &&
+            !written_decode(arena_copy(&node->arena, at->bytes), &node->arena, &written) &&
+            !key_locate(node, written.bucket, written.key, out) && out->high == hashed->high)
+            return true;
+    }
+    return false;
+}
+
 // No replica may be left to supply the name, but corruption usually spares it.
 static bool name_recover(struct node *node, const uint8_t *tree_key, struct key *out)
 {
     struct key names = store_unknown_names(node->store, tree_key);
     struct key hashed = key_locate_tree(node, tree_key);
 
-    return key_is_named(&names) && key_locate(node, names.bucket, names.key, out) == 0 &&
-           out->low == hashed.low && out->high == hashed.high;
+    return (key_is_named(&names) && key_locate(node, names.bucket, names.key, out) == 0 &&
+            out->low == hashed.low && out->high == hashed.high) ||
+           name_in_proposals(node, &hashed, out);
 }
 
 static void name_ask(struct node *node, const struct damaged *damaged)
@@ -236,7 +253,7 @@ void damaged_asked(struct node *node, uint64_t from, const struct message *messa
     struct message answer = {.kind = MESSAGE_NAMED, .name.tree_key = message->name.tree_key};
     struct store_item item;
     struct store_view view;
-    struct key key;
+    struct key key, proposed;
 
     if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
@@ -250,6 +267,10 @@ void damaged_asked(struct node *node, uint64_t from, const struct message *messa
     answer.err = store_read(node->store, &key, &node->arena, &view); // damaged here as well?
     if (!answer.err)
         answer.err = name_find(node, &key, message->name.tree_key.data, &item);
+    if (answer.err && name_in_proposals(node, &key, &proposed)) {
+        item = (struct store_item){.bucket = proposed.bucket, .key = proposed.key};
+        answer.err = 0;
+    }
     if (answer.err == ERR_NOT_FOUND) {
         answer.name.seen = clock_in(&node->arena);
         clock_copy(&answer.name.seen, store_clock(node->store, key.shard));
@@ -289,7 +310,7 @@ static bool owners_have_answered(const struct node *node, const struct damaged *
 }
 
 // Whether all other owners lack the key or have a corrupt record too, and no other member can have
-// its writes. For a key with a readable name, rebuild.c asks the members and the local acceptor.
+// its writes. For a key with a readable name, rebuild.c asks the members and their acceptors.
 static bool nothing_is_final(struct node *node, const struct damaged *damaged,
                              const struct clock *seen)
 {
@@ -298,10 +319,9 @@ static bool nothing_is_final(struct node *node, const struct damaged *damaged,
     struct key key;
 
     if (!owners_have_answered(node, damaged) ||
-        rebuild_claims_since(node, shard, damaged->asked_us))
+        rebuild_claims_since(node, shard, damaged->asked_us) ||
+        name_recover(node, damaged->tree_key, &key))
         return false;
-    if (name_recover(node, damaged->tree_key, &key))
-        return damaged->nothing && !leftover_is_open(node, shard) && rebuild_is_last(node, shard);
     if (!damaged->nothing && !rebuild_is_awaited(node, shard))
         return false;
     clock_copy(&known, seen);
@@ -357,13 +377,17 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
     struct damaged *damaged;
     struct key key;
 
-    if (repair_ready(node) && message->op && message->name.tree_key.size == TREE_KEY_SIZE)
-        inquiry_answered(node, from, message);
-    if (!repair_ready(node) || message->op ||
-        !(damaged = damaged_find(node->repair, message->name.tree_key)))
+    if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
-    key = key_locate_tree(node, damaged->tree_key);
-    if (store_read(node->store, &key, &node->arena, &view) != ERR_DAMAGED)
+    if (message->op) {
+        inquiry_answered(node, from, message);
+        return;
+    }
+    // An inquiry also brings names that were not asked for. Reading a hidden key marks it corrupt.
+    damaged = damaged_find(node->repair, message->name.tree_key);
+    key = key_locate_tree(node, message->name.tree_key.data);
+    if ((message->err && !damaged) ||
+        store_read(node->store, &key, &node->arena, &view) != ERR_DAMAGED)
         return; // it has been rebuilt meanwhile
     if (message->err == ERR_DAMAGED)
         corruption_warn(node, from, &key, damaged->tree_key);
@@ -373,6 +397,6 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
     if (message->err || key_locate(node, message->name.bucket, message->name.key, &key))
         return;
     key_tree(&key, tree_key);
-    if (memcmp(tree_key, damaged->tree_key, TREE_KEY_SIZE) == 0)
+    if (memcmp(tree_key, message->name.tree_key.data, TREE_KEY_SIZE) == 0)
         rebuild_start(node, &key);
 }

@@ -87,13 +87,41 @@ static void round_send(struct node *node, uint32_t shard, struct inquiry *inquir
     }
 }
 
+// An open proposal is a copy of its write, so its dots are added to `out`. The inquirer is sent the
+// key's name, with which it can rebuild a hidden record.
+static void proposals_report(struct node *node, uint32_t shard, uint64_t to, struct clock *out)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+    struct written written;
+    struct key key;
+
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        uint8_t *hash = arena_alloc(&node->arena, TREE_KEY_SIZE);
+        struct message named = {.kind = MESSAGE_NAMED,
+                                .name.tree_key = slice_of(hash, TREE_KEY_SIZE)};
+
+        if (written_decode(acceptor->opens[i].bytes, &node->arena, &written) ||
+            key_locate(node, written.bucket, written.key, &key))
+            continue;
+        clock_join(out, &written.delta.dots);
+        key_tree(&key, hash);
+        named.name.bucket = arena_copy(&node->arena, key.bucket);
+        named.name.key = arena_copy(&node->arena, key.key);
+        node_send(node, to, &named);
+    }
+}
+
 static struct inquiry *inquiry_new(struct node *node, uint32_t shard)
 {
     struct inquiry *inquiry = memory_new(sizeof *inquiry + members_count(node) * sizeof(bool));
+    struct clock proposed = clock_in(&node->arena);
 
     inquiry_free(node, shard);
     table_set(&node->repair->inquiries, shard, inquiry);
     clock_copy(&inquiry->dots, store_clock(node->store, shard));
+    proposals_report(node, shard, node->settings.self.id, &proposed);
+    clock_subtract(&inquiry->dots, &proposed);
     inquiry->epoch = node->topology->epoch;
     inquiry->begun_us = node->now_us;
     inquiry->until_us = node->now_us + 2 * (uint64_t)AGAIN_US_MAX; // outlasts a caller's backoff
@@ -128,19 +156,6 @@ bool inquiry_join(struct node *node, uint32_t shard, struct clock *out)
     return true;
 }
 
-// A conditional write that was only accepted here can still be applied.
-static void open_writes_join(struct node *node, uint32_t shard, struct clock *out)
-{
-    uint64_t position;
-    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
-    struct written written;
-
-    for (uint32_t i = 0; i < acceptor->count; i++) {
-        if (written_decode(acceptor->opens[i].bytes, &node->arena, &written) == 0)
-            clock_join(out, &written.delta.dots);
-    }
-}
-
 void inquiry_asked(struct node *node, uint64_t from, const struct message *message)
 {
     uint32_t shard = key_locate_tree(node, message->name.tree_key.data).shard;
@@ -152,7 +167,7 @@ void inquiry_asked(struct node *node, uint64_t from, const struct message *messa
 
     clock_copy(&answer.name.seen, store_clock(node->store, shard));
     fill_clocks_join(node, shard, &answer.name.seen);
-    open_writes_join(node, shard, &answer.name.seen);
+    proposals_report(node, shard, from, &answer.name.seen);
     node_send(node, from, &answer);
 }
 

@@ -12,8 +12,9 @@
 // when sync has spread it, or when those who are away are back; when all are there, have been for a
 // while, and none can tell more, it is lost with the damaged record, and an alarm says so.
 //
-// No wait is needed if every member has answered. The owners are then asked a second time, because
-// a fallback node may have handed a write over and erased it between their answers and its own.
+// No wait is needed if every member has answered. Two more rounds precede any loss. The first
+// collects open Paxos proposals, which may hold the write. The second reads the owners again,
+// because a proposal or a hinted write is erased once the owners have it.
 //
 // A key that no complete replica can read stays corrupt, so that reads and dumps keep reporting it.
 // It is declared lost only if a client deletes it, or if it blocks a transfer of its shard.
@@ -50,10 +51,14 @@
 enum { REBUILDS_MAX = 256, REBUILD_TIMEOUT_MS = 2000, WARN_US = 60000000 };
 enum { QUICK_US = 500000, WINDOW_BYTES = PULLS_PLAIN * PAGE_BYTES, LOST_NAMES_MAX = 100 };
 
+enum rebuild_round { ROUND_READ, ROUND_PROPOSALS, ROUND_REREAD };
+
 struct rebuild {
     struct poll poll;
-    struct buffer claims; // what this replica claimed to have seen, encoded
-    bool is_second_round;
+    struct buffer claims;    // what this replica claimed to have seen, encoded
+    struct buffer proposals; // that are open for the key at any acceptor, each after its size
+    uint32_t acceptors;      // the ranks that have yet to report theirs
+    enum rebuild_round round;
     bool is_for_delete;
 };
 
@@ -362,22 +367,37 @@ static bool answers_cover(struct node *node, const struct rebuild *rebuild,
     return claims_covered(node, rebuild, out_merged);
 }
 
-// Adds the key's open proposals that only this replica has applied, and returns whether there are
-// any. They are decided, and a later term cannot store them again because the clock has their dots.
-static bool proposals_merge(struct node *node, const struct key *key, struct object *merged)
+static void proposals_keep(struct node *node, struct rebuild *rebuild,
+                           const struct acceptor *acceptor)
 {
-    uint64_t position;
-    const struct acceptor *acceptor = store_acceptor(node->store, key->shard, &position);
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        struct slice bytes = acceptor->opens[i].bytes;
+
+        if (acceptor->opens[i].low != rebuild->poll.key.low)
+            continue;
+        buffer_add_varint(&rebuild->proposals, bytes.size);
+        buffer_add_slice(&rebuild->proposals, bytes);
+        op_account(node, &rebuild->poll.op, bytes.size);
+    }
+}
+
+// Adds the proposals that only this replica has applied, and returns whether there are any. They
+// are decided, and a later term cannot store them again because the clock has their dots.
+static bool proposals_merge(struct node *node, const struct rebuild *rebuild, struct object *merged)
+{
+    struct reader reader = reader_of(buffer_slice(&rebuild->proposals));
+    const struct key *key = &rebuild->poll.key;
+    struct clock claims = clock_in(&node->arena);
     struct written written;
     const struct delta *delta = &written.delta;
     bool has_merged = false;
 
-    for (uint32_t i = 0; i < acceptor->count; i++) {
-        if (acceptor->opens[i].low != key->low ||
-            written_decode(acceptor->opens[i].bytes, &node->arena, &written) ||
+    rebuild_claims(node, key->shard, &claims);
+    while (reader_left(&reader)) {
+        if (written_decode(reader_slice(&reader, reader_varint(&reader)), &node->arena, &written) ||
             !slice_equal(written.bucket, key->bucket) || !slice_equal(written.key, key->key) ||
-            !clock_covers(store_clock(node->store, key->shard), &delta->dots) ||
-            clock_covers(&merged->rest, &delta->dots))
+            !clock_overlaps(&claims, &delta->dots) || clock_covers(&merged->rest, &delta->dots) ||
+            store_dots_exclude(node->store, key, &delta->dots))
             continue;
         answer_merge_into(node, merged,
                           &(struct object){delta->versions, delta->count, delta->context});
@@ -386,17 +406,19 @@ static bool proposals_merge(struct node *node, const struct key *key, struct obj
     return has_merged;
 }
 
+static bool is_given(const struct answer *answer)
+{
+    return answer->state == ANSWER_OK ||
+           (answer->state == ANSWER_FAILED && answer->err == ERR_DAMAGED);
+}
+
 static uint32_t answers_given(const struct node *node, const struct poll *poll, uint32_t count)
 {
     uint32_t given = 0;
 
-    for (uint32_t rank = 0; rank < count; rank++) {
-        const struct answer *answer = &poll->answers[rank];
-        bool damaged = answer->state == ANSWER_FAILED && answer->err == ERR_DAMAGED;
-
-        given += (answer->state == ANSWER_OK || damaged) &&
-                 answer->node != node->settings.self.id && !member_is_lost(node, answer->node);
-    }
+    for (const struct answer *at = poll->answers; at < poll->answers + count; at++)
+        given +=
+            is_given(at) && at->node != node->settings.self.id && !member_is_lost(node, at->node);
     return given;
 }
 
@@ -509,35 +531,28 @@ static bool inquiry_covers(struct node *node, const struct key *key, const struc
 
 // All other owners have reported what they hold, some perhaps that it is damaged there too; and so
 // have all who could stand in, or nobody does.
-static bool damage_is_final(struct node *node, const struct rebuild *rebuild, struct object *merged)
+static bool damage_is_final(struct node *node, const struct rebuild *rebuild,
+                            const struct object *merged)
 {
     const struct poll *poll = &rebuild->poll;
-    bool is_final = rebuild->is_second_round;
 
-    if (!all_members_answered(node, rebuild))
-        is_final =
-            all_owners_answered(node, poll) &&
-            (complete_one_answered(node, poll) || may_discard(node, rebuild)) &&
-            (rebuild_is_last(node, poll->key.shard) || inquiry_covers(node, &poll->key, merged));
-    if (!is_final || rebuild_claims_since(node, poll->key.shard, poll->op.started_us))
+    if (rebuild_claims_since(node, poll->key.shard, poll->op.started_us))
         return false;
-    if (!complete_one_answered(node, poll) || !proposals_merge(node, &poll->key, merged) ||
-        !claims_covered(node, rebuild, merged))
-        rebuild_lost(node, &poll->key);
-    return true;
+    if (all_members_answered(node, rebuild))
+        return rebuild->round == ROUND_REREAD || !write_is_in_flight(node, &poll->key);
+    return all_owners_answered(node, poll) &&
+           (complete_one_answered(node, poll) || may_discard(node, rebuild)) &&
+           (rebuild_is_last(node, poll->key.shard) || inquiry_covers(node, &poll->key, merged));
 }
 
-static bool second_round_begin(struct node *node, struct rebuild *rebuild)
+static void reread_begin(struct node *node, struct rebuild *rebuild)
 {
     struct poll *poll = &rebuild->poll;
 
-    if (rebuild->is_second_round || !all_members_answered(node, rebuild) ||
-        write_is_in_flight(node, &poll->key))
-        return false;
-    rebuild->is_second_round = true;
+    rebuild->round = ROUND_REREAD;
     poll->op.round += 1;
     for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
-        if (poll->answers[rank].state != ANSWER_OK && poll->answers[rank].err != ERR_DAMAGED)
+        if (!is_given(&poll->answers[rank]))
             continue;
         quorum_forget(&poll->quorum, rank);
         poll->quorum.failed &= ~(1U << rank);
@@ -546,7 +561,52 @@ static bool second_round_begin(struct node *node, struct rebuild *rebuild)
     rebuild_ask(node, poll);
     op_expire_at(node, &poll->op,
                  node->now_us + (some_are_waiting(poll) ? REBUILD_TIMEOUT_MS * UINT64_C(1000) : 1));
-    return true;
+}
+
+// A LEAD without a term only reads the acceptor. A former owner may still have one.
+static void proposals_ask(struct node *node, struct rebuild *rebuild)
+{
+    struct poll *poll = &rebuild->poll;
+    struct lead lead = {.shard = shard_name(node, poll->key.shard), .generation = poll->generation};
+    struct message message = {.kind = MESSAGE_LEAD, .op = op_asking(&poll->op)};
+    uint64_t position;
+
+    rebuild->round = ROUND_PROPOSALS;
+    proposals_keep(node, rebuild, store_acceptor(node->store, poll->key.shard, &position));
+    node->scratch.size = 0;
+    lead_encode(&lead, &node->scratch);
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        struct answer *answer = &poll->answers[rank];
+
+        if (answer->state == ANSWER_WAITING)
+            answer_fail(poll, rank, ERR_TIMEOUT);
+        if (!is_given(answer) ||
+            (node_reachable(node, answer->node) && !peer_has(node, answer->node, FEATURE_LEADER)))
+            continue;
+        rebuild->acceptors |= 1U << rank;
+        answer->asked_us = node->now_us;
+        node_send(node, answer->node, &message);
+    }
+    op_expire_at(node, &poll->op, node->now_us + REBUILD_TIMEOUT_MS * UINT64_C(1000));
+    if (!rebuild->acceptors)
+        reread_begin(node, rebuild);
+}
+
+static void proposals_answered(struct node *node, struct rebuild *rebuild, uint64_t from,
+                               const struct message *message)
+{
+    struct reader reader = reader_of(message->payload);
+    int rank = poll_rank(&rebuild->poll, from);
+    struct acceptor acceptor;
+
+    if (rank < 0 || !(rebuild->acceptors >> rank & 1) || message->err ||
+        acceptor_decode(&reader, &node->arena, &acceptor))
+        return;
+    proposals_keep(node, rebuild, &acceptor);
+    rebuild->acceptors &= ~(1U << rank);
+    if (!rebuild->acceptors)
+        reread_begin(node, rebuild);
 }
 
 static void rebuild_failed(struct node *node, struct op *op)
@@ -563,16 +623,20 @@ static void rebuild_failed(struct node *node, struct op *op)
         poll_end(node, poll);
         return;
     }
-    if (answers_cover(node, rebuild, &merged) || damage_is_final(node, rebuild, &merged)) {
+    if (answers_cover(node, rebuild, &merged)) {
         rebuild_finish(node, poll, &merged);
-        return;
+    } else if (rebuild->round == ROUND_PROPOSALS || !damage_is_final(node, rebuild, &merged)) {
+        parked_wake(node, poll->op.id, ERR_DAMAGED,
+                    "this key is corrupt on this node, and the replicas that answered may lack "
+                    "some of its writes: try again when the other replicas are back");
+        poll_end(node, poll);
+    } else if (rebuild->round == ROUND_READ) {
+        proposals_ask(node, rebuild);
+    } else {
+        if (!proposals_merge(node, rebuild, &merged) || !claims_covered(node, rebuild, &merged))
+            rebuild_lost(node, &poll->key);
+        rebuild_finish(node, poll, &merged);
     }
-    if (second_round_begin(node, rebuild))
-        return;
-    parked_wake(node, poll->op.id, ERR_DAMAGED,
-                "this key is corrupt on this node, and the replicas that answered may lack some of "
-                "its writes: try again when the other replicas are back");
-    poll_end(node, poll);
 }
 
 // A large key may need longer than the timeout to cross a slow link.
@@ -582,7 +646,10 @@ static void rebuild_timed_out(struct node *node, struct op *op)
     const uint64_t timeout_us = REBUILD_TIMEOUT_MS * UINT64_C(1000);
 
     for (const struct answer *at = poll->answers; at < poll->answers + poll->answer_count; at++) {
-        if (at->state == ANSWER_WAITING && peer_is_sending(node, at->node, timeout_us) &&
+        bool is_awaited = at->state == ANSWER_WAITING ||
+                          ((struct rebuild *)op)->acceptors >> (at - poll->answers) & 1;
+
+        if (is_awaited && peer_is_sending(node, at->node, timeout_us) &&
             !answer_is_lost(node, at->node, at->asked_us + timeout_us)) {
             op_expire_at(node, op, node->now_us + AGAIN_US_MIN);
             return;
@@ -600,22 +667,24 @@ static void rebuild_renewed(struct node *node, struct op *op)
 // Waits for everybody asked, not only for enough: more answers make a better copy.
 static void rebuild_settle(struct node *node, struct op *op)
 {
-    if (!some_are_waiting((struct poll *)op))
+    if (!some_are_waiting((struct poll *)op) && !((struct rebuild *)op)->acceptors)
         rebuild_failed(node, op);
 }
 
 static void rebuild_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
 {
-    if (answer_take(node, (struct poll *)op, from, message))
+    if (message->kind == MESSAGE_LED)
+        proposals_answered(node, (struct rebuild *)op, from, message);
+    else if (answer_take(node, (struct poll *)op, from, message))
         rebuild_settle(node, op);
 }
 
 static const struct op_form rebuild_form = {
     .kind = OP_REBUILD,
     .size = sizeof(struct rebuild),
-    .buffers = {offsetof(struct rebuild, claims)},
-    .answers = {MESSAGE_OBJECT},
+    .buffers = {offsetof(struct rebuild, claims), offsetof(struct rebuild, proposals)},
+    .answers = {MESSAGE_OBJECT, MESSAGE_LED},
     .answered = rebuild_answered,
     .peer_gone = poll_peer_gone,
     .settle = rebuild_settle,
