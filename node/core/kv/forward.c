@@ -176,6 +176,20 @@ static void forward_nobody(struct node *node, struct forward *forward)
         forward_refuse(node, &origin, &request, key.shard);
 }
 
+// Whether the owners that are left to ask may be unable to reply. A substitute that has just been
+// deposed refuses only for a moment, so it is better to start again.
+static bool rest_is_avoided(const struct node *node, const struct forward *forward)
+{
+    const struct poll *poll = &forward->poll;
+
+    for (const struct answer *at = poll->answers; at < poll->answers + poll->answer_count; at++) {
+        if (at->state == ANSWER_UNASKED && at->node != node->settings.self.id &&
+            node_reachable(node, at->node) && !peer_is_avoided(node, at->node))
+            return false;
+    }
+    return true;
+}
+
 // The next owner, which is this node where its turn to lead has come.
 static bool forward_further(struct node *node, struct forward *forward)
 {
@@ -286,6 +300,11 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         return;
     if (message->reply->err == ERR_NOT_SERVING && peer_phase_of(node, from) == PEER_STOPPING) {
         forward_restart(node, forward);
+        return;
+    }
+    if (message->reply->err == ERR_NOT_SERVING && request_is_led(&forward->request) &&
+        may_wait(node, forward) && rest_is_avoided(node, forward)) {
+        forward_nobody(node, forward);
         return;
     }
     if (refusal_is_of_node(message->reply->err) && forward_further(node, forward))
