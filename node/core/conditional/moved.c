@@ -4,6 +4,7 @@
 #include "node/core/conditional/round.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
@@ -15,12 +16,15 @@ enum {
     RETURN_US = 5000000    // covers the requests that were forwarded before an owner was back
 };
 
+// A partition may have broken the link, or may only have silenced it.
 static bool first_has_returned(const struct node *node, uint32_t shard)
 {
-    uint64_t first = first_owner(node, shard, UINT32_MAX);
+    const struct peer *first = peer_find(node, first_owner(node, shard, UINT32_MAX));
 
-    return first && first != node->settings.self.id && node_serves(node, shard) &&
-           !leader_is_self(node, shard) && node->now_us < life_since_us(node, first) + RETURN_US;
+    return first && node_serves(node, shard) && !leader_is_self(node, shard) &&
+           (node->now_us < life_since_us(node, first->id) + RETURN_US ||
+            node->now_us < first->changed_us + RETURN_US ||
+            node->now_us < first->returned_us + RETURN_US);
 }
 
 bool moved_back(const struct node *node, uint32_t shard)

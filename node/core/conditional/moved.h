@@ -22,7 +22,7 @@ void moved_begin(struct node *node, struct batch *batch);
 bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
                     const struct message *message);
 
-// Whether this node has yielded the shard, and its first owner has just restarted. Forwarded
+// Whether this node has yielded the shard, and its first owner has just returned. Forwarded
 // requests then go there too. Otherwise the two could keep deposing each other.
 bool moved_back(const struct node *node, uint32_t shard);
 

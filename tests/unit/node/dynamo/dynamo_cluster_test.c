@@ -5,6 +5,7 @@
 #include "node/data/group.h"
 #include "sim/dynamo/servers.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -503,7 +504,7 @@ static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
 }
 
 // The first owner returns while its substitute still has a forwarded write, so both want to lead.
-static void a_substitute_gives_way_to_a_restarted_leader(void **state)
+static void leader_returns(void **state, bool is_partition)
 {
     for (uint32_t i = 0; i < 24; i++) {
         struct call *puts[6];
@@ -511,10 +512,17 @@ static void a_substitute_gives_way_to_a_restarted_leader(void **state)
         cluster_begin(3, 1, false, 300000);
         succeed(other, "PutItem", PUT("a"));
         succeed(third, "PutItem", PUT("a"));
-        host_stop(sim, leader, HOST_KILLED);
-        pass(SECOND);
+        for (uint32_t node = 0; node < 3 && is_partition; node++) {
+            net_cut(sim, leader, node, node != leader);
+            net_cut(sim, node, leader, node != leader);
+        }
+        if (!is_partition)
+            host_stop(sim, leader, HOST_KILLED);
+        pass(is_partition ? 8 * SECOND : SECOND);
         for (uint32_t k = 0; k < 6; k++) {
-            if (k == i % 3)
+            if (k == i % 3 && is_partition)
+                net_heal(sim);
+            else if (k == i % 3)
                 host_start(sim, leader);
             puts[k] = begin(k % 2 ? other : third, "PutItem", PUT("a"));
             pass((2 + i / 3) * SECOND / 20);
@@ -524,6 +532,16 @@ static void a_substitute_gives_way_to_a_restarted_leader(void **state)
         if (i < 23)
             cluster_end(state);
     }
+}
+
+static void a_substitute_gives_way_to_a_restarted_leader(void **state)
+{
+    leader_returns(state, false);
+}
+
+static void a_substitute_gives_way_after_a_partition(void **state)
+{
+    leader_returns(state, true);
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, cluster_end)
@@ -542,6 +560,7 @@ int main(void)
                                        TEST(an_unknown_outcome_is_retried_only_if_that_is_harmless),
                                        TEST(a_transaction_that_waits_meets_its_deadline),
                                        TEST(a_substitute_gives_way_to_a_restarted_leader),
+                                       TEST(a_substitute_gives_way_after_a_partition),
                                        TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
