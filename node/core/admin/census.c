@@ -196,7 +196,7 @@ static uint32_t shard_read(struct node *node, struct census *census, uint32_t sh
     uint32_t work = 1;
 
     arena_reset(&census->page);
-    if (store_scan(node->store, &scan, &census->page, &page) || page.broken)
+    if (store_scan(node->store, &scan, &census->page, &page) || page.broken || page.has_corrupt)
         census->running.totals.is_estimate = true;
     for (uint32_t i = 0; i < page.count; i++) {
         const struct object *object = &page.items[i].object;

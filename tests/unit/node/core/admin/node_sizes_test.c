@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sizes of buckets: exact on a healthy cluster, and marked as estimates otherwise.
 #include "base/err.h"
+#include "node/store/engine.h"
+#include "node/store/tree/tree_memory.h"
 #include "tests/lib/typed.h"
 
 #include <setjmp.h>
@@ -84,6 +86,23 @@ static void a_missing_member_makes_an_estimate(void **state)
     world_free(world);
 }
 
+static void a_corrupt_record_makes_an_estimate(void **state)
+{
+    struct world *world = world_of(1, 1);
+    struct host *host = world_node(world, 0);
+    struct slice key;
+    size_t offset;
+
+    (void)state;
+    fill(world, "b", 0, 10);
+    store_checkpoint(host->turn.store);
+    world_run(world, 1000000);
+    assert_true(tree_memory_pick(host->tree, TREE_OBJECTS, 0, &key, &offset));
+    assert_true(tree_memory_flip(host->tree, TREE_OBJECTS, key, offset));
+    assert_true(ask(world, 0, (struct request){0})->sizes.is_estimate);
+    world_free(world);
+}
+
 static void a_hash_is_one_group_and_expired_keys_do_not_count(void **state)
 {
     static const char *const records[][2] = {{"h", "ha"}, {"h", "hb"}, {"h", "hc"}, {"brief", ""}};
@@ -149,6 +168,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_node_reports_the_whole_cluster),
         cmocka_unit_test(a_missing_member_makes_an_estimate),
+        cmocka_unit_test(a_corrupt_record_makes_an_estimate),
         cmocka_unit_test(a_hash_is_one_group_and_expired_keys_do_not_count),
         cmocka_unit_test(a_large_node_counts_in_the_background),
         cmocka_unit_test(many_buckets_come_in_pages),
