@@ -148,7 +148,7 @@ int command_bucket_list(struct cli *cli)
     }
     if (!code && is_estimate)
         complain("bucket list: these are estimates, and small buckets may be missing: a node is "
-                 "down or still counting (see --wait)");
+                 "down, has corrupt records or is still counting (see --wait)");
     quorate_result_free(last);
     quorate_close(client);
     return code;
