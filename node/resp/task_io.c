@@ -120,7 +120,7 @@ void say_failure(struct task *task, int err, struct slice why)
         task->fault = err;
         say_error(task,
                   "ERR INCOMPLETE '%s' may have been applied in part, because one of its steps "
-                  "failed (%s); read the keys, or repeat the command",
+                  "failed (%s); check the keys before you repeat it",
                   task->command->name, err_code(err));
         return;
     }

@@ -45,6 +45,7 @@ struct atomic {
     uint32_t conflicts;
     uint32_t commit_rank;
     struct atomic *ranked; // the one whose commit_rank is the index of this one
+    bool awaits_target;    // its value was renamed to a key that has no commit_rank yet
     bool is_watched;
     bool run_stores;
     uint64_t waits_since_ms; // for a long run; 0: it has not waited
@@ -379,8 +380,53 @@ static void renewal_promote(struct atomic *first)
     }
 }
 
-// Keys are committed in the order of their first writes, so a value that the run has moved reaches
-// its new key before it leaves the old one. Keys that were only read come first (PHASE_GONE).
+// Returns the other key whose stored value the run has renamed to this one, or NULL.
+static struct atomic *source_of(const struct atomic *target)
+{
+    const struct draft *origin = target->draft.origin;
+
+    if (!origin || origin == &target->draft)
+        return NULL;
+    return &target->first[key_list_find(target->job.list, origin->key)];
+}
+
+static void rank_assign(struct atomic *atomic, uint32_t rank)
+{
+    atomic->commit_rank = rank;
+    atomic->first[rank].ranked = atomic;
+}
+
+// A renamed value must reach its new key before it leaves the old one, or a fault would lose it.
+// Keys that exchange their values have no such order, and come last.
+static void sources_postpone(struct atomic *first)
+{
+    uint32_t rank = 0;
+
+    for (const struct atomic *atomic = first; atomic < first->end; atomic++) {
+        struct atomic *source = source_of(atomic);
+
+        if (source)
+            source->awaits_target = true;
+    }
+    for (uint32_t at = 0; first + at < first->end; at++) {
+        struct atomic *next = first[at].ranked;
+
+        while (next && !next->awaits_target && next->commit_rank <= at) {
+            rank_assign(next, rank++);
+            next = source_of(next);
+            if (next)
+                next->awaits_target = false;
+        }
+    }
+    for (struct atomic *atomic = first; atomic < first->end; atomic++) {
+        if (atomic->awaits_target)
+            rank_assign(atomic, rank++);
+        atomic->awaits_target = false;
+    }
+}
+
+// Keys are committed in the order of their first writes. Keys that were only read come first
+// (PHASE_GONE).
 static void commit_all(struct task *task)
 {
     struct atomic *first = task->state;
@@ -391,13 +437,13 @@ static void commit_all(struct task *task)
     for (struct atomic *atomic = first; atomic < first->end; atomic++) {
         const struct draft *draft = &atomic->draft;
 
-        atomic->commit_rank =
-            draft->write_rank ? count - first->draft.written + draft->write_rank - 1 : unwritten++;
-        first[atomic->commit_rank].ranked = atomic;
+        rank_assign(atomic, draft->write_rank ? count - first->draft.written + draft->write_rank - 1
+                                              : unwritten++);
         for (const struct draft_record *record = draft->first; record && count > 1;
              record = record->next)
             first->run_stores |= record->is.bytes.size && (record->is_replaced || record->is_added);
     }
+    sources_postpone(first);
     commit_next(task, 0);
 }
 

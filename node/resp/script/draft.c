@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "node/data/hash.h"
+#include "node/resp/rename.h"
 
 enum { SLOTS_MIN = 16, COMMAND_STEPS = 50, REQUEST_STEPS = 20, ITEM_STEPS = 10 };
 enum { REPLY_SIZE_MAX = 64 << 20 };
@@ -436,6 +437,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     draft->budget = budget;
     draft->stamp = STAMP_FIRST;
     draft->write_rank = draft->written = 0;
+    draft->origin = draft;
     draft->is_void = false;
     draft->spans.wanted_items = draft->misses = draft->wants_count = 0;
     draft->refused = (struct slice){0};
@@ -521,6 +523,21 @@ bool draft_accepts(const struct command *command)
            strcmp(command->name, "quorate") != 0;
 }
 
+// Follows a RENAME or RENAMENX that has just succeeded.
+static void rename_follow(struct draft *first, const struct slice *args)
+{
+    struct slice reply = buffer_slice(&first->output);
+    struct draft *source, *origin;
+
+    if (first->list.count < 2 || command_for(&first->all.args)->start != rename_start ||
+        !(slice_is(reply, "+OK\r\n") || slice_is(reply, ":1\r\n")))
+        return;
+    source = first->drafts[key_list_find(first->list, args[1])];
+    origin = source->origin;
+    source->origin = NULL;
+    first->drafts[key_list_find(first->list, args[2])]->origin = origin;
+}
+
 struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t count)
 {
     struct session *session = &draft->session;
@@ -530,6 +547,7 @@ struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t c
     while (session->is_due)
         session_work(session);
     check(session_is_idle(session));
+    rename_follow(draft, args);
     (void)budget_spend(draft->budget,
                        COMMAND_STEPS + count + draft->output.size / BUDGET_STEP_BYTES);
     return buffer_slice(&draft->output);

@@ -82,7 +82,8 @@ struct draft {
     struct sessions all;
     struct session session;
     struct buffer output, items;
-    uint32_t write_rank; // among the run's drafts, from 1, by their first writes; 0: it has none
+    uint32_t write_rank;  // among the run's drafts, from 1, by their first writes; 0: it has none
+    struct draft *origin; // whose stored value it has after the run's renames; NULL: none
     // Of the first draft.
     struct key_list list;  // empty if the run's first command names its key
     struct draft **drafts; // by that list

@@ -270,6 +270,54 @@ static void test_string_between_condition_and_listing(void **state)
     typed_store_done(&store);
 }
 
+// Whichever write of a script fails, the values x and y that it renames are still under some key.
+static void test_script_renames_a_key_that_it_has_written(void **state)
+{
+    static const char *const rows[][2] = {
+        {"r('expire', a, 99) r('rename', a, c)", "$-1\r\n$1\r\ny\r\n$1\r\nx\r\n$-1\r\n"},
+        {"r('rename', a, c) r('renamenx', c, d)", "$-1\r\n$1\r\ny\r\n$-1\r\n$1\r\nx\r\n"},
+        {"r('rename', a, d) r('rename', b, c) r('rename', d, b) r('set', a, 'z')",
+         "$1\r\nz\r\n$1\r\nx\r\n$1\r\ny\r\n$-1\r\n"}};
+    char command[256];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct text values;
+        bool failed = true;
+
+        snprintf(command, sizeof command,
+                 "EVAL \"local r, a, b, c, d = redis.call, unpack(KEYS) %s\" "
+                 "4 {t}a {t}b {t}c {t}d\r\n",
+                 rows[i][0]);
+        for (uint32_t n = 1; failed; n++) {
+            struct typed_store store;
+
+            begin(&store);
+            typed_store_say(&store, "MSET {t}a x {t}b y\r\n");
+            failed = run(&store, command, n, ERR_UNAVAILABLE);
+            typed_store_say(&store, "");
+            values = say(&store, "GET {t}a\r\nGET {t}b\r\nGET {t}c\r\nGET {t}d\r\n");
+            assert_true(strchr(values.bytes, 'x') && strchr(values.bytes, 'y'));
+            typed_store_done(&store);
+        }
+        assert_string_equal(values.bytes, rows[i][1]);
+    }
+}
+
+static void test_script_swaps_keys(void **state)
+{
+    struct typed_store store;
+
+    (void)state;
+    begin(&store);
+    typed_store_say(&store, "MSET {t}a x {t}b y\r\n"
+                            "EVAL \"local r, a, b, c = redis.call, unpack(KEYS) r('rename', a, c) "
+                            "r('rename', b, a) r('rename', c, b)\" 3 {t}a {t}b {t}c\r\n");
+    assert_string_equal(say(&store, "MGET {t}a {t}b {t}c\r\n").bytes,
+                        "*3\r\n$1\r\ny\r\n$1\r\nx\r\n$-1\r\n");
+    typed_store_done(&store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +330,8 @@ int main(void)
         cmocka_unit_test(test_refusal_is_no_failed_condition),
         cmocka_unit_test(test_hash_between_read_and_write),
         cmocka_unit_test(test_string_between_condition_and_listing),
+        cmocka_unit_test(test_script_renames_a_key_that_it_has_written),
+        cmocka_unit_test(test_script_swaps_keys),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
