@@ -13,8 +13,9 @@
 // early enough to exclude every write that follows the report. In case the coordinator's clock was
 // set back, the dots of this node's later writes are excluded too.
 //
-// In a plain bucket, a replica applies a new expiry by replacing the put with a copy. A later write
-// can miss that copy in the same way, so each requested copy joins the list as a put of its own.
+// A value in a plain bucket cannot get a new expiry and keep its dot, and a copy would escape a
+// delete that has seen only the put. Such a put stays in the list, and is deleted at the deadline.
+// Deleting it sooner could lose an acknowledged write that it has replaced.
 #include "node/core/kv/abandoned.h"
 
 #include "node/core/kv/api.h"
@@ -32,6 +33,7 @@
 #include "node/core/shard/reports.h"
 #include "node/core/time/api.h"
 #include "node/data/era.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/hash.h"
 
@@ -40,10 +42,11 @@
 enum {
     ABANDONED_MAX = 1024,
     FILTER_SIZE = 16 * ABANDONED_MAX,
-    STEPS_MAX = 128,    // questions and reads in one upkeep
-    RETRY_US = 1000000, // between two of them for one put
-    HOLD_MS = 500,      // the longest that a reply waits for the list to be durable
-    SKEW_MS = 1000      // by which the coordinator's clock may be behind
+    STEPS_MAX = 128,     // questions and reads in one upkeep
+    RETRY_US = 1000000,  // between two of them for one put
+    WAIT_MS_MAX = 60000, // the same, while the put waits for its deadline
+    HOLD_MS = 500,       // the longest that a reply waits for the list to be durable
+    SKEW_MS = 1000       // by which the coordinator's clock may be behind
 };
 
 static const char abandoned_meta[] = "abandoned";
@@ -55,7 +58,6 @@ struct abandoned {
     uint64_t since_ms, until_stamp; // when the request was in flight
     struct dot later; // the first dot that this process gave to a later write of the key
     struct fate fate;
-    struct dot original; // of a copy: the version that it replaces, whose stamp is `until_stamp`
     // The rest is not stored, except for the names in the key.
     struct key key;
     uint64_t number;   // the order of the reports
@@ -63,6 +65,7 @@ struct abandoned {
     uint64_t due_us;
     uint64_t read;    // the latest read since the fate was set
     bool has_arrived; // in this region; until then, the reads do not cross the WAN
+    bool is_waiting;  // to be deleted at its fate's deadline
     uint8_t names[];
 };
 
@@ -70,8 +73,7 @@ struct abandoned {
     {                                                                                              \
         &(put)->op, &(put)->coordinator, &(put)->dot.actor, &(put)->dot.counter,                   \
             &(put)->value_hash, &(put)->since_ms, &(put)->until_stamp, &(put)->fate.stamp,         \
-            &(put)->fate.deadline_ms, &(put)->later.actor, &(put)->later.counter,                  \
-            &(put)->original.actor, &(put)->original.counter, NULL                                 \
+            &(put)->fate.deadline_ms, &(put)->later.actor, &(put)->later.counter, NULL             \
     }
 
 struct abandoned_list {
@@ -101,7 +103,7 @@ static void list_drop(struct abandoned_list *list, uint32_t at)
     list->has_changed = true;
 }
 
-// A full list forgets the oldest put that has no fate, if there is one.
+// A full list forgets the oldest put that has no fate or only waits, if there is one.
 static void list_append(struct node *node, const struct abandoned *fields)
 {
     struct slice bucket = fields->key.bucket, name = fields->key.key;
@@ -111,14 +113,15 @@ static void list_append(struct node *node, const struct abandoned *fields)
 
     if (!list)
         list = node->kv->abandoned = memory_new(sizeof *list);
-    while (oldest < list->count && list->puts[oldest]->fate.stamp)
+    while (oldest < list->count && list->puts[oldest]->fate.stamp &&
+           !list->puts[oldest]->is_waiting)
         oldest += 1;
     if (list->count == ABANDONED_MAX)
         list_drop(list, oldest % ABANDONED_MAX);
     *put = *fields;
     put->key.bucket.data = memcpy(put->names, bucket.data, bucket.size);
     put->key.key.data = memcpy(put->names + bucket.size, name.data, name.size);
-    put->number = fields->number ? fields->number : ++list->added;
+    put->number = ++list->added;
     put->known_us = put->dot.counter ? node->now_us : 0;
     *filter_at(list, &put->key) += 1;
     list->puts[list->count++] = put;
@@ -364,6 +367,7 @@ static bool watched_reply(struct node *node, const struct origin *origin, const 
             continue;
         put->fate = (struct fate){watch->stamp, watch->effect.deadline_ms};
         put->read = put->due_us = 0;
+        put->is_waiting = false;
         list->has_changed = has_changed = true;
     }
     op_end(node, &watch->op);
@@ -407,21 +411,14 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
 
 // ---- applying a fate ----------------------------------------------------------------------------
 
-static bool stamp_fits(const struct abandoned *put, const struct version *version)
-{
-    if (put->original.counter)
-        return version->stamp == put->until_stamp && dot_compare(version->dot, put->original) != 0;
-    return version->stamp <= put->until_stamp &&
-           (version->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms;
-}
-
 static const struct version *version_find(const struct abandoned *put, const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
         const struct version *at = &object->versions[i];
 
         if (put->dot.counter ? !dot_compare(at->dot, put->dot)
-                             : may_have_dot(put, at->dot) && stamp_fits(put, at) &&
+                             : may_have_dot(put, at->dot) && at->stamp <= put->until_stamp &&
+                                   (at->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
                                    hash_64(at->value) == put->value_hash)
             return at;
     }
@@ -441,64 +438,82 @@ static bool is_being_replaced(const struct abandoned_list *list, const struct ab
     return false;
 }
 
-static bool is_listed(const struct abandoned_list *list, const struct key *key,
-                      struct version version)
-{
-    for (uint32_t i = 0; i < list->count; i++) {
-        const struct abandoned *put = list->puts[i];
-
-        if (put->key.low == key->low && put->key.high == key->high &&
-            version_find(put, &(struct object){.versions = &version, .count = 1}))
-            return true;
-    }
-    return false;
-}
-
-// A client of another node may have changed the expiry again, also without seeing the put. In a
-// plain bucket, that replaces the older value which has the fate's deadline.
-static struct fate fate_latest(const struct abandoned_list *list, const struct abandoned *put,
-                               const struct object *object, const struct version *own)
+// A client of another node may have changed the expiry again, also without seeing the put.
+static struct fate fate_latest(const struct abandoned *put, const struct object *object)
 {
     struct fate fate = put->fate;
 
     for (uint32_t i = 0; put->fate.deadline_ms != FATE_DELETED && i < object->count; i++) {
         const struct version *at = &object->versions[i];
-        bool is_older = !bucket_is_typed(put->key.bucket) && at->stamp < own->stamp &&
-                        !is_listed(list, &put->key, *at);
 
-        if (is_older && at->expires_ms == put->fate.deadline_ms)
-            return put->fate;
-        if (is_older)
-            fate.deadline_ms = at->expires_ms;
-        else if (at->stamp > fate.stamp && renewal_read_deadline(at, &fate.deadline_ms))
+        if (at->stamp > fate.stamp && renewal_read_deadline(at, &fate.deadline_ms))
             fate.stamp = at->stamp;
     }
     return fate;
 }
 
-// A copy takes the put's `number`, so that writes in flight apply to both. It may evict the put.
-static void fate_send(struct node *node, const struct key *key, const struct version *own,
-                      struct fate fate, uint64_t number)
+static bool has_plain_expiry(const struct abandoned *put)
 {
-    uint64_t to = first_owner(node, key->shard, RANKS_ALL);
-    struct retraction change = {.dot = own->dot, .fate = fate};
+    return put->fate.stamp && put->fate.deadline_ms != FATE_DELETED &&
+           !bucket_is_typed(put->key.bucket);
+}
 
-    if (to && fate_makes_copy(key, fate)) {
-        change.op = node->next_op++;
-        change.life =
-            to == node->settings.self.id ? store_life(node->store) : peer_find(node, to)->life;
-        list_append(node, &(struct abandoned){.op = change.op,
-                                              .coordinator = to,
-                                              .dot.actor = change.life,
-                                              .value_hash = hash_64(own->value),
-                                              .since_ms = node->wall_ms,
-                                              .until_stamp = own->stamp,
-                                              .original = own->dot,
-                                              .key = *key,
-                                              .number = number});
-        list_save(node);
+static bool is_overdue(const struct node *node, const struct abandoned *put)
+{
+    return has_plain_expiry(put) && !deadline_outlasts(put->fate.deadline_ms, node->expiry_ms);
+}
+
+static bool has_value_before(const struct node *node, const struct object *object, uint64_t stamp)
+{
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *at = &object->versions[i];
+
+        if (at->stamp < stamp && deadline_outlasts(at->expires_ms, node->expiry_ms))
+            return true;
     }
-    retract_send(node, to, key, change);
+    return false;
+}
+
+// Only the dot distinguishes the put from a copy by a still later expire. That copy would have
+// replaced the value which has the fate's deadline.
+static bool may_be_copy(const struct abandoned *put, const struct object *object)
+{
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (object->versions[i].expires_ms == put->fate.deadline_ms)
+            return false;
+    }
+    return !put->dot.counter;
+}
+
+// The reads become rarer with the distance from the deadline, both before and after it.
+static void deadline_await(const struct node *node, struct abandoned *put)
+{
+    uint64_t now_ms = node->expiry_ms, deadline_ms = put->fate.deadline_ms;
+    uint64_t wait_ms = deadline_ms > now_ms ? deadline_ms - now_ms : now_ms - deadline_ms;
+
+    put->is_waiting = true;
+    if (now_ms)
+        put->due_us = node->now_us + 1000 * (wait_ms < WAIT_MS_MAX ? wait_ms : WAIT_MS_MAX);
+}
+
+// Turns the fate into a delete once the key has expired. A client of another node may have renewed
+// the older value, which the delete must not uncover. `own` is NULL if the put has not arrived.
+static void plain_expiry_step(struct node *node, struct abandoned *put, const struct object *object,
+                              const struct version *own)
+{
+    uint64_t deadline_ms = put->fate.deadline_ms;
+    uint64_t stamp = own ? own->stamp : put->fate.stamp;
+    bool outlasts = own && deadline_ms && deadline_outlasts(own->expires_ms, deadline_ms);
+
+    if (own && (!outlasts || may_be_copy(put, object))) {
+        put->fate = (struct fate){0};
+        node->kv->abandoned->has_changed = true;
+    } else if (is_overdue(node, put) && !has_value_before(node, object, stamp)) {
+        put->fate.deadline_ms = FATE_DELETED;
+        node->kv->abandoned->has_changed = true;
+    } else if (own) {
+        deadline_await(node, put);
+    }
 }
 
 // A put whose expiry is right stays in the list, because the next write may miss it again.
@@ -522,17 +537,25 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
     own = version_find(put, merged);
     is_gone = !own && put->dot.counter && clock_contains(&merged->rest, put->dot);
     put->has_arrived = own || is_gone;
-    if (!put->has_arrived || quorum_count(&poll->quorum) <= poll->owner_count / 2)
+    if (quorum_count(&poll->quorum) <= poll->owner_count / 2 || (own && !put->known_us))
         return;
     if (is_gone) {
         list_drop(list, at);
         return;
     }
-    fate = fate_latest(list, put, merged, own);
+    put->is_waiting = false;
+    if (has_plain_expiry(put))
+        plain_expiry_step(node, put, merged, own);
+    if (!own || !put->fate.stamp)
+        return;
     list->has_changed |= !put->dot.counter;
     put->dot = own->dot;
+    if (put->is_waiting)
+        return;
+    fate = fate_latest(put, merged);
     if (fate_is_due(&put->key, merged, own, fate)) {
-        fate_send(node, &poll->key, own, fate, put->number);
+        retract_send(node, first_owner(node, poll->key.shard, RANKS_ALL), &put->key, own->dot,
+                     fate);
     } else {
         put->fate = (struct fate){0};
         list->has_changed = true;
@@ -547,9 +570,9 @@ static void fate_pursue(struct node *node, struct abandoned *put)
 
     key.shard = key_shard(&key, node->topology->shards);
     if (put->dot.counter && put->fate.deadline_ms == FATE_DELETED)
-        retract_send(node, put->coordinator, &key,
-                     (struct retraction){.dot = put->dot, .fate = put->fate});
-    read.is_local = !put->has_arrived && cluster_has_regions(node) && owners_local(node, key.shard);
+        retract_send(node, put->coordinator, &key, put->dot, put->fate);
+    read.is_local = !put->has_arrived && !is_overdue(node, put) && cluster_has_regions(node) &&
+                    owners_local(node, key.shard);
     get_start_internal(node, &key, read, &put->read);
 }
 
@@ -591,7 +614,8 @@ static bool has_settled(struct node *node, struct abandoned *put)
 {
     if (!put->known_us)
         return false;
-    if (owners_reachable(node, key_shard(&put->key, node->topology->shards)) < replicas_count(node))
+    if (put->is_waiting ||
+        owners_reachable(node, key_shard(&put->key, node->topology->shards)) < replicas_count(node))
         put->known_us = node->now_us;
     if (node->now_us - put->known_us < node->settings.repair_cool_down_us)
         return false;
@@ -603,18 +627,20 @@ static bool has_settled(struct node *node, struct abandoned *put)
 static bool put_step(struct node *node, struct abandoned *put)
 {
     uint64_t id = put->coordinator;
+    bool asks, reads;
 
     if (!put->known_us && (!member_is(node, id) || member_is_dead(node, id)))
         put->known_us = node->now_us;
-    if (node->now_us < put->due_us ||
-        (put->known_us ? !put->fate.stamp || op_find(node, put->read)
-                       : !node_reachable(node, id) || peer_is_stuck(node, id)))
+    asks = !put->known_us && node_reachable(node, id) && !peer_is_stuck(node, id);
+    reads =
+        put->fate.stamp && (put->known_us || is_overdue(node, put)) && !op_find(node, put->read);
+    if (node->now_us < put->due_us || !(asks || reads))
         return false;
     put->due_us = node->now_us + RETRY_US;
-    if (put->known_us)
-        fate_pursue(node, put);
-    else
+    if (asks)
         retract_ask_dot(node, id, put->op, put->dot.actor, put->since_ms);
+    if (reads)
+        fate_pursue(node, put);
     return true;
 }
 

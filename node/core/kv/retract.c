@@ -3,7 +3,7 @@
 // replica changes exactly that version by a write of its own. Both can be repeated.
 //
 //     question   op; u64 life, u64 since          answer   u64 actor, u64 counter; empty: forgotten
-//     change     op 0; u64 each: actor, counter, stamp, deadline, op, life; u8 size, bucket, key
+//     change     op 0; u64 each: actor, counter, stamp, deadline; u8 size, bucket, key
 #include "node/core/kv/retract.h"
 
 #include "node/core/kv/state.h"
@@ -38,30 +38,16 @@ static void scratch_send(struct node *node, uint64_t to, enum message_kind kind,
 
 // ---- the dot of a put ---------------------------------------------------------------------------
 
-static void made_add(struct node *node, uint64_t op, struct dot dot)
+void retract_note_made(struct node *node, const struct op *op, struct dot dot)
 {
     struct made_ring *ring = node->kv->made;
 
+    if (!op->origin.peer) // which stays set if that peer has cancelled the request
+        return;
     if (!ring)
         ring = node->kv->made = memory_new(sizeof *ring);
-    ring->items[ring->count++ % MADE_MAX] = (struct made){op, dot, node->wall_ms};
-}
-
-static const struct made *made_find(const struct made_ring *ring, uint64_t op)
-{
-    for (uint64_t age = 1; ring && age <= MADE_MAX && age <= ring->count; age++) {
-        const struct made *made = &ring->items[(ring->count - age) % MADE_MAX];
-
-        if (made->op == op)
-            return made;
-    }
-    return NULL;
-}
-
-void retract_note_made(struct node *node, const struct op *op, struct dot dot)
-{
-    if (op->origin.peer) // even if that peer has cancelled the request
-        made_add(node, op_id_of(op->origin.id), dot);
+    ring->items[ring->count++ % MADE_MAX] =
+        (struct made){op_id_of(op->origin.id), dot, node->wall_ms};
 }
 
 void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life, uint64_t since_ms)
@@ -72,19 +58,19 @@ void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life,
     scratch_send(node, to, MESSAGE_RETRACT, op);
 }
 
-// The lease has ended, so a put that has not been made by now never will be. Its dot is 0. A copy
-// has no lease, so the answer is recorded, which keeps a late request from making it.
+// The lease has ended, so a put that has not been made by now never will be. Its dot is 0.
 static void dot_tell(struct node *node, uint64_t to, uint64_t op, struct reader *question)
 {
     const struct made_ring *ring = node->kv->made;
     uint64_t life = reader_u64(question), since_ms = reader_u64(question);
     bool remembers = life == store_life(node->store) &&
                      (!ring || ring->items[ring->count % MADE_MAX].at_ms < since_ms);
-    const struct made *made = made_find(ring, op);
-    struct dot dot = made ? made->dot : (struct dot){0};
+    struct dot dot = {0};
 
-    if (!made)
-        made_add(node, op, dot);
+    for (uint32_t i = 0; ring && i < MADE_MAX && i < ring->count; i++) {
+        if (ring->items[i].op == op)
+            dot = ring->items[i].dot;
+    }
     node->scratch.size = 0;
     if (dot.counter || remembers) {
         buffer_add_u64(&node->scratch, dot.actor);
@@ -113,42 +99,27 @@ bool fate_is_due(const struct key *key, const struct object *object, const struc
     return true;
 }
 
-// As in expire.c, a Redis record gets a renewal, and any other value is replaced by a copy.
+// Only a Redis record can get a new expiry and keep its dot.
 static int fate_apply(struct node *node, const struct key *key, const struct object *stored,
-                      const struct version *put, struct retraction change)
+                      const struct version *put, struct fate fate)
 {
     struct clock replaced = clock_in(&node->arena);
-    struct fate fate = change.fate;
-    struct version copy = *put;
-    int err;
 
-    if (fate.deadline_ms != FATE_DELETED && !fate_makes_copy(key, fate)) {
-        struct version renewal = renewal_of(&node->arena, put, fate.stamp, fate.deadline_ms);
-
-        return minted_replace(node, key, stored, &replaced, &renewal);
-    }
+    if (fate.deadline_ms != FATE_DELETED && bucket_is_typed(key->bucket))
+        return minted_replace(node, key, stored, &replaced,
+                              renewal_of(&node->arena, put, fate.stamp, fate.deadline_ms));
     clock_add(&replaced, put->dot);
-    if (fate.deadline_ms == FATE_DELETED)
-        return minted_delete(node, key, &replaced);
-    if (change.life != store_life(node->store) || made_find(node->kv->made, change.op))
-        return ERR_STALE;
-    copy.expires_ms = fate.deadline_ms;
-    copy.value = arena_copy(&node->arena, put->value);
-    err = minted_replace(node, key, stored, &replaced, &copy);
-    if (!err)
-        made_add(node, change.op, copy.dot);
-    return err;
+    return fate.deadline_ms == FATE_DELETED ? minted_delete(node, key, &replaced) : ERR_INVALID;
 }
 
-void retract_send(struct node *node, uint64_t to, const struct key *key, struct retraction change)
+void retract_send(struct node *node, uint64_t to, const struct key *key, struct dot dot,
+                  struct fate fate)
 {
     node->scratch.size = 0;
-    buffer_add_u64(&node->scratch, change.dot.actor);
-    buffer_add_u64(&node->scratch, change.dot.counter);
-    buffer_add_u64(&node->scratch, change.fate.stamp);
-    buffer_add_u64(&node->scratch, change.fate.deadline_ms);
-    buffer_add_u64(&node->scratch, change.op);
-    buffer_add_u64(&node->scratch, change.life);
+    buffer_add_u64(&node->scratch, dot.actor);
+    buffer_add_u64(&node->scratch, dot.counter);
+    buffer_add_u64(&node->scratch, fate.stamp);
+    buffer_add_u64(&node->scratch, fate.deadline_ms);
     buffer_add_u8(&node->scratch, (uint8_t)key->bucket.size);
     buffer_add_slice(&node->scratch, key->bucket);
     buffer_add_slice(&node->scratch, key->key);
@@ -159,8 +130,6 @@ static void change_asked(struct node *node, struct reader *reader)
 {
     uint64_t actor = reader_u64(reader), counter = reader_u64(reader), stamp = reader_u64(reader);
     struct fate fate = {stamp, reader_u64(reader)};
-    uint64_t op = reader_u64(reader);
-    struct retraction change = {{actor, counter}, fate, op, reader_u64(reader)};
     struct slice bucket = reader_slice(reader, reader_u8(reader));
     struct slice name = reader_slice(reader, reader_left(reader));
     struct store_view own;
@@ -172,8 +141,9 @@ static void change_asked(struct node *node, struct reader *reader)
     for (uint32_t i = 0; i < own.object.count; i++) {
         const struct version *put = &own.object.versions[i];
 
-        if (!dot_compare(put->dot, change.dot) && fate_is_due(&key, &own.object, put, fate)) {
-            (void)fate_apply(node, &key, &own.object, put, change); // the sender reads the result
+        if (!dot_compare(put->dot, (struct dot){actor, counter}) &&
+            fate_is_due(&key, &own.object, put, fate)) {
+            (void)fate_apply(node, &key, &own.object, put, fate); // the sender reads the result
             return;
         }
     }

@@ -23,20 +23,9 @@ void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life,
 bool fate_is_due(const struct key *key, const struct object *object, const struct version *put,
                  struct fate fate);
 
-// Whether the fate is applied by replacing the put with a copy, which has a new dot.
-static inline bool fate_makes_copy(const struct key *key, struct fate fate)
-{
-    return fate.deadline_ms != FATE_DELETED && !bucket_is_typed(key->bucket);
-}
-
-struct retraction {
-    struct dot dot;
-    struct fate fate;
-    uint64_t op, life; // of a copy: its name for retract_ask_dot, and the process that may make it
-};
-
 // Asks a replica to apply the fate if it has the version. There is no answer.
-void retract_send(struct node *node, uint64_t to, const struct key *key, struct retraction change);
+void retract_send(struct node *node, uint64_t to, const struct key *key, struct dot dot,
+                  struct fate fate);
 
 // Handles MESSAGE_RETRACT, which carries both requests.
 void retract_asked(struct node *node, uint64_t from, const struct message *message);

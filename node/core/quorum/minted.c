@@ -110,14 +110,14 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
 }
 
 int minted_replace(struct node *node, const struct key *key, const struct object *stored,
-                   const struct clock *seen, struct version *version)
+                   const struct clock *seen, struct version version)
 {
-    struct object state = {version, 1, *seen};
+    struct object state = {&version, 1, *seen};
     uint64_t actor = store_mint(node->store, key->shard).actor;
 
     store_skip(node->store, key->shard, clock_last(&state.rest, actor));
     store_skip(node->store, key->shard, clock_last(&stored->rest, actor));
-    version->dot = store_mint(node->store, key->shard);
+    version.dot = store_mint(node->store, key->shard);
     return state_write(node, key, &state, &stored->rest);
 }
 
@@ -126,7 +126,7 @@ int minted_put(struct node *node, const struct key *key, const struct object *st
 {
     struct object all = object_seen(node, key->shard, stored);
 
-    return minted_replace(node, key, stored, &all.rest, &version);
+    return minted_replace(node, key, stored, &all.rest, version);
 }
 
 int minted_delete(struct node *node, const struct key *key, const struct clock *seen)

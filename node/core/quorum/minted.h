@@ -21,9 +21,9 @@ int minted_rebuild(struct node *node, const struct key *key, const struct object
 int minted_put(struct node *node, const struct key *key, const struct object *stored,
                struct version version);
 
-// The same, but it replaces only the versions that a context has seen, and sets version->dot.
+// The same, but it replaces only the versions that a context has seen.
 int minted_replace(struct node *node, const struct key *key, const struct object *stored,
-                   const struct clock *seen, struct version *version);
+                   const struct clock *seen, struct version version);
 
 // Deletes the versions that a context has seen, with a new dot, if this replica stores any of them.
 int minted_delete(struct node *node, const struct key *key, const struct clock *seen);
