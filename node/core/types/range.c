@@ -212,15 +212,22 @@ static void side_settle(struct node *node, const struct merge *merge, struct sid
     }
 }
 
+// Replicas that are in sync send the same bytes, which add nothing to the first answer.
 static void sides_begin(struct node *node, struct merge *merge)
 {
+    struct slice first = {0};
+
     for (uint32_t rank = 0; rank < merge->poll->answer_count; rank++) {
         const struct answer *answer = &merge->poll->answers[rank];
-        struct reader reader = reader_of(arena_copy(&node->arena, buffer_slice(&answer->object)));
+        struct slice bytes = buffer_slice(&answer->object);
         struct page *page = &merge->sides[merge->count].page;
+        struct reader reader;
 
-        if (answer->state != ANSWER_OK)
+        if (answer->state != ANSWER_OK || slice_equal(bytes, first))
             continue;
+        if (merge->count == 0)
+            first = bytes;
+        reader = reader_of(arena_copy(&node->arena, bytes));
         check(page_decode(&reader, &node->arena, page) == 0);
         merge->sides[merge->count++].attached = reader;
         if (page->has_upto && (!merge->more || memcmp(page->upto, merge->upto, TREE_KEY_SIZE) < 0))

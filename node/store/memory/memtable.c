@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Point reads go through a hash table (open: only the entry sought is touched), ordered ones
-// through an array that is sorted when somebody asks: a sorted front and a tail of what came since.
+// through an array that is sorted on demand. It has three sorted runs and an unsorted tail:
 //
-//     order: | sorted ............ | newer, in order of arrival |
-//                                  ^ sorted
+//     order: | oldest run ............ | run ..... | run | tail, in order of arrival |
+//                                      ^ ends[0]   ^ [1] ^ [2]
 //
-// A scan in chunks between writes therefore sorts a few new entries and merges them in one pass,
-// and writes without scans never sort at all. A short tail is not even sorted but looked through:
-// who asks after each write (a fill) would move half the array each time.
+// An ordered read searches all four. It first merges each part that has outgrown its limit into the
+// one before it. A read after every write thus moves some dozens of entries on average, even in a
+// large table, and writes without ordered reads never sort.
 //
 // The array has no entries of erased shards: they leave it once, when their shard is erased, and no
 // walk has to pass them by.
@@ -27,7 +27,7 @@ enum {
     MEMTABLE_SLOTS_MIN = 128,
     MEMTABLE_ORDER_MIN = 256,
     MEMTABLE_RADIX_MIN = 512,
-    MEMTABLE_TAIL_MAX = 256
+    MEMTABLE_RUNS = 3
 };
 
 enum { EXPECT_BYTES = 4 * CACHE_LINE }; // of a record: the rest follows by itself
@@ -63,8 +63,7 @@ struct memtable {
     struct memtable_order *order;
     size_t count;
     size_t capacity;
-    size_t sorted;    // how many at the front of `order` are sorted
-    size_t tail_work; // entries of the tail looked at since it was last sorted
+    size_t ends[MEMTABLE_RUNS]; // of the sorted runs in `order`
     STAILQ_HEAD(, memtable_entry) rests;
 };
 
@@ -275,7 +274,7 @@ void memtable_void(struct memtable *table, const struct key_range *shard)
 {
     uint64_t first = bytes_u64_big(shard->first);
     uint64_t last = bytes_u64_big(shard->last);
-    size_t sorted = 0;
+    size_t ends[MEMTABLE_RUNS] = {0};
     size_t count = 0;
 
     for (size_t i = 0; i < table->count; i++) {
@@ -284,10 +283,10 @@ void memtable_void(struct memtable *table, const struct key_range *shard)
         if (order.front >= first && order.front <= last)
             continue;
         table->order[count++] = order;
-        if (i < table->sorted)
-            sorted = count;
+        for (int run = 0; run < MEMTABLE_RUNS; run++)
+            ends[run] += i < table->ends[run];
     }
-    table->sorted = sorted;
+    memcpy(table->ends, ends, sizeof ends);
     table->count = count;
 }
 
@@ -404,28 +403,44 @@ size_t memtable_list(const struct memtable *table, struct memtable_order *out)
     return table->count;
 }
 
-// Sorts the tail, then merges it in from the back: a copy of the tail is all the memory needed.
-static void order_settle(struct memtable *table)
+// Merges two adjacent sorted runs from the back, so that only the second needs a copy.
+static void order_merge(struct memtable_order *order, size_t first, size_t second)
 {
-    size_t tail = table->count - table->sorted;
-    size_t at = table->count;
-    size_t front = table->sorted;
     struct memtable_order *copy;
+    size_t at = first + second;
 
-    if (tail == 0)
+    if (first == 0)
         return;
-    copy = memory_grow(NULL, tail * sizeof *copy);
-    memcpy(copy, table->order + table->sorted, tail * sizeof *copy);
-    memtable_sort(copy, tail);
-    while (tail > 0) {
-        if (front > 0 && order_compare(&table->order[front - 1], &copy[tail - 1]) > 0)
-            table->order[--at] = table->order[--front];
+    copy = memory_grow(NULL, second * sizeof *copy);
+    memcpy(copy, order + first, second * sizeof *copy);
+    while (second > 0) {
+        if (first > 0 && order_compare(&order[first - 1], &copy[second - 1]) > 0)
+            order[--at] = order[--first];
         else
-            table->order[--at] = copy[--tail];
+            order[--at] = copy[--second];
     }
     free(copy);
-    table->sorted = table->count;
-    table->tail_work = 0;
+}
+
+static size_t run_begin(const struct memtable *table, int run)
+{
+    return run ? table->ends[run - 1] : 0;
+}
+
+static void order_settle(struct memtable *table)
+{
+    static const size_t after_max[MEMTABLE_RUNS] = {8192, 256, 8}; // entries after each run
+
+    for (int run = MEMTABLE_RUNS - 1; run >= 0; run--) {
+        size_t begin = run_begin(table, run), end = table->ends[run];
+
+        if (table->count - end <= after_max[run])
+            return;
+        if (run == MEMTABLE_RUNS - 1)
+            memtable_sort(table->order + end, table->count - end);
+        order_merge(table->order + begin, end - begin, table->count - end);
+        table->ends[run] = table->count;
+    }
 }
 
 // `front` is that of `from`: mostly no entry is touched.
@@ -435,44 +450,44 @@ static bool is_before(const struct memtable_order *order, uint64_t front, const 
                                  : memcmp(order->entry->tree_key, from, TREE_KEY_SIZE) < 0;
 }
 
-// The smallest of the tail that is wanted and smaller than `best` (NULL: than anything).
-static const struct memtable_order *tail_next(const struct memtable *table, const uint8_t *from,
-                                              const struct memtable_order *best)
+// Returns the first entry of a run that is not before `from`, or NULL.
+static const struct memtable_order *run_seek(const struct memtable *table, int run,
+                                             const uint8_t *from)
 {
     uint64_t front = bytes_u64_big(from);
+    size_t low = run_begin(table, run), high = table->ends[run];
 
-    for (size_t i = table->sorted; i < table->count; i++) {
-        const struct memtable_order *order = &table->order[i];
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
 
-        if (order->front >= front && (!best || order->front <= best->front) &&
-            !is_before(order, front, from) && (!best || order_compare(order, best) < 0))
-            best = order;
+        if (is_before(&table->order[middle], front, from))
+            low = middle + 1;
+        else
+            high = middle;
     }
-    return best;
+    return low < table->ends[run] ? &table->order[low] : NULL;
+}
+
+// Either may be NULL.
+static const struct memtable_order *order_least(const struct memtable_order *a,
+                                                const struct memtable_order *b)
+{
+    return !a || (b && order_compare(b, a) < 0) ? b : a;
 }
 
 struct memtable_entry *memtable_next(struct memtable *table, const struct key_range *range)
 {
     uint64_t front = bytes_u64_big(range->first);
-    const struct memtable_order *best;
-    size_t low = 0;
-    size_t high;
+    const struct memtable_order *best = NULL;
 
-    // A long scan sorts even a short tail, once looking through it has cost more than that.
-    table->tail_work += table->count - table->sorted;
-    if (table->count - table->sorted > MEMTABLE_TAIL_MAX ||
-        table->tail_work > table->count + MEMTABLE_TAIL_MAX)
-        order_settle(table);
-    high = table->sorted;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (is_before(&table->order[middle], front, range->first))
-            low = middle + 1;
-        else
-            high = middle;
+    order_settle(table);
+    for (int run = 0; run < MEMTABLE_RUNS; run++)
+        best = order_least(best, run_seek(table, run, range->first));
+    for (size_t i = table->ends[MEMTABLE_RUNS - 1]; i < table->count; i++) {
+        if (!is_before(&table->order[i], front, range->first))
+            best = order_least(best, &table->order[i]);
     }
-    best = low < table->sorted ? &table->order[low] : NULL;
-    best = tail_next(table, range->first, best);
-    return best && range_has(range, best->entry->tree_key) ? best->entry : NULL;
+    if (!best || best->front > bytes_u64_big(range->last)) // avoids a cache miss on the entry
+        return NULL;
+    return range_has(range, best->entry->tree_key) ? best->entry : NULL;
 }

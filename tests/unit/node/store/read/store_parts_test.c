@@ -462,6 +462,30 @@ static void test_memtable_walks_in_order(void **state)
     memtable_free(table);
 }
 
+// A read after each write fills every run. Erasing half of the keys then shortens all of them.
+static void test_memtable_reads_after_each_write(void **state)
+{
+    struct memtable *table = memtable_new(&pool);
+    struct key_range all = shard_range(0, 1), erased = shard_range(0, 2), from = all;
+    uint32_t kept = 0;
+
+    (void)state;
+    for (uint32_t i = 0; i < 20000; i++) {
+        struct memtable_entry *entry;
+
+        bytes_put_u64_big(from.first, rng_mix(i % 3000));
+        bytes_put_u64_big(from.first + 8, rng_mix(i));
+        entry = memtable_set(table, from.first, 0, (struct slice){0}, i);
+        assert_ptr_equal(memtable_next(table, &from), entry);
+        kept += !range_has(&erased, from.first);
+    }
+    assert_int_equal(memtable_steps(table, &all), memtable_keys(table));
+    memtable_void(table, &erased);
+    assert_int_equal(memtable_steps(table, &all), kept);
+    memtable_free(table);
+    extent_pool_drain(&pool);
+}
+
 // Entries of an erased shard cost a walk nothing, however many there are, sorted and not. One that
 // is written again is one of the others.
 static void test_memtable_walks_pass_no_void_entries(void **state)
@@ -560,6 +584,7 @@ int main(void)
         cmocka_unit_test(test_dot_log_keeps_its_budget_and_floor),
         cmocka_unit_test(test_meta_shards_and_birth_marks_last),
         cmocka_unit_test(test_memtable_walks_in_order),
+        cmocka_unit_test(test_memtable_reads_after_each_write),
         cmocka_unit_test(test_memtable_walks_pass_no_void_entries),
         cmocka_unit_test(test_sweep_is_bounded),
         cmocka_unit_test(test_slices_last_for_the_turn),
