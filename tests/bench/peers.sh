@@ -19,7 +19,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 rounds=${ROUNDS:-3} connections=${CONNECTIONS:-64} depths=${DEPTH:-1 16} size=${SIZE:-100}
 keys=${KEYS:-20000} memtable=${MEMTABLE:-8M} steps=${PARTS:-durable conditional reads}
-shared=(--connections "$connections" --value-size "$size" --keys "$keys" --warm-up 0.3)
+shared=(--connections "$connections" --value-size "$size" --keys "$keys" --warm-up 0.3 --timeout 10s)
 declare -A endpoints pids # by target
 
 for step in $steps; do

@@ -14,6 +14,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <zlib.h>
 
 // Bytes of memory that a call takes, without the items that it reads (operations/operation.c).
 enum {
@@ -150,13 +151,14 @@ void web_tables_done(struct web *web)
 
 // ---- responses ----------------------------------------------------------------------------------
 
-// SDKs show the id of a request with its error.
+// SDKs show the id of a request with its error. Older Go SDKs warn if the checksum is missing.
 static void respond(struct web_conn *conn, uint64_t id, int status, struct slice body)
 {
     struct buffer headers = {0};
     struct http_response response = {.status = status, .type = DYNAMO_CONTENT_TYPE, .body = body};
 
-    buffer_add_format(&headers, "x-amzn-RequestId: %016" PRIX64 "\r\n", id);
+    buffer_add_format(&headers, "x-amzn-RequestId: %016" PRIX64 "\r\nx-amz-crc32: %lu\r\n", id,
+                      crc32_z(0, body.data, body.size));
     response.headers = buffer_slice(&headers);
     conn->is_prepaid = true; // SDKs would repeat a write whose response is refused
     web_respond(conn, &response);

@@ -146,25 +146,26 @@ static void body_encode(const struct log_record *record, struct buffer *out)
     }
 }
 
-// The body's size stands in front of it: the body is written behind room for the longest size and
-// moved up.
+// A varint with the body's size precedes the body. The space left for it fits bodies of 16 KiB to
+// 2 MiB, so those need not be moved.
 void log_record_encode(const struct log_record *record, struct buffer *out)
 {
-    size_t start = out->size;
-    size_t body;
-    size_t size;
-    size_t gap;
+    enum { GAP = 3 };
+    size_t start = out->size + 1;
+    size_t size, width = 1;
 
     buffer_add_u8(out, (uint8_t)record->type);
-    buffer_reserve(out, 10);
-    out->size += 10;
-    body = out->size;
+    buffer_reserve(out, GAP);
+    out->size += GAP;
     body_encode(record, out);
-    size = out->size - body;
-    out->size = start + 1;
+    size = out->size - start - GAP;
+    for (size_t rest = size >> 7; rest; rest >>= 7)
+        width += 1;
+    buffer_reserve(out, VARINT_SIZE_MAX);
+    if (width != GAP)
+        memmove(out->data + start + width, out->data + start + GAP, size);
+    out->size = start;
     buffer_add_varint(out, size);
-    gap = body - out->size;
-    memmove(out->data + out->size, out->data + out->size + gap, size);
     out->size += size;
 }
 

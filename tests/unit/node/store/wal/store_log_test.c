@@ -285,6 +285,30 @@ static void test_forged_groups_are_no_groups(void **state)
     buffer_done(&group);
 }
 
+// The bodies lie on both sides of each size at which the varint gains a byte.
+static void test_records_of_each_size_width(void **state)
+{
+    static uint8_t bytes[1 << 21];
+    struct buffer out = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (uint8_t)(i % 251);
+    for (size_t limit = 1 << 7; limit <= sizeof bytes; limit <<= 7) {
+        for (size_t size = limit - 3; size < limit; size++) {
+            struct log_record record = {.type = LOG_META, .name = slice_of_text("n")}, read;
+            struct reader reader;
+
+            record.value = slice_of(bytes, size);
+            log_record_encode(&record, &out);
+            reader = reader_of(buffer_slice(&out));
+            assert_int_equal(log_record_decode(&reader, NULL, &read), 0);
+            assert_true(reader_finished(&reader) && slice_equal(read.value, record.value));
+            buffer_done(&out);
+        }
+    }
+}
+
 // A flight that straddles two segments waits at a disk that stands still. Returns how many puts
 // there were; the first `out_durable` are on the disk.
 static int straddle_make(struct kit *kit, uint32_t draw, int *out_durable)
@@ -365,6 +389,7 @@ static void test_segments_are_recycled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_records_of_each_size_width),
         cmocka_unit_test(test_flipped_byte_is_damage_or_torn_tail),
         cmocka_unit_test(test_next_segment_vouches_for_the_one_before),
         cmocka_unit_test(test_torn_group_is_cut_at_every_byte),
