@@ -6,9 +6,9 @@
 #   make bench PARTS=peers      ROUNDS=3 CONNECTIONS=64 DEPTH='1 16' SIZE=100 KEYS=20000 MEMTABLE=8M
 #                               steps: durable, conditional, reads, and on request interval
 #
-# The systems take turns, in reverse order in every second round. A round of quorate's writes has
-# enough operations to reach a checkpoint, and the report shows how many each node completed.
-# DURATION gives every round that many seconds instead.
+# The systems take turns, in reverse order in every second round. A round of quorate's writes is
+# meant to reach a checkpoint, and the report shows how many each node completed.
+# DURATION gives every round the same length. A run takes about four minutes.
 #
 # Raw results stay in build/bench/peers. The report merges all complete runs of the same sources
 # and settings, so ROUNDS=0 only repeats the report. --write puts it into the manual.
@@ -85,17 +85,17 @@ checkpoints() {
 
 # ---- rounds -------------------------------------------------------------------------------------
 
-# Prints a round: the target, work, length and options of each measurement. A length is a number of
-# seconds or operations. Neighbours are compared. etcd's client does not pipeline, nor can WAIT.
+# Prints a round: the target, work, duration and options of each measurement.
+# Neighbours are compared. etcd's client does not pipeline, nor can WAIT.
 plan() {
     if wants durable && [ "$depth" = 1 ]; then
-        echo 'etcd put 4s
-              quorate put 220000 write --w 2
+        echo 'etcd put 3s
+              quorate put 10s write --w 2
               valkey put 6s write --wait 1 --fsync'
     elif wants durable; then
-        echo 'quorate put 500000 write --w 2
+        echo 'quorate put 6s write --w 2
               valkey put 6s write --wait 1 --fsync
-              quorate.redis put 400000 write'
+              quorate.redis put 6s write'
     fi
     ! wants reads || echo 'quorate.redis get 1.5s read
                            quorate get-r1 1.5s read --r 1
@@ -103,33 +103,28 @@ plan() {
                            quorate get 1.5s read --r 2'
     [ "$depth" = 1 ] || return 0
     ! wants reads || echo 'etcd get 2s'
-    ! wants conditional || echo 'quorate txn 100000 write --conditional
-                                 etcd txn 4s
+    ! wants conditional || echo 'quorate txn 8s write --conditional
+                                 etcd txn 3s
                                  quorate txn-one-key 2s write --conditional
                                  etcd txn-one-key 2s'
-    ! wants interval || echo 'quorate_interval put 220000 write --w 2
+    ! wants interval || echo 'quorate_interval put 10s write --w 2
                               valkey_interval put 6s write --wait 1'
 }
 
-# measure TARGET WORK LENGTH OPTION...: appends a line of result.awk to the raw results, followed
+# measure TARGET WORK DURATION OPTION...: appends a line of result.awk to the raw results, followed
 # by the fewest checkpoints that a node completed.
 measure() {
-    local target=$1 work=$2 length=$3 options=("${@:4}") keys=$keys before
+    local target=$1 work=$2 seconds=${DURATION:-${3%s}} options=("${@:4}") keys=$keys before
     progress "depth $depth, round $round of $rounds: $target $work"
-    [ -z "${DURATION:-}" ] || length=${DURATION}s
     [[ $work != *-one-key ]] || keys=1
     [[ ! $target =~ valkey|redis ]] || options+=(--protocol redis)
-    case $length in
-    *s) options+=(--duration "${length%s}") ;;
-    *) options+=(--operations "$length") ;;
-    esac
     before=$(checkpoints "$target")
     if [ "$target" = etcd ]; then
         bench_take "$depth" "etcd $work" "$round" "$bench_programs/etcd_main" "${work%-one-key}" "$etcd_leader" \
-            "$connections" "$keys" "$size" "$(calc "${length%s} + 0.99" %d)" "$(joined "${etcd_pids[@]}")"
+            "$connections" "$keys" "$size" "$(calc "$seconds + 0.99" %d)" "$(joined "${etcd_pids[@]}")"
     else
         bench_run "$depth" "$target $work" "$round" "${shared[@]}" "${options[@]}" --depth "$depth" --keys "$keys" \
-            --endpoint "${endpoints[$target]}" --watch "${pids[${target%.*}]}"
+            --duration "$seconds" --endpoint "${endpoints[$target]}" --watch "${pids[${target%.*}]}"
     fi
     checkpoints "$target" | paste - <(echo "$before") | awk '{ print $1 - $2 }' | sort -n | head -n 1 |
         paste "$bench_dir/run.row" - >>"$bench_dir/raw"

@@ -41,6 +41,7 @@ has by-redis
 dynamo CreateTable '"BillingMode":"PAY_PER_REQUEST","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
     "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]'
 dynamo PutItem '"Item":{"id":{"S":"k"},"v":{"S":"by-dynamo"}}'
+has 'x-amz-crc32: 2745614147' # of {}
 dynamo GetItem '"Key":{"id":{"S":"k"}}'
 has by-dynamo
 http 'PUT /kv/web/k' by-http
