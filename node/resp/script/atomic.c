@@ -44,8 +44,9 @@ struct atomic {
     uint32_t miss_rounds;
     uint32_t conflicts;
     uint32_t commit_rank;
-    struct atomic *ranked; // the one whose commit_rank is the index of this one
-    bool awaits_target;    // its value was renamed to a key that has no commit_rank yet
+    struct atomic *ranked;           // the one whose commit_rank is the index of this one
+    uint32_t awaited_targets;        // keys without a commit_rank that receive its stored value
+    const struct atomic *renamed_to; // the key that has its stored value after the run, or NULL
     bool is_watched;
     bool run_stores;
     uint64_t waits_since_ms; // for a long run; 0: it has not waited
@@ -56,6 +57,7 @@ struct atomic {
 static void run(struct task *task);
 static void read_next(struct task *task);
 static void commit_next(struct task *task, uint32_t rank);
+static void journal_delete(struct task *task);
 
 static enum lock_mode mode_of(const struct task *task)
 {
@@ -130,6 +132,25 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     atomic->has_first_page = true;
 }
 
+static void journal_get_make(struct task *task, uint32_t part, struct request *out)
+{
+    (void)part;
+    rename_journal_request(task, METHOD_GET, ((struct atomic *)task->state)->draft.key, out);
+}
+
+static void journal_get_take(struct task *task, uint32_t part, const struct reply *reply)
+{
+    struct draft *draft = &((struct atomic *)task->state)->draft;
+
+    (void)part;
+    draft->journal = rename_journal_read(reply);
+    draft->journal.target = arena_copy(&task->arena, draft->journal.target);
+    draft->knows_journal = true;
+}
+
+static const struct round journal_round = {
+    .make = journal_get_make, .take = journal_get_take, .end = read_next};
+
 static void page_end(struct task *task);
 
 static const struct round page_round = {.make = page_make, .take = page_take, .end = page_end};
@@ -142,6 +163,8 @@ static void page_end(struct task *task)
         atomic->job.give_up(task, "a script or WATCH can read at most 16384 entries and 32 MiB");
     else if (atomic->wants_whole && !atomic->draft.is_whole)
         task_ask(task, &page_round, 1);
+    else if (draft_lacks_journal(&atomic->draft))
+        task_ask(task, &journal_round, 1);
     else
         read_next(task);
 }
@@ -231,6 +254,7 @@ static void forget(struct atomic *atomic)
     atomic->draft = (struct draft){.task = old->task,
                                    .key = old->key,
                                    .seed = old->seed,
+                                   .wants_journal = old->wants_journal,
                                    .list = old->list,
                                    .drafts = old->drafts};
     atomic->draft.had_conflict = atomic->conflicts > 0;
@@ -315,7 +339,7 @@ static void committed(struct task *task, bool has_conflict)
     bool is_text = true;
 
     if (!has_conflict) {
-        commit_next(task, atomic->commit_rank + 1);
+        journal_delete(task);
         return;
     }
     if (atomic->commit.is_later) { // the run cannot be repeated
@@ -338,6 +362,56 @@ static void committed(struct task *task, bool has_conflict)
 
 // ---- committing ---------------------------------------------------------------------------------
 
+static void journal_put_make(struct task *task, uint32_t part, struct request *out)
+{
+    const struct atomic *atomic = task->state;
+    uint64_t newest = 0;
+
+    (void)part;
+    for (const struct draft_record *record = atomic->draft.first; record; record = record->next)
+        newest = record->was.stamp > newest ? record->was.stamp : newest;
+    rename_journal_request(task, METHOD_PUT, atomic->draft.key, out);
+    rename_journal_value(task, newest, atomic->renamed_to->draft.key, out);
+}
+
+static void journal_delete_make(struct task *task, uint32_t part, struct request *out)
+{
+    (void)part;
+    rename_journal_request(task, METHOD_DELETE, ((struct atomic *)task->state)->draft.key, out);
+}
+
+// The source of a RENAME is committed under a journal, as in steps 4 to 6 of rename.c.
+static bool needs_journal(const struct atomic *atomic)
+{
+    return atomic->renamed_to && (atomic->draft.present_before > 1 || atomic->draft.journal.exists);
+}
+
+static void commit_advance(struct task *task)
+{
+    commit_next(task, ((struct atomic *)task->state)->commit_rank + 1);
+}
+
+static void journal_delete(struct task *task)
+{
+    static const struct round round = {
+        .make = journal_delete_make, .end = commit_advance, .wants_errors = true};
+
+    if (needs_journal(task->state))
+        task_ask(task, &round, 1);
+    else
+        commit_advance(task);
+}
+
+static void journal_put(struct task *task)
+{
+    static const struct round round = {.make = journal_put_make, .end = commit_start};
+
+    if (needs_journal(task->state))
+        task_ask(task, &round, 1);
+    else
+        commit_start(task);
+}
+
 static void commit_next(struct task *task, uint32_t rank)
 {
     struct atomic *first = ((struct atomic *)task->state)->first, *atomic;
@@ -355,7 +429,7 @@ static void commit_next(struct task *task, uint32_t rank)
                                      .is_later = rank && task->has_written,
                                      .run_stores = first->run_stores,
                                      .then = committed};
-    commit_start(task);
+    journal_put(task);
 }
 
 // The most urgent renewal is written first, while the run can still be repeated if it is too late.
@@ -380,12 +454,12 @@ static void renewal_promote(struct atomic *first)
     }
 }
 
-// Returns the other key whose stored value the run has renamed to this one, or NULL.
+// Returns the other key whose stored value the run has renamed or copied to this one, or NULL.
 static struct atomic *source_of(const struct atomic *target)
 {
     const struct draft *origin = target->draft.origin;
 
-    if (!origin || origin == &target->draft)
+    if (!origin || origin == &target->draft || !origin->present_before)
         return NULL;
     return &target->first[key_list_find(target->job.list, origin->key)];
 }
@@ -397,8 +471,8 @@ static void rank_assign(struct atomic *atomic, uint32_t rank)
 }
 
 // A renamed value must reach its new key before it leaves the old one, or a fault would lose it.
-// Keys that exchange their values have no such order, and come last.
-static void sources_postpone(struct atomic *first)
+// Returns false if keys exchange their values, so that there is no such order.
+static bool sources_postpone(struct atomic *first)
 {
     uint32_t rank = 0;
 
@@ -406,23 +480,21 @@ static void sources_postpone(struct atomic *first)
         struct atomic *source = source_of(atomic);
 
         if (source)
-            source->awaits_target = true;
+            source->awaited_targets += 1;
+        if (source && !atomic->draft.is_copy)
+            source->renamed_to = atomic;
     }
     for (uint32_t at = 0; first + at < first->end; at++) {
         struct atomic *next = first[at].ranked;
 
-        while (next && !next->awaits_target && next->commit_rank <= at) {
+        while (next && !next->awaited_targets && next->commit_rank <= at) {
             rank_assign(next, rank++);
             next = source_of(next);
             if (next)
-                next->awaits_target = false;
+                next->awaited_targets -= 1;
         }
     }
-    for (struct atomic *atomic = first; atomic < first->end; atomic++) {
-        if (atomic->awaits_target)
-            rank_assign(atomic, rank++);
-        atomic->awaits_target = false;
-    }
+    return first + rank == first->end;
 }
 
 // Keys are committed in the order of their first writes. Keys that were only read come first
@@ -437,14 +509,18 @@ static void commit_all(struct task *task)
     for (struct atomic *atomic = first; atomic < first->end; atomic++) {
         const struct draft *draft = &atomic->draft;
 
+        atomic->renamed_to = NULL;
         rank_assign(atomic, draft->write_rank ? count - first->draft.written + draft->write_rank - 1
                                               : unwritten++);
         for (const struct draft_record *record = draft->first; record && count > 1;
              record = record->next)
             first->run_stores |= record->is.bytes.size && (record->is_replaced || record->is_added);
     }
-    sources_postpone(first);
-    commit_next(task, 0);
+    if (sources_postpone(first))
+        commit_next(task, 0);
+    else
+        first->job.give_up(task,
+                           "a script or watched block cannot swap keys; use MULTI without WATCH");
 }
 
 // ---- sharing the loop ---------------------------------------------------------------------------
@@ -584,6 +660,8 @@ static void read_more(struct task *task)
         task_ask(task, &page_round, 1);
     } else if (atomic->draft.wants_count) {
         task_ask(task, &count_round, 1);
+    } else if (!atomic->draft.misses) {
+        task_ask(task, &journal_round, 1);
     } else {
         missed_read(task);
     }
@@ -650,6 +728,8 @@ static void run(struct task *task)
                     slice_of_text("no memory for the result: nothing was written"));
     } else if (!commits) {
         answer(task);
+    } else if (atomic->draft.obstacle) {
+        atomic->job.give_up(task, atomic->draft.obstacle);
     } else if (atomic->job.then) {
         atomic->job.then(task);
     } else {

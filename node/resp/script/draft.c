@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "node/data/hash.h"
-#include "node/resp/rename.h"
 
 enum { SLOTS_MIN = 16, COMMAND_STEPS = 50, REQUEST_STEPS = 20, ITEM_STEPS = 10 };
 enum { REPLY_SIZE_MAX = 64 << 20 };
@@ -261,6 +260,8 @@ static void record_serve(struct draft *draft, const struct request *request, str
         record_expire(draft, record, request);
     } else if (request->method == METHOD_DELETE) {
         draft->removes |= request->removes == REMOVES_KEY;
+        if (request->removes == REMOVES_KEY)
+            draft->origin = NULL;
         record_remove(draft, record);
     }
 }
@@ -373,6 +374,43 @@ static int admit(struct draft *draft, const struct request *request, const char 
     return 0;
 }
 
+// Whether the stored value is the remainder of an interrupted RENAME.
+static bool is_remainder(const struct draft *draft)
+{
+    for (const struct draft_record *record = draft->first; record && draft->journal.exists;
+         record = record->next) {
+        draft->budget->steps += 1;
+        if (record->was.bytes.size && record->was.stamp <= draft->journal.newest)
+            return true;
+    }
+    return false;
+}
+
+// RENAME reads the journal of the key that stores its value, whatever names and stamps the run has
+// given that value since. Its writes are ignored, because the commit writes the journal.
+static void journal_serve(struct draft *first, uint32_t id, const struct request *request)
+{
+    struct draft *source = request->method == METHOD_GET ? draft_for(first, request) : NULL;
+    struct draft *origin = source && !source->is_copy ? source->origin : NULL;
+    struct reply reply = {.method = request->method};
+    struct version version = {.dot = {1, 1}};
+    struct request put;
+
+    if (origin && origin->present_before)
+        origin->wants_journal = true;
+    if (origin && is_remainder(origin)) {
+        // The source has the records of two stored keys, and a draft has only one origin.
+        if (slice_equal(origin->journal.target, source->key))
+            first->obstacle = "a RENAME of these keys was interrupted; first repeat it by itself";
+        rename_journal_value(first->task, UINT64_MAX, origin->journal.target, &put);
+        version.value = put.write.value;
+        reply.kv.found = true;
+        reply.kv.versions = &version;
+        reply.kv.version_count = 1;
+    }
+    session_reply(&first->session, id, &reply);
+}
+
 static void ask(void *client, uint32_t id, const struct request *request)
 {
     struct draft *first = client, *draft = first;
@@ -382,7 +420,7 @@ static void ask(void *client, uint32_t id, const struct request *request)
     if (id == TASK_ID_NONE)
         return;
     if (!slice_equal(request->bucket, database_bucket(draft->task->scope.database))) {
-        session_reply(&first->session, id, &reply); // a draft keeps no journal for RENAME
+        journal_serve(first, id, request);
         return;
     }
     reply.err = admit(draft, request, &why);
@@ -438,7 +476,8 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
     draft->stamp = STAMP_FIRST;
     draft->write_rank = draft->written = 0;
     draft->origin = draft;
-    draft->is_void = false;
+    draft->obstacle = NULL;
+    draft->is_void = draft->is_copy = false;
     draft->spans.wanted_items = draft->misses = draft->wants_count = 0;
     draft->refused = (struct slice){0};
     draft->wants_whole = draft->has_other_key = draft->renews = draft->removes = false;
@@ -523,19 +562,24 @@ bool draft_accepts(const struct command *command)
            strcmp(command->name, "quorate") != 0;
 }
 
-// Follows a RENAME or RENAMENX that has just succeeded.
+// Follows a RENAME, RENAMENX or COPY that has just succeeded.
 static void rename_follow(struct draft *first, const struct slice *args)
 {
     struct slice reply = buffer_slice(&first->output);
-    struct draft *source, *origin;
+    const struct command *command;
+    struct draft *source, *target;
 
-    if (first->list.count < 2 || command_for(&first->all.args)->start != rename_start ||
-        !(slice_is(reply, "+OK\r\n") || slice_is(reply, ":1\r\n")))
+    if (first->list.count < 2 || !(slice_is(reply, "+OK\r\n") || slice_is(reply, ":1\r\n")))
+        return;
+    command = command_for(&first->all.args);
+    if (command->start != rename_start && command->start != rename_copy)
         return;
     source = first->drafts[key_list_find(first->list, args[1])];
-    origin = source->origin;
-    source->origin = NULL;
-    first->drafts[key_list_find(first->list, args[2])]->origin = origin;
+    target = first->drafts[key_list_find(first->list, args[2])];
+    target->origin = source->origin;
+    target->is_copy = source->is_copy || command->start == rename_copy;
+    if (command->start == rename_start && source != target)
+        source->origin = NULL;
 }
 
 struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t count)

@@ -13,6 +13,7 @@
 #define NODE_RESP_SCRIPT_DRAFT_H
 
 #include "node/resp/lock.h"
+#include "node/resp/rename.h"
 #include "node/resp/script/budget.h"
 #include "node/resp/script/spans.h"
 
@@ -66,6 +67,9 @@ struct draft {
     uint32_t slot_count;
     uint32_t count;
     struct draft_spans spans;
+    struct rename_journal journal;
+    bool wants_journal; // some run has renamed the stored value
+    bool knows_journal; // it has been read
     // The present run.
     struct budget *budget;
     uint32_t present[DRAFT_KINDS];
@@ -84,11 +88,13 @@ struct draft {
     struct buffer output, items;
     uint32_t write_rank;  // among the run's drafts, from 1, by their first writes; 0: it has none
     struct draft *origin; // whose stored value it has after the run's renames; NULL: none
+    bool is_copy;         // that value came through COPY
     // Of the first draft.
     struct key_list list;  // empty if the run's first command names its key
     struct draft **drafts; // by that list
     uint32_t written;      // drafts that have a write_rank
     bool is_void;          // a draft wants all its records, so the run may as well stop
+    const char *obstacle;  // why the run cannot be committed safely, or NULL
 };
 
 // Stores what a read has found of a record. If the record does not exist, `item` has a token only
@@ -116,10 +122,16 @@ bool draft_accepts(const struct command *command);
 // Runs a command and returns its reply, which is valid until the next call.
 struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t count);
 
+static inline bool draft_lacks_journal(const struct draft *draft)
+{
+    return draft->wants_journal && !draft->knows_journal;
+}
+
 // Whether the run has used anything that has not been read.
 static inline bool draft_has_missed(const struct draft *draft)
 {
-    return draft->misses || draft->wants_whole || draft->wants_count || draft->spans.wanted_items;
+    return draft->misses || draft->wants_whole || draft->wants_count || draft->spans.wanted_items ||
+           draft_lacks_journal(draft);
 }
 
 #endif

@@ -43,6 +43,10 @@ whole=$(cat "$TMPDIR"/read.* | tr -d '"' | awk -F, '/^[-0-9]+,[-0-9]+$/ && $1 + 
 ((whole == 9 * rounds)) || fail "only $whole of $((9 * rounds)) reads saw whole writes"
 (($(sort -u "$TMPDIR"/read.* | wc -l) > 3)) || fail 'the reads did not overlap the writes'
 
+rename="EVAL \"return redis.call('rename', unpack(KEYS))\" 2 {t}s {t}u"
+out=$(at 2 "SADD {t}s 1 2 3;$rename;SADD {t}s 4 5;$rename;SCARD {t}s;SCARD {t}u")
+[ "$out" = $'3\n2\n0\n2' ] || fail "a script that renames a set: $out"
+
 unrelated='MULTI;INCR a;INCR b;EXEC'
 [ "$(at 1 "$unrelated;$unrelated")" = $'1,1\n2,2' ] || fail 'a block on unrelated keys does not run'
 at 1 'INFO stats' | grep -q 'unisolated_blocks:2\b' || fail 'these blocks are not counted'

@@ -275,6 +275,8 @@ static void test_script_renames_a_key_that_it_has_written(void **state)
 {
     static const char *const rows[][2] = {
         {"r('expire', a, 99) r('rename', a, c)", "$-1\r\n$1\r\ny\r\n$1\r\nx\r\n$-1\r\n"},
+        {"r('expire', a, 99) r('copy', a, c) r('copy', a, d) r('del', a)",
+         "$-1\r\n$1\r\ny\r\n$1\r\nx\r\n$1\r\nx\r\n"},
         {"r('rename', a, c) r('renamenx', c, d)", "$-1\r\n$1\r\ny\r\n$-1\r\n$1\r\nx\r\n"},
         {"r('rename', a, d) r('rename', b, c) r('rename', d, b) r('set', a, 'z')",
          "$1\r\nz\r\n$1\r\nx\r\n$1\r\ny\r\n$-1\r\n"}};
@@ -304,17 +306,77 @@ static void test_script_renames_a_key_that_it_has_written(void **state)
     }
 }
 
+#define SCRIPT(text)                                                                               \
+    "EVAL \"local r, a, b, c = redis.call, unpack(KEYS) " text "\" 3 {t}a {t}b {t}c\r\n"
+#define TAGGED_SETS "SADD {t}a 1 2 3 4\r\nSADD {t}b 4 5\r\n"
+#define SIZES       "SCARD {t}a\r\nSCARD {t}b\r\nSCARD {t}c\r\n"
+
+static const char *const renames[] = {
+    "RENAME {t}a {t}b\r\n", SCRIPT("r('rename', a, b)"),
+    SCRIPT("r('expire', a, 99) r('rename', a, c) r('rename', c, b)"),
+    "WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}b\r\nEXEC\r\n"};
+
+// Fails each request of each form of RENAME, then runs `next` and compares the sizes of the sets.
+static void interrupt_renames(const char *next, const char *sizes)
+{
+    for (size_t i = 0; i < sizeof renames / sizeof *renames; i++) {
+        bool failed = true;
+
+        for (uint32_t n = 1; failed; n++) {
+            const char *exec = strstr(renames[i], "EXEC");
+            struct typed_store store;
+            char before[64];
+
+            begin(&store);
+            typed_store_say(&store, TAGGED_SETS);
+            snprintf(before, sizeof before, "%.*s", exec ? (int)(exec - renames[i]) : 0,
+                     renames[i]);
+            typed_store_say(&store, before);
+            failed = run(&store, exec ? exec : renames[i], n, ERR_UNAVAILABLE);
+            if (strstr(say(&store, next).bytes, "first repeat it by itself: nothing was written"))
+                typed_store_say(&store, renames[0]);
+            assert_string_equal(say(&store, SIZES).bytes, sizes);
+            typed_store_done(&store);
+        }
+    }
+}
+
+static void test_any_rename_finishes_any_other(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof renames / sizeof *renames; i++)
+        interrupt_renames(renames[i], ":0\r\n:4\r\n:0\r\n");
+    interrupt_renames(SCRIPT("r('rename', a, b) r('rename', b, c) r('rename', c, b)"),
+                      ":0\r\n:4\r\n:0\r\n");
+}
+
+static void test_script_ignores_a_stale_journal(void **state)
+{
+    (void)state;
+    interrupt_renames(SCRIPT("r('del', a) r('sadd', a, 8, 9) r('rename', a, b)"),
+                      ":0\r\n:2\r\n:0\r\n");
+    interrupt_renames("DEL {t}a\r\nSADD {t}a 8 9\r\n" SCRIPT("r('rename', a, b)"),
+                      ":0\r\n:2\r\n:0\r\n");
+}
+
 static void test_script_swaps_keys(void **state)
 {
+    static const char *const swaps[] = {
+        SCRIPT("r('rename', a, c) r('rename', b, a) r('rename', c, b)"),
+        SCRIPT("r('copy', a, c) r('rename', b, a) r('rename', c, b)"),
+        "WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}c\r\nRENAME {t}b {t}a\r\nRENAME {t}c "
+        "{t}b\r\nEXEC\r\n"};
     struct typed_store store;
 
     (void)state;
     begin(&store);
-    typed_store_say(&store, "MSET {t}a x {t}b y\r\n"
-                            "EVAL \"local r, a, b, c = redis.call, unpack(KEYS) r('rename', a, c) "
-                            "r('rename', b, a) r('rename', c, b)\" 3 {t}a {t}b {t}c\r\n");
-    assert_string_equal(say(&store, "MGET {t}a {t}b {t}c\r\n").bytes,
-                        "*3\r\n$1\r\ny\r\n$1\r\nx\r\n$-1\r\n");
+    typed_store_say(&store, TAGGED_SETS);
+    for (size_t i = 0; i < sizeof swaps / sizeof *swaps; i++) {
+        assert_non_null(strstr(say(&store, swaps[i]).bytes, "cannot swap keys; use MULTI"));
+        assert_string_equal(say(&store, SIZES).bytes, ":4\r\n:2\r\n:0\r\n");
+    }
+    typed_store_say(&store, strstr(swaps[2], "MULTI"));
+    assert_string_equal(say(&store, SIZES).bytes, ":2\r\n:4\r\n:0\r\n");
     typed_store_done(&store);
 }
 
@@ -331,6 +393,8 @@ int main(void)
         cmocka_unit_test(test_hash_between_read_and_write),
         cmocka_unit_test(test_string_between_condition_and_listing),
         cmocka_unit_test(test_script_renames_a_key_that_it_has_written),
+        cmocka_unit_test(test_any_rename_finishes_any_other),
+        cmocka_unit_test(test_script_ignores_a_stale_journal),
         cmocka_unit_test(test_script_swaps_keys),
     };
 
