@@ -6,6 +6,7 @@
 #include "node/io/auth/keys.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -44,15 +45,20 @@ static int ports_check(const struct settings *settings, struct buffer *why)
     return 0;
 }
 
-// A node creates a directory that is missing.
+// A node creates a directory that is missing, but not its parent.
 static int directory_check(const char *data, struct buffer *why)
 {
     char path[PATH_MAX];
 
     (void)snprintf(path, sizeof path, "%s/.", data);
-    if (access(path, R_OK | W_OK | X_OK) == 0 || errno == ENOENT)
+    if (access(path, R_OK | W_OK | X_OK) == 0)
         return 0;
-    return option_refuse(why, "data %s: %s", data, strerror(errno));
+    if (errno != ENOENT)
+        return option_refuse(why, "data %s: %s", data, strerror(errno));
+    (void)snprintf(path, sizeof path, "%s", data);
+    if (access(dirname(path), W_OK | X_OK) == 0)
+        return 0;
+    return option_refuse(why, "data %s cannot be created: %s", data, strerror(errno));
 }
 
 static void changes_print(const struct settings *settings)

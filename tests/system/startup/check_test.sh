@@ -32,6 +32,7 @@ checks 2 'TLS: ' 'tls = required' 'tls-ca = ca.crt' 'tls-cert = n1.pem'
 says 0 cert init
 says 0 cert node n1 127.0.0.1
 checks 0 'tls = required' 'tls = required' 'tls-ca = ca.crt' 'tls-cert = n1.pem'
+QUORATE_NODE_DATA=absent/data checks 2 'absent/data cannot be created'
 : >data
 checks 2 'Not a directory'
 
