@@ -98,6 +98,8 @@ static bool outlasts_put(const struct counter *counter, int64_t total, uint32_t 
     const struct counted_op *write = &counter->ops[add];
     bool is_continued = false;
 
+    if (write->method != COUNTED_ADD)
+        return false;
     for (uint32_t i = 0; i < counter->count; i++) {
         const struct counted_op *op = &counter->ops[i];
 

@@ -182,7 +182,7 @@ static void check_write(const struct tagged_client *self, uint32_t number)
     if (write->outcome == OUTCOME_REFUSED && write->traces)
         complain(self, number, "it was refused, but has taken effect");
     if (needed & ~write->traces &&
-        !(has_incident(self, INCIDENT_DISK_LOST | INCIDENT_DECLARED_DEAD) &&
+        !(has_incident(self, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD) &&
           verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)))
         complain(self, number, "a part of it is lost");
     verdict->writes_judged += write->outcome == OUTCOME_ANSWERED;

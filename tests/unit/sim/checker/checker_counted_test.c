@@ -63,6 +63,20 @@ static void a_text_replaces(void **state)
     expect(&counter, 0x15, VERDICT_COUNTED, 0); // it may have come behind it
 }
 
+static void no_fault_excuses_the_sum_of_two_puts(void **state)
+{
+    struct counter counter = {.ops = {DONE(SET, 1, 2), DONE(SET, 3, 4)}, .count = 2};
+    struct incidents incidents = {0};
+    struct verdict verdict = {.incidents = &incidents};
+
+    (void)state;
+    incidents_add_key(&incidents, INCIDENT_STAMP_INVERTED, counter.hash, 3);
+    counter_judge(&counter, 0x05, &late_read, &verdict);
+    assert_int_equal(verdict.counts[VERDICT_COUNTED], 1);
+    verdict_done(&verdict);
+    incidents_done(&incidents);
+}
+
 static void deleted_increments_stay_deleted(void **state)
 {
     struct counter counter = {.ops = {DONE(ADD, 1, 2), DONE(DELETE, 3, 4), DONE(ADD, 5, 6)},
@@ -106,6 +120,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(counters),
         cmocka_unit_test(a_text_replaces),
+        cmocka_unit_test(no_fault_excuses_the_sum_of_two_puts),
         cmocka_unit_test(deleted_increments_stay_deleted),
         cmocka_unit_test(sets),
     };
