@@ -81,6 +81,7 @@ static void runs_are_limited(void **state)
         {"cluster\nput value=\xff\n", "UTF-8"},
         {"gossip\nput key=k\n", "line 2: no such command for a gossip pool: put"},
         {"gossip nodes=0\n", "at least one node"},
+        {"cluster operations=0\n", "operations must be at least 1"},
         {"gossip\nuntil dead n6\n", "no such node: n6"},
         {"cluster\ngossip\n", "either a cluster or a gossip pool"},
     };
