@@ -204,6 +204,10 @@ void balance_show(struct output *output, const struct survey *survey,
     cell_heading(&table, "LOAD");
     cell_heading(&table, "AFTER");
     for (uint32_t i = 0; i < report->count; i++) {
+        // Gossip remembers a replaced node, whose successor can have the same name.
+        if (!report->sorted[i]->is_expected && side_load(&now, report->sorted[i]) == 0 &&
+            side_load(&after, report->sorted[i]) == 0)
+            continue;
         cell_add(&table, COLOUR_BOLD, "%s", cluster_member_name(report->sorted[i]));
         cell_add(&table, COLOUR_PLAIN, "%.2f", side_load(&now, report->sorted[i]));
         cell_add(&table, COLOUR_PLAIN, "%.2f", side_load(&after, report->sorted[i]));

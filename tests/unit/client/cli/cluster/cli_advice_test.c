@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `quorate cluster status` advises about a member that is permanently lost.
+// What `quorate cluster` shows and advises about a member that is permanently lost.
 #include "base/err.h"
+#include "client/cli/cluster/cli_balance.h"
 #include "client/cli/cluster/cli_moves.h"
 
 #include <setjmp.h>
@@ -71,6 +72,30 @@ static void a_process_is_replaced_with_its_node(void **state)
     arena_done(&arena);
 }
 
+static void a_preview_lists_a_replaced_node_once(void **state)
+{
+    struct topology topology = {.epoch = 2,
+                                .shards = 1,
+                                .replicas = 1,
+                                .member_count = 1,
+                                .members = &(struct member){.id = 2, .name = "n1", .weight = 100},
+                                .owners = (uint16_t[]){0},
+                                .loads = (uint32_t[]){100}};
+    struct member_view replaced = {.member = {.id = 1, .name = "n1"}};
+    struct survey survey = {0};
+    struct output output = {0};
+    const char *row;
+
+    (void)state;
+    survey.report = cluster_report_begin(&topology, &replaced, 1, &survey.arena);
+    balance_show(&output, &survey, &topology, NULL);
+    buffer_add_u8(&output.buffer, 0);
+    row = strstr((const char *)output.buffer.data, "n1");
+    assert_true(row && !strstr(row + 1, "n1"));
+    buffer_done(&output.buffer);
+    arena_done(&survey.arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -78,6 +103,7 @@ int main(void)
         cmocka_unit_test(removal_needs_members_for_all_replicas),
         cmocka_unit_test(an_unchanged_cluster_replaces),
         cmocka_unit_test(a_process_is_replaced_with_its_node),
+        cmocka_unit_test(a_preview_lists_a_replaced_node_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
