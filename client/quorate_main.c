@@ -31,7 +31,7 @@ static const struct command commands[] = {
     {"del", "KEY...",
      "Delete keys\v"
      "A failure for one key does not stop the others. With several keys, each result names its "
-     "key: in a pipe as lines key<TAB>token.",
+     "key: in a pipe as lines key<TAB>context.",
      OPTIONS_WRITE, 1, INT_MAX, command_del, NULL},
     {"expire", "KEY...",
      "Change the time to live of keys\vThe values are unchanged and are not sent again. Exit code "
@@ -162,7 +162,7 @@ static const struct command commands[] = {
      "  move SHARD FROM TO            move one replica and pin it there\n"
      "  unpin SHARD|all               undo move and balance\n"
      "  double                        double the number of shards\n"
-     "  fold                          compact the clocks, which shortens tokens\n"
+     "  fold                          compact the clocks to shorten causal contexts\n"
      "  show                          show the staged steps and their effect\n"
      "  commit [--plan ID] [--wait]   apply the plan\n"
      "  abort                         discard the plan; if nothing is staged,\n"

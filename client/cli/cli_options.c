@@ -111,8 +111,8 @@ static int read_token(const struct option_row *row, void *into, const char *text
 
     (void)row;
     if (text_read_base64(slice_of_text(text), &cli->context) || cli->context.size == 0)
-        return option_refuse(
-            why, "not a valid causal context: use the token that get prints for the key");
+        return option_refuse(why,
+                             "not a valid causal context: use the one that get prints for the key");
     cli->put.context = quorate_bytes(cli->context.data, cli->context.size);
     return 0;
 }
@@ -204,7 +204,8 @@ static const struct option_row rows[] = {
     {"if-present", NULL, "Write only if the key has a value", .read = read_nothing,
      .mark = CLI_IF_PRESENT, .commands = OPTIONS_VALUE, .later = true},
     {"if", "TOKEN",
-     "Compare-and-set: write only if the key is unchanged since the get that returned this token",
+     "Compare-and-set: write only if the key is unchanged since the get that returned this "
+     "causal context",
      .read = read_token, .mark = CLI_IF_UNCHANGED, .commands = OPTIONS_WRITE, .later = true,
      .repeat = OPTION_ONCE},
     {"latest", NULL, "Read from the shard's leader, to see every acknowledged conditional write",
@@ -330,7 +331,7 @@ static void check_conditions(const struct cli *cli, const struct command *comman
         cli->set & (CLI_SET_CONTEXT | CLI_IF_ABSENT | CLI_IF_PRESENT | CLI_IF_UNCHANGED);
 
     if (given && cli->argument_count > 1 && !(command->options & OPTIONS_VALUE)) {
-        complain("%s: a token belongs to one key: give only that key", command->name);
+        complain("%s: a causal context belongs to one key: give only that key", command->name);
         exit(EXIT_USAGE);
     }
     if (!(given & (given - 1)))

@@ -52,12 +52,12 @@ quorate - read and write keys of a quorate cluster, and administer it
 # DESCRIPTION
 
 Data goes to standard output, and everything else to standard error. On a terminal, data is shown as a
-table. In a pipe, *get* writes only the value, and *put*, *del* and *expire* write the token, which is the
-key's causal context. Colour and progress appear only on terminals.
+table. In a pipe, *get* writes only the value, and *put*, *del* and *expire* write the key's causal
+context, which tables label _token_ and options call TOKEN. Colour and progress appear only on terminals.
 
 *get* KEY...
 	Reads keys in parallel. Concurrent writes leave several values, called siblings, which are shown
-	with their timestamps and one token. If the output can hold only one value (a pipe, or *--format*
+	with their timestamps and one causal context. If the output can hold only one value (a pipe, or *--format*
 	_raw_, _tsv_ or _csv_), siblings cause exit code 6.
 
 	With several keys, results appear in the order of the keys. A pipe and *--format tsv* give lines of
@@ -74,18 +74,18 @@ key's causal context. Colour and progress appear only on terminals.
 *put* KEY VALUE
 	Writes a value. A VALUE of _-_ is read from standard input and _@FILE_ from a file, byte for byte,
 	unless *--literal* is given. With *--context* TOKEN, the value replaces the values returned by the get
-	that produced the token. Without it, *--blind* and the bucket's conflict rule decide.
+	that produced the causal context. Without it, *--blind* and the bucket's conflict rule decide.
 
 	A conditional write (compare-and-set) uses *--if-absent* (the key has no value), *--if-present* (it
-	has a value) or *--if* TOKEN (it is unchanged since the get or write that returned the token). Of
+	has a value) or *--if* TOKEN (it is unchanged since the get or write that returned the causal context). Of
 	several competing writes, only one succeeds. If the condition is false, nothing is written, the exit
-	code is 7, and the current value is shown as by *get*; a pipe receives its token for the next attempt.
+	code is 7, and the current value is shown as by *get*; a pipe receives its causal context for the next attempt.
 	These guarantees require every write and delete of the key to be conditional. After exit code 4 the
 	write may have taken effect: run *get --latest* against the same node.
 
 *del* KEY...
-	Deletes keys. With *--context*, it deletes the values that the token covers; otherwise, all values
-	that the coordinator has seen. *--if* TOKEN makes the delete conditional, as for *put*. A token
+	Deletes keys. With *--context*, it deletes the values that the causal context covers; otherwise, all values
+	that the coordinator has seen. *--if* TOKEN makes the delete conditional, as for *put*. A causal context
 	allows only one key. With several keys, a failure does not stop the others, each result names its
 	key, and the exit code is that of the first failure.
 
@@ -100,7 +100,7 @@ key's causal context. Colour and progress appear only on terminals.
 	may leave the value in place.
 
 	Several keys are processed in turn, and the exit code is that of the first failure. A pipe then
-	receives one line of key, tab and token per key.
+	receives one line of key, tab and causal context per key.
 
 *load* FILE
 	Imports the records of a file (_-_ is standard input) in parallel, and reports the count, rate and
@@ -343,7 +343,7 @@ key's causal context. Colour and progress appear only on terminals.
 *move* SHARD FROM TO: move one replica, and pin it to the member TO.++
 *unpin* SHARD|all: undo *move* and *balance*.++
 *double*: double the number of shards. No data moves until a later step spreads them.++
-*fold*: compact the clocks, which removes retired actors from clocks and tokens once every member is up.++
+*fold*: compact the clocks, which removes retired actors from clocks and causal contexts once every member is up.++
 *show*: show the staged steps, what will move, and the estimated duration.++
 *commit* [*--plan* ID] [*--wait*]: apply the plan, which a majority of the members must accept. Rebalancing then runs in
 	the background while the cluster serves requests. *--wait* shows progress until it ends. Interrupting
@@ -458,7 +458,7 @@ what a command works on either takes every value or refuses a second one. The fo
 	endpoints belong to different clusters, the command fails and names both.
 
 *-f*, *--format*=FORMAT
-	_text_ (a table), _json_ (one object per line), _raw_ (the value for *get*; the token for *put*, *del* and
+	_text_ (a table), _json_ (one object per line), _raw_ (the value for *get*; the causal context for *put*, *del* and
 	*expire*), _tsv_ (*get*, *dump*, *load*, *keys*) or _csv_ (*get*, *bench*, *load*). A format that the
 	command does not support is an error.
 
@@ -505,7 +505,7 @@ The output shows the number that it resolved to.
 	The bucket, by default _default_. *dump* exports only this bucket, and *load* writes all records to it.
 
 *--context*=TOKEN
-	The causal context; see *put*. A token is valid only for its own key.
+	The causal context; see *put*. It is valid only for its own key.
 
 *--if-absent*, *--if-present*, *--if*=TOKEN
 	Conditions for *put*. *del* also accepts *--if*. These options and *--context* are mutually exclusive.
@@ -514,7 +514,7 @@ The output shows the number that it resolved to.
 	Makes *get* reflect every conditional write that was acknowledged before it.
 
 *--blind*=HOW
-	What a write without a token does. _siblings_ keeps the existing values beside the new one, and
+	What a write without a causal context does. _siblings_ keeps the existing values beside the new one, and
 	_overwrite_ replaces all values that the coordinator has seen.
 
 *--ttl*=TIME
@@ -598,7 +598,7 @@ operation and one for the total.
 WORKLOAD, also accepted as *--workload*=WORKLOAD, is _read_, _write_, _mixed=_PERCENT of reads, or a YCSB
 workload: _a_ (half reads, half writes), _b_ (95% reads), _c_ (only reads), _d_ (95% reads of the latest keys,
 5% inserts) or _f_ (half reads, half read-modify-writes). A read-modify-write is a get followed by a put with
-its token. Both count as operations, and their combined latency is shown as _rmw_. Workload _e_ needs range
+its causal context. Both count as operations, and their combined latency is shown as _rmw_. Workload _e_ needs range
 scans and is not supported.
 
 *--keys*=COUNT, *--value-size*=BYTES|MIN-MAX
@@ -775,7 +775,7 @@ sets the exit code. *!* before a command means that it is expected to fail, and 
 |  1
 :< not found
 |  2
-:< usage error: an invalid option, value or token
+:< usage error: an invalid option, value or causal context
 |  3
 :< no quorum, overload, a full disk or an unhealthy cluster; nothing was written. *dump*, *keys*: incomplete output
 |  4

@@ -291,7 +291,7 @@ Limits, and what happens when they are reached:
 	How long the node waits at startup for its own host names, in *listen*,
 	*advertise* and the like, to resolve. Names in *join* are retried without limit.
 
-*hedge-min* _TIME_ (1)
+*hedge-min* _TIME_ (1ms)
 	The minimum delay before a hedged read to another replica.
 
 *reclaim-min* _SIZE_ (8M)

@@ -408,8 +408,9 @@ static bool refuses_scheme(const struct experiment *experiment, struct buffer *w
         return true;
     if (trial->kind->uses & SCHEME_ORDERED && drawn &&
         workload_setup(trial->workload)->keys > LOOKUP_COPIES_MAX / setup.replicas)
-        return option_refuse(why, "%s with sampled operations: at most %u --keys with %u replicas",
-                             trial->kind->name, LOOKUP_COPIES_MAX / setup.replicas, setup.replicas);
+        return option_refuse(why, "%s with sampled operations: at most %u --keys with %s",
+                             trial->kind->name, LOOKUP_COPIES_MAX / setup.replicas,
+                             count_of(setup.replicas, "replica").text);
     if (experiment->question->uses & QUESTION_USES_STEPS)
         return refuses_steps(trial, why);
     if (experiment->question->uses & QUESTION_USES_CHANGES)
@@ -479,8 +480,8 @@ static bool refuses_quorum(const struct experiment *experiment, const struct opt
 
     if (options->replicas.count > 1 && experiment->question->uses & QUESTION_USES_SCHEME &&
         trial->setup.replicas > trial->nodes)
-        return option_refuse(why, "%u replicas on %u nodes: each replica needs its own node",
-                             trial->setup.replicas, trial->nodes);
+        return option_refuse(why, "%u replicas on %s: each replica needs its own node",
+                             trial->setup.replicas, count_of(trial->nodes, "node").text);
     return refuses_levels(experiment, sweeps_quorums(options), why);
 }
 

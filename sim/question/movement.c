@@ -4,6 +4,7 @@
 // copy moves when its key had none on that node before; a copy that only changes its rank does not.
 #include "base/check.h"
 #include "base/err.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "sim/number/number.h"
 #include "sim/question/question.h"
@@ -96,11 +97,11 @@ bool movement_event_fits(const char *text, uint32_t nodes, uint32_t replicas, st
 
     if (change_read(text, &change) || change_possible(&change, nodes, replicas))
         return true;
-    buffer_add_format(
-        why,
-        "event %s with %u nodes and %u replicas: the resulting number of nodes must be between the "
-        "replication factor and %d",
-        text, nodes, replicas, SCHEME_NODES_MAX);
+    buffer_add_format(why,
+                      "event %s with %s and %s: the resulting number of nodes must be between the "
+                      "replication factor and %d",
+                      text, count_of(nodes, "node").text, count_of(replicas, "replica").text,
+                      SCHEME_NODES_MAX);
     return false;
 }
 

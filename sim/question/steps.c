@@ -2,6 +2,7 @@
 // The steps of a history as people type them.
 #include "base/err.h"
 #include "base/option.h"
+#include "base/plural.h"
 #include "sim/number/number.h"
 #include "sim/question/growth.h"
 
@@ -191,11 +192,11 @@ bool growth_fits(const struct growth_setup *setup, uint32_t nodes, uint32_t repl
             nodes = after;
             continue;
         }
-        buffer_add_format(
-            why,
-            "step %u, %s, with %u nodes and %u replicas: the number of nodes must be between the "
-            "replication factor and %d",
-            i + 1, setup->steps[i].text, nodes, replicas, SCHEME_NODES_MAX);
+        buffer_add_format(why,
+                          "step %u, %s, with %s and %s: the number of nodes must be between the "
+                          "replication factor and %d",
+                          i + 1, setup->steps[i].text, count_of(nodes, "node").text,
+                          count_of(replicas, "replica").text, SCHEME_NODES_MAX);
         return false;
     }
     return true;

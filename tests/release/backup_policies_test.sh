@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Backups in S3 with KMS encryption, lifecycle rules and restrictive policies, which
-# tests/lib/s3_server.py imitates. tests/backup_s3.sh uses a real server.
+# tests/lib/s3_server.py imitates. backup_s3_test.sh uses a real server.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh

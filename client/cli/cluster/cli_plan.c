@@ -3,6 +3,7 @@
 // costs follows from what the members hold.
 #include "base/check.h"
 #include "base/err.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
@@ -133,8 +134,8 @@ static void members_show(struct output *output, const struct quorate_record *rec
 static void moved_show(struct output *output, const struct quorate_record *record,
                        const struct forecast *forecast)
 {
-    output_format(output, "%zu of %" PRIu64 " replicas move", forecast->moved,
-                  (uint64_t)record->shards * record->replicas);
+    output_format(output, "%zu of %s move", forecast->moved,
+                  count_of((uint64_t)record->shards * record->replicas, "replica").text);
     if (forecast->added)
         output_format(output, ", %zu are added", forecast->added);
     if (forecast->given)
@@ -264,9 +265,9 @@ static int plan_told(struct cli *cli, const struct preview *plan, const struct s
     else if (*plan->steps)
         preview_show(cli, plan, survey);
     else if (moving)
-        output_format(
-            &cli->output,
-            "nothing is staged; %zu replicas are moving: quorate cluster status --moves\n", moving);
+        output_format(&cli->output,
+                      "nothing is staged; %s %s moving: quorate cluster status --moves\n",
+                      count_of(moving, "replica").text, moving == 1 ? "is" : "are");
     else
         output_format(&cli->output, "nothing is staged\n");
     return 0;
@@ -337,8 +338,8 @@ static bool watch_look(struct watch *watch, const struct quorate_record *record)
     watch->left = left;
     watch->most = left > watch->most ? left : watch->most;
     if (watch->cli->output.error_terminal)
-        (void)fprintf(stderr, "\r\33[K%zu of %zu replicas have moved", watch->most - left,
-                      watch->most);
+        (void)fprintf(stderr, "\r\33[K%zu of %s moved", watch->most - left,
+                      count_of(watch->most, "replica").text);
     if (left && watch->quiet % QUIET_POLLS == QUIET_POLLS - 1)
         watch_complain(watch);
     return left == 0 && record->copies == record->replicas;

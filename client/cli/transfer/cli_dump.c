@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_record.h"
@@ -168,8 +169,8 @@ static void progress(struct dump *dump)
     if (!shows_progress(dump) || now_ms() - dump->shown_ms < PROGRESS_MS)
         return;
     dump->shown_ms = now_ms();
-    (void)fprintf(stderr, "\rshard %u of %u, %" PRIu64 " records", dump->shard + 1,
-                  dump->verify.first_shards, dump->written);
+    (void)fprintf(stderr, "\rshard %u of %u, %s", dump->shard + 1, dump->verify.first_shards,
+                  count_of(dump->written, "record").text);
 }
 
 // ---- reading ------------------------------------------------------------------------------------
@@ -534,13 +535,15 @@ static void omissions_say(const struct dump *dump)
 static int summary(const struct dump *dump)
 {
     if (!dump->take) {
-        (void)fprintf(stderr, "%" PRIu64 " records%s\n", dump->written,
-                      dump->cli->get.r ? "" : ", each read from a quorum of its owners");
+        (void)fprintf(stderr, "%s%s\n", count_of(dump->written, "record").text,
+                      dump->cli->get.r     ? ""
+                      : dump->written == 1 ? ", read from a quorum of its owners"
+                                           : ", each read from a quorum of its owners");
         omissions_say(dump);
     }
     if (dump->unread)
-        complain("dump: %" PRIu64 " more records could not be read; the dump is incomplete",
-                 dump->unread);
+        complain("dump: %s could not be read; the dump is incomplete",
+                 count_of(dump->unread, "more record").text);
     if (dump->corrupt)
         complain("dump: %u of %u shards have corrupt keys and too few intact replicas; the dump "
                  "may be incomplete. Check quorate verify and the logs of the nodes",

@@ -2,6 +2,7 @@
 #include "client/cli/transfer/cli_load_report.h"
 
 #include "base/err.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/transfer/cli_definition.h"
@@ -166,11 +167,12 @@ void load_report_progress(struct load *load)
         return;
     load->shown_us = now;
     if (load->order.client && !source->total) {
-        (void)fprintf(stderr, "\r\33[Ksorting %" PRIu64 " records", load->records);
+        (void)fprintf(stderr, "\r\33[Ksorting %s", count_of(load->records, "record").text);
         return;
     }
-    (void)fprintf(stderr, "\r\33[K%" PRIu64 " records, %" PRIu64 "/s",
-                  writer_handled(&load->writer) + load->source.filtered, rate_of(load, now));
+    (void)fprintf(stderr, "\r\33[K%s, %" PRIu64 "/s",
+                  count_of(writer_handled(&load->writer) + load->source.filtered, "record").text,
+                  rate_of(load, now));
     if (size == 0 || done == 0 || done > size || load->is_second_pass)
         return;
     percent = (unsigned)(done * 100 / size);
@@ -293,10 +295,10 @@ static void failures_tell(const struct load *load)
 static void ttls_tell(const struct load *load)
 {
     if (load->ttls)
-        complain("%s: \"ttl\" is ignored: %" PRIu64
-                 " records were loaded without it; use \"expires_ms\" (milliseconds since 1970) "
-                 "for one record, or --ttl for all",
-                 load->source.input.name, load->ttls);
+        complain("%s: \"ttl\" is ignored: %s %s loaded without it; use \"expires_ms\" "
+                 "(milliseconds since 1970) for one record, or --ttl for all",
+                 load->source.input.name, count_of(load->ttls, "record").text,
+                 load->ttls == 1 ? "was" : "were");
 }
 
 static void tables_tell(const struct load *load)
@@ -359,9 +361,9 @@ static void repetitions_report(struct load *load)
     } else if (source->export && !load->bad_lines) {
         export_check_count(source, distinct);
     } else if (count) {
-        complain("%s: %" PRIu64 " records repeat a key with another value, such as lines %" PRIu64
-                 " and %" PRIu64,
-                 source->input.name, count, lines[0], lines[1]);
+        complain("%s: %s repeat%s a key with another value, such as lines %" PRIu64 " and %" PRIu64,
+                 source->input.name, count_of(count, "record").text, count == 1 ? "s" : "",
+                 lines[0], lines[1]);
     }
 }
 

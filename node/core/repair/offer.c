@@ -87,7 +87,11 @@ static void completeness_log(struct node *node, uint32_t incomplete)
 {
     struct repair *repair = node->repair;
 
-    if (incomplete && !repair->incomplete)
+    if (incomplete == 1 && !repair->incomplete)
+        node_log(node, LOG_WARNING,
+                 "1 replica on this node is incomplete; it is not served until it has been copied "
+                 "from other owners");
+    else if (incomplete && !repair->incomplete)
         node_log(node, LOG_WARNING,
                  "%" PRIu32 " replicas on this node are incomplete; they are not served until they "
                  "have been copied from other owners",

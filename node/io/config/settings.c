@@ -423,7 +423,7 @@ const struct option_row settings_table[] = {
      option_ms, AT(resolve_ms), "2m", 0, 3600 * SECOND, .rare = true, .later = true,
      .repeat = OPTION_LAST},
     {"hedge-min", "TIME", "Minimum delay before a hedged read to another replica", option_ms,
-     AT(hedge_min_ms), "1", 0, 60 * SECOND, .rare = true, .repeat = OPTION_LAST},
+     AT(hedge_min_ms), "1ms", 0, 60 * SECOND, .rare = true, .repeat = OPTION_LAST},
     {"log-segment", "SIZE", "Size of a write-ahead log segment; raised to 4M or twice value-max",
      option_size, AT(store.segment_bytes), "16M", 64 * KIB, 4 * GIB, .rare = true,
      .repeat = OPTION_LAST},

@@ -137,7 +137,7 @@ check_lines() {
     printf '{"id":"u","team":"%s","bucket":"B"}\n' red red blue >file
     says 0 load file --key id --value team
     has 'its member "bucket" names'
-    has '1 records repeat a key with another value, such as lines 2 and 3'
+    has '1 record repeats a key with another value, such as lines 2 and 3'
     loads '"a"\t"1"\n' '"a"' '"1"'
     loads '{"key":7,"value":8}\n' 7 8
     printf 'a\t1\nb\nc\t1\nd\n' >file
