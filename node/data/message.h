@@ -172,6 +172,7 @@ struct lock_use {
     // With is_bare: it acquires or releases a lock set. An acquisition has the low halves of the
     // keys' hashes in write.value, each a u64, in the order of the keys' names.
     bool is_set;
+    bool discards; // a read before a blind delete, which removes a record that no replica can read
 };
 
 enum { LOCK_SET_KEYS_MAX = 16384 };

@@ -81,6 +81,8 @@ void dynamo_tick(struct dynamo *dynamo, const struct dynamo_duty *duty)
     deadlines_tick(dynamo);
     marks_resume(dynamo);
     fences_resume(dynamo);
+    if (!duty->is_idle)
+        catalog_refresh(dynamo);
     upkeep_tick(dynamo);
     transact_sweeper_tick(dynamo);
 }

@@ -28,6 +28,7 @@ struct dynamo_duty {
     bool has_keepers; // every member runs a release that does so when it is the keeper
     bool has_regions;
     bool is_finalized;        // no member can return to release 0.3
+    bool is_idle;             // it refreshes no descriptions, so a simulation can come to rest
     uint64_t expiry_ms;       // as in a request
     struct slice provisional; // from node_take_provisional; valid during the tick
 };

@@ -53,6 +53,7 @@ struct dynamo_lock {
     bool releases;  // after this question
     bool is_bare;   // the question only releases it
     bool is_urgent; // it goes to the front of the queue
+    bool discards;  // a read removes the record if it is corrupt on every replica
 };
 
 struct dynamo_record {

@@ -64,9 +64,9 @@ static int prefix_read(struct reader *reader, struct request *out)
     uint8_t flags = reader_u8(reader);
     struct write_params *write = &out->write;
 
-    out->lock =
-        (struct lock_use){reader_varint(reader), flags & MODE, flags & RELEASES,
-                          flags & BARE,          false,        (flags & LOCK_SET) == LOCK_SET};
+    out->lock = (struct lock_use){
+        reader_varint(reader),          flags & MODE, flags & RELEASES, flags & BARE, false,
+        (flags & LOCK_SET) == LOCK_SET, false};
     out->is_continued = flags & CONTINUED;
     if (out->lock.is_set) {
         flags -= UPDATES;
@@ -101,26 +101,28 @@ static void lease_write(uint64_t lease_end_us, struct buffer *out)
 
 // Nodes since release 0.5 may get this between the lease and the lock:
 //
-//      u8 0xc1, u8 PREMISE, u8 lock.is_urgent, u64 premise.id, varint premise.ticket
-enum { PREMISE = 4 }; // has no lock mode
+//      u8 0xc1, u8 PREMISE, u8 URGENT | DISCARDS, u64 premise.id, varint premise.ticket
+enum { PREMISE = 4 };              // has no lock mode
+enum { URGENT = 1, DISCARDS = 2 }; // of the lock
 
 static void premise_write(const struct request *request, struct buffer *out)
 {
     buffer_add_u8(out, MARK);
     buffer_add_u8(out, PREMISE);
-    buffer_add_u8(out, request->lock.is_urgent);
+    buffer_add_u8(out,
+                  (uint8_t)(request->lock.is_urgent * URGENT | request->lock.discards * DISCARDS));
     buffer_add_u64(out, request->premise.id);
     buffer_add_varint(out, request->premise.ticket);
 }
 
-static struct premise premise_read(struct reader *reader, bool *out_is_urgent)
+static struct premise premise_read(struct reader *reader, uint8_t *out_flags)
 {
     struct premise premise = {0};
 
     if (reader_left(reader) < 2 || reader->at[0] != MARK || reader->at[1] != PREMISE)
         return premise;
     (void)reader_slice(reader, 2);
-    *out_is_urgent = reader_u8(reader);
+    *out_flags = reader_u8(reader);
     premise.id = reader_u64(reader);
     premise.ticket = reader_varint(reader);
     reader->failed |= !premise.id && premise.ticket;
@@ -144,7 +146,8 @@ void forward_encode(const struct message *message, struct buffer *out)
 {
     if (message->lease_end_us)
         lease_write(message->lease_end_us, out);
-    if (message->request->premise.id || message->request->lock.is_urgent)
+    if (message->request->premise.id || message->request->lock.is_urgent ||
+        message->request->lock.discards)
         premise_write(message->request, out);
     if (message->request->lock.mode || follows_flag(message->request))
         prefix_write(message->request, out);
@@ -156,8 +159,8 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
 {
     struct wire_request *read = arena_new(&decoder->arena, sizeof *read);
     uint64_t lease_end_us = lease_read(reader);
-    bool is_urgent = false;
-    struct premise premise = premise_read(reader, &is_urgent);
+    uint8_t lock_flags = 0;
+    struct premise premise = premise_read(reader, &lock_flags);
     struct reader prefix = *reader;
     bool has_prefix = reader_u8(&prefix) == MARK;
     struct slice frame;
@@ -177,7 +180,8 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
     out->lease_end_us = lease_end_us;
     follows = has_prefix ? prefix_read(&prefix, &read->request) : 0;
     read->request.premise = premise;
-    read->request.lock.is_urgent = is_urgent;
+    read->request.lock.is_urgent = lock_flags & URGENT;
+    read->request.lock.discards = lock_flags & DISCARDS;
     if (out->request->lock.is_set && out->request->method != METHOD_GET)
         return ERR_PROTOCOL;
     return follows == follows_flag(out->request) ? 0 : ERR_PROTOCOL;

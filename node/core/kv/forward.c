@@ -38,11 +38,12 @@
 static void lead(struct node *node, const struct origin *origin, const struct request *request,
                  const struct key *key, const struct bucket_properties *properties)
 {
+    bool is_blind = request->method == METHOD_DELETE && !request->write.has_token &&
+                    (request->is_led || (bucket_class_of(key->bucket)->is_led &&
+                                         request->write.condition == CONDITION_ANY));
     struct store_view stored;
 
-    if (request->method == METHOD_DELETE && !request->write.has_token &&
-        (request->is_led ||
-         (bucket_class_of(key->bucket)->is_led && request->write.condition == CONDITION_ANY)) &&
+    if ((is_blind || request->lock.discards) &&
         store_read(node->store, key, &node->arena, &stored) == ERR_DAMAGED)
         (void)rebuild_for_delete(node, key);
     leader_start(node, origin, request, key, properties);

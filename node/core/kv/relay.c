@@ -230,7 +230,7 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
     if (request->premise.id == PREMISE_UNLEASED && !peer_has(node, answer->node, FEATURE_0_5))
         request->premise = (struct premise){0};
     if (request->latest && !peer_has(node, answer->node, FEATURE_0_5)) {
-        request->lock.is_urgent = false;
+        request->lock.is_urgent = request->lock.discards = false;
         // Leaders verify premises only in a finalized cluster, where all of them know fences.
         if (premise_is_fence(request->premise) && !cluster_finalized(node, RELEASE_0_5))
             request->premise = (struct premise){0};

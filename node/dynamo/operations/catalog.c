@@ -5,9 +5,16 @@
 #include "base/err.h"
 #include "node/data/hash.h"
 #include "node/dynamo/operations/engine.h"
+#include "node/dynamo/operations/marks.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>
+
+enum {
+    REFRESH_MS = 1000, // the age at which a leased description is read again
+    LEASED_MS = 2000,  // the age up to which a write relies on it
+    WANTED_MS = 60000  // how long it is refreshed after its last use
+};
 
 // ---- shared reads -------------------------------------------------------------------------------
 
@@ -24,6 +31,7 @@ struct fetch {
     struct fetch *chained;
     struct waiters served; // by the read in flight
     struct waiters next;
+    uint64_t asked_ms;
     size_t name_size;
     uint8_t name[];
 };
@@ -59,6 +67,8 @@ static void fetched(struct operation *op, void *what, const struct dynamo_answer
         known_forget(&dynamo->known, name_of(fetch));
     if (!err && answer->found && !known)
         err = ERR_DAMAGED;
+    if (known)
+        known->confirmed_ms = fetch->asked_ms;
     while ((waiter = STAILQ_FIRST(&fetch->served))) {
         STAILQ_REMOVE_HEAD(&fetch->served, entry);
         operation_note(waiter->op, answer);
@@ -83,6 +93,7 @@ static void fetch_ask(struct fetch *fetch)
     struct dynamo_question question = operation_question(DYNAMO_GET, &place);
 
     STAILQ_CONCAT(&fetch->served, &fetch->next);
+    fetch->asked_ms = marks_now_ms(first->op);
     question.level = DYNAMO_QUORUM;
     question.priority = DYNAMO_FINISHING;
     operation_ask(first->op, &question, fetched, fetch);
@@ -111,6 +122,32 @@ void catalog_read(struct operation *op, struct slice name, catalog_then *then, v
     fetch_ask(fetch);
 }
 
+static void refreshed(struct operation *op, void *what, struct known *known, int err)
+{
+    (void)op;
+    (void)what;
+    (void)known;
+    (void)err; // the next tick tries again
+}
+
+// The difference wraps if the clock has been set back, so the description then counts as old.
+void catalog_refresh(struct dynamo *dynamo)
+{
+    uint64_t now_ms = dynamo->duty.now_ms;
+
+    for (uint32_t i = 0; i < dynamo->known.count; i++) {
+        const struct known *known = dynamo->known.tables[i];
+        struct operation *op;
+
+        if (!known->table.is_leased || now_ms - known->wanted_ms > WANTED_MS ||
+            now_ms - known->confirmed_ms < REFRESH_MS || *link_of(dynamo, known->table.name))
+            continue;
+        op = operation_new_own(dynamo, now_ms);
+        catalog_read(op, known->table.name, refreshed, NULL);
+        operation_leave(op);
+    }
+}
+
 // ---- the table of an operation ------------------------------------------------------------------
 
 struct search {
@@ -124,6 +161,8 @@ static void found(struct operation *op, struct known *known, const struct search
     if (known) {
         check(op->table_count < sizeof op->tables / sizeof op->tables[0]);
         op->tables[op->table_count++] = known;
+        if (!op->is_read)
+            known->wanted_ms = op->now_ms;
     }
     search->then(op, search->what, known ? &known->table : NULL);
 }
@@ -191,7 +230,9 @@ const struct table *catalog_guess(struct operation *op, struct slice name)
         return NULL;
     (void)operation_keep(op, known);
     known_leave(known);
-    return &known->table;
+    known->wanted_ms = op->now_ms;
+    return known->table.is_leased && op->now_ms - known->confirmed_ms > LEASED_MS ? NULL
+                                                                                  : &known->table;
 }
 
 static void searched_briefly(struct operation *op, void *what, const struct dynamo_answer *answer)

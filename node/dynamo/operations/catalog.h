@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How operations get table descriptions. No rule here depends on a clock, except for plain reads:
+// How operations get table descriptions. Only plain reads and catalog_guess depend on a clock:
 //
 //   plain read        a cached description, up to KNOWN_MS old, or older while it cannot be read;
 //                     with regions, it is read at the level of the descriptions' bucket
@@ -21,7 +21,11 @@ typedef void catalog_then(struct operation *op, void *what, struct known *known,
 // Reads a description that reflects every change acknowledged before this call.
 void catalog_read(struct operation *op, struct slice name, catalog_then *then, void *what);
 
-// The cached description of any age, or NULL. It is valid until the operation ends.
+// Keeps the leased descriptions that writes use recent enough for catalog_guess.
+void catalog_refresh(struct dynamo *dynamo);
+
+// The cached description, or NULL. It is valid until the operation ends. A leased one must be
+// recent, because no fence is sent if a description is lost on every replica.
 const struct table *catalog_guess(struct operation *op, struct slice name);
 
 // operation_table for DescribeTable. If descriptions are read at `local` and no quorum answers

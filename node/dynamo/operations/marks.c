@@ -40,6 +40,7 @@ void marks_record_put(struct operation *op, const struct marks_record_write *wri
     question.lock = (struct dynamo_lock){.id = write->record.attempt, .mode = DYNAMO_EXCLUSIVE};
     question.ttl_ms = write->ttl_ms;
     question.priority = write->priority;
+    question.premise = write->premise;
     operation_ask(op, &question, then, what);
     buffer_done(&value);
 }
@@ -158,8 +159,8 @@ static void blocked(struct resolver *resolver, const struct transact_record *rec
                     struct slice token)
 {
     struct operation *op = resolver->op;
-    struct marks_record_write abort = {resolver->mark.record, *record, token, 0,
-                                       resolver->reader.priority};
+    struct marks_record_write abort = {resolver->mark.record, *record, token,
+                                       .priority = resolver->reader.priority};
 
     abort.record.state = TRANSACT_ABORTED;
     if (marks_age_ms(op, record) >=

@@ -64,6 +64,7 @@ struct marks_record_write {
     struct slice token;
     uint64_t ttl_ms;
     enum dynamo_priority priority;
+    struct premise premise;
 };
 void marks_record_put(struct operation *op, const struct marks_record_write *write,
                       operation_then *then, void *what);

@@ -35,11 +35,18 @@ static void renew(struct operation *op, struct write *write, struct known *known
                               .parent = write,
                               .known = known};
     write->lock = (struct dynamo_lock){0};
-    write_begin(op, renewal);
+    if (renewal->lock.mode) // so the item is probably unchanged
+        write_renew_stored(op, renewal);
+    else
+        write_begin(op, renewal);
 }
 
+// A renewal that has not read the item has replaced a version that was stored before its own
+// description was read. The job of a later change finds the item, and has not rewritten it yet.
 static bool needs_renewal(const struct write *write, const struct table *now)
 {
+    if (write->parent && !write->is_judged)
+        return false;
     return write->is_stored && write->kind != WRITE_DELETE &&
            (write->is_contended || alter_affects_items(write->table, now));
 }

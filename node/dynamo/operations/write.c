@@ -11,7 +11,10 @@
 #include "node/dynamo/operations/program.h"
 #include "node/dynamo/operations/recheck.h"
 
-enum { ATTEMPTS_MAX = 1000, SLOW_MS = 1000, LAST_ATTEMPT_MS = 6000 };
+enum { ATTEMPTS_MAX = 1000, SLOW_MS = 1000 };
+
+// Leaves 25 round trips of 200 ms for the index entries, the item and a renewal (recheck.h).
+enum { LAST_ATTEMPT_MS = 4000 };
 
 // An index entry of the item.
 struct entry {
@@ -284,6 +287,7 @@ static void item_written(struct operation *op, void *what, const struct dynamo_a
         operation_store_fault(&write->scope, answer->err);
         finish(op, write);
     } else {
+        write->token = arena_copy(&write->arena, answer->token);
         item_stored(op, write);
     }
 }
@@ -463,6 +467,13 @@ static int new_make(struct write *write)
     return size_check(write);
 }
 
+// Such a write reads the item only for its index entries, so it may remove a corrupt item. Queries
+// skip the entries that stay behind. A transaction's actions have no `then`.
+static bool is_blind_delete(const struct write *write)
+{
+    return write->then && write->kind == WRITE_DELETE && !write->condition && !write->wants_old;
+}
+
 static int old_read(struct operation *op, struct write *write, const struct dynamo_answer *answer)
 {
     write->found = answer->found;
@@ -471,7 +482,8 @@ static int old_read(struct operation *op, struct write *write, const struct dyna
     if (answer->err)
         return operation_store_fault(&write->scope, answer->err);
     if (item_read(&write->arena, write->table, answer,
-                  write->kind == WRITE_RENEW ? 0 : op->expiry_ms, &write->old))
+                  write->kind == WRITE_RENEW ? 0 : op->expiry_ms, &write->old) &&
+        !is_blind_delete(write))
         return operation_store_fault(&write->scope, ERR_DAMAGED);
     return 0;
 }
@@ -509,7 +521,8 @@ static void judge(struct operation *op, void *what, const struct dynamo_answer *
     } else if ((write->kind == WRITE_DELETE && !write->found) || creates_nothing(write)) {
         operation_unlock(op, &write->place, &write->lock);
         conclude(op, write);
-    } else if (write->attempts && write->kind != WRITE_RENEW && op->age_ms >= LAST_ATTEMPT_MS) {
+    } else if ((write->attempts || table_has_entries(write->table)) && write->kind != WRITE_RENEW &&
+               op->age_ms >= LAST_ATTEMPT_MS) {
         give_way(op, write); // the time that is left may only suffice to repair the entries
         refuse(op, write);
     } else {
@@ -526,8 +539,10 @@ static void item_fetch(struct operation *op, struct write *write, operation_then
     if (!write->lock.mode)
         write->lock = operation_lock(op, DYNAMO_EXCLUSIVE);
     reader.lock = write->lock;
+    // A repeated write has had its turn. A job that waited in vain would race the lock's holder.
     reader.lock.is_urgent =
-        write->parent || (write->verifications && write->is_judged); // it has already had its turn
+        write->kind == WRITE_RENEW || (write->verifications && write->is_judged);
+    reader.lock.discards = is_blind_delete(write);
     reader.premise = write->premise;
     reader.is_repeat = write->verifications;
     arena_reset(&write->arena);
@@ -662,6 +677,15 @@ void write_begin(struct operation *op, struct write *write)
     if (write->kind != WRITE_RENEW)
         write->premise = lease_premise(op, write->table);
     start(op, write);
+}
+
+void write_renew_stored(struct operation *op, struct write *renewal)
+{
+    (void)prepare(op, renewal);
+    renewal->old = renewal->new = renewal->parent->new;
+    renewal->token = renewal->parent->token;
+    renewal->reads = renewal->found = true;
+    indexes_update(op, renewal);
 }
 
 bool write_read_early(struct operation *op, struct write *write, operation_then *then, void *what)

@@ -100,7 +100,8 @@ void write_begin(struct operation *op, struct write *write);
 // not NULL says why the outcome is unknown.
 bool write_read_early(struct operation *op, struct write *write, operation_then *then, void *what);
 void write_judge(struct operation *op, struct write *write, const struct dynamo_answer *answer);
-void write_orphaned(struct operation *op, struct write *write); // its table has been deleted
+void write_renew_stored(struct operation *op, struct write *renewal); // its parent's item, unread
+void write_orphaned(struct operation *op, struct write *write);       // its table has been deleted
 void write_finish(struct operation *op, struct write *write, const char *step);
 
 // What an index has of an item, appended: the keys of index and table.

@@ -13,7 +13,9 @@ struct known {
     struct slice text;
     struct table table;
     uint64_t read_ms;
-    uint32_t uses; // one of them is the list's
+    uint32_t uses;         // one of them is the list's
+    uint64_t confirmed_ms; // a quorum has returned it since then
+    uint64_t wanted_ms;    // when a request other than a read last used it
 };
 
 struct known_list {

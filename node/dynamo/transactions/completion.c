@@ -27,7 +27,7 @@ static void closed(struct operation *op, void *what, const struct dynamo_answer 
 static void record_close(struct operation *op, struct completion *completion)
 {
     struct marks_record_write done = {completion->key, completion->record, completion->token,
-                                      TOKEN_MS, completion->priority};
+                                      TOKEN_MS, .priority = completion->priority};
     struct place place = marks_record_place(completion->key);
     enum transact_state state = completion->record.state;
 
@@ -162,8 +162,8 @@ static void aborted(struct operation *op, void *what, const struct dynamo_answer
 static void decide(struct operation *op, struct completion *completion)
 {
     enum { ABORTS_MAX = 2 };
-    struct marks_record_write abort = {completion->key, completion->record, completion->token, 0,
-                                       completion->priority};
+    struct marks_record_write abort = {completion->key, completion->record, completion->token,
+                                       .priority = completion->priority};
 
     abort.record.state = TRANSACT_ABORTED;
     if (completion->record.state == TRANSACT_PREPARING && completion->open++ == ABORTS_MAX)

@@ -10,6 +10,9 @@
 // The tables are checked while the items are marked, or by the premises of the marks (lease.h). A
 // job that follows a later change of a table therefore finds the marks (job.c), and a later
 // DeleteTable is ordered after the transaction.
+//
+// The premise of a mark covers only its own table, which may be deleted before an item of another
+// table is marked. The commit of such a transaction therefore has a premise for all its tables.
 #include "base/err.h"
 #include "base/rng.h"
 #include "node/data/hash.h"
@@ -111,12 +114,18 @@ static void record_put(struct operation *op, struct transact *transact, enum tra
                        operation_then *then)
 {
     const struct completion *own = &transact->completion;
-    struct marks_record_write write = {own->key, own->record, own->token, 0,
-                                       own->token.size ? DYNAMO_FINISHING : DYNAMO_NORMAL};
+    struct marks_record_write write = {.key = own->key,
+                                       .record = own->record,
+                                       .token = own->token,
+                                       .premise = transact->premise,
+                                       .priority =
+                                           own->token.size ? DYNAMO_FINISHING : DYNAMO_NORMAL};
 
     write.record.state = state;
     marks_record_put(op, &write, then, transact);
 }
+
+static transact_then tables_checked;
 
 static void committed(struct operation *op, void *what, const struct dynamo_answer *answer)
 {
@@ -125,6 +134,12 @@ static void committed(struct operation *op, void *what, const struct dynamo_answ
     if (!answer->err) {
         transact->completion.token = arena_copy(&op->arena, answer->token);
         complete(op, transact, TRANSACT_COMMITTED);
+        return;
+    }
+    if (answer->err == ERR_UNVERIFIED) {
+        transact->premise.ticket = answer->ticket;
+        transact->refusals++;
+        transact_tables_check(op, transact, tables_checked);
         return;
     }
     if (answer->err == ERR_PRECONDITION)
@@ -142,8 +157,27 @@ static void time_check(const struct operation *op, struct transact *transact)
         transact_overdue(transact);
 }
 
+// Once the tables have been checked, the commit needs no premise. It repeats a refused one so that
+// later transactions find it verified.
+static struct premise commit_premise(const struct transact *transact)
+{
+    uint64_t versions = 0;
+
+    if (transact->table_count == 1 || transact->refusals > 1)
+        return (struct premise){0};
+    for (uint32_t i = 0; i < transact->table_count; i++) {
+        const struct transact_table *used = &transact->tables[i];
+
+        if (used->current && (!transact->refusals || !used->current->is_leased))
+            return (struct premise){0};
+        versions += (used->current ? used->current : used->table)->version;
+    }
+    return (struct premise){premise_id_of(versions), transact->premise.ticket};
+}
+
 static void tables_checked(struct operation *op, struct transact *transact)
 {
+    transact->premise = commit_premise(transact);
     transact_tables_judge(op, transact);
     time_check(op, transact);
     if (transact_has_failed(op, transact))

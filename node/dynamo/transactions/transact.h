@@ -72,14 +72,16 @@ struct transact {
     bool is_marking;
     bool has_waited; // its time to compete was over before it had read all items
     struct transact_entry *next_entry;
-    uint32_t fetched;  // the actions that this round of a snapshot has begun to read
-    size_t large_size; // of the large items in its first round
-    bool is_changing;  // a read has seen another version than the one before
-    size_t size;       // of the items that it writes or returns
-    int err;           // the first failure of the store
-    const char *why;   // its explanation, or NULL
-    bool is_cancelled; // an action has a fault
-    bool is_uncertain; // the commit has an unknown outcome
+    uint32_t fetched;       // the actions that this round of a snapshot has begun to read
+    size_t large_size;      // of the large items in its first round
+    bool is_changing;       // a read has seen another version than the one before
+    size_t size;            // of the items that it writes or returns
+    int err;                // the first failure of the store
+    const char *why;        // its explanation, or NULL
+    bool is_cancelled;      // an action has a fault
+    bool is_uncertain;      // the commit has an unknown outcome
+    struct premise premise; // of the commit
+    uint32_t refusals;      // of that premise
 };
 
 // request.c: validates the request and reads its tables. Calls `then` unless it has refused it.

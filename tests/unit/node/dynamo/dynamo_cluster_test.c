@@ -3,8 +3,10 @@
 // virtual time of a call counts its rounds between nodes. In requests, ' stands for ".
 #include "node/core/shard/keeper.h"
 #include "node/data/group.h"
+#include "node/store/tree/tree_memory.h"
 #include "sim/dynamo/servers.h"
 #include "sim/world/host.h"
+#include "sim/world/inside.h"
 #include "sim/world/net.h"
 
 #include <setjmp.h>
@@ -15,7 +17,12 @@
 
 enum { NODES_MAX = 5, SECOND = 1000000, ROUND_US = 200000 };
 
-#define TABLE  "{'TableName':'tab'"
+#define TABLE "{'TableName':'tab'"
+#define TWO   "{'TableName':'two'"
+#define SCHEMA                                                                                     \
+    ",'BillingMode':'PAY_PER_REQUEST',"                                                            \
+    "'AttributeDefinitions':[{'AttributeName':'k','AttributeType':'S'}],"                          \
+    "'KeySchema':[{'AttributeName':'k','KeyType':'HASH'}]}"
 #define KEY(k) TABLE ",'Key':{'k':{'S':'" k "'}}"
 #define PUT(k) TABLE ",'Item':{'k':{'S':'" k "'},'g':{'S':'x'}}}"
 #define ADD(k)                                                                                     \
@@ -28,10 +35,8 @@ static const char add_to_both[] = BOTH("'Update':" ADD("a"), "'Update':" ADD("b"
 static const char put_both[] = BOTH("'Put':" PUT("a"), "'Put':" PUT("b"));
 static const char get_both[] = BOTH("'Get':" KEY("a") "}", "'Get':" KEY("z") "}");
 static const char get_a[] = KEY("a") ",'ConsistentRead':true}";
-static const char create_table[] =
-    TABLE ",'BillingMode':'PAY_PER_REQUEST',"
-          "'AttributeDefinitions':[{'AttributeName':'k','AttributeType':'S'}],"
-          "'KeySchema':[{'AttributeName':'k','KeyType':'HASH'}]}";
+static const char put_in_two[] = BOTH("'Put':" PUT("a"), "'Put':" TWO ",'Item':{'k':{'S':'a'}}}");
+static const char create_table[] = TABLE SCHEMA;
 static const char create_index[] = TABLE
     ",'AttributeDefinitions':[{'AttributeName':'g','AttributeType':'S'}],"
     "'GlobalSecondaryIndexUpdates':[{'Create':{'IndexName':'byG','Projection':{'ProjectionType':"
@@ -232,6 +237,9 @@ static void writes_take_two_rounds_and_transactions_eight(void **state)
     assert_int_equal(succeed(other, "PutItem", PUT("a")), 2 + 1);
     assert_int_equal(succeed(other, "UpdateItem", ADD("a")), 2 + 1);
     assert_int_equal(succeed(other, "TransactWriteItems", add_to_both), 8 + 4);
+    succeed(leader, "CreateTable", TWO SCHEMA);
+    succeed(leader, "TransactWriteItems", put_in_two);
+    assert_int_equal(succeed(leader, "TransactWriteItems", put_in_two), 8);
     succeed(leader, "UpdateTable", create_index);
     pass(10 * SECOND);
     succeed(leader, "PutItem", PUT("a"));
@@ -275,6 +283,58 @@ static void cached_descriptions_do_not_miss_a_new_index(void **state)
     succeed(other, "TransactWriteItems", put_both);
     succeed(third, "PutItem", PUT("c"));
     assert_says(begin(leader, "Scan", TABLE ",'IndexName':'byG'}"), "\"Count\":3");
+}
+
+static struct records_driver real_driver;
+static struct record_question *held_question;
+static const struct request *held_request;
+
+// Holds back the first write to the table.
+static bool ask_or_hold(struct records *records, struct record_question *question,
+                        const struct request *request)
+{
+    if (held_question || request->method != METHOD_PUT || !slice_is(request->bucket, "$table.tab"))
+        return real_driver.ask(records, question, request);
+    held_question = question;
+    held_request = request;
+    return true;
+}
+
+static void held_send(void *data, uint64_t number)
+{
+    (void)number;
+    real_driver.ask(data, held_question, held_request);
+}
+
+// One intent precedes the deletion, and the other follows a write that began after the deletion.
+static void a_transaction_does_not_straddle_the_deletion_of_a_table(void **state)
+{
+    static struct records_driver holding;
+    struct call *transaction;
+
+    (void)state;
+    cluster_begin(3, 1, true, 1000);
+    succeed(leader, "CreateTable", TWO SCHEMA);
+    holding = real_driver = *servers[other].records.driver;
+    holding.ask = ask_or_hold;
+    for (int is_replaced = 1; is_replaced >= 0; is_replaced--) {
+        servers[other].records.driver = &real_driver;
+        succeed(other, "TransactWriteItems", put_in_two);
+        servers[other].records.driver = &holding;
+        held_question = NULL;
+        transaction = begin(other, "TransactWriteItems", put_in_two);
+        pass(SECOND / 10);
+        succeed(leader, "DeleteTable", TWO "}");
+        if (is_replaced)
+            succeed(leader, "CreateTable", TWO SCHEMA);
+        succeed(leader, "DeleteItem", KEY("a") "}");
+        frontend_send(frontend, other,
+                      (struct frontend_call){held_send, &servers[other].records, 0});
+        assert_says(transaction, is_replaced ? "{}" : "ResourceNotFound");
+        assert_says(begin(leader, "GetItem", get_a), is_replaced ? "Item" : "{}");
+        if (is_replaced)
+            assert_says(begin(leader, "Scan", TWO "}"), "\"Count\":1");
+    }
 }
 
 static void description_send(uint32_t node, enum method method, enum condition condition)
@@ -418,6 +478,64 @@ static void a_change_fails_while_a_write_is_stuck(void **state)
     assert_int_equal(succeed(leader, "PutItem", PUT("a")), leased);
 }
 
+// ---- corruption ---------------------------------------------------------------------------------
+
+// Corrupts every replica of the records that contain this text.
+static void records_corrupt(const char *text)
+{
+    pass(SECOND);
+    for (uint32_t node = 0; node < sim_nodes(sim); node++)
+        store_checkpoint(host_store(sim, node));
+    pass(2 * SECOND);
+    for (uint32_t node = 0; node < sim_nodes(sim); node++) {
+        struct tree *tree = sim->hosts[node].tree;
+        struct slice record[2] = {0};
+        bool any = false;
+
+        while (tree->calls->next(tree, TREE_OBJECTS, record[0], record) == 0) {
+            if (memmem(record[1].data, record[1].size, text, strlen(text)))
+                any |= tree_memory_flip(tree, TREE_OBJECTS, record[0], record[1].size - 1);
+        }
+        assert_true(any);
+    }
+}
+
+// Deleting the corrupt description sends no fence, because its lease is unreadable too.
+static void writes_do_not_outlive_a_lost_description(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1, true, 1000);
+    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        succeed(other, writes[i][0], writes[i][1]);
+        succeed(leader, writes[i][0], writes[i][1]);
+        records_corrupt("$tables");
+        pass(2 * SECOND);
+        assert_int_equal(description_ask(METHOD_DELETE, CONDITION_NONE), 0);
+        assert_says(begin(leader, writes[i][0], writes[i][1]), "ResourceNotFound");
+        succeed(third, "CreateTable", create_table);
+        succeed(other, writes[i][0], writes[i][1]);
+        assert_says(begin(third, "GetItem", get_a), "Item");
+    }
+}
+
+static void a_corrupt_item_is_deleted_from_an_indexed_table(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1, true, 1000);
+    succeed(leader, "UpdateTable", create_index);
+    pass(5 * SECOND);
+    for (uint32_t node = 0; node < 3; node++) {
+        succeed(node, "PutItem", PUT("a"));
+        records_corrupt("$table.tab");
+        assert_says(begin(node, "DeleteItem", KEY("a") ",'ConditionExpression':'g = k'}"),
+                    "InternalServerError");
+        assert_says(begin(node, "GetItem", get_a), "DAMAGED");
+        succeed(node, "DeleteItem", KEY("a") "}");
+        assert_says(begin(node, "GetItem", get_a), "{}");
+        assert_says(begin(node, "Scan", TABLE ",'IndexName':'byG'}"), "\"Count\":0");
+    }
+}
+
 // ---- deadlines ----------------------------------------------------------------------------------
 
 static void assert_in_time(struct call *call)
@@ -480,6 +598,14 @@ static void a_transaction_that_waits_meets_its_deadline(void **state)
     }
 }
 
+static struct call *ttl_set(bool is_enabled)
+{
+    return begin(leader, "UpdateTimeToLive",
+                 arena_text(&arena,
+                            TABLE ",'TimeToLiveSpecification':{'AttributeName':'e','Enabled':%s}}",
+                            is_enabled ? "true" : "false"));
+}
+
 // The TTL setting changes during an update, while transactions keep queueing for the item.
 static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
 {
@@ -489,10 +615,7 @@ static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
     for (uint32_t i = 0; i < 4; i++) {
         struct call *update;
 
-        begin(leader, "UpdateTimeToLive",
-              arena_text(&arena,
-                         TABLE ",'TimeToLiveSpecification':{'AttributeName':'e','Enabled':%s}}",
-                         i % 2 ? "false" : "true"));
+        ttl_set(i % 2 == 0);
         update = begin(other, "UpdateItem", ADD("a"));
         while (!update->status) {
             begin(i < 2 ? leader : third, "TransactWriteItems", add_to_both);
@@ -501,6 +624,49 @@ static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
         assert_says(update, "{}");
         pass(20 * SECOND);
     }
+}
+
+// A put gets the item late, and then has to renew it while the table's job wants to do the same.
+static void a_queued_indexed_write_meets_its_deadline(void **state)
+{
+    (void)state;
+    cluster_begin(3, 1, false, ROUND_US);
+    succeed(leader, "UpdateTable", create_index);
+    for (uint32_t i = 0; i < 30; i++) {
+        struct call *queued[6];
+        uint32_t written = 0;
+
+        pass(20 * SECOND);
+        for (uint32_t k = 0; k < 6; k++) {
+            const char *put =
+                arena_text(&arena, TABLE ",'Item':{'k':{'S':'a'},'g':{'S':'%u'}}}", 6 * i + k);
+
+            queued[k] =
+                k % 2 ? begin(third, "DeleteItem", KEY("a") "}") : begin(other, "PutItem", put);
+            pass(i % 6 * SECOND / 10);
+        }
+        pass(i / 6 * SECOND / 2);
+        ttl_set(i % 2 == 0);
+        for (uint32_t k = 0; k < 6; k++) {
+            assert_in_time(queued[k]);
+            written += queued[k]->status == 200;
+        }
+        assert_true(written > 0);
+    }
+}
+
+static void a_write_ends_although_its_table_keeps_changing(void **state)
+{
+    struct call *put;
+
+    (void)state;
+    cluster_begin(3, 1, false, ROUND_US);
+    succeed(leader, "UpdateTable", create_index);
+    pass(10 * SECOND);
+    put = begin(other, "PutItem", PUT("a"));
+    for (bool is_enabled = true; !put->status; is_enabled = !is_enabled)
+        await(ttl_set(is_enabled));
+    assert_says(put, "{}");
 }
 
 // The first owner returns while its substitute still has a forwarded write, so both want to lead.
@@ -548,20 +714,26 @@ static void a_substitute_gives_way_after_a_partition(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(writes_take_two_rounds_and_transactions_eight),
-                                       TEST(a_table_is_replaced_while_a_node_is_down),
-                                       TEST(cached_descriptions_do_not_miss_a_new_index),
-                                       TEST(a_paused_leader_does_not_write_to_a_deleted_table),
-                                       TEST(writes_follow_a_loaded_description),
-                                       TEST(a_load_may_lose_its_coordinator_at_any_step),
-                                       TEST(a_load_waits_for_a_stuck_write),
-                                       TEST(a_change_reaches_many_shards),
-                                       TEST(a_change_fails_while_a_write_is_stuck),
-                                       TEST(an_unknown_outcome_is_retried_only_if_that_is_harmless),
-                                       TEST(a_transaction_that_waits_meets_its_deadline),
-                                       TEST(a_substitute_gives_way_to_a_restarted_leader),
-                                       TEST(a_substitute_gives_way_after_a_partition),
-                                       TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
+    const struct CMUnitTest tests[] = {
+        TEST(writes_take_two_rounds_and_transactions_eight),
+        TEST(a_table_is_replaced_while_a_node_is_down),
+        TEST(cached_descriptions_do_not_miss_a_new_index),
+        TEST(a_paused_leader_does_not_write_to_a_deleted_table),
+        TEST(a_transaction_does_not_straddle_the_deletion_of_a_table),
+        TEST(writes_do_not_outlive_a_lost_description),
+        TEST(a_corrupt_item_is_deleted_from_an_indexed_table),
+        TEST(a_queued_indexed_write_meets_its_deadline),
+        TEST(a_write_ends_although_its_table_keeps_changing),
+        TEST(writes_follow_a_loaded_description),
+        TEST(a_load_may_lose_its_coordinator_at_any_step),
+        TEST(a_load_waits_for_a_stuck_write),
+        TEST(a_change_reaches_many_shards),
+        TEST(a_change_fails_while_a_write_is_stuck),
+        TEST(an_unknown_outcome_is_retried_only_if_that_is_harmless),
+        TEST(a_transaction_that_waits_meets_its_deadline),
+        TEST(a_substitute_gives_way_to_a_restarted_leader),
+        TEST(a_substitute_gives_way_after_a_partition),
+        TEST(a_write_that_must_renew_its_item_meets_its_deadline)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

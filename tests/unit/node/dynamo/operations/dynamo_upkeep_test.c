@@ -90,6 +90,41 @@ static void set(struct dynamo_client *c, struct trap *trap)
         trap->client = c;
 }
 
+// ---- unparsable items ---------------------------------------------------------------------------
+
+static void garbled(void *who, const struct dynamo_answer *answer)
+{
+    (void)who;
+    assert_int_equal(answer->err, 0);
+}
+
+// Overwrites the item that is about to be written, as a native put could.
+static int garble(struct dynamo_memory *memory, const struct dynamo_question *question, void *what)
+{
+    struct dynamo_question put = *question;
+
+    (void)what;
+    if (put.verb != DYNAMO_PUT || !slice_is(put.bucket, "$table.ranged"))
+        return 0;
+    put.condition = DYNAMO_ALWAYS;
+    put.value = slice_of_text("no item");
+    put.then = garbled;
+    memory->before = NULL;
+    memory->store.ask(&memory->store, &put);
+    return 0;
+}
+
+static void only_a_blind_delete_removes_an_unparsable_item(void **state)
+{
+    struct dynamo_client *c = *state;
+
+    c->memory.before = garble;
+    dynamo_client_assert(c, "PutItem", put_ranged, "{}");
+    dynamo_client_assert(c, "DeleteItem", RANGED_KEY ",'ReturnValues':'ALL_OLD'}", "DAMAGED");
+    dynamo_client_assert(c, "DeleteItem", RANGED_KEY "}", "{}");
+    assert_int_equal(dynamo_memory_count(&c->memory, "$table.ranged"), 0);
+}
+
 // ---- incarnations of a table --------------------------------------------------------------------
 
 static void recreate(struct dynamo_client *c)
@@ -662,6 +697,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_cached_description_is_not_trusted),
+        TEST(only_a_blind_delete_removes_an_unparsable_item),
         TEST(a_write_into_a_deleted_table_is_not_acknowledged),
         TEST(deletion_protection_wins_a_race),
         TEST(concurrent_writes_share_reads_of_the_description),
