@@ -278,6 +278,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 
 *cluster init*
 	Forms a cluster, once, from the nodes in the gossip pool. There must be exactly *--nodes* of them.
+	The command waits up to three seconds, or *--timeout*, for them to connect.
 	With *--if-absent*, an existing cluster is shown and is no error, whatever its size, and an existing
 	*--admin* user keeps its password. *quorate-node*(1) can also form a cluster unattended.
 

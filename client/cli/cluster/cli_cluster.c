@@ -11,6 +11,7 @@
 #include "node/data/region.h"
 
 #include <inttypes.h>
+#include <uv.h>
 
 // ---- init ---------------------------------------------------------------------------------------
 
@@ -83,6 +84,23 @@ static void init_shown(struct cli *cli, const struct quorate_topology *topology,
             topology->shared_hosts);
 }
 
+// Nodes that have just started need a moment to see and connect to each other.
+static int init_request(struct quorate_client *client, struct quorate_result **result)
+{
+    enum { WAIT_MS_DEFAULT = 3000, RETRY_MS = 100 };
+    uint64_t wait_ms = init.cluster.timeout_ms ? init.cluster.timeout_ms : WAIT_MS_DEFAULT;
+    uint64_t end_ns = uv_hrtime() + wait_ms * 1000000;
+
+    for (;;) {
+        int err = quorate_cluster_init_regions(client, &init.cluster, init.region_counts, result);
+
+        if (err != ERR_PRECONDITION || uv_hrtime() >= end_ns)
+            return err;
+        quorate_result_free(*result);
+        uv_sleep(RETRY_MS);
+    }
+}
+
 int command_cluster_init(struct cli *cli)
 {
     struct buffer password = {0};
@@ -99,7 +117,7 @@ int command_cluster_init(struct cli *cli)
         return err_exit(ERR_INVALID);
     init.cluster.timeout_ms = cli->timeout_ms;
     client = cli_open(cli);
-    is_new = quorate_cluster_init_regions(client, &init.cluster, init.region_counts, &result) == 0;
+    is_new = init_request(client, &result) == 0;
     if (init.if_absent && result->err == ERR_CLUSTER_EXISTS) {
         quorate_result_free(result);
         (void)quorate_topology(client, &result);
