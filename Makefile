@@ -164,7 +164,7 @@ soak: deps ## run long campaigns: QUORATE_SOAK_SEEDS=50000 simulator seeds, ROUN
 	$(Q)THOROUGH=yes tests/run.sh $(wildcard tests/campaign/*_test.sh)
 	$(Q)QUORATE_BIN=$(BIN) tests/soak.sh
 
-soak-cluster: deps ## run all features on five real nodes through an upgrade and faults; MINUTES=90
+soak-cluster: deps ## run all features on five real nodes through an upgrade and faults; MINUTES=60
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers
 	$(Q)QUORATE_BIN=$(BIN) tests/soak/cluster.sh
 

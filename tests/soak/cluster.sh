@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Five real nodes serve all APIs, a watcher and a continuous backup for MINUTES (90). They start on
-# release 0.3, are upgraded and finalized, and are then killed, restarted and balanced, while a sixth
-# joins and leaves. n1 never stops after its upgrade, so that a leak can show.
+# Five real nodes serve all APIs, two feed consumers and a continuous backup for MINUTES (60), with
+# RATE (100) native requests per second. They start on release 0.4 and are upgraded and finalized.
+# Then they are killed, restarted, paused and balanced and their disks hang, while a sixth node joins
+# and leaves. n1 never exits after its upgrade, so that a leak can show.
 #
-# Fails if an acknowledged write is missing from the cluster, the feed or the restored backup, or if a
-# resource peaks over 20% higher in the last quarter than in the third. A failed run keeps its files.
+# The run continues after a failure, and ends with one verdict for each check. It keeps its files if
+# a check fails or KEEP is set. It copies its programs first, so the tree can be rebuilt meanwhile.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
-TMPDIR=$(mktemp -d) node_count=6 SAYS_SECONDS=600
+TMPDIR=$(mktemp -d) SAYS_SECONDS=600
 export TMPDIR
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
@@ -19,23 +20,41 @@ export TMPDIR
 . tests/lib/solo.sh
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-need python3
-released_build 7f95ae4d quorate-node
-previous=$PWD/build/released/7f95ae4d load=$PWD/tests/soak/load.py quorate=$QUORATE_BIN/quorate
-apis=(--http 127.0.0.1:0 --redis 127.0.0.1:0)
-declare -A slots=([load]=100 [bench]=101 [watch]=102 [backup]=103 [sample]=104)
-cd "$TMPDIR" || exit 1
+need python3 curl
+released_build 1d41a478 quorate quorate-node
+mkdir "$TMPDIR"/{old,new} && cp build/released/1d41a478/quorate{,-node} "$TMPDIR/old" &&
+    cp "$QUORATE_BIN"/quorate{,-node} "$TMPDIR/new" && cp tests/soak/load.py "$TMPDIR" &&
+    "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c &&
+    cd "$TMPDIR" || exit 1
+QUORATE_BIN=$TMPDIR/new began=$EPOCHSECONDS
+base=$(python3 load.py ports) || exit 1
+for n in {1..6}; do
+    node_clients[n]=$((base + n)) node_peers[n]=$((base + 10 + n)) node_gossips[n]=$((base + 20 + n))
+done
+QUORATE_ENDPOINTS=127.0.0.1:$((base + 1)),127.0.0.1:$((base + 2)),127.0.0.1:$((base + 3))
+declare -A slots=([load]=100 [bench]=101 [web]=102 [redis]=103 [backup]=104 [sample]=105) counts=()
+declare -A buckets=([web]=web [redis]=\$redis.0)
+bench=(old/quorate bench mixed=50 --strict --keys 2000 --connections 5 --depth 8 --timeout 10s)
+watch=(new/quorate watch --from snapshot --resync)
+cycle=('plan join n6' crash pause hang 'plan balance' restart rest crash 'plan leave n6' pause hang)
 
-fail() {
-    echo "FAIL: $* (files: $TMPDIR)"
-    failures=$((failures + 1))
+# patiently COMMAND...: repeats the command for up to five minutes, until it succeeds.
+patiently() {
+    local deadline=$((SECONDS + 300))
+    until out=$(timeout "$SAYS_SECONDS" "$@" 2>&1 </dev/null); do
+        ((SECONDS < deadline)) || { fail "$*: $out" && return 1; }
+        sleep 1
+    done
 }
 
 # start NUMBER [FOLDER]. The buffers and logs are small, so that they are full after the first half.
 start() {
-    node_start "$1" "${2:-$QUORATE_BIN}/quorate-node" "${apis[@]}" --gossip-profile lan \
-        --memory 16M --log-segment 256K --feed-max 1M
-    node_ready "$1" && echo "${node_pids[$1]}" >"pid$1" # the brief peak during startup would hide a leak
+    SLOW_DISK=$TMPDIR/hung$1 LD_PRELOAD=$TMPDIR/slow_disk.so node_start "$1" "${2:-new}/quorate-node" \
+        --http "127.0.0.1:$((base + 30 + $1))" --redis "127.0.0.1:$((base + 40 + $1))" \
+        --gossip-profile lan --memory 16M --log-segment 256K --feed-max 1M
+    # A node is sampled once it is ready, because the brief peak during startup would hide a leak.
+    patiently sh -c "test -s ports$1 || ! kill -0 $!" && node_ready "$1" &&
+        echo "${node_pids[$1]}" >"pid$1"
 }
 
 # job NAME COMMAND...
@@ -48,114 +67,215 @@ job() {
 job_end() {
     local pid=${node_pids[slots[$1]]}
     node_pids[${slots[$1]}]=
+    [ -n "$pid" ] || return 1
     kill "-$2" "$pid"
     wait "$pid"
 }
 
-step() {
-    local name
+has_exited() {
+    [ -n "${node_pids[$1]:-}" ] && ! kill -0 "${node_pids[$1]}" 2>/dev/null
+}
+
+check_processes() {
+    local name n
     for name in "${!slots[@]}"; do
-        kill -0 "${node_pids[slots[$name]]}" 2>/dev/null || fail "$name ended: $(tail -n 3 "$name.log")"
+        has_exited "${slots[$name]}" || continue
+        fail "$name has exited: $(tail -n 3 "$name.log")"
+        node_pids[${slots[$name]}]=
     done
-    [ "$failures" = 0 ] || exit 1
-    printf '%5d s  %s\n' $((EPOCHSECONDS - began)) "$*"
-    "$@"
-    sleep 5
+    for n in {1..6}; do
+        has_exited "$n" || continue
+        fail "n$n has exited: $(tail -n 3 "n$n.log")"
+        start "$n"
+    done
+}
+
+step() {
+    printf '%(%T)T %5d s  %s\n' -1 $((EPOCHSECONDS - began)) "$*"
+    "$@" && counts[$1]=$((${counts[$1]:-0} + 1))
+    rm -f ports?.sick
+    sleep 3
+    check_processes
 }
 
 sample() {
     local n pid descriptors
     while sleep 5; do
-        for n in 1 2 3 4 5; do
+        for n in {1..5}; do
             pid=$(<"pid$n") descriptors=("/proc/$pid/fd"/*)
-            echo "$EPOCHSECONDS descriptors ${#descriptors[@]}"
-            awk -v now="$EPOCHSECONDS" '/^RssAnon/ { print now, "memory_kib", $2 }' "/proc/$pid/status"
+            echo "$EPOCHSECONDS descriptors ${#descriptors[@]} n$n"
+            awk -v now="$EPOCHSECONDS" -v n="n$n" '/^RssAnon/ { print now, "memory_kib", $2, n }' \
+                "/proc/$pid/status"
             echo "$EPOCHSECONDS disk_kib $(du -sk "n$n")"
         done >>samples
     done
 }
 
+# prepare_fault NUMBER: waits until the cluster can spare the node, and tells load.py to avoid it.
+prepare_fault() {
+    patiently new/quorate cluster can-stop "n$1" --wait 5m && touch "ports$1.sick"
+}
+
 restart() {
-    says 0 cluster can-stop "n$1" --wait 5m
-    node_stop "$1"
-    start "$1"
+    prepare_fault "$1" && node_stop "$1" && start "$1"
+}
+
+upgrade() {
+    restart "$1"
 }
 
 crash() {
-    says 0 cluster can-stop "n$1" --wait 5m
-    kill -KILL "${node_pids[$1]}" || fail "n$1 had ended: $(tail -n 3 "n$1.log")"
-    wait "${node_pids[$1]}" 2>/dev/null
+    prepare_fault "$1" || return
+    { kill -KILL "${node_pids[$1]}" && wait "${node_pids[$1]}"; } 2>/dev/null
     sleep $((RANDOM % 15))
     start "$1"
 }
 
+# Only the longer pauses let gossip declare the node dead.
+pause() {
+    prepare_fault "$1" && kill -STOP "${node_pids[$1]}" || return
+    sleep $((1 + RANDOM % 14))
+    kill -CONT "${node_pids[$1]}"
+}
+
+# The node's syncs block until some time after it has reported the stall.
+hang() {
+    prepare_fault "$1" || return
+    echo 1000000 >"hung$1"
+    patiently sh -c "curl -sS 127.0.0.1:$((base + 30 + $1))/metrics | grep '^quorate_disk_stalled.* 1$'"
+    sleep $((RANDOM % 12))
+    rm "hung$1"
+}
+
+# Blocks are isolated only on a healthy cluster, so load.py needs a period without faults.
+rest() {
+    patiently new/quorate cluster status || return
+    sleep 5
+    touch resting
+    sleep 15
+    rm resting
+}
+
 finalize() {
-    soon 0 cluster finalize
-    touch finalized
+    patiently new/quorate cluster status --format json && has '"finalized":false'
+    patiently new/quorate cluster finalize && touch finalized
 }
 
 plan() {
-    soon 0 cluster plan "$@"
-    ! grep -q '^staged' <<<"$out" || says 0 cluster plan commit --wait
+    patiently new/quorate cluster plan "$@" --timeout 30s && grep -q '^staged' <<<"$out" &&
+        says 0 cluster plan commit --wait --timeout 30s
 }
 
-for n in 1 2 3 4 5; do
-    start "$n" "$previous"
+# verdict TEXT COMMAND...: passes if the command succeeds without calling `fail`.
+verdict() {
+    local before=$failures result=FAIL
+    "${@:2}" && [ "$failures" = "$before" ] && result=pass
+    echo "$result  $1" >>verdicts
+}
+
+check_faults() {
+    local name
+    for name in upgrade crash restart pause hang plan; do
+        printf '%-14s %8d\n' "$name" "${counts[$name]:-0}"
+        [ -n "${counts[$name]:-}" ] || fail "the run had no $name"
+    done
+}
+
+check_bench() {
+    job_end bench INT
+    [ $? = 130 ] || fail "bench: $(cat bench.log)"
+    cat bench.out
+}
+
+check_feeds() {
+    local name
+    for name in web redis; do
+        job_end "$name" TERM
+        "${watch[@]}" -b "${buckets[$name]}" --cursor "$name.cursor" --once --timeout 30s >"$name.rest" ||
+            fail "the consumer of $name cannot catch up"
+        python3 load.py mirror "$name" || fail "the feed of $name has wrong values"
+    done
+}
+
+check_backup() {
+    job_end backup TERM
+    says 0 backup backup --timeout 30s
+    says 0 backup verify backup --against-cluster --timeout 30s
+}
+
+check_restore() {
+    solo_start restored --http 127.0.0.1:0 --redis 127.0.0.1:0
+    says 0 -e "$solo" restore backup --timeout 30s
+    python3 load.py verify restored.ports
+}
+
+check_alarms() {
+    ! grep ALARM n?.log | grep -v 'the disk is stalled'
+}
+
+check_resources() {
+    awk -v began="$began" -v span=$((ended - began + 1)) '
+        { names[$2]; at = int(4 * ($1 - began) / span); if ($3 > peak[$2, at]) peak[$2, at] = $3 }
+        END {
+            print "peaks by quarter:"
+            for (name in names) {
+                printf "%-14s %8d %8d %8d %8d\n", name, peak[name, 0], peak[name, 1], peak[name, 2], peak[name, 3]
+                grows += peak[name, 3] > 1.2 * peak[name, 2]
+            }
+            exit grows
+        }' samples
+}
+
+echo "from $(old/quorate-node --version) to $(new/quorate-node --version); files: $TMPDIR"
+for n in {1..5}; do
+    start "$n" old || exit 1
 done
-soon 0 cluster init --nodes 5 --shards 32
-soon 0 bucket set web --conflict lww
-began=$EPOCHSECONDS
-job load python3 "$load" run ports{1..5}
-job bench "$quorate" bench mixed=50 --load --check --strict --keys 2000 --connections 4 \
-    --distribution zipf --theta 1.2 --rate "${RATE:-500}" --timeout 10s --duration 7d
-watch=("$quorate" watch -b web --from snapshot --resync --cursor cursor)
-job watch "${watch[@]}"
-job backup "$quorate" backup backup --follow
+patiently old/quorate cluster init --nodes 5 --shards 32 --if-absent &&
+    patiently old/quorate cluster status && patiently old/quorate bucket set web --conflict lww &&
+    patiently python3 load.py create ports1 && patiently "${bench[@]}" --load-only || exit 1
+job load python3 load.py run ports{1..5}
+job bench "${bench[@]}" --check --distribution zipf --theta 1.2 --rate "${RATE:-100}" --duration 7d
+for name in web redis; do
+    job "$name" "${watch[@]}" -b "${buckets[$name]}" --cursor "$name.cursor"
+done
+job backup new/quorate backup backup --follow
 job sample sample
 sleep 10
-for n in 1 2 3 4 5; do
-    step restart "$n"
+for n in {1..5}; do
+    step upgrade "$n"
 done
 step finalize
 step start 6
-while ((EPOCHSECONDS < began + ${MINUTES:-90} * 60)); do
-    for change in 'join n6' balance 'leave n6'; do
-        # shellcheck disable=SC2086
-        step plan $change
-        step crash $((2 + RANDOM % 4))
-        step restart $((2 + RANDOM % 4))
-    done
+for ((turn = 0; EPOCHSECONDS < began + ${MINUTES:-60} * 60; turn++)); do
+    read -ra action <<<"${cycle[turn % ${#cycle[@]}]}"
+    case ${action[0]} in
+    crash | restart) action+=($((2 + RANDOM % 4))) ;;
+    pause | hang) action+=($((1 + RANDOM % 5))) ;;
+    esac
+    step "${action[@]}"
 done
 
 ended=$EPOCHSECONDS
 job_end sample TERM
-job_end load TERM || fail "$(tail -n 3 load.log)"
-job_end bench INT
-[ $? = 130 ] || fail "bench: $(cat bench.log)"
-cat load.out bench.out
-says 0 verify --wait 5m
-python3 "$load" verify ports{1..5} || fail 'the cluster has lost a write'
-job_end watch TERM
-"${watch[@]}" --once >>watch.out || fail 'the watcher cannot catch up'
-python3 "$load" mirror <watch.out || fail 'the feed has lost a write'
-job_end backup TERM
-says 0 backup backup
-says 0 backup verify backup --against-cluster
-solo_start restored "${apis[@]}"
-says 0 -e "$solo" restore backup
-python3 "$load" verify restored.ports || fail 'the backup has lost a write'
-! grep ALARM n?.log || fail 'a node has raised an alarm'
-awk -v began="$began" -v span=$((ended - began + 1)) '
-    { names[$2]; at = int(4 * ($1 - began) / span); if ($3 > peak[$2, at]) peak[$2, at] = $3 }
-    END {
-        print "peaks by quarter:"
-        for (name in names) {
-            printf "%-14s %8d %8d %8d %8d\n", name, peak[name, 0], peak[name, 1], peak[name, 2], peak[name, 3]
-            grows += peak[name, 3] > 1.2 * peak[name, 2]
-        }
-        exit grows
-    }' samples || fail 'a resource keeps growing'
-node_stop 1 2 3 4 5 6
-[ "$failures" = 0 ] || exit 1
-trap 'nodes_end; rm -rf "$TMPDIR"' EXIT
+verdict 'every step succeeded, and no process exited by itself' test "$failures" = 0
+verdict 'HTTP, Redis and DynamoDB clients saw no lost write or partial transaction' job_end load TERM
+cat load.out load.log
+verdict 'strict native reads were correct and current' check_bench
+verdict 'over 80% of the writes of each kind were acknowledged' python3 load.py progress
+verdict 'tagged blocks were isolated while the cluster was healthy' python3 load.py isolation
+verdict 'the replicas have converged' says 0 verify --wait 5m --timeout 30s
+verdict 'the cluster has every acknowledged write' python3 load.py verify ports{1..5}
+verdict 'the feeds delivered the final HTTP and Redis values' check_feeds
+verdict 'the backup is intact and equals the cluster' check_backup
+verdict 'the restored backup has every acknowledged write' check_restore
+verdict 'no alarm was raised, except for stalled disks' check_alarms
+verdict 'no resource peaked over 20% higher in the last quarter than in the third' check_resources
+verdict 'every kind of fault was injected' check_faults
+verdict 'the nodes stopped cleanly' node_stop {1..6}
+cat verdicts
+if grep -q ^FAIL verdicts; then
+    echo "the soak test failed; files: $TMPDIR"
+    exit 1
+fi
+[ -n "${KEEP:-}" ] || trap 'nodes_end; rm -rf "$TMPDIR"' EXIT
 echo 'the soak test passed'
