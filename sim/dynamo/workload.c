@@ -279,7 +279,7 @@ static bool is_refused_for_region(const struct play *play, const struct call *ca
     const struct node *node = host_node(sim, call->node);
     const struct topology *topology = node ? node_topology(node) : NULL;
 
-    return topology && call->is_local && !call->is_consistent &&
+    return topology && call->is_local && (!call->is_consistent || call->index) &&
            call_failed_with(call, "", "has no replicas") &&
            regions_find(&topology->regions, host_member(sim, call->node)->region) < 0;
 }
