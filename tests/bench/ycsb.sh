@@ -95,7 +95,6 @@ prepare() {
     ycsb run "$system" a seconds="$seconds" >/dev/null
     settle "$system"
     [ "$system" = quorate ] || jit_priority 0
-    signal STOP "$system"
 }
 
 # memory SYSTEM FIELD: MiB per node.
@@ -134,6 +133,9 @@ for durability in periodic sync; do
     [ -n "${works[$durability]}" ] || continue
     for system in $systems; do
         prepare "$system"
+    done
+    for system in $systems; do
+        signal STOP "$system" # only now, so that quorate's automatic compaction has had its time
     done
     for round in $(seq "$rounds"); do
         for system in $(tr ' ' '\n' <<<"$systems" | if ((round % 2)); then cat; else tac; fi); do
