@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "sim/redis/exposure.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 
 #include <stdlib.h>
 
@@ -144,10 +145,13 @@ static bool is_upgraded(void *client)
     return node_has_key_locks(host_node(sim_of(link), link->node));
 }
 
+// An emulated older node runs the current code, so it can adopt a topology that is finalized for
+// 0.5, which a real one cannot decode. Its links still carry no lock sets.
 static bool has_lock_sets(void *client)
 {
     struct redis_link *link = client;
-    bool has_them = node_has_lock_sets(host_node(sim_of(link), link->node));
+    bool has_them = net_features(sim_of(link), link->node) & FEATURE_0_5 &&
+                    node_has_lock_sets(host_node(sim_of(link), link->node));
 
     link->lacked_lock_sets |= !has_them;
     return has_them;
