@@ -55,7 +55,7 @@ struct internal_read {
     uint32_t timeout_ms;
     bool is_local;         // at `local` instead of `quorum`
     bool may_leave_region; // with is_local: at `quorum` after all if no local replica can answer
-    bool is_impatient;     // fails early instead of waiting for a slow handoff
+    bool is_impatient;     // fails early instead of waiting for a slow handoff or a stalled disk
     bool is_refresh;       // of a cached value: skips the owners that a slow handoff delays
     const struct range *range; // if set, all owners send this page of the group; `merged` is NULL
 };

@@ -517,21 +517,39 @@ static bool refresh_skips_owners(struct node *node, struct get *get)
     return skips;
 }
 
+// Whether a healthy owner has answered, and all that can still answer have stalled disks.
+static bool awaits_only_stalled(const struct node *node, const struct poll *poll)
+{
+    bool has_answer = false;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (answer->state == ANSWER_FAILED || disk_is_stalled(node, answer->node))
+            continue;
+        if (answer->state != ANSWER_OK)
+            return false;
+        has_answer = true;
+    }
+    return has_answer;
+}
+
 static void get_look(struct node *node, struct op *op)
 {
-    struct poll *poll = (struct poll *)op;
+    struct get *get = (struct get *)op;
+    struct poll *poll = &get->poll;
     uint64_t late_us = far_late_us(node, poll);
     int rank = ask_next(node, poll);
     bool busy, early;
 
-    if (((struct get *)op)->replied)
+    if (get->replied)
         return;
-    if (((struct get *)op)->awaits_time) {
-        if (!time_await(node, (struct get *)op))
+    if (get->awaits_time) {
+        if (!time_await(node, get))
             get_renewed(node, op);
         return;
     }
-    if (region_is_silent(node, (struct get *)op) || refresh_skips_owners(node, (struct get *)op))
+    if (region_is_silent(node, get) || refresh_skips_owners(node, get))
         return;
     if (node->now_us < late_us) {
         op_look_at(node, op, late_us);
@@ -539,8 +557,9 @@ static void get_look(struct node *node, struct op *op)
     }
     // Those may go on saying "soon" while another one that was asked is silent.
     busy = busy_ask(node, poll);
-    if (busy && ((struct get *)op)->is_impatient && op_age_us(node, op) > IMPATIENT_US) {
-        get_fail(node, (struct get *)op, ERR_UNAVAILABLE);
+    if (get->is_impatient && op_age_us(node, op) > IMPATIENT_US &&
+        (busy || awaits_only_stalled(node, poll))) {
+        get_fail(node, get, ERR_UNAVAILABLE);
         return;
     }
     early = busy && op_age_us(node, op) < node->get_hedge.delay_us;
@@ -550,6 +569,8 @@ static void get_look(struct node *node, struct op *op)
         get_settle(node, op);
         return;
     }
+    if ((get->is_impatient || get->is_refresh) && !op->look.item.place && op_left_us(node, op))
+        op_look_at(node, op, node->now_us + FORWARD_LOOK_US); // to check for stalled disks
     if (rank < 0) {
         hedge_by_guests(node, poll);
         return;
