@@ -19,7 +19,7 @@ warm_up=${WARM_UP:-120} # of Cassandra after each start; loading replaces half o
 threads=${THREADS:-128}
 rate=${RATE:-1000}
 systems=${SYSTEMS:-quorate cassandra}
-declare -A works=([periodic]=${PERIODIC-a uniform f wide b c fixed} [sync]=${SYNC-a b fixed dynamodb})
+declare -A works=([periodic]=${PERIODIC-a uniform f wide b c fixed} [sync]=${SYNC-a uniform f b fixed dynamodb})
 
 export AWS_ACCESS_KEY_ID=bench AWS_SECRET_ACCESS_KEY=bench AWS_EC2_METADATA_DISABLED=true
 
@@ -61,6 +61,8 @@ settle() {
 # data_files SYSTEM FIND_ACTION...: without the logs.
 data_files() { find "$bench_dir/$1" -type f \( -name data.mdb -o -path '*/data/ycsb/*' \) "${@:2}"; }
 
+disk() { data_files "$1" -printf '%b\n' | awk '{ s += $1 } END { print s / 2048 / 3 }'; }
+
 cache() { data_files "$1" -exec python3 "$sources/cache.py" {} +; }
 
 load() {
@@ -74,7 +76,7 @@ load() {
         quorate_start "$durability" # a shutdown writes a checkpoint
     fi
     settle "$1"
-    note system="$1" disk="$(data_files "$1" -printf '%b\n' | awk '{ s += $1 } END { print s / 2048 / 3 }')"
+    note system="$1" disk="$(disk "$1")"
     for work in wide dynamodb; do
         ! wants "$work" || ycsb load "$1" "$work" >/dev/null || failures=$((failures + 1))
     done
@@ -142,6 +144,9 @@ for durability in periodic sync; do
             measure "$system" "$round"
         done
     done
+done
+for system in $systems; do
+    note system="$system" final_disk="$(disk "$system")"
 done
 step "the results are in $results"
 report ycsb "$results"

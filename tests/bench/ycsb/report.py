@@ -109,7 +109,8 @@ def latency_rows(results: Results) -> Iterator[list[str]]:
 
 def space_rows(results: Results) -> Iterator[list[str]]:
     for key, title in (("resident", "Resident memory"), ("anonymous", "Without mapped files"),
-                       ("disk", "Data files after loading, without logs")):
+                       ("disk", "Data files after loading, without logs"),
+                       ("final_disk", "The same at the end, with the smaller data sets")):
         ours, theirs = ([row for row in results.select(system=system) if key in row]
                         for system in ("quorate", "cassandra"))
         if pairs := list(zip(ours, theirs)):
