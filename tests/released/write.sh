@@ -69,6 +69,12 @@ redis_says "$redis" 'incrby visits 42' 42
 redis_says "$redis" 'hset ada born 1815 title countess' 2
 redis_says "$redis" 'sadd tags red green blue' 3
 redis_says "$redis" 'srem tags green' 1
+redis_says "$redis" 'zadd board 3 ann -1.5 bob 20 cy 4 dee' 4
+redis_says "$redis" 'zincrby board 30 ann' 33
+redis_says "$redis" 'zrem board dee' 1
+redis_says "$redis" 'incrby stock 5' 5
+redis_says "$redis" 'set stock 100' OK
+redis_says "$redis" 'decrby stock 7' 93
 # The members outlive their first deadline only if the renewal is read correctly.
 for command in 'expire '{ada,tags}' 10' 'expireat '{ada,tags}' 4102444800'; do
     redis_says "$redis" "$command" 1

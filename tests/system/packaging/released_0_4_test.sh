@@ -2,16 +2,25 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The data directories, backups, dump, feed cursor, setting and metric names, and client programs of
-# release 0.4 (4ef94abf) still work. tests/released/write.sh wrote the data.
+# release 0.4 (4ef94abf), or of the later commit RELEASE, still work.
+# tests/released/write.sh wrote the data.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
-release=$PWD/tests/released/4ef94abf
+release=$PWD/tests/released/${RELEASE:-4ef94abf}
 # shellcheck source=tests/lib/released_data.sh
 . tests/lib/released_data.sh
 tar xJf "$release/saved.tar.xz" -C "$TMPDIR" && tar xJf "$release/headers.tar.xz" -C "$TMPDIR" || exit 1
 
+values_of_0_5_are_there() {
+    redis_says "$redis" 'zcard board' 3
+    redis_says "$redis" 'zscore board bob' -1.5
+    redis_says "$redis" 'zrank board ann' 2
+    redis_says "$redis" 'incr stock' 94
+}
+
 new_values_are_there() {
     local n deadline=$((SECONDS + 60))
+    [ -z "${RELEASE:-}" ] || values_of_0_5_are_there
     says 0 get -b documents {0001..1000} --r all --timeout 30s
     [ "$(grep -cFf <(documents | cut -f 2) <<<"$out")" = 1000 ] || fail "$state: compressed values"
     says 0 bucket show limited --format json
@@ -40,7 +49,7 @@ for state in clean killed; do
     directories_open
     new_values_are_there
     soon 0 cluster status --format json
-    has '"finalized":false' # for 0.5
+    has "\"finalized\":${FINALIZED:-false}" # for the current release
     says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
     says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
     grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"
