@@ -15,6 +15,7 @@ enum {
     TIMEOUT_MS = 2000,
     GIVE_UP_MS = 3000, // beyond wait_ms
     RETRY_US = 100000,
+    REDIRECT_US = 1000,
     RELAXED_US = 2000000,
     STALL_US = 15000000,
     FINISH_US = 600000000
@@ -119,6 +120,11 @@ static void failure_take(struct watchers *watchers, struct watcher *watcher,
     if (reply->err == ERR_GAP) {
         watched_gap(&watchers->watched, consumer, reply->text);
         consumer->request.feed.resync = true;
+    } else if (reply->err == ERR_NOT_SERVING && watchers->phase == FINISHING) {
+        // Most nodes may have left the cluster, and a backoff at each would use up the deadline.
+        watcher->home = (uint32_t)rng_below(&watcher->rng, sim_nodes(watchers->sim));
+        ask_after(watchers, watcher, REDIRECT_US);
+        return;
     } else if (!feed_error_is_transient(reply->err)) {
         verdict_add(watchers->watched.setup.verdict, VERDICT_FEED,
                     "watcher %" PRIu32 " is ended by %s %.*s", consumer->index,
