@@ -77,7 +77,11 @@ for system in $systems; do
         JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m' "${system}_start" sync
     fi
     ycsb >/dev/null || bench_fail "cannot load $system"
-    [ "$system" != cassandra ] || ycsb seconds="$warm_up" >/dev/null
+    if [ "$system" = cassandra ]; then
+        ycsb seconds="$warm_up" >/dev/null
+    else
+        sleep $((warm_up * 2 / 3)) # a virtual machine can stall for a while after large processes exit
+    fi
     for fault in disk pause kill; do
         step "$system: $fault"
         timeline "$fault" || failures=$((failures + 1))
