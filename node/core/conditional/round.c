@@ -69,6 +69,8 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
         answer->asked_us = node->now_us;
         trace(poll, "asks %s: %s", node_name_of(node, answer->node), message_name(message->kind));
         node_send(node, answer->node, &asks);
+        if (message->kind == MESSAGE_READ) // later reads avoid an owner that stays silent
+            peer_read_asked(node, answer->node);
         count -= 1;
     }
     if (!poll->op.look.item.place)

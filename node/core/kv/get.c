@@ -379,7 +379,7 @@ static bool credit_pays(struct node *node, const struct op *op)
 {
     enum { FREE_US = 400000 };
 
-    if (op_age_us(node, op) >= FREE_US)
+    if (op_age_us(node, op) >= FREE_US && op_age_us(node, op) >= node->get_hedge.usual_us)
         return true;
     if (!hedge_is_earned(&node->get_hedge))
         return false;

@@ -17,7 +17,8 @@ static const struct rule {
     uint64_t first_us; // as long as little was measured
     uint64_t delay_us_max;
 } rules[] = {
-    [HEDGE_OF_READS] = {9500, 1, 5, 10000, UINT64_MAX},
+    // Slow samples can outlast their cause, and must not prolong the wait for a silent peer.
+    [HEDGE_OF_READS] = {9500, 1, 5, 10000, 100000},
     // A busy but healthy cluster must not hand its writes to stand-ins.
     [HEDGE_OF_WRITES] = {9900, 2, 2, 50000, 500000},
 };
@@ -43,6 +44,7 @@ void hedge_renew(struct hedge *hedge)
 
     if (hedge->took_us.count >= SAMPLES_MIN)
         delay_us = rule->times * histogram_quantile(&hedge->took_us, rule->quantile);
+    hedge->usual_us = delay_us;
     if (delay_us > rule->delay_us_max)
         delay_us = rule->delay_us_max;
     hedge->delay_us = delay_us > hedge->delay_us_min ? delay_us : hedge->delay_us_min;

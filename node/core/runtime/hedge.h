@@ -6,7 +6,7 @@
 // Hedges must not become the load: where all are slow because all are busy, one more question makes
 // it worse. So they are paid for: each request earns a small part of a hedge. A peer that has said
 // nothing at all for a while is taken for away, and whoever asks past it need not pay. Nor does a
-// read that has waited for 0.4 s.
+// read that has waited for 0.4 s, unless that is usual.
 #ifndef NODE_CORE_RUNTIME_HEDGE_H
 #define NODE_CORE_RUNTIME_HEDGE_H
 
@@ -27,6 +27,7 @@ struct hedge {
     uint64_t delay_us;        // how long an answer may take before the next replica is asked
     uint64_t delay_us_min;    // it is never shorter
     struct histogram took_us; // how long peers took to answer; fades
+    uint64_t usual_us;        // the delay before its limits are applied
 };
 
 // A zeroed one becomes ready. Without a credit: that is earned.

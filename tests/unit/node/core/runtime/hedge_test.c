@@ -43,6 +43,19 @@ static void a_delay_has_a_least(void **state)
     assert_int_equal(reads.delay_us, 1000000);
 }
 
+static void slow_answers_delay_a_read_hedge_by_at_most_100_ms(void **state)
+{
+    struct hedge reads = {0};
+
+    (void)state;
+    hedge_init(&reads, HEDGE_OF_READS, 0);
+    for (int i = 0; i < SAMPLES; i++)
+        hedge_measure(&reads, 900000);
+    answers_measure(&reads);
+    assert_int_equal(reads.delay_us, 100000);
+    assert_in_range(reads.usual_us, 900000, 950000);
+}
+
 static void one_read_in_twenty_earns_a_hedge(void **state)
 {
     struct hedge reads = {0};
@@ -80,6 +93,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_delay_follows_what_peers_take),
         cmocka_unit_test(a_delay_has_a_least),
+        cmocka_unit_test(slow_answers_delay_a_read_hedge_by_at_most_100_ms),
         cmocka_unit_test(one_read_in_twenty_earns_a_hedge),
         cmocka_unit_test(what_is_earned_is_bounded),
     };
