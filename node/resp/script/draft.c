@@ -399,9 +399,6 @@ static void journal_serve(struct draft *first, uint32_t id, const struct request
     if (origin && origin->present_before)
         origin->wants_journal = true;
     if (origin && is_remainder(origin)) {
-        // The source has the records of two stored keys, and a draft has only one origin.
-        if (slice_equal(origin->journal.target, source->key))
-            first->obstacle = "a RENAME of these keys was interrupted; first repeat it by itself";
         rename_journal_value(first->task, UINT64_MAX, origin->journal.target, &put);
         version.value = put.write.value;
         reply.kv.found = true;
@@ -576,6 +573,10 @@ static void rename_follow(struct draft *first, const struct slice *args)
         return;
     source = first->drafts[key_list_find(first->list, args[1])];
     target = first->drafts[key_list_find(first->list, args[2])];
+    // After finishing a RENAME, the source has the records of two stored keys but only one origin.
+    if (source != target && source->origin && !source->is_copy &&
+        slice_equal(source->origin->journal.target, source->key) && is_remainder(source->origin))
+        first->obstacle = "a RENAME of these keys was interrupted; first repeat it by itself";
     target->origin = source->origin;
     target->is_copy = source->is_copy || command->start == rename_copy;
     if (command->start == rename_start && source != target)

@@ -350,6 +350,30 @@ static void test_any_rename_finishes_any_other(void **state)
                       ":0\r\n:4\r\n:0\r\n");
 }
 
+// The script finishes an interrupted RENAME, so the value that it copies is stored under two keys.
+static void test_script_copies_a_divided_value(void **state)
+{
+    static const char script[] = SCRIPT("r('rename', a, b) r('copy', b, c) r('del', b)");
+    bool rename_failed = true;
+
+    (void)state;
+    for (uint32_t first = 1; rename_failed; first++) {
+        bool script_failed = true;
+
+        for (uint32_t second = 1; script_failed; second++) {
+            struct typed_store store;
+
+            begin(&store);
+            typed_store_say(&store, "SADD {t}a 1 2 3\r\n");
+            rename_failed = run(&store, renames[0], first, ERR_UNAVAILABLE);
+            script_failed = run(&store, script, second, ERR_UNAVAILABLE);
+            typed_store_say(&store, "");
+            assert_memory_equal(say(&store, "SUNION {t}a {t}b {t}c\r\n").bytes, "*3\r\n", 4);
+            typed_store_done(&store);
+        }
+    }
+}
+
 static void test_script_ignores_a_stale_journal(void **state)
 {
     (void)state;
@@ -394,6 +418,7 @@ int main(void)
         cmocka_unit_test(test_string_between_condition_and_listing),
         cmocka_unit_test(test_script_renames_a_key_that_it_has_written),
         cmocka_unit_test(test_any_rename_finishes_any_other),
+        cmocka_unit_test(test_script_copies_a_divided_value),
         cmocka_unit_test(test_script_ignores_a_stale_journal),
         cmocka_unit_test(test_script_swaps_keys),
     };
