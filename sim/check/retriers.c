@@ -20,7 +20,7 @@ enum {
     CLIENTS_MAX = 8,
     KEYS_MAX = 96,
     PAUSE_US = 60000, // on average, between two requests of a client
-    READS_MAX = 8,    // attempts at a final read
+    READS_MAX = 100,  // attempts at a final read, each through a random node
     TIMED_US = 3000000,
     TIMED_KEYS = 16,
     FIELDS = 4,
@@ -265,7 +265,11 @@ static void read_back(void *data, uint64_t number, const struct reply *reply)
     if (reply->scan.item_count)
         typed_view(reply->scan.items->versions, reply->scan.items->version_count, &view);
     sim_counts(all->sim)->probes[PROBE_ABANDONED] += !reply->err;
-    if (!reply->err && !is_as_left(key->ending, &view))
+    if (reply->err) // these runs have no fault that outlasts the healing
+        verdict_add(all->frontend->setup.verdict, VERDICT_ABANDONED,
+                    "k%" PRIu32 " cannot be checked, because its final reads fail: %s", client->key,
+                    err_code(reply->err));
+    else if (!is_as_left(key->ending, &view))
         verdict_add(all->frontend->setup.verdict, VERDICT_ABANDONED,
                     "k%" PRIu32 " holds '%.*s', which was written before the %s acknowledged at "
                     "%" PRIu64,
