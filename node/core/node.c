@@ -23,6 +23,7 @@
 #include "node/core/kv/lock.h"
 #include "node/core/kv/reap.h"
 #include "node/core/kv/replica.h"
+#include "node/core/kv/retract.h"
 #include "node/core/kv/shutdown.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
@@ -363,6 +364,7 @@ static void upkeep(struct node *node)
     locks_upkeep(node);
     leases_upkeep(node);
     abandoned_upkeep(node);
+    retract_upkeep(node);
     shutdown_upkeep(node);
     shares_upkeep(node);
     quotas_upkeep(node);

@@ -8,7 +8,7 @@
 // coordinator for each put's dot. It then reads the key from a majority of the owners, and has the
 // fate applied (retract.c), until a read shows that nothing is left to do.
 //
-// A coordinator that has restarted no longer knows the dot. The put is then the version that its
+// A coordinator that has restarted may not know the dot. The put is then the version that its
 // previous process wrote with the same value while the request was in flight. That time ends
 // early enough to exclude every write that follows the report. In case the coordinator's clock was
 // set back, the dots of this node's later writes are excluded too.

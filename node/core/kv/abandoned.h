@@ -5,12 +5,6 @@
 
 #include "node/core/quorum/poll.h"
 
-// Whether an unconditional write of this kind stores a value. A plain expire stores a copy.
-static inline bool write_stores_value(enum method method, struct slice bucket)
-{
-    return method == METHOD_PUT || (method == METHOD_EXPIRE && !bucket_is_typed(bucket));
-}
-
 // The client of an unconditional write is told that its outcome is unknown. If only the coordinator
 // knows the dot, `dot` has just the actor of its process, and the write's value is needed.
 void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordinator, struct dot dot,

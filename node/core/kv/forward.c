@@ -491,6 +491,7 @@ void kv_done(struct node *node)
     behind_done(node);
     abandoned_done(node);
     free(node->kv->made);
+    buffer_done(&node->kv->doubtful);
     table_done(&node->kv->reaping);
     locks_done(node);
     at_hand_done(node);

@@ -360,6 +360,7 @@ static void put_fail(struct node *node, struct put *put, int err, const char *te
         reply->kv.dot = put->dot;
         reply->kv.token = arena_copy(&node->arena, buffer_slice(&put->token));
     }
+    retract_note_doubtful(node, put);
     if (put->dot.counter)
         abandoned_add(node, &put->poll, node->settings.self.id, put->dot, (struct slice){0});
     reply_of_key(node, reply, &put->poll.key);
@@ -624,12 +625,22 @@ static void put_reply(struct node *node, struct put *put)
     poll_end(node, &put->poll);
 }
 
+// Whether fallback nodes have acknowledged in place of a majority of owners that is late.
+static bool relies_on_hedge(const struct node *node, const struct poll *poll)
+{
+    return poll->answer_count > poll->owner_count &&
+           quorum_owner_count(&poll->quorum) <= poll->owner_count / 2 &&
+           op_age_us(node, &poll->op) >= node->put_hedge.delay_us;
+}
+
 static void put_settle(struct node *node, struct op *op)
 {
     struct put *put = (struct put *)op;
 
     switch (poll_verdict(node, &put->poll)) {
     case QUORUM_MET:
+        if (relies_on_hedge(node, &put->poll)) // the same partition may stop the reply
+            retract_note_doubtful(node, put);
         put_reply(node, put);
         break;
     case QUORUM_IMPOSSIBLE:

@@ -12,6 +12,7 @@ struct put {
     uint64_t expires_ms;      // 0: never
     bool deletes;             // it leaves no value
     bool replaced;            // typed buckets: there was a value
+    bool is_doubtful;         // see retract_note_doubtful
     int64_t total;            // add: what the key now holds
     put_completed *completed; // NULL: none
     uint32_t relayed;         // bits of ranks: a relay is to pass the delta on to these owners

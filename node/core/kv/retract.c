@@ -11,7 +11,9 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
+#include "node/core/runtime/wait.h"
 #include "node/data/counter.h"
 
 enum { MADE_MAX = 8192 }; // the latest puts, of which a coordinator that is cut off gets no more
@@ -34,6 +36,77 @@ static void scratch_send(struct node *node, uint64_t to, enum message_kind kind,
     message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     if (to == node->settings.self.id || peer_has(node, to, FEATURE_0_5))
         node_send(node, to, &message);
+}
+
+// ---- dots that survive a restart ----------------------------------------------------------------
+
+// A plain expire copies a value with its timestamp, so only the dot separates an abandoned write
+// from an acknowledged renewal. Saving every dot would slow all writes, so the coordinator saves
+// those of writes that are late or have failed. A missing entry therefore proves nothing.
+enum {
+    DOUBTFUL_US = UPKEEP_US / 2,                     // beyond the usual time of a write
+    DOUBTFUL_BYTES_MAX = 1024 * 3 * sizeof(uint64_t) // each entry has op, actor and counter
+};
+
+static const char doubtful_meta[] = "doubtful";
+
+void retract_note_doubtful(struct node *node, struct put *put)
+{
+    const struct op *op = &put->poll.op;
+    struct buffer *unsaved = &node->kv->doubtful;
+    struct slice bucket = put->poll.key.bucket;
+
+    if (!op->origin.peer || !put->dot.counter || put->is_doubtful || bucket_is_typed(bucket) ||
+        !write_stores_value(op->method, bucket) || !cluster_runs(node, RELEASE_0_5) ||
+        unsaved->size == DOUBTFUL_BYTES_MAX)
+        return;
+    put->is_doubtful = true;
+    buffer_add_u64(unsaved, op_id_of(op->origin.id));
+    buffer_add_u64(unsaved, put->dot.actor);
+    buffer_add_u64(unsaved, put->dot.counter);
+}
+
+// The latest entries, saved or not, in the node's scratch buffer.
+static struct slice doubtful_list(struct node *node)
+{
+    struct buffer *all = &node->scratch;
+
+    all->size = 0;
+    (void)store_meta_get(node->store, doubtful_meta, all);
+    buffer_add_slice(all, buffer_slice(&node->kv->doubtful));
+    if (all->size <= DOUBTFUL_BYTES_MAX)
+        return buffer_slice(all);
+    return slice_of(all->data + all->size - DOUBTFUL_BYTES_MAX, DOUBTFUL_BYTES_MAX);
+}
+
+static struct dot doubtful_find(struct node *node, uint64_t op)
+{
+    struct reader list = reader_of(doubtful_list(node));
+
+    while (reader_left(&list) && !list.failed) {
+        uint64_t id = reader_u64(&list), actor = reader_u64(&list), counter = reader_u64(&list);
+
+        if (id == op)
+            return (struct dot){actor, counter};
+    }
+    return (struct dot){0};
+}
+
+void retract_upkeep(struct node *node)
+{
+    struct kv_state *kv = node->kv;
+    size_t count = 0;
+    const uint64_t *ids = kv->made ? ops_of(node, OP_PUT, &count) : NULL;
+
+    for (size_t i = 0; i < count; i++) {
+        struct op *op = op_find(node, ids[i]);
+
+        if (op_age_us(node, op) >= node->put_hedge.delay_us + DOUBTFUL_US)
+            retract_note_doubtful(node, (struct put *)op);
+    }
+    if (kv->doubtful.size && wait_durable(node, kv->doubtful_position) &&
+        !store_meta_put(node->store, doubtful_meta, doubtful_list(node), &kv->doubtful_position))
+        kv->doubtful.size = 0;
 }
 
 // ---- the dot of a put ---------------------------------------------------------------------------
@@ -65,7 +138,7 @@ static void dot_tell(struct node *node, uint64_t to, uint64_t op, struct reader 
     uint64_t life = reader_u64(question), since_ms = reader_u64(question);
     bool remembers = life == store_life(node->store) &&
                      (!ring || ring->items[ring->count % MADE_MAX].at_ms < since_ms);
-    struct dot dot = {0};
+    struct dot dot = doubtful_find(node, op);
 
     for (uint32_t i = 0; ring && i < MADE_MAX && i < ring->count; i++) {
         if (ring->items[i].op == op)

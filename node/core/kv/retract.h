@@ -3,7 +3,7 @@
 #ifndef NODE_CORE_KV_RETRACT_H
 #define NODE_CORE_KV_RETRACT_H
 
-#include "node/core/quorum/poll.h"
+#include "node/core/kv/put_send.h"
 
 enum { FATE_DELETED = 1 }; // as a deadline
 
@@ -13,8 +13,18 @@ struct fate {
     uint64_t deadline_ms; // 0: never
 };
 
+// Whether an unconditional write of this kind stores a value. A plain expire stores a copy.
+static inline bool write_stores_value(enum method method, struct slice bucket)
+{
+    return method == METHOD_PUT || (method == METHOD_EXPIRE && !bucket_is_typed(bucket));
+}
+
 // This node, as the coordinator, has made the put of this operation.
 void retract_note_made(struct node *node, const struct op *op, struct dot dot);
+
+// The other owners may lack this write. In a plain bucket, the next upkeep saves its dot.
+void retract_note_doubtful(struct node *node, struct put *put);
+void retract_upkeep(struct node *node);
 
 // Asks a coordinator for the dot of a put that was sent to its process `life` at `since_ms`.
 void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life, uint64_t since_ms);

@@ -30,6 +30,9 @@ struct kv_state {
 
     struct clock_memo *memos;        // at_hand.c; NULL until the first read
     size_t question_size, held_size; // of the last confirmation, to size the buffers of the next
+
+    struct buffer doubtful;     // the entries that retract.c has yet to save
+    uint64_t doubtful_position; // of the log, at which its last save is durable
 };
 
 #endif
