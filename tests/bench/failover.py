@@ -342,7 +342,7 @@ def report(*cases):
         *(limited(f"Longest wait, {name} (s)", *((1, every) if name == "GetItem" else
                                                  (1.5, ("pause", "cut"))),
                   lambda own: max(one["waits"][name] for one in own)) for name in REQUESTS),
-        limited("Last failed conditional write (s after the fault began)", 10, ("disk",),
+        limited("Last failed conditional write (s into the fault; limit for disks)", 10, ("disk",),
                 lambda own: max(one["last_failure"] for one in own)),
         plain("Failed attempts", lambda own: sum(len(one["errors"]) for one in own)),
         plain("Requests", lambda own: sum(one["requests"] for one in own)),
