@@ -562,6 +562,12 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
     }
 }
 
+// Clients are refused once all operations are in use, so a burst of reads stops at half of them.
+static bool has_spare_operations(const struct node *node)
+{
+    return node->ops.count < (size_t)node->settings.operations_max * OPS_PER_REQUEST / 2;
+}
+
 // The coordinator can delete the put before it spreads. The read may drop the put from the list.
 static void fate_pursue(struct node *node, struct abandoned *put)
 {
@@ -603,7 +609,7 @@ void abandoned_named(struct node *node, uint64_t from, const struct message *mes
         list->has_changed = true;
         if (!put->dot.actor)
             list_drop(list, i);
-        else if (put->fate.stamp)
+        else if (put->fate.stamp && has_spare_operations(node))
             fate_pursue(node, put);
         return;
     }
@@ -658,6 +664,8 @@ void abandoned_upkeep(struct node *node)
             list_drop(list, at);
         else
             steps += put_step(node, list->puts[at]);
+        if (steps && !has_spare_operations(node)) // even a busy node makes progress
+            break;
     }
     list_save(node);
 }
