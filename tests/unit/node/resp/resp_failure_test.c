@@ -388,8 +388,8 @@ static void test_script_swaps_keys(void **state)
     static const char *const swaps[] = {
         SCRIPT("r('rename', a, c) r('rename', b, a) r('rename', c, b)"),
         SCRIPT("r('copy', a, c) r('rename', b, a) r('rename', c, b)"),
-        "WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}c\r\nRENAME {t}b {t}a\r\nRENAME {t}c "
-        "{t}b\r\nEXEC\r\n"};
+        ("WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}c\r\nRENAME {t}b {t}a\r\n"
+         "RENAME {t}c {t}b\r\nEXEC\r\n")};
     struct typed_store store;
 
     (void)state;
