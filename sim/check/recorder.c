@@ -115,10 +115,10 @@ void recorder_message(struct recorder *recorder, uint32_t from, uint32_t to,
         fallback_read_note(recorder, &message->replica);
 }
 
-// EXPIRE writes a value again with the timestamp that it had.
+// EXPIRE writes a value again with the timestamp that it had, except for the lowest bit.
 static bool is_renewal(const struct version *version, const struct version *of)
 {
-    return version->stamp == of->stamp && slice_equal(version->value, of->value);
+    return (version->stamp | 1) == (of->stamp | 1) && slice_equal(version->value, of->value);
 }
 
 static void coordinator_note(struct recorder *recorder, const struct key *key, uint64_t actor)

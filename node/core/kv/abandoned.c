@@ -11,7 +11,9 @@
 // A coordinator that has restarted may not know the dot. The put is then the version that its
 // previous process wrote with the same value while the request was in flight. That time ends
 // early enough to exclude every write that follows the report. In case the coordinator's clock was
-// set back, the dots of this node's later writes are excluded too.
+// set back, the dots of this node's later writes are excluded too. So is every copy by an expire,
+// which may have been acknowledged: its timestamp lacks STAMP_ORIGINAL. The copy of an abandoned
+// expire is therefore found only by its dot.
 //
 // A value in a plain bucket cannot get a new expiry and keep its dot, and a copy would escape a
 // delete that has seen only the put. Such a put stays in the list, and is deleted at the deadline.
@@ -411,15 +413,20 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
 
 // ---- applying a fate ----------------------------------------------------------------------------
 
+static bool matches_without_dot(const struct abandoned *put, const struct version *version)
+{
+    return may_have_dot(put, version->dot) && (version->stamp & STAMP_ORIGINAL) &&
+           version->stamp <= put->until_stamp &&
+           (version->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
+           hash_64(version->value) == put->value_hash;
+}
+
 static const struct version *version_find(const struct abandoned *put, const struct object *object)
 {
     for (uint32_t i = 0; i < object->count; i++) {
         const struct version *at = &object->versions[i];
 
-        if (put->dot.counter ? !dot_compare(at->dot, put->dot)
-                             : may_have_dot(put, at->dot) && at->stamp <= put->until_stamp &&
-                                   (at->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&
-                                   hash_64(at->value) == put->value_hash)
+        if (put->dot.counter ? !dot_compare(at->dot, put->dot) : matches_without_dot(put, at))
             return at;
     }
     return NULL;
@@ -474,17 +481,6 @@ static bool has_value_before(const struct node *node, const struct object *objec
     return false;
 }
 
-// Only the dot distinguishes the put from a copy by a still later expire. That copy would have
-// replaced the value which has the fate's deadline.
-static bool may_be_copy(const struct abandoned *put, const struct object *object)
-{
-    for (uint32_t i = 0; i < object->count; i++) {
-        if (object->versions[i].expires_ms == put->fate.deadline_ms)
-            return false;
-    }
-    return !put->dot.counter;
-}
-
 // The reads become rarer with the distance from the deadline, both before and after it.
 static void deadline_await(const struct node *node, struct abandoned *put)
 {
@@ -505,7 +501,7 @@ static void plain_expiry_step(struct node *node, struct abandoned *put, const st
     uint64_t stamp = own ? own->stamp : put->fate.stamp;
     bool outlasts = own && deadline_ms && deadline_outlasts(own->expires_ms, deadline_ms);
 
-    if (own && (!outlasts || may_be_copy(put, object))) {
+    if (own && !outlasts) {
         put->fate = (struct fate){0};
         node->kv->abandoned->has_changed = true;
     } else if (is_overdue(node, put) && !has_value_before(node, object, stamp)) {

@@ -13,7 +13,7 @@
 // The put replaces exactly what was read, by its context and not by its stamp. So the copy keeps
 // the stamp of the value: a put that has seen the value is stamped later, if only by the least
 // step, and wins over the copy where the last write wins. With any step added to the stamp the two
-// could be equal.
+// could be equal. The copy only loses the bit STAMP_ORIGINAL (put.c).
 //
 // Too weak a read would bring back what was replaced or deleted long ago. That is why no stand-in
 // counts in it, and why a bucket can ask for more answers than a quorum but not for fewer.

@@ -240,14 +240,29 @@ static bool field_has_renewal(const struct write *write)
     return false;
 }
 
+// A forwarded put reserves two adjacent timestamps and leaves the lower one to its copies. They
+// therefore keep its place in the order of writes, but abandoned.c cannot mistake them for it.
+static uint64_t stamp_make(struct node *node, const struct write *write, bool is_forwarded)
+{
+    uint64_t stamp = write->params->stamp;
+
+    if (stamp)
+        return stamp & ~(uint64_t)STAMP_ORIGINAL;
+    stamp = stamp_next(&node->stamp, node->stamp_us);
+    node->stamp = stamp + (stamp & STAMP_ORIGINAL);
+    if (is_forwarded && write->request->method == METHOD_PUT)
+        node->stamp |= STAMP_ORIGINAL;
+    return node->stamp;
+}
+
 // All of the new version but its dot.
-static void version_make(struct node *node, struct write *write)
+static void version_make(struct node *node, struct write *write, bool is_forwarded)
 {
     uint64_t ttl_ms = write->params->ttl_ms;
 
     if (!ttl_ms && write->request->method == METHOD_PUT)
         ttl_ms = write->properties->ttl_ms;
-    write->version = (struct version){.stamp = write->params->stamp,
+    write->version = (struct version){.stamp = stamp_make(node, write, is_forwarded),
                                       .expires_ms = ttl_ms ? node->begin_ms + ttl_ms : 0,
                                       .value = write->params->value};
     if (!write->params->ttl_ms && write->request->method != METHOD_EXPIRE &&
@@ -257,8 +272,6 @@ static void version_make(struct node *node, struct write *write)
         write->version.expires_ms = write->params->expires_ms;
     if (write->found.keeps_expiry)
         write->version.expires_ms = write->found.expires_ms;
-    if (!write->version.stamp)
-        write->version.stamp = stamp_next(&node->stamp, node->stamp_us);
 }
 
 static void removal_finish(struct node *node, struct write *write, const struct object *stored)
@@ -416,7 +429,7 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
         !room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket);
     int err = has_turn ? 0 : ERR_OVERLOADED;
 
-    version_make(node, write);
+    version_make(node, write, put->poll.op.origin.peer != 0);
     if (write->prolonged && !prolong_version(node, write->key, write->prolonged, &write->version)) {
         put_fail(node, put, ERR_UNAVAILABLE,
                  "the key's expired members must be removed first, which requires all of its "
@@ -625,12 +638,15 @@ static void put_reply(struct node *node, struct put *put)
     poll_end(node, &put->poll);
 }
 
-// Whether fallback nodes have acknowledged in place of a majority of owners that is late.
-static bool relies_on_hedge(const struct node *node, const struct poll *poll)
+// Whether a partition may hide a successful write from most owners, and stop its reply too. A put
+// can be recognized without its dot, so it counts only if fallback nodes have replaced late owners.
+static bool may_be_hidden(const struct node *node, const struct poll *poll)
 {
-    return poll->answer_count > poll->owner_count &&
-           quorum_owner_count(&poll->quorum) <= poll->owner_count / 2 &&
-           op_age_us(node, &poll->op) >= node->put_hedge.delay_us;
+    if (quorum_owner_count(&poll->quorum) > poll->owner_count / 2)
+        return false;
+    return poll->op.method == METHOD_EXPIRE ||
+           (poll->answer_count > poll->owner_count &&
+            op_age_us(node, &poll->op) >= node->put_hedge.delay_us);
 }
 
 static void put_settle(struct node *node, struct op *op)
@@ -639,7 +655,7 @@ static void put_settle(struct node *node, struct op *op)
 
     switch (poll_verdict(node, &put->poll)) {
     case QUORUM_MET:
-        if (relies_on_hedge(node, &put->poll)) // the same partition may stop the reply
+        if (may_be_hidden(node, &put->poll))
             retract_note_doubtful(node, put);
         put_reply(node, put);
         break;

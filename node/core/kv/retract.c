@@ -40,9 +40,9 @@ static void scratch_send(struct node *node, uint64_t to, enum message_kind kind,
 
 // ---- dots that survive a restart ----------------------------------------------------------------
 
-// A plain expire copies a value with its timestamp, so only the dot separates an abandoned write
-// from an acknowledged renewal. Saving every dot would slow all writes, so the coordinator saves
-// those of writes that are late or have failed. A missing entry therefore proves nothing.
+// Only the dot separates the copy of an abandoned expire from that of an acknowledged one. Saving
+// every dot would slow all writes, so the coordinator saves those of writes that are late, have
+// failed or may be missing on most owners. A missing entry therefore proves nothing.
 enum {
     DOUBTFUL_US = UPKEEP_US / 2,                     // beyond the usual time of a write
     DOUBTFUL_BYTES_MAX = 1024 * 3 * sizeof(uint64_t) // each entry has op, actor and counter

@@ -7,6 +7,9 @@
 
 enum { FATE_DELETED = 1 }; // as a deadline
 
+// This bit is set in the timestamp of a forwarded put, and clear in every copy that expire makes.
+enum { STAMP_ORIGINAL = 1 };
+
 // What the later write has done to the key.
 struct fate {
     uint64_t stamp;       // when it began; 0: there has been none

@@ -68,7 +68,7 @@ static void all_but_the_expiry_stays(void **state)
                     reply.reply->kv.token.size);
         after = version_of(world, "k", "value");
         assert_int_equal(dot_compare(after->dot, reply.reply->kv.dot), 0);
-        assert_true(after->stamp == before->stamp);
+        assert_true(after->stamp == before->stamp - 1); // the forwarded put has reserved both
         assert_true(after->expires_ms == reply.reply->kv.expires_ms);
         assert_in_range(after->expires_ms, before->expires_ms + HOUR_MS,
                         before->expires_ms + HOUR_MS + 60000);
