@@ -7,7 +7,7 @@
 
 enum {
     UNCHARGED_MAX = 2048,    // bytes of an operation, such as a causal context
-    RESERVED_MAX = 256 << 10 // capacity that encoding a clock may reserve and leave unused
+    RESERVED_MAX = 256 << 10 // capacity that a buffer may have reserved and left unused
 };
 
 // A buffer grows by doubling, so it has needed at least half of its capacity.

@@ -413,39 +413,39 @@ static inline const struct run *actor_end(const struct run *run, const struct ru
     return next;
 }
 
-static uint8_t *actor_encode(const struct run *run, const struct run *end, uint8_t *at)
+// Space is reserved run by run. The worst case of a whole clock is many times its usual size, and
+// would grow the buffer by memory that no request is charged for.
+static void actor_encode(const struct run *run, const struct run *end, struct buffer *out)
 {
+    enum { PAIR_SIZE_MAX = 2 * VARINT_SIZE_MAX };
+    uint8_t *at = buffer_reserve(out, 8 + PAIR_SIZE_MAX);
     uint64_t last = run->first == 1 ? run->last : 0;
 
     bytes_put_u64(at, run->actor);
     at = bytes_put_varint(at + 8, last);
     run += last != 0;
-    at = bytes_put_varint(at, (uint64_t)(end - run));
+    buffer_end_at(out, bytes_put_varint(at, (uint64_t)(end - run)));
     for (; run < end; last = run++->last) {
-        at = bytes_put_varint(at, run->first - last - 2);
-        at = bytes_put_varint(at, run->last - run->first);
+        at = bytes_put_varint(buffer_reserve(out, PAIR_SIZE_MAX), run->first - last - 2);
+        buffer_end_at(out, bytes_put_varint(at, run->last - run->first));
     }
-    return at;
 }
 
 void clock_encode(const struct clock *clock, struct buffer *out)
 {
-    enum { RUN_SIZE_MAX = 8 + 4 * VARINT_SIZE_MAX }; // with an actor of its own
     const struct run *run = clock->runs;
     uint32_t count = clock->count;
-    uint8_t *at = buffer_reserve(out, VARINT_SIZE_MAX + (size_t)count * RUN_SIZE_MAX);
     uint64_t actors = count > 0;
 
     for (uint32_t i = 1; i < count; i++)
         actors += run[i].actor != run[i - 1].actor;
-    at = bytes_put_varint(at, actors);
+    buffer_add_varint(out, actors);
     for (const struct run *end = count ? run + count : run; run != end;) {
         const struct run *next = actor_end(run, end);
 
-        at = actor_encode(run, next, at);
+        actor_encode(run, next, out);
         run = next;
     }
-    buffer_end_at(out, at);
 }
 
 static inline int run_decode(struct reader *reader, struct clock *out, uint64_t actor,

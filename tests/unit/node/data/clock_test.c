@@ -410,6 +410,26 @@ static void decode_too_many(void **state)
     assert_null(clock.runs);
 }
 
+// Requests are charged for the size of their buffers, so unused capacity escapes the memory limit.
+static void encode_in_place(void **state)
+{
+    enum { RUNS = 200, CAPACITY = 4096 };
+
+    (void)state;
+    for (uint64_t actors = 1; actors <= RUNS; actors++) {
+        struct buffer bytes = {0};
+        struct clock clock = {0};
+
+        for (uint64_t i = 0; i < RUNS; i++)
+            clock_add(&clock, (struct dot){3 + i % actors, 1 + 2 * i});
+        buffer_reserve(&bytes, CAPACITY);
+        clock_encode(&clock, &bytes);
+        assert_int_equal(bytes.capacity, CAPACITY);
+        buffer_done(&bytes);
+        clock_done(&clock);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,7 +438,7 @@ int main(void)
         cmocka_unit_test(empty_clocks),    cmocka_unit_test(last_counters),
         cmocka_unit_test(dots_compare),    cmocka_unit_test(encode_round_trip),
         cmocka_unit_test(decode_mutated),  cmocka_unit_test(decode_spellings),
-        cmocka_unit_test(decode_too_many),
+        cmocka_unit_test(decode_too_many), cmocka_unit_test(encode_in_place),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
