@@ -272,7 +272,8 @@ static const char *clock_note(const struct cluster_report *report,
     uint64_t off_ms = status->clock_ahead_ms + status->clock_behind_ms;
 
     if (member->view.owner && slice_is(status->clock_by, "nobody"))
-        return "no majority of the members has reported its wall clock, so expiry is paused";
+        return "expiry waits until a majority of the members has reported the time; this is normal "
+               "for a moment after cluster init or a restart";
     if (off_ms < CLOCK_SHOWN_MS)
         return NULL;
     return arena_text(report->arena,
