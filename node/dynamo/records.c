@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/rng.h"
 #include "base/text.h"
+#include "node/data/advice.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
 
@@ -508,7 +509,7 @@ void records_reply(struct record_question *question, const struct reply *reply)
 {
     struct records *records = question->records;
     struct dynamo_answer answer = {
-        .err = err_of(reply), .why = reply->text, .token = reply_kv(reply)->token};
+        .err = err_of(reply), .why = advice_strip(reply->text), .token = reply_kv(reply)->token};
 
     TAILQ_REMOVE(&records->underway, question, entry);
     if (reply->err != ERR_OVERLOADED)

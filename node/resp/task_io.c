@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/table.h"
+#include "node/data/advice.h"
 #include "node/data/hash.h"
 #include "node/data/sorted/score.h"
 #include "node/resp/lock.h"
@@ -106,7 +107,7 @@ static void say_denied(struct task *task, struct slice why)
 
 void say_failure(struct task *task, int err, struct slice why)
 {
-    int size = (int)why.size;
+    int size = (int)advice_strip(why).size;
     const char *text = size ? (const char *)why.data : "";
 
     if (task->parent) { // its command reads task->err

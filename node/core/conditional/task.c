@@ -8,6 +8,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/reply.h"
+#include "node/data/advice.h"
 
 #include <inttypes.h>
 
@@ -191,7 +192,7 @@ static void failure_send(struct node *node, struct task *task, int err, const ch
     task_end(node, task);
 }
 
-#define UNKNOWN_OUTCOME "it may still take effect; read the key with --latest to find out"
+#define UNKNOWN_OUTCOME "it may still take effect" ADVICE_LATEST
 
 void task_reply_error(struct node *node, struct task *task, int err, const char *text)
 {

@@ -30,6 +30,7 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
 #include "node/core/topology/api.h"
+#include "node/data/advice.h"
 
 #include <stdlib.h>
 
@@ -336,7 +337,7 @@ static void forward_abandon(struct node *node, struct forward *forward, int err)
     const char *advice = reply_advice(op->method);
 
     if (method_writes(op->method) && request_is_led(&forward->request))
-        advice = "it may still take effect; read the key with --latest to find out";
+        advice = "it may still take effect" ADVICE_LATEST;
     check(answer);
     forward_cancel(node, forward);
     outcome_note(node, forward, answer->node, err);

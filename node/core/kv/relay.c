@@ -76,7 +76,7 @@ static bool owners_are_too_old(const struct node *node, const struct request *re
 void forward_refuse(struct node *node, const struct origin *origin, const struct request *request,
                     uint32_t shard)
 {
-    const char *strict = request->strict ? " and --strict excludes fallback nodes" : "";
+    const char *strict = request->strict ? " and a strict request excludes fallback nodes" : "";
     const char *title = method_title(request->method);
     const char *self = node->settings.self.name;
     uint32_t ranks = locality_of(node, request, shard).allowed;

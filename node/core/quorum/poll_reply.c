@@ -10,6 +10,7 @@
 #include "node/core/runtime/pace.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
+#include "node/data/advice.h"
 #include "node/data/group.h"
 
 #include <inttypes.h>
@@ -141,7 +142,7 @@ static void add_unavailable(const struct node *node, const struct poll *poll, bo
             ? "the data is corrupt on every replica: delete the key or restore a backup"
             : "try again when the replicas are back");
     if (strict && !owners)
-        buffer_add_format(out, ", or allow fallback nodes (omit --strict)");
+        buffer_add_format(out, ADVICE_FALLBACK);
 }
 
 // At `each`, the counts are those of the first region that falls short. Returns the name of the

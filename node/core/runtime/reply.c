@@ -8,6 +8,7 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/share.h"
+#include "node/data/advice.h"
 
 #include <inttypes.h>
 
@@ -152,7 +153,7 @@ const char *reply_advice(enum method method)
 {
     if (method == METHOD_ADD)
         return "the increment may still take effect; a retry may count it twice";
-    return method_writes(method) ? "it may still take effect; retry with the same token" : "retry";
+    return method_writes(method) ? "it may still take effect" ADVICE_TOKEN : "retry";
 }
 
 void reply_timeout(struct node *node, const struct op *op, int err, const char *advice)

@@ -10,6 +10,7 @@
 
 static struct records records;
 static int refusal; // of every request
+static struct slice refusal_text, last_why;
 static struct request last;
 static unsigned requests, answers, failures;
 
@@ -19,7 +20,7 @@ static bool ask(struct records *from, struct record_question *question,
     (void)from;
     requests++;
     last = *request;
-    records_reply(question, &(struct reply){.err = refusal});
+    records_reply(question, &(struct reply){.err = refusal, .text = refusal_text});
     return true;
 }
 
@@ -33,6 +34,7 @@ static void answered(void *who, const struct dynamo_answer *answer)
 {
     (void)who;
     answers++;
+    last_why = answer->why;
     failures += answer->err != 0;
 }
 
@@ -126,12 +128,30 @@ static void expiry_ignores_the_local_clock(void **state)
     }
 }
 
+static void errors_recommend_no_native_options(void **state)
+{
+    static const char *const rows[][2] = {
+        {"unknown; read the key with --latest to find out", "unknown"},
+        {"unknown; retry with the same token, or use --pw 1", "unknown"},
+        {"retry, or allow fallback nodes (omit --strict), or use --r 12", "retry"},
+        {"get a, or use --r 1: shard 7", "get a, or use --r 1: shard 7"}};
+
+    (void)state;
+    refusal = ERR_TIMEOUT;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        refusal_text = slice_of_text(rows[i][0]);
+        question(DYNAMO_GET, DYNAMO_NORMAL);
+        assert_true(slice_is(last_why, rows[i][1]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(background_work_is_paced, setup),
         cmocka_unit_test_setup(accepted_work_waits_out_overload_and_shutdown, setup),
         cmocka_unit_test_setup(expiry_ignores_the_local_clock, setup),
+        cmocka_unit_test_setup(errors_recommend_no_native_options, setup),
         cmocka_unit_test_setup(the_wait_is_bounded, setup)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
