@@ -181,6 +181,10 @@ bool node_has_lock_sets(const struct node *node);
 // of EXPOSED(...). The status reports those that apply.
 void node_set_exposures(struct node *node, uint32_t exposures);
 
+// Lets the reply to a forwarded request wait for its link. The ACTION_SEND of a reply that has
+// waited has no `reply`; its `payload` is the output of `encode`.
+void node_set_encoder(struct node *node, void (*encode)(const struct message *, struct buffer *));
+
 // True after a restart, until the other members have answered. Reads wait until then.
 bool node_is_starting(const struct node *node);
 

@@ -16,6 +16,7 @@ void turn_begin(struct turn *turn)
     turn->durable = store_durable(turn->store);
     turn->fetched = store_fetched(turn->store);
     turn->topology_changed = false;
+    node_set_encoder(turn->node, peer_message_encode);
 }
 
 void turn_done(struct turn *turn)
@@ -25,12 +26,26 @@ void turn_done(struct turn *turn)
     buffer_done(&turn->deferred);
 }
 
+// The turn's decoder may still hold the message of the current event.
+__attribute__((noinline)) static void send_encoded(struct turn *turn, const struct action *action)
+{
+    struct wire_decoder decoder = {0};
+    struct action decoded = *action;
+
+    if (peer_message_decode(action->message.payload, &decoder, &decoded.message) == 0)
+        turn->calls->act(turn->data, &decoded);
+    wire_decoder_done(&decoder);
+}
+
 static void act(struct turn *turn, const struct action *action)
 {
     if (action->kind == ACTION_TOPOLOGY)
         turn->topology_changed = true;
     else if (action->kind == ACTION_SEND && action->to == turn->self)
         peer_message_encode(&action->message, &turn->to_self);
+    else if (action->kind == ACTION_SEND && action->message.kind == MESSAGE_FORWARDED &&
+             !action->message.reply)
+        send_encoded(turn, action);
     else
         turn->calls->act(turn->data, action);
 }

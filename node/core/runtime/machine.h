@@ -312,6 +312,7 @@ struct node {
     bool has_quotas;       // set by kv/: it has seen a bucket with a quota
     // Set by kv/: is given the reply to a watched request. Returns true if it sends that itself.
     bool (*on_watched)(struct node *node, const struct origin *origin, const struct reply *reply);
+    void (*encode)(const struct message *message, struct buffer *out); // see node_set_encoder
 };
 
 enum {

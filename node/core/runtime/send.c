@@ -39,6 +39,8 @@ void pending_store(struct node *node, uint64_t to, const struct message *message
     out->err = message->err;
     if (message->kind == MESSAGE_OBJECT && !message->err && !message->payload.size)
         object_encode(&message->object, &out->bytes);
+    else if (message->kind == MESSAGE_FORWARDED)
+        node->encode(message, &out->bytes);
     else
         buffer_add_slice(&out->bytes, message->payload);
     node->memory += out->bytes.size;
@@ -89,15 +91,27 @@ void unsent_done(struct node *node)
         first_drop(node);
 }
 
+void node_set_encoder(struct node *node, void (*encode)(const struct message *, struct buffer *))
+{
+    node->encode = encode;
+}
+
+// Anti-entropy and the exchange of clocks repeat their own questions.
+static bool is_awaited(const struct node *node, enum message_kind kind)
+{
+    if (kind == MESSAGE_FORWARDED)
+        return node->encode != NULL;
+    return message_rows[kind].is_answer || kind == MESSAGE_LED;
+}
+
 static bool is_unsent(const struct node *node, uint64_t to, const struct message *message)
 {
     const struct peer *peer = peer_find(node, to);
 
-    if ((message->kind != MESSAGE_APPLIED && message->kind != MESSAGE_OBJECT) ||
-        to == node->settings.self.id)
+    if ((peer && peer->linked) || !is_awaited(node, message->kind) || to == node->settings.self.id)
         return false;
-    return !(peer && peer->linked) && member_is(node, to) && node->unsent_count < UNSENT_MAX &&
-           node->memory < node->settings.memory_max;
+    return (member_is(node, to) || message->kind == MESSAGE_FORWARDED) &&
+           node->unsent_count < UNSENT_MAX && node->memory < node->settings.memory_max;
 }
 
 static void unsent_append(struct node *node, struct unsent *unsent)

@@ -183,6 +183,7 @@ static void take_hello(struct talker *talker, struct slice frame)
     replace_older(talker);
     answer.hello.era_unknown = !node_knows_era(inbound->loop->turn.node);
     answer_hello(talker, &hello, &answer);
+    links_greeted(inbound->links, hello.node, hello.actor);
 }
 
 // --- Messages ------------------------------------------------------------------------------------

@@ -34,6 +34,7 @@ struct link {
     uint64_t actor;    // as gossip tells it
     uint64_t epoch;    // as its hello told it
     uint64_t answered; // as the other side told in its hello, while the link is up
+    uint64_t greeted;  // the actor that last connected to this node
     uint32_t features; // that both sides have, while the link is up
     bool era_unknown;  // from its hello
     char name[META_NAME_MAX + 1];
@@ -490,6 +491,18 @@ void links_member(struct links *links, const struct node_meta *meta, bool reacha
     } else if (!link->dial && !link->retry_ms) {
         retry_later(link);
     }
+}
+
+// Only once for each actor, or two nodes that reject each other's answers would never back off.
+void links_greeted(const struct links *links, uint64_t id, uint64_t actor)
+{
+    struct link *link = table_find(&links->by_id, id);
+
+    if (!link || link->greeted == actor)
+        return;
+    link->greeted = actor;
+    link->backoff.failures = 0;
+    try_now(link);
 }
 
 void links_forget(struct links *links, uint64_t id)

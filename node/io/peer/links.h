@@ -37,6 +37,9 @@ void links_init(struct links *links, struct loop *loop, const struct hello *self
 // not before, so it is tried at once.
 void links_member(struct links *links, const struct node_meta *meta, bool reachable, bool fresh);
 
+// A peer has connected to this node. If it has restarted, it is dialled without waiting for gossip.
+void links_greeted(const struct links *links, uint64_t id, uint64_t actor);
+
 // Gossip forgot the member.
 void links_forget(struct links *links, uint64_t id);
 
