@@ -176,6 +176,17 @@ void abandoned_load(struct node *node)
     buffer_done(&bytes);
 }
 
+// A timestamp below those of all writes that the coordinator's process `life` makes from now on.
+// An exit is reported at once, so the bound from its clock would often exclude the put itself.
+static uint64_t stamp_bound(const struct node *node, uint64_t coordinator, uint64_t life)
+{
+    const struct peer *peer = peer_find(node, coordinator);
+
+    if (peer && (peer->has_exited || (peer->life && peer->life != life)))
+        return UINT64_MAX;
+    return clocks_stamp_bound(node, coordinator);
+}
+
 void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordinator, struct dot dot,
                    struct slice value)
 {
@@ -189,7 +200,7 @@ void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordina
                                           .dot = dot,
                                           .value_hash = hash_64(value),
                                           .since_ms = node->wall_ms - op_age_us(node, op) / 1000,
-                                          .until_stamp = clocks_stamp_bound(node, coordinator),
+                                          .until_stamp = stamp_bound(node, coordinator, dot.actor),
                                           .key = poll->key});
     list_save(node);
 }

@@ -40,7 +40,8 @@ static void scratch_send(struct node *node, uint64_t to, enum message_kind kind,
 
 // ---- dots that survive a restart ----------------------------------------------------------------
 
-// Only the dot separates the copy of an abandoned expire from that of an acknowledged one. Saving
+// Only the dot separates the copy of an abandoned expire from that of an acknowledged one, and a
+// search by timestamp misses a put if the coordinator's clock was read over a slow link. Saving
 // every dot would slow all writes, so the coordinator saves those of writes that are late, have
 // failed or may be missing on most owners. A missing entry therefore proves nothing.
 enum {
@@ -56,7 +57,7 @@ void retract_note_doubtful(struct node *node, struct put *put)
     struct buffer *unsaved = &node->kv->doubtful;
     struct slice bucket = put->poll.key.bucket;
 
-    if (!op->origin.peer || !put->dot.counter || put->is_doubtful || bucket_is_typed(bucket) ||
+    if (!op->origin.peer || !put->dot.counter || put->is_doubtful ||
         !write_stores_value(op->method, bucket) || !cluster_runs(node, RELEASE_0_5) ||
         unsaved->size == DOUBTFUL_BYTES_MAX)
         return;

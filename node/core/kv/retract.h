@@ -25,7 +25,7 @@ static inline bool write_stores_value(enum method method, struct slice bucket)
 // This node, as the coordinator, has made the put of this operation.
 void retract_note_made(struct node *node, const struct op *op, struct dot dot);
 
-// The other owners may lack this write. In a plain bucket, the next upkeep saves its dot.
+// The other owners may lack this write. The next upkeep saves its dot.
 void retract_note_doubtful(struct node *node, struct put *put);
 void retract_upkeep(struct node *node);
 
