@@ -134,7 +134,8 @@ static void coordinator_note(struct recorder *recorder, const struct key *key, u
     *last = actor;
 }
 
-static void writes_note(struct recorder *recorder, const struct key *key, const struct delta *delta)
+static void writes_note(struct recorder *recorder, uint32_t node, const struct key *key,
+                        const struct delta *delta)
 {
     struct record_writes *writes = table_find(&recorder->records, key->high);
     bool deletes = delta_deletes(delta);
@@ -155,8 +156,11 @@ static void writes_note(struct recorder *recorder, const struct key *key, const 
         if (version->value.size && version->value.data[0] == SUM_TAG)
             note_key(recorder, INCIDENT_OLD_SUM, key);
         (void)clock_add(&writes->versions, version->dot);
-        incidents_add_version(&recorder->incidents, key->low, version->dot,
+        incidents_add_version(&recorder->incidents, key->low, version->dot, node,
                               sim_now_us(recorder->sim));
+        if (recorder_is_owner(recorder, node, key))
+            incidents_add_coordinator(&recorder->incidents, key->low, node,
+                                      sim_now_us(recorder->sim));
         coordinator_note(recorder, key, version->dot.actor);
         if (writes->was_deleted)
             note_key(recorder, INCIDENT_RECREATED, key);
@@ -170,7 +174,7 @@ static void writes_note(struct recorder *recorder, const struct key *key, const 
     }
 }
 
-static void delivery_note(struct recorder *recorder, const struct key *key,
+static void delivery_note(struct recorder *recorder, uint32_t node, const struct key *key,
                           const struct delta *delta)
 {
     struct clock dots = {0};
@@ -178,7 +182,7 @@ static void delivery_note(struct recorder *recorder, const struct key *key,
     clock_copy(&dots, &delta->dots);
     for (uint32_t i = 0; i < delta->count; i++)
         (void)clock_add(&dots, delta->versions[i].dot);
-    incidents_add_delivery(&recorder->incidents, key->low, &dots, sim_now_us(recorder->sim));
+    incidents_add_delivery(&recorder->incidents, key->low, &dots, node, sim_now_us(recorder->sim));
     clock_done(&dots);
 }
 
@@ -192,10 +196,10 @@ void recorder_applied(struct recorder *recorder, uint32_t node, const struct key
     if (feed_log_bytes(store) > recorder->feed_bytes / 2)
         note(recorder, INCIDENT_LOG_TRIMMED, recorder->incidents.held[node]);
     if (!key_is_named(key) || bucket_is_redis(key->bucket))
-        delivery_note(recorder, key, delta);
+        delivery_note(recorder, node, key, delta);
     if (!bucket_is_redis(key->bucket))
         return;
-    writes_note(recorder, key, delta);
+    writes_note(recorder, node, key, delta);
     if (!delta_deletes(delta) &&
         (!recorder_is_owner(recorder, node, key) || !store_is_born(store, key->shard)))
         note_key(recorder, INCIDENT_FALLBACK, key);

@@ -7,6 +7,7 @@
 struct delivery {
     struct dot dot;
     uint64_t first, last;
+    uint64_t nodes; // that have applied it
     struct delivery *earlier;
 };
 
@@ -96,19 +97,32 @@ bool incidents_on_key(const struct incidents *incidents, unsigned kinds, uint64_
                          times_overlap(table_find(&incidents->keys, hash), kinds, from, to));
 }
 
-void incidents_add_version(struct incidents *incidents, uint64_t hash, struct dot dot, uint64_t now)
+void incidents_add_version(struct incidents *incidents, uint64_t hash, struct dot dot,
+                           uint32_t node, uint64_t now)
 {
     struct delivery *delivery = arena_alloc(&incidents->arena, sizeof *delivery);
 
-    *delivery = (struct delivery){dot, now, now, table_find(&incidents->deliveries, hash)};
+    *delivery = (struct delivery){dot, now, now, UINT64_C(1) << node,
+                                  table_find(&incidents->deliveries, hash)};
     table_set(&incidents->deliveries, hash, delivery);
 }
 
 void incidents_add_delivery(struct incidents *incidents, uint64_t hash, const struct clock *dots,
-                            uint64_t now)
+                            uint32_t node, uint64_t now)
 {
     for (struct delivery *at = table_find(&incidents->deliveries, hash); at; at = at->earlier) {
-        if (clock_contains(dots, at->dot))
+        if (clock_contains(dots, at->dot)) {
+            at->last = now;
+            at->nodes |= UINT64_C(1) << node;
+        }
+    }
+}
+
+void incidents_add_coordinator(struct incidents *incidents, uint64_t hash, uint32_t node,
+                               uint64_t now)
+{
+    for (struct delivery *at = table_find(&incidents->deliveries, hash); at; at = at->earlier) {
+        if (!(at->nodes >> node & 1))
             at->last = now;
     }
 }

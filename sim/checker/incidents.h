@@ -87,9 +87,14 @@ bool incidents_on_key(const struct incidents *incidents, unsigned kinds, uint64_
 
 // A first replica has applied this version of the key; any replica has applied these dots.
 void incidents_add_version(struct incidents *incidents, uint64_t hash, struct dot dot,
-                           uint64_t now);
+                           uint32_t node, uint64_t now);
 void incidents_add_delivery(struct incidents *incidents, uint64_t hash, const struct clock *dots,
-                            uint64_t now);
+                            uint32_t node, uint64_t now);
+
+// This owner coordinates a write of the key. The versions that it lacks are delivered no earlier
+// than now, which a checker must know if it runs before they arrive.
+void incidents_add_coordinator(struct incidents *incidents, uint64_t hash, uint32_t node,
+                               uint64_t now);
 
 // When the last replica applied the versions of the key that were written within an interval.
 uint64_t incidents_delivered(const struct incidents *incidents, uint64_t hash, uint64_t from,

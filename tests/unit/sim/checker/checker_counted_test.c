@@ -77,6 +77,37 @@ static void no_fault_excuses_the_sum_of_two_puts(void **state)
     incidents_done(&incidents);
 }
 
+static uint64_t findings_with_put_at(uint32_t node)
+{
+    struct counter counter = {
+        .ops = {DONE(ADD, 1, 2), DONE(SET, 3, 4), DONE(ADD, 5, 6)}, .count = 3, .hash = 1};
+    struct incidents incidents = {0};
+    struct verdict verdict = {.incidents = &incidents};
+    struct dot dot = {1, 1};
+    struct clock dots = {0};
+    uint64_t findings;
+
+    counter.ops[2].total = 0x11;
+    (void)clock_add(&dots, dot);
+    incidents_add_version(&incidents, counter.hash, dot, 0, 1);
+    incidents_add_delivery(&incidents, counter.hash, &dots, 1, 2);
+    incidents_add_coordinator(&incidents, counter.hash, node, 3);
+    counter_judge(&counter, 0x15, &late_read, &verdict);
+    findings = verdict_count(&verdict);
+    clock_done(&dots);
+    verdict_done(&verdict);
+    incidents_done(&incidents);
+    return findings;
+}
+
+static void an_increment_outlasts_only_a_put_that_lacked_it(void **state)
+{
+    (void)state;
+    assert_int_equal(findings_with_put_at(0), 1);
+    assert_int_equal(findings_with_put_at(1), 1);
+    assert_int_equal(findings_with_put_at(2), 0);
+}
+
 static void deleted_increments_stay_deleted(void **state)
 {
     struct counter counter = {.ops = {DONE(ADD, 1, 2), DONE(DELETE, 3, 4), DONE(ADD, 5, 6)},
@@ -121,6 +152,7 @@ int main(void)
         cmocka_unit_test(counters),
         cmocka_unit_test(a_text_replaces),
         cmocka_unit_test(no_fault_excuses_the_sum_of_two_puts),
+        cmocka_unit_test(an_increment_outlasts_only_a_put_that_lacked_it),
         cmocka_unit_test(deleted_increments_stay_deleted),
         cmocka_unit_test(sets),
     };
