@@ -11,6 +11,7 @@
 #include "node/store/index/index_state.h"
 #include "node/store/memory/room.h"
 #include "node/store/read/absence.h"
+#include "node/store/read/dictionaries.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
 
@@ -181,17 +182,23 @@ void index_note_scores(struct store *store, const struct key *key, const struct 
     store->checkpoint.requested |= index->active.churn_bytes > store->settings.memtable_bytes / 2;
 }
 
-// Notes all names of a stored record.
+// Notes all names of a stored record. A record that a spool or a memtable has replaced, or whose
+// shard was erased, can outlive its dictionary. Only a lookup can tell whether its key is corrupt.
 static void record_note(struct store *store, struct index_notes *notes, const struct key *key,
                         const uint8_t *tree_key, struct slice body)
 {
+    uint32_t dictionary = dictionary_needed(body);
+    struct lookup found = {.body = body};
     struct aliases aliases = {0};
     struct arena arena = {0};
     struct store_item item;
 
     index_notes_add(notes, key, tree_key, &there);
-    if (record_is_scored(key->bucket, key->key) &&
-        object_read(store, tree_key, &(struct lookup){.body = body}, &arena, &item) == 0)
+    if (!record_is_scored(key->bucket, key->key))
+        return;
+    if (dictionary && dictionaries_find(store->dictionaries, dictionary) < 0)
+        (void)object_find(store, tree_key, &found);
+    else if (object_read(store, tree_key, &found, &arena, &item) == 0)
         aliases = aliases_of(&arena, key->bucket, key->key, &item.object);
     for (uint32_t i = 0; i < aliases.count; i++)
         (void)index_notes_add_alias(notes, key->bucket, aliases.keys[i], true);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads of a sorted set from the index, by score and by name, against a table of its scores.
+#include "base/err.h"
 #include "base/rng.h"
 #include "node/data/sorted/score.h"
 #include "node/store/index/index_merge.h"
+#include "node/store/read/dictionaries.h"
 #include "tests/lib/store_kit.h"
 
 #include <setjmp.h>
@@ -194,12 +196,66 @@ static void the_least_recently_used_gap_is_evicted(void **state)
     assert_non_null(index_gaps_find(gaps, position_of(4, false)));
 }
 
+static void settle(void)
+{
+    for (int i = 0; i < 400; i++)
+        kit_turn(&kit);
+}
+
+// Fails the commits of a dictionary rotation from the n-th on, crashes, and rebuilds the index.
+// Returns whether a commit has failed.
+static bool rotation_interrupt(uint32_t n)
+{
+    enum { AGE_MS = 1000000 };
+    struct store_totals totals;
+    bool has_failed;
+
+    kit_init(&kit, 1 << 20);
+    kit.settings.compresses = kit.settings.compresses_all = true;
+    kit.settings.dictionary_bytes = 512;
+    kit.settings.dictionary_age_ms = kit.settings.wall_ms = AGE_MS;
+    kit.settings.step_bytes = 2000;
+    restart();
+    store_finalize(kit.store, FINALIZED_FORMAT);
+    for (int i = 0; i < MEMBERS; i++)
+        change(i, 1, false);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    assert_true(kit.store->dictionaries->used);
+    settle();
+    kit.settings.wall_ms += 2 * (uint64_t)AGE_MS;
+    kit_crash(&kit, DISK_CRASH_LOSE);
+    assert_int_equal(kit_open(&kit), 0);
+    tree_memory_fail(kit.tree, n, ERR_IO, true);
+    settle();
+    has_failed = kit.err || kit.store->checkpoint.state != CHECKPOINT_IDLE;
+    kit_crash(&kit, DISK_CRASH_LOSE);
+    tree_memory_fail(kit.tree, 0, 0, false);
+    assert_int_equal(kit_open(&kit), 0);
+    index_await();
+    store_totals(kit.store, &totals);
+    assert_int_equal(totals.unknown, 0);
+    assert_int_equal(page_read(0, 2 * MEMBERS, true, false, MEMBERS).count, MEMBERS);
+    (void)teardown(NULL);
+    return has_failed;
+}
+
+static void replaced_records_need_no_dictionary(void **state)
+{
+    uint32_t n = 1;
+
+    (void)state;
+    while (rotation_interrupt(n))
+        n++;
+    assert_true(n > 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(pages_follow_changes, setup, teardown),
         cmocka_unit_test_setup_teardown(pops_do_not_pass_earlier_pops, setup, teardown),
         cmocka_unit_test_setup_teardown(the_least_recently_used_gap_is_evicted, setup, teardown),
+        cmocka_unit_test(replaced_records_need_no_dictionary),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
