@@ -33,11 +33,28 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
     node_send(node, member, &message);
 }
 
+// Whether the cursor shows that the member has undelivered changes.
+static bool member_has_backlog(const struct changes *changes, uint64_t member)
+{
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        const struct steer *steer = &changes->steers[shard];
+
+        if (steer->asked == member && !steer->only_checks &&
+            (steer->place->state != CURSOR_LOG ||
+             !clock_covers(&steer->place->done, &steer->place->shown)))
+            return true;
+    }
+    return false;
+}
+
+// The owners share the limit equally. If it is smaller than their number, only the last ones get a
+// key, so those with a backlog wait for a second pass. Otherwise most pages could be empty.
 void questions_send(struct node *node, struct changes *changes, enum changes_phase phase)
 {
     struct cursor *cursor = &changes->cursor;
     uint32_t left = (uint32_t)changes->awaited.count, keys = changes_keys_left(changes);
     uint32_t first = (uint32_t)rng_below(&node->rng, members_count(node));
+    bool is_scarce = keys < left;
     size_t bytes = changes->events.bytes.size;
     uint32_t share = bytes < SCAN_BYTES_MAX ? (uint32_t)(SCAN_BYTES_MAX - bytes) / left + 1 : 0;
     struct feed_ask ask = {.wants_clocks = asks_for_clocks(phase),
@@ -50,10 +67,12 @@ void questions_send(struct node *node, struct changes *changes, enum changes_pha
     changes->phase = phase;
     changes->round_us = node->now_us;
     changes->op.round += 1;
-    for (uint32_t i = 0; left > 0 && i < members_count(node); i++) {
+    for (uint32_t i = 0; left > 0 && i < 2 * members_count(node); i++) {
         uint64_t member = member_at(node, (first + i) % members_count(node));
+        bool is_second_pass = i >= members_count(node);
 
-        if (!table_find(&changes->awaited, member))
+        if (!table_find(&changes->awaited, member) ||
+            is_second_pass != (is_scarce && member_has_backlog(changes, member)))
             continue;
         ask.bytes_max = steer_page_bytes(node, member, share);
         ask.keys_max = keys / left--;

@@ -68,6 +68,20 @@ static void a_backlog_costs_an_event_for_each_key(void **state)
     consumer_free(consumer);
 }
 
+static void a_small_limit_goes_to_owners_with_a_backlog(void **state)
+{
+    struct consumer *consumer = consumer_new(4, 1, LOG_BYTES);
+
+    (void)state;
+    consumer->request.feed.limit = 1;
+    assert_int_equal(consumer_take(consumer, 0), 0);
+    consumer_write(consumer, 0, 0, 60, "v");
+    for (int i = 0; i < 60; i++)
+        assert_int_equal(consumer_take(consumer, 0), 0);
+    assert_int_equal(consumer->counts[FEED_PUT], 60);
+    consumer_free(consumer);
+}
+
 static void parts_and_prefixes_divide_the_keys(void **state)
 {
     struct consumer *consumer = consumer_new(3, 3, LOG_BYTES);
@@ -277,6 +291,7 @@ int main(void)
         cmocka_unit_test(a_feed_from_now_has_later_changes_only),
         cmocka_unit_test(a_snapshot_keeps_to_the_limit_while_keys_change),
         cmocka_unit_test(a_backlog_costs_an_event_for_each_key),
+        cmocka_unit_test(a_small_limit_goes_to_owners_with_a_backlog),
         cmocka_unit_test(parts_and_prefixes_divide_the_keys),
         cmocka_unit_test(a_waiting_request_ends_with_the_next_change),
         cmocka_unit_test(a_waiting_request_ends_when_permissions_change),
