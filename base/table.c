@@ -2,7 +2,6 @@
 #include "base/table.h"
 
 #include "base/check.h"
-#include "base/rng.h"
 
 #include <stdlib.h>
 
@@ -12,9 +11,12 @@ void table_done(struct table *table)
     *table = (struct table){0};
 }
 
+// Multiplicative hashing. Folding both halves of the product makes every bit of the id count.
 static size_t home_of(const struct table *table, uint64_t id)
 {
-    return rng_mix(id) & (table->capacity - 1);
+    __extension__ unsigned __int128 product = (unsigned __int128)id * 0x9e3779b97f4a7c15;
+
+    return (size_t)(product >> 64 ^ product) & (table->capacity - 1);
 }
 
 // The slot that holds the id, or the free one where it would go.
