@@ -12,6 +12,7 @@
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_import.h"
 #include "client/cli/transfer/cli_load_report.h"
+#include "client/cli/transfer/cli_redis.h"
 
 #include <stdlib.h>
 
@@ -401,6 +402,8 @@ static int load_all(struct load *load)
     load->reader = cli_open(cli);
     if (load_options.table)
         export_prepare(load);
+    if (load->source.redis)
+        redis_source_check_target(&load->source, load->reader);
     load_run(load);
     quorate_close(load->reader);
     import_free(load->writer.import);

@@ -12,7 +12,9 @@
 #include "base/text.h"
 #include "client/cli/transfer/redis_survey.h"
 #include "client/cli/transfer/redis_usage.h"
+#include "client/lib/api.h"
 #include "node/data/hash.h"
+#include "node/data/topology.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,7 +29,7 @@ enum {
     PIECEWISE_READS_MAX = 4
 };
 
-// Those before TYPE_LIST are copied.
+// Those before TYPE_LIST can be copied.
 enum type {
     TYPE_STRING,
     TYPE_HASH,
@@ -56,6 +58,7 @@ struct redis_source {
     struct slice user;
     struct arena lasting;
     struct redis_master *next_master;
+    bool skips_sorted_sets;
     // the server that is being read
     const struct redis_master *master; // NULL: none
     struct redis_survey before;
@@ -111,7 +114,7 @@ static void key_describe(struct source *source, struct pending_key *key)
     key->expires_ms = ttl_ms >= 0 ? cli_wall_ms() + (uint64_t)ttl_ms : 0;
     if (!exists || ttl_ms == -2) {
         redis->vanished += !link->failure[0];
-    } else if (key->type < TYPE_LIST) {
+    } else if (key->type < (redis->skips_sorted_sets ? TYPE_ZSET : TYPE_LIST)) {
         key->cursor = "0";
     } else {
         redis->unsupported[key->type]++;
@@ -423,7 +426,7 @@ void redis_source_report(struct source *source)
     struct buffer list = {0};
 
     source->input.name = redis->address;
-    for (int type = TYPE_LIST; type < TYPES; type++) {
+    for (int type = TYPE_ZSET; type < TYPES; type++) {
         if (redis->unsupported[type])
             buffer_add_format(&list, "%" PRIu64 " of type %s, ", redis->unsupported[type],
                               type_names[type]);
@@ -433,6 +436,9 @@ void redis_source_report(struct source *source)
     if (list.size)
         source_report_loss(source, "keys that quorate cannot store were not copied: %.*s",
                            (int)list.size - 2, (const char *)list.data);
+    if (redis->unsupported[TYPE_ZSET])
+        complain(
+            "sorted sets need release 0.5 on every member, and then: quorate cluster finalize");
     if (redis->sketches)
         source_report_loss(source,
                            "%" PRIu64 " strings are HyperLogLogs, and quorate has no "
@@ -512,6 +518,14 @@ int redis_source_open(struct source *source, const char *address)
         return 0;
     complain("%s: nothing was written", redis->address);
     return ERR_INVALID;
+}
+
+// If the cluster does not answer, the first write reports the cause.
+void redis_source_check_target(struct source *source, struct quorate_client *client)
+{
+    source->redis->skips_sorted_sets = quorate_topology(client, NULL) == 0 &&
+                                       client_topology(client) &&
+                                       client_topology(client)->finalized < FINALIZED_RELEASE;
 }
 
 void redis_source_close(struct source *source)

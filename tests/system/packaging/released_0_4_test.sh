@@ -45,6 +45,24 @@ new_values_are_there() {
         fail "$state: accounts: $out"
 }
 
+# Until the cluster is finalized, a copy from Redis skips and reports sorted sets, as in 0.4.
+sorted_sets_are_skipped() {
+    local port
+    command -v redis-server >/dev/null || return 0 # an optional dependency
+    port=$("$QUORATE_BIN/../tests/system/free_port_main")
+    redis-server --bind 127.0.0.1 --port "$port" --save '' --dir "$TMPDIR" >"$TMPDIR/redis.log" &
+    node_pids[5]=$!
+    SOON_HAS='0 written' soon 0 load --from-redis "127.0.0.1:$port"
+    redis_says "$port" 'zadd ranks 1 a' 1
+    redis_says "$port" 'sadd copied a' 1
+    says 0 load --from-redis "127.0.0.1:$port" --partial
+    has '1 of type zset'
+    has '1 written, 0 failed'
+    says 2 load --from-redis "127.0.0.1:$port" --dry-run
+    has 'quorate cluster finalize'
+    node_stop 5
+}
+
 for state in clean killed; do
     directories_open
     new_values_are_there
@@ -58,6 +76,7 @@ for state in clean killed; do
         says 0 backup "$TMPDIR/backup" # continues the release's backup
         says 0 backup verify "$TMPDIR/backup"
         programs_run "$TMPDIR/headers"
+        [ "${FINALIZED:-}" = true ] || sorted_sets_are_skipped
     fi
     cluster_delete 1 2 3 4
 done
