@@ -254,6 +254,13 @@ static bool getex_approve(struct task *task, const struct record *first)
     return task->count == 3 || expiry_read(task, 3, (enum expiry_unit)expiry_option(task->args[2]));
 }
 
+// After a fault, a key can have fields or members beside its string.
+static bool getex_spares(struct task *task, const struct record *record)
+{
+    (void)task;
+    return record->rest.size;
+}
+
 static void getex_answer(struct task *task)
 {
     if (task->number)
@@ -264,8 +271,12 @@ static void getex_answer(struct task *task)
 
 void expiry_getex(struct task *task)
 {
-    static const struct rewrite wish = {
-        .arg = 1, .expires = true, .is_last = true, .approve = getex_approve, .then = getex_answer};
+    static const struct rewrite wish = {.arg = 1,
+                                        .expires = true,
+                                        .is_last = true,
+                                        .approve = getex_approve,
+                                        .spares = getex_spares,
+                                        .then = getex_answer};
     bool is_known = (task->count == 4 && expiry_option(task->args[2]) >= 0) ||
                     (task->count == 3 && word_is(task->args[2], "persist"));
 

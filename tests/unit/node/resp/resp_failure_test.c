@@ -404,6 +404,26 @@ static void test_script_swaps_keys(void **state)
     typed_store_done(&store);
 }
 
+// Until the cluster is finalized, a change of expiry writes a copy, which can undo a delete.
+static void test_getex_leaves_fields_beside_its_string(void **state)
+{
+    struct typed_store store;
+    uint8_t *bucket;
+
+    (void)state;
+    typed_store_init(&store);
+    typed_store_say(&store, "HSET k f v\r\n");
+    bucket = store.records[0].bucket.data;
+    bucket[0] ^= 1; // SET misses the field, as in a partition
+    typed_store_say(&store, "SET k x\r\n");
+    bucket[0] ^= 1;
+    assert_string_equal(say(&store, "GETEX k EX 9\r\n").bytes, "$1\r\nx\r\n");
+    assert_int_equal(store.count, 2);
+    assert_int_not_equal(store.records[0].expires_ms, 0);
+    assert_int_equal(store.records[1].expires_ms, 0);
+    typed_store_done(&store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +441,7 @@ int main(void)
         cmocka_unit_test(test_script_copies_a_divided_value),
         cmocka_unit_test(test_script_ignores_a_stale_journal),
         cmocka_unit_test(test_script_swaps_keys),
+        cmocka_unit_test(test_getex_leaves_fields_beside_its_string),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
