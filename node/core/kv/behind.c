@@ -177,12 +177,15 @@ static bool wants_read(const struct node *node, const struct key *key,
 static bool needs_majority(const struct node *node, const struct request *request,
                            const struct key *key, const struct bucket_properties *properties)
 {
+    // At N=1, `quorum` also resolves to one, but the client has not asked for that.
+    uint32_t replicas = replicas_count(node) > 1 ? replicas_count(node) : 2;
+
     if (request->method != METHOD_DELETE)
         return false;
-    if (replicas_count(node) == 1)
-        return node_holds(node, key->shard) && takeover_waits(node, key->shard);
-    return level_resolve(properties->r, replicas_count(node)) != 1 &&
-           (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas_count(node)) > 1);
+    if (replicas_count(node) == 1 && node_holds(node, key->shard))
+        return takeover_waits(node, key->shard);
+    return level_resolve(properties->r, replicas) != 1 &&
+           (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas) > 1);
 }
 
 // A delete can reset only the sums that its coordinator has (node/data/counter.h).
@@ -215,6 +218,12 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     if (!bucket_is_typed(key->bucket) ||
         (request->write.has_token && (origin->has_read || !lacks_deleted(node, request, key))))
         return false;
+    // A fallback node does not store what it has read, so its delete would cover none of that.
+    if (origin->has_read && !node_holds(node, key->shard) &&
+        needs_majority(node, request, key, properties)) {
+        forward_refuse(node, origin, request, key->shard);
+        return true;
+    }
     locality = locality_of(node, request, key->shard);
     is_local = locality.allowed != RANKS_ALL;
     line = table_find(&node->kv->behind, line_name(key, is_local));
