@@ -381,13 +381,44 @@ static void proposals_keep(struct node *node, struct rebuild *rebuild,
     }
 }
 
+static bool has_intact_replica(const struct node *node, const struct poll *poll)
+{
+    bool any = false;
+
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
+        any |= poll->answers[rank].state == ANSWER_OK &&
+               owner_is_complete(node, poll->key.shard, poll->answers[rank].node);
+    return any;
+}
+
+// An acceptor may still hold a proposal that was replaced long ago, and a new leader copies it to
+// incomplete replicas. Without an intact, complete replica, its versions therefore count only if
+// the dot log shows that the key had no later write. Returns whether it dropped any.
+static bool doubtful_drop(struct node *node, const struct poll *poll, const struct clock *proposed,
+                          struct object *merged)
+{
+    struct clock unseen = clock_in(&node->arena);
+    uint32_t count = merged->count, kept = 0;
+
+    rebuild_claims(node, poll->key.shard, &unseen);
+    clock_subtract(&unseen, &merged->rest);
+    if (has_intact_replica(node, poll) || store_dots_exclude(node->store, &poll->key, &unseen))
+        return false;
+    for (uint32_t i = 0; i < merged->count; i++) {
+        if (!clock_contains(proposed, merged->versions[i].dot))
+            merged->versions[kept++] = merged->versions[i];
+    }
+    merged->count = kept;
+    return kept < count;
+}
+
 // Adds the proposals that only this replica has applied, and returns whether there are any. They
 // are decided, and a later term cannot store them again because the clock has their dots.
 static bool proposals_merge(struct node *node, const struct rebuild *rebuild, struct object *merged)
 {
     struct reader reader = reader_of(buffer_slice(&rebuild->proposals));
     const struct key *key = &rebuild->poll.key;
-    struct clock claims = clock_in(&node->arena);
+    struct clock claims = clock_in(&node->arena), proposed = clock_in(&node->arena);
     struct written written;
     const struct delta *delta = &written.delta;
     bool has_merged = false;
@@ -396,14 +427,18 @@ static bool proposals_merge(struct node *node, const struct rebuild *rebuild, st
     while (reader_left(&reader)) {
         if (written_decode(reader_slice(&reader, reader_varint(&reader)), &node->arena, &written) ||
             !slice_equal(written.bucket, key->bucket) || !slice_equal(written.key, key->key) ||
-            !clock_overlaps(&claims, &delta->dots) || clock_covers(&merged->rest, &delta->dots) ||
+            !clock_overlaps(&claims, &delta->dots) ||
             store_dots_exclude(node->store, key, &delta->dots))
+            continue;
+        for (uint32_t i = 0; i < delta->count; i++)
+            clock_add(&proposed, delta->versions[i].dot);
+        if (clock_covers(&merged->rest, &delta->dots))
             continue;
         answer_merge_into(node, merged,
                           &(struct object){delta->versions, delta->count, delta->context});
         has_merged = true;
     }
-    return has_merged;
+    return !doubtful_drop(node, &rebuild->poll, &proposed, merged) && has_merged;
 }
 
 static bool is_given(const struct answer *answer)
@@ -495,12 +530,8 @@ static bool may_discard(const struct node *node, const struct rebuild *rebuild)
 static bool all_members_answered(struct node *node, const struct rebuild *rebuild)
 {
     const struct poll *poll = &rebuild->poll;
-    bool has_complete = false;
 
-    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
-        has_complete |= poll->answers[rank].state == ANSWER_OK &&
-                        owner_is_complete(node, poll->key.shard, poll->answers[rank].node);
-    return repair_ready(node) && (has_complete || may_discard(node, rebuild)) &&
+    return repair_ready(node) && (has_intact_replica(node, poll) || may_discard(node, rebuild)) &&
            answers_given(node, poll, poll->answer_count) + 1 == members_left(node) &&
            repair_all_follow(node, false);
 }
