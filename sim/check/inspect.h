@@ -19,8 +19,8 @@ void inspect_done(struct inspect *inspect);
 // Whether a key names a write of the node's present life that both its copy and the node lack.
 bool inspect_names_lost(const struct inspect *inspect, const struct sim *sim, uint32_t node);
 
-// Whether a node stores a member of a set or hash that expires by then, or an expiry register
-// without members. A finalized cluster deletes both by itself.
+// Whether a node stores a member of a set or hash that expires by then, an expiry register without
+// members, or an unneeded reset that is dated ahead. A finalized cluster deletes them by itself.
 bool inspect_awaits_reaping(struct sim *sim, uint32_t node, uint64_t wall_ms);
 
 #endif

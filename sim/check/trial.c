@@ -211,14 +211,15 @@ static void buried_restart(struct running *run)
     become_equal(run);
 }
 
-// Nodes delete expired members by writes of their own. Those must end, also because the remaining
-// phases expect a cluster at rest.
+// Nodes delete expired members and resets by writes of their own. Those must end, also because the
+// remaining phases expect a cluster at rest.
 static void reaping_await(struct running *run)
 {
     enum { LOOK_US = 5000000, LOOKS_MAX = 120, AHEAD_MS = 120000 };
     uint32_t node = 0, looks = 0;
 
-    if (!run->knobs.at[KNOB_REDIS] || !all_are_up(run) || !run->moves.newest->finalized)
+    if (!(run->knobs.at[KNOB_REDIS] || run->knobs.at[KNOB_COUNTING]) || !all_are_up(run) ||
+        !run->moves.newest->finalized)
         return;
     while (node < run->knobs.at[KNOB_NODES] && looks < LOOKS_MAX) {
         if (inspect_awaits_reaping(run->sim, node, sim_wall_ms(run->sim) + AHEAD_MS)) {
@@ -229,8 +230,8 @@ static void reaping_await(struct running *run)
         }
     }
     if (looks == LOOKS_MAX)
-        verdict_add(&run->verdict, VERDICT_STATE, "n%" PRIu32 " keeps an expired set or hash",
-                    node + 1);
+        verdict_add(&run->verdict, VERDICT_STATE,
+                    "n%" PRIu32 " keeps an expired set or hash, or an unneeded reset", node + 1);
 }
 
 static void phase_converge(struct running *run)
