@@ -48,3 +48,13 @@ uint32_t process_first(const struct member *members, uint32_t count, uint32_t in
     }
     return index;
 }
+
+uint32_t process_count_others(const struct topology *topology, uint32_t first, uint32_t role)
+{
+    const struct member *members = topology->members;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        count += members[i].role == role && process_number_of(&members[first], &members[i]) > 1;
+    return count;
+}

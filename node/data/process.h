@@ -21,4 +21,7 @@ uint32_t process_number_of(const struct member *first, const struct member *memb
 // The index of the first process of the node that members[index] belongs to.
 uint32_t process_first(const struct member *members, uint32_t count, uint32_t index);
 
+// How many other processes of the node have this role; 0 unless `first` is a node's first process.
+uint32_t process_count_others(const struct topology *topology, uint32_t first, uint32_t role);
+
 #endif

@@ -22,6 +22,7 @@
 #include "node/core/topology/register.h"
 #include "node/core/topology/state.h"
 #include "node/data/planner/next.h"
+#include "node/data/process.h"
 
 enum {
     DOTS_LEFT = 1000,         // that an heir may lack: the moment in which it takes over is short
@@ -175,7 +176,8 @@ static bool may_leave(const struct node *node)
     if (node->settings.feeds && disk_is_new(node) && !member_is_dead(node, node->settings.self.id))
         return false;
     return node->topology->members[node->self].role != ROLE_MEMBER &&
-           !topology_owned(node->topology, node->self) && holds_nothing(node);
+           !topology_owned(node->topology, node->self) && holds_nothing(node) &&
+           !process_count_others(node->topology, (uint32_t)node->self, ROLE_LEAVING);
 }
 
 // ---- the record that is asked for ---------------------------------------------------------------

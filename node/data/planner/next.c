@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "node/data/era.h"
 #include "node/data/key.h"
+#include "node/data/process.h"
 
 #include <stdlib.h>
 
@@ -291,7 +292,7 @@ bool next_remove(struct topology *next, uint16_t member)
         used |= next->handovers[i].heir == member || is_needed(&next->handovers[i], member);
     for (uint32_t shard = 0; next->rows && shard < next->shards; shard++)
         used |= next->rows[shard].member == member;
-    if (used)
+    if (used || process_count_others(next, member, ROLE_LEAVING))
         return false;
     next->member_count -= 1;
     memmove(&next->members[member], &next->members[member + 1],

@@ -34,6 +34,8 @@ bool next_bury(struct topology *next, uint16_t member);
 int next_add(struct topology *next, const struct member *member);
 
 // Owns nothing, follows nowhere, and nobody needs its word; false when it does.
+// A node's first process also waits for the others to leave. Without it, they would count as
+// separate nodes after an abort, and could share a shard.
 bool next_remove(struct topology *next, uint16_t member);
 
 // The member's places are to be another one's, who owns none of these shards yet.

@@ -187,6 +187,21 @@ static int node_join(struct applying *applying, const char *node, struct process
     return err ? err : processes_find(applying, node, out);
 }
 
+// Without their first process, the others would count as separate nodes.
+static int processes_check(struct applying *applying)
+{
+    const struct topology *next = applying->next;
+
+    for (uint32_t i = 0; i < next->member_count; i++) {
+        if (next->members[i].role != ROLE_MEMBER && process_count_others(next, i, ROLE_MEMBER) > 1)
+            return refuse(applying,
+                          arena_text(applying->arena,
+                                     "node %s is leaving, so its other processes cannot stay",
+                                     next->members[i].name));
+    }
+    return 0;
+}
+
 // ---- the steps ----------------------------------------------------------------------------------
 
 static int step_join(struct applying *applying, const struct words *words)
@@ -674,6 +689,8 @@ int steps_apply(const struct steps *steps, struct topology *next, struct arena *
         if (err)
             applying.why = arena_text(arena, "%s: %s", step_shown(line, arena), applying.why);
     }
+    if (!err && applying.moves)
+        err = processes_check(&applying);
     if (!err && applying.moves)
         err = replicas_place(&applying);
     *out_shared_hosts = applying.shared_hosts;

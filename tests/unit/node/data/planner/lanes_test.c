@@ -317,6 +317,22 @@ static void test_steps_treat_a_node_as_one(void **state)
     topology_free(topology);
 }
 
+static void test_first_process_leaves_last(void **state)
+{
+    struct topology *topology = cluster(16, 3, "3333");
+    struct pool pool = {0};
+
+    (void)state;
+    assert_refused(&topology, &pool, "leave n1\njoin n1.2\njoin n1.3", "node n1 is leaving");
+    (void)change(&topology, &pool, "leave n1");
+    for (uint64_t id = 102; id <= 103; id++) {
+        assert_false(next_remove(topology, (uint16_t)topology_member(topology, 101)));
+        assert_true(next_remove(topology, (uint16_t)topology_member(topology, id)));
+    }
+    assert_true(next_remove(topology, (uint16_t)topology_member(topology, 101)));
+    topology_free(topology);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +343,7 @@ int main(void)
         cmocka_unit_test(test_more_processes_than_shards),
         cmocka_unit_test(test_replace_with_another_number_of_processes),
         cmocka_unit_test(test_steps_treat_a_node_as_one),
+        cmocka_unit_test(test_first_process_leaves_last),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
