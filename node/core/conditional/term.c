@@ -36,7 +36,8 @@ enum {
     IDLE_US = 60000000, // after that without a request the term ends
     PAUSE_US = 20000,   // at least, before somebody who yielded asks again
     PAUSE_US_MAX = 500000,
-    TELL_US = 100000 // that writes are settled, where no other follows that could say so
+    CONTEST_US = 2000000, // a term that lasts longer was not part of a contest for the shard
+    TELL_US = 100000      // that writes are settled, where no other follows that could say so
 };
 
 static void completeness_reset(struct leading *leading)
@@ -74,6 +75,7 @@ static void phase_set(struct node *node, struct leading *leading, enum term_phas
 {
     if (phase == TERM_LEADS && leading->phase != phase) {
         leading->led_us = node->now_us;
+        leading->pause_us = 0;
         leading->begun_epoch = leading->fenced_epoch = ++node->conditional->premise_epoch;
         leading->fenced_number = leading->number;
     }
@@ -216,8 +218,13 @@ static uint64_t pause_after(const struct node *node, const struct leading *leadi
 {
     bool led = leading->phase == TERM_LEADS;
     uint64_t took_us = (led ? leading->led_us : node->now_us) - leading->asked_us;
-    uint64_t pause_us = led ? 0 : leading->pause_us;
+    uint64_t pause_us = leading->pause_us;
 
+    // A former substitute learns that it was deposed only at the next failover, which must not wait
+    // because an election was slow long ago.
+    if (led && node->now_us - leading->led_us > CONTEST_US &&
+        poll_rank(&leading->poll, node->settings.self.id) > 0)
+        return PAUSE_US;
     return backoff_double(pause_us > took_us ? pause_us : took_us, PAUSE_US, PAUSE_US_MAX);
 }
 

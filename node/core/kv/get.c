@@ -20,6 +20,7 @@
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
@@ -35,7 +36,8 @@
 enum {
     TIME_LOOK_US = 10000,
     IMPATIENT_US = 250000,
-    SILENT_US = 20000 // whoever has said nothing for so long is asked past freely
+    RECENT_US = 200000, // an owner that was heard within this time is responding
+    SILENT_US = 20000   // whoever has said nothing for so long is asked past freely
 };
 
 struct get {
@@ -453,7 +455,6 @@ static uint64_t far_late_us(const struct node *node, const struct poll *poll)
 // Probes the other owners, and returns whether one of them has answered or is answering.
 static bool other_owner_responds(struct node *node, const struct poll *poll, uint32_t silent)
 {
-    enum { RECENT_US = 200000 };
     bool responds = false;
 
     for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
@@ -465,6 +466,13 @@ static bool other_owner_responds(struct node *node, const struct poll *poll, uin
         responds |= answer->state == ANSWER_OK || !peer_is_silent(node, answer->node, RECENT_US);
     }
     return responds;
+}
+
+// The node that has forwarded a request may already have waited for the same silent owner, and the
+// client must not wait that long twice. After RECENT_US, only responses during this read count.
+static bool delays_forwarded(const struct node *node, const struct op *op)
+{
+    return op_age_us(node, op) >= RECENT_US && parked_any_forwarded(op);
 }
 
 // A read of the node's own in its region treats a silent owner as one that is down, if another
@@ -483,7 +491,8 @@ static bool region_is_silent(struct node *node, struct get *get)
             continue;
         coordinator_probe(node, answer->node);
         if (peer_is_overdue(node, answer->node, COORDINATOR_LATE_US) &&
-            other_owner_responds(node, poll, rank) && peer_is_stuck(node, answer->node)) {
+            other_owner_responds(node, poll, rank) &&
+            (peer_is_stuck(node, answer->node) || delays_forwarded(node, &poll->op))) {
             answer_fail(poll, rank, ERR_CLOSED);
             settle(node, get);
             return true;

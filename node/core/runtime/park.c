@@ -107,6 +107,15 @@ void parked_wake(struct node *node, uint64_t id, int err, const char *text)
     queue_wake(node, waiters_of(node, id), err, text);
 }
 
+bool parked_any_forwarded(const struct op *op)
+{
+    for (const struct waiter *at = op->waiters.first; at; at = at->next) {
+        if (at->op->origin.kind == ORIGIN_PEER)
+            return true;
+    }
+    return false;
+}
+
 static void room_refuse(struct node *node, struct op *op)
 {
     reply_error(node, &op->origin, op->method, ERR_OVERLOADED,

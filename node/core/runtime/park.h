@@ -42,4 +42,7 @@ bool room_is_owed(const struct node *node, const struct op *op);
 // queue_wake for the requests that wait for this operation, which must not have ended yet.
 void parked_wake(struct node *node, uint64_t id, int err, const char *text);
 
+// Whether a request that another node has forwarded waits for this operation.
+bool parked_any_forwarded(const struct op *op);
+
 #endif
