@@ -71,8 +71,13 @@ static bool cluster_make(struct running *run)
     moves_init(&run->moves, run->sim, &run->knobs, run->trial->seed);
     (void)moves_look(&run->moves);
     placed_check(run->moves.newest, &run->verdict);
-    for (uint32_t node = run->moves.founders; node < at[KNOB_NODES]; node++)
+    for (uint32_t node = run->moves.founders; node < at[KNOB_NODES]; node++) {
+        // Release 0.2 cannot decode a finalized topology. An emulated node would adopt it, and then
+        // rely on parts of its requests that its links do not carry.
+        if (run->moves.newest->finalized && at[KNOB_OLD_0_2] >> node & 1)
+            host_upgrade(run->sim, node);
         check(host_start(run->sim, node) == 0);
+    }
     if (run->layout.count && !wan_form(run))
         return false;
     run->users->seed = run->moves.newest->seed;
