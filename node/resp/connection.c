@@ -40,7 +40,7 @@ void connection_ok(struct task *task)
 
 void connection_time(struct task *task)
 {
-    uint64_t now_ms = task->session->all->now_ms;
+    uint64_t now_ms = sessions_time_ms(task->session->all);
     struct resp_out out = task_out(task);
 
     resp_array(out, 2);

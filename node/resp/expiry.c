@@ -18,7 +18,7 @@ static bool time_set(struct task *task, int64_t number, enum expiry_unit unit)
 {
     bool is_moment = unit == EXPIRY_AT_SECONDS || unit == EXPIRY_AT_MS;
     bool is_seconds = unit == EXPIRY_SECONDS || unit == EXPIRY_AT_SECONDS;
-    int64_t now_ms = (int64_t)task->session->all->now_ms, at_ms = number;
+    int64_t now_ms = (int64_t)sessions_time_ms(task->session->all), at_ms = number;
 
     if ((is_seconds && __builtin_mul_overflow(number, 1000, &at_ms)) ||
         (!is_moment && __builtin_add_overflow(at_ms, now_ms, &at_ms)))
@@ -77,7 +77,7 @@ static bool is_allowed(struct task *task, const struct record *first)
     uint32_t only = task->options;
     uint64_t is = first->view.expires_ms ? first->view.expires_ms : UINT64_MAX;
     uint64_t wanted =
-        task->expires_ms ? task->expires_ms : task->session->all->now_ms + task->ttl_ms;
+        task->expires_ms ? task->expires_ms : sessions_time_ms(task->session->all) + task->ttl_ms;
 
     if ((only & ONLY_WITHOUT && is != UINT64_MAX) || (only & ONLY_WITH && is == UINT64_MAX) ||
         (only & ONLY_LATER && wanted <= is) || (only & ONLY_EARLIER && wanted >= is))
@@ -196,7 +196,7 @@ void expiry_persist(struct task *task)
 static void ttl_gathered(struct task *task)
 {
     const struct record *first = task->gather->groups[0].first;
-    uint64_t now_ms = task->state ? 0 : task->session->all->now_ms;
+    uint64_t now_ms = task->state ? 0 : sessions_time_ms(task->session->all);
     uint64_t expires_ms = first ? first->view.expires_ms : 0;
     int64_t unit_ms = task->number;
 

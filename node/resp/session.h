@@ -85,6 +85,7 @@ struct sessions {
     bool has_sorted_sets; // it is finalized for release 0.5
     uint64_t seed;        // of the hash of keys
     uint64_t now_ms;      // since 1970
+    int64_t ahead_ms;     // the error of now_ms, if the members outvote this clock
     uint64_t expiry_ms;   // the cluster time that decides expiry; 0: unknown
     uint64_t started_ms;
     uint32_t clients;
@@ -106,6 +107,12 @@ struct sessions {
     uint64_t unisolated; // blocks and commands that have run without isolation
 };
 void sessions_done(struct sessions *all);
+
+// The time that clients see, and against which a time to live is measured.
+static inline uint64_t sessions_time_ms(const struct sessions *all)
+{
+    return all->now_ms - (uint64_t)all->ahead_ms;
+}
 
 // Tells the sessions of node `self` its current topology.
 void sessions_learn(struct sessions *all, const struct topology *topology, uint64_t self);

@@ -39,4 +39,7 @@ uint64_t clocks_stamp_bound(const struct node *node, uint64_t id);
 
 void clocks_status(const struct node *node, struct status *status);
 
+// See wall_error_ms. A front end may call it between steps, with its own readings of both clocks.
+int64_t clocks_error_ms(const struct node *node, uint64_t now_us, uint64_t clock_ms);
+
 #endif

@@ -230,6 +230,11 @@ uint64_t clocks_stamp_bound(const struct node *node, uint64_t id)
     return wall_stamp_bound_ms(&node->time->wall, id, node->now_us) << STAMP_LOGICAL_BITS;
 }
 
+int64_t clocks_error_ms(const struct node *node, uint64_t now_us, uint64_t clock_ms)
+{
+    return wall_error_ms(&node->time->wall, now_us, clock_ms);
+}
+
 static void take_time(struct node *node)
 {
     struct wall_time time = wall_time(&node->time->wall, node->now_us);

@@ -197,3 +197,16 @@ int64_t wall_off_ms(const struct wall *wall)
 {
     return wall->by == WALL_BY_MEMBERS ? wall->own_ms - wall->early_ms : 0;
 }
+
+int64_t wall_error_ms(const struct wall *wall, uint64_t now_us, uint64_t clock_ms)
+{
+    int64_t own_ms = ahead_of(now_us, clock_ms);
+
+    if (wall->by != WALL_BY_MEMBERS)
+        return 0;
+    if (own_ms < wall->early_ms - JUMP_MS)
+        return own_ms - wall->early_ms;
+    if (own_ms > wall->late_ms + JUMP_MS && own_ms > wall->bound_ms + JUMP_MS)
+        return own_ms - wall->late_ms;
+    return 0;
+}

@@ -99,4 +99,8 @@ uint64_t wall_stamp_bound_ms(const struct wall *wall, uint64_t member, uint64_t 
 // How far our clock is ahead of the members' (negative: behind); 0 where only it counts.
 int64_t wall_off_ms(const struct wall *wall);
 
+// How far a reading of our clock at now_us is ahead of the members' time (negative: behind).
+// It is 0 unless they outvote it by more than the lag of their reports explains.
+int64_t wall_error_ms(const struct wall *wall, uint64_t now_us, uint64_t clock_ms);
+
 #endif

@@ -2,6 +2,7 @@
 #include "node/io/frontend/redis.h"
 
 #include "base/err.h"
+#include "node/core/time/api.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/settings.h"
 #include "node/io/peer/links.h"
@@ -290,6 +291,16 @@ static void follow_stream(struct redis_conn *conn)
         session_abandon(&conn->session);
 }
 
+static void time_update(struct redis_conn *conn)
+{
+    const struct node *node = conn->redis->port.loop->turn.node;
+    struct sessions *all = &conn->redis->sessions;
+
+    all->now_ms = loop_wall_ms();
+    all->ahead_ms = clocks_error_ms(node, loop_now_us(), all->now_ms);
+    all->expiry_ms = node_expiry_ms(node);
+}
+
 static void work(struct loop_due *due)
 {
     struct redis_conn *conn = (struct redis_conn *)((char *)due - offsetof(struct redis_conn, due));
@@ -297,8 +308,7 @@ static void work(struct loop_due *due)
     if (conn->base.port->is_closed)
         return;
     follow_stream(conn);
-    conn->redis->sessions.now_ms = loop_wall_ms();
-    conn->redis->sessions.expiry_ms = node_expiry_ms(conn->redis->port.loop->turn.node);
+    time_update(conn);
     session_work(&conn->session);
     if (conn->is_closed && session_is_idle(&conn->session))
         port_conn_free(&conn->base);
@@ -351,8 +361,7 @@ static size_t take(struct stream *stream, struct slice bytes)
 
     if (!conn->base.is_admitted && !is_let_in(conn))
         return bytes.size;
-    conn->redis->sessions.now_ms = loop_wall_ms();
-    conn->redis->sessions.expiry_ms = node_expiry_ms(conn->redis->port.loop->turn.node);
+    time_update(conn);
     conn->base.is_taking = true;
     conn->session.is_stale = stream->is_stale;
     size = session_take(&conn->session, bytes);

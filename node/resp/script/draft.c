@@ -498,7 +498,7 @@ void draft_begin(struct draft *draft, struct budget *budget, bool is_3)
                                    .has_renewals = outer->has_renewals,
                                    .has_sorted_sets = outer->has_sorted_sets,
                                    .expiry_ms = outer->expiry_ms,
-                                   .now_ms = outer->now_ms};
+                                   .now_ms = sessions_time_ms(outer)};
     session_init(&draft->session, &draft->all, draft);
     draft->session.scope = draft->task->scope;
     draft->session.is_3 = is_3;

@@ -424,6 +424,22 @@ static void test_getex_leaves_fields_beside_its_string(void **state)
     typed_store_done(&store);
 }
 
+// By this node's clock the key has 500 seconds left, and by the cluster's time 100.
+static void test_wrong_clock(void **state)
+{
+    struct typed_store store;
+
+    (void)state;
+    typed_store_init(&store);
+    typed_store_say(&store, "SET k v EX 500\r\n");
+    store.all.ahead_ms = -400000;
+    assert_string_equal(say(&store, "TTL k\r\nEXPIRE k 200 LT\r\n").bytes, ":100\r\n:0\r\n");
+    assert_string_equal(say(&store, "EVAL \"return redis.call('ttl', KEYS[1])\" 1 k\r\n").bytes,
+                        ":100\r\n");
+    assert_string_equal(say(&store, "TIME\r\n").bytes, "*2\r\n$10\r\n1800000400\r\n$1\r\n0\r\n");
+    typed_store_done(&store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -442,6 +458,7 @@ int main(void)
         cmocka_unit_test(test_script_ignores_a_stale_journal),
         cmocka_unit_test(test_script_swaps_keys),
         cmocka_unit_test(test_getex_leaves_fields_beside_its_string),
+        cmocka_unit_test(test_wrong_clock),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

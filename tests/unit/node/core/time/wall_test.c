@@ -319,6 +319,26 @@ static void one_clock_that_jumps(void **state)
         play_once(seed);
 }
 
+static void only_an_outvoted_clock_has_an_error(void **state)
+{
+    const uint64_t later_us = START_US + 10 * SECOND_US;
+
+    (void)state;
+    for (int64_t off_ms = -HOUR_MS; off_ms <= HOUR_MS; off_ms += HOUR_MS) {
+        struct wall wall = wall_at_start(off_ms);
+
+        for (uint32_t member = 1; member <= 2; member++) {
+            assert_int_equal(wall_error_ms(&wall, START_US, TRUE_MS + (uint64_t)off_ms), 0);
+            wall_receive(&wall, member, START_US - SECOND_US / 2, START_US, TRUE_MS);
+            wall_judge(&wall, START_US, 3, 0);
+        }
+        assert_int_equal(wall_error_ms(&wall, later_us, right_ms(later_us) + (uint64_t)off_ms),
+                         off_ms);
+        assert_int_equal(wall_error_ms(&wall, later_us, right_ms(later_us) + 400), 0); // the lag
+        wall_done(&wall);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -330,6 +350,7 @@ int main(void)
         cmocka_unit_test(time_does_not_go_back_a_little),
         cmocka_unit_test(clocks_beyond_all_time),
         cmocka_unit_test(one_clock_that_jumps),
+        cmocka_unit_test(only_an_outvoted_clock_has_an_error),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
