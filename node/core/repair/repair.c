@@ -19,6 +19,7 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
 #include "node/core/shard/takeover.h"
+#include "node/core/topology/api.h"
 
 #include <stdlib.h>
 
@@ -211,6 +212,10 @@ void repair_message(struct node *node, uint64_t from, const struct message *rece
     const struct message *message = &found;
 
     budget_follow(node);
+    if (message->kind == MESSAGE_OFFER && !repair_ready(node)) {
+        past_heard_early(node, from, message->offers->met);
+        past_heard_early(node, from, message->offers->before);
+    }
     if (message->kind == MESSAGE_SYNC)
         sync_asked(node, from, message);
     else if (message->kind == MESSAGE_FILL)

@@ -29,6 +29,8 @@ bool past_is_lost(const struct node *node, struct life life);
 
 // A member has met one of our lives, which had written so far.
 void past_heard(struct node *node, uint64_t from, struct life life);
+// The same before this node has a topology that lists it. The report takes effect once it has one.
+void past_heard_early(struct node *node, uint64_t from, struct life life);
 
 // ---- register.c ---------------------------------------------------------------------------------
 

@@ -156,7 +156,7 @@ static void life_note(struct past *past, struct life life)
         past->floor = past->base = life.position;
 }
 
-void past_heard(struct node *node, uint64_t from, struct life life)
+static void life_heard(struct node *node, uint64_t from, struct life life)
 {
     struct past *past = &node->cluster->past;
     const struct life *known = life_find(past, life.actor);
@@ -180,8 +180,38 @@ void past_heard(struct node *node, uint64_t from, struct life life)
     past_store(node);
 }
 
+// A member that shares no shard with this node repeats its report only on its next connection. An
+// emptied disk would then be taken for a restored one, long after it was refilled.
+void past_heard_early(struct node *node, uint64_t from, struct life life)
+{
+    struct cluster_state *cluster = node->cluster;
+
+    if (past_is_lost(node, life) && life.position > cluster->early_life.position) {
+        cluster->early_life = life;
+        cluster->early_from = from;
+    }
+}
+
+static void early_apply(struct node *node)
+{
+    struct life life = node->cluster->early_life;
+
+    if (!life.position || !repair_ready(node))
+        return;
+    node->cluster->early_life = (struct life){0};
+    if (member_is(node, node->cluster->early_from))
+        life_heard(node, node->cluster->early_from, life);
+}
+
+void past_heard(struct node *node, uint64_t from, struct life life)
+{
+    early_apply(node);
+    life_heard(node, from, life);
+}
+
 void past_upkeep(struct node *node)
 {
+    early_apply(node);
     if (!node->cluster->past.stored)
         past_store(node);
 }

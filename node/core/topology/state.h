@@ -49,6 +49,8 @@ struct cluster_state {
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
     struct past past;
     struct fold fold;
+    struct life early_life; // the latest lost one that was reported too early (past_heard_early)
+    uint64_t early_from;
 };
 
 #endif
