@@ -58,6 +58,7 @@ struct internal_read {
     bool is_impatient;     // fails early instead of waiting for a slow handoff or a stalled disk
     bool is_refresh;       // of a cached value: skips the owners that a slow handoff delays
     const struct range *range; // if set, all owners send this page of the group; `merged` is NULL
+    bool skips_stalled;        // the last owner to answer counts as down if its disk is stalled
 };
 
 // Begins one. It may end before this returns: the id of the operation is there before.

@@ -282,7 +282,8 @@ static void bucket_surveyed(struct node *node, const struct poll *poll, int err,
         }
         bucket->retry_us = bucket->stale && !bucket->outdated ? node->now_us + BUCKET_RETRY_US : 0;
     }
-    bucket_wake(node, poll, !err || (bucket && bucket->known));
+    // If a member has become reachable during the survey, the requests start another read.
+    bucket_wake(node, poll, !err || (bucket && (bucket->known || bucket->outdated)));
 }
 
 // A node that has just started must first have had time to connect to the other members.
@@ -344,6 +345,7 @@ static void bucket_fetch(struct node *node, struct bucket *bucket, const struct 
                                               .is_local = true,
                                               .may_leave_region = true,
                                               .is_refresh = is_refresh,
+                                              .skips_stalled = !is_for_change,
                                               .is_impatient = bucket_may_survey(node, bucket)},
                        &bucket->fetching);
 }
@@ -544,7 +546,7 @@ void bucket_forget(struct node *node, struct slice name)
     bucket_expire(bucket);
     // Read at once: later this node may be alone, and what it knew must do then.
     if (!bucket->fetching)
-        bucket_fetch(node, bucket, &key, true);
+        bucket_fetch(node, bucket, &key, false);
 }
 
 // A bucket_set was acknowledged: everybody is to read it afresh.

@@ -46,6 +46,7 @@ struct get {
     bool may_leave_region; // if no replica in it can answer
     bool is_impatient;     // see struct internal_read
     bool is_refresh;       // likewise
+    bool skips_stalled;    // likewise
     bool awaits_time;      // see time_await
     struct buffer merged;  // what was replied, for those
     get_fetched *fetched;  // of the node itself: who wants it
@@ -502,13 +503,18 @@ static bool region_is_silent(struct node *node, struct get *get)
 }
 
 // Requests for all shards may wait for a refresh, so it soon treats an owner as down if its handoff
-// is slow or its disk is stalled. Returns whether it has done so, and has therefore settled.
+// is slow or its disk is stalled. Other reads of properties skip only the last owner, and only if
+// they have another source. Returns whether it has skipped any, and has therefore settled.
 static bool refresh_skips_owners(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
+    bool is_last =
+        __builtin_popcount(poll->quorum.all & ~poll->quorum.ok & ~poll->quorum.failed) == 1;
+    bool may_skip = poll->quorum.ok ? get->is_refresh || (is_last && !get->is_impatient)
+                                    : is_last && (get->is_refresh || get->is_impatient);
     bool skips = false;
 
-    if (!get->is_refresh || op_age_us(node, &poll->op) <= IMPATIENT_US ||
+    if (!get->skips_stalled || op_age_us(node, &poll->op) <= IMPATIENT_US ||
         !op_left_us(node, &poll->op))
         return false;
     op_look_at(node, &poll->op, node->now_us + FORWARD_LOOK_US);
@@ -516,7 +522,8 @@ static bool refresh_skips_owners(struct node *node, struct get *get)
         const struct answer *answer = &poll->answers[rank];
 
         if (answer->state == ANSWER_WAITING &&
-            (answer->busy || (poll->quorum.ok && disk_is_stalled(node, answer->node)))) {
+            ((answer->busy && get->is_refresh) ||
+             (may_skip && disk_is_stalled(node, answer->node)))) {
             answer_fail(poll, rank, ERR_NOT_SERVING);
             skips = true;
         }
@@ -578,7 +585,7 @@ static void get_look(struct node *node, struct op *op)
         get_settle(node, op);
         return;
     }
-    if ((get->is_impatient || get->is_refresh) && !op->look.item.place && op_left_us(node, op))
+    if ((get->is_impatient || get->skips_stalled) && !op->look.item.place && op_left_us(node, op))
         op_look_at(node, op, node->now_us + FORWARD_LOOK_US); // to check for stalled disks
     if (rank < 0) {
         hedge_by_guests(node, poll);
@@ -755,6 +762,7 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->may_leave_region = read.may_leave_region;
     get->is_impatient = read.is_impatient;
     get->is_refresh = read.is_refresh;
+    get->skips_stalled = read.skips_stalled;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;

@@ -15,7 +15,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 
-enum { STALLED_US = 500000 };
+enum { STALLED_US = 500000, REPEAT_US = 250000 };
 
 struct survey {
     struct poll poll;
@@ -66,15 +66,32 @@ static void look_at_upkeep(struct node *node, struct op *op)
     op_look_at(node, op, next_us > node->now_us ? next_us : node->now_us + UPKEEP_US);
 }
 
+static void member_ask(struct node *node, struct poll *poll, struct answer *answer)
+{
+    struct message message = {.kind = MESSAGE_READ,
+                              .op = poll->op.id,
+                              .replica.is_survey = true,
+                              .replica.bucket = arena_copy(&node->arena, poll->key.bucket),
+                              .replica.key = arena_copy(&node->arena, poll->key.key)};
+
+    answer->state = ANSWER_WAITING;
+    answer->asked_us = node->now_us;
+    node_send(node, answer->node, &message);
+}
+
 static void survey_look(struct node *node, struct op *op)
 {
-    const struct poll *poll = (struct poll *)op;
+    struct poll *poll = (struct poll *)op;
     bool waits = op_age_us(node, op) < STALLED_US || !poll->quorum.ok || !most_have_answered(poll);
 
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        const struct answer *answer = &poll->answers[rank];
+        struct answer *answer = &poll->answers[rank];
 
-        waits |= answer->state == ANSWER_WAITING && !disk_is_stalled(node, answer->node);
+        if (answer->state != ANSWER_WAITING || disk_is_stalled(node, answer->node))
+            continue;
+        waits = true;
+        if (node->now_us - answer->asked_us >= REPEAT_US) // it may have had no link for its answer
+            member_ask(node, poll, answer);
     }
     if (waits)
         look_at_upkeep(node, op);
@@ -110,11 +127,6 @@ uint64_t survey_start(struct node *node, const struct key *key, uint32_t timeout
                       get_fetched *fetched)
 {
     struct poll *poll = poll_new(node, &survey_form, NULL, METHOD_GET, timeout_ms);
-    struct message message = {.kind = MESSAGE_READ,
-                              .op = poll->op.id,
-                              .replica.is_survey = true,
-                              .replica.bucket = arena_copy(&node->arena, key->bucket),
-                              .replica.key = arena_copy(&node->arena, key->key)};
     uint64_t self = node->settings.self.id;
 
     ((struct survey *)poll)->fetched = fetched;
@@ -130,8 +142,7 @@ uint64_t survey_start(struct node *node, const struct key *key, uint32_t timeout
         if (answer->state == ANSWER_FAILED ||
             (answer->node != self && !peer_has(node, answer->node, FEATURE_0_5)))
             continue;
-        answer->state = ANSWER_WAITING;
-        node_send(node, answer->node, &message);
+        member_ask(node, poll, answer);
     }
     return poll->op.id;
 }

@@ -110,7 +110,9 @@ static bool is_unsent(const struct node *node, uint64_t to, const struct message
 
     if ((peer && peer->linked) || !is_awaited(node, message->kind) || to == node->settings.self.id)
         return false;
-    return (member_is(node, to) || message->kind == MESSAGE_FORWARDED) &&
+    // A node outside the cluster forwards requests and reads bucket properties.
+    return (member_is(node, to) || message->kind == MESSAGE_FORWARDED ||
+            message->kind == MESSAGE_OBJECT) &&
            node->unsent_count < UNSENT_MAX && node->memory < node->settings.memory_max;
 }
 
