@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/check/liveness.h"
 
+#include "base/check.h"
 #include "node/data/region.h"
 #include "node/store/engine.h"
 #include "sim/check/machines.h"
@@ -212,11 +213,54 @@ static bool awaits_handoff(const struct running *run, const struct store *store,
     return waits;
 }
 
+// Counts the owners that are up, and those of them that await a handoff.
+static uint32_t owners_up(const struct running *run, const struct key *key, uint32_t *out_waiting)
+{
+    const struct topology *topology = run->moves.newest;
+    uint32_t shard = key_shard(key, topology->shards), up = 0;
+
+    *out_waiting = 0;
+    for (uint32_t rank = 0; rank < topology->replicas; rank++) {
+        const struct handover *handover = topology_handover(topology, shard, rank);
+        const struct store *store =
+            store_of(run, &topology->members[topology_owners(topology, shard)[rank]]);
+
+        up += store != NULL;
+        *out_waiting += store && handover && awaits_handoff(run, store, shard, handover);
+    }
+    return up;
+}
+
+static bool properties_are_served(const struct running *run, struct slice name)
+{
+    struct key key;
+    uint32_t up, waiting;
+
+    check(key_make(run->moves.newest->seed, run->moves.newest->shards,
+                   slice_of_text(BUCKET_PROPERTIES), name, &key) == 0);
+    up = owners_up(run, &key, &waiting);
+    return up > waiting;
+}
+
+// Until every member runs release 0.5, only the owners of a bucket's properties can supply them.
+static bool lacks_properties(const struct running *run, const struct key *key,
+                             const struct reply *reply)
+{
+    const struct slice refusal = slice_of_text("cannot read the bucket's properties");
+    const uint64_t *at = run->knobs.at;
+
+    return (at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || at[KNOB_OLD_0_4]) &&
+           run->moves.newest->finalized <= FINALIZED_0_4 && reply->text.size >= refusal.size &&
+           slice_equal(slice_of(reply->text.data, refusal.size), refusal) &&
+           !(properties_are_served(run, key->bucket) &&
+             properties_are_served(run, slice_of_text(BUCKET_DEFAULTS)));
+}
+
 void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key,
                           const struct reply *reply)
 {
     const struct topology *topology;
-    uint32_t shard, needed, up = 0, waiting = 0;
+    uint32_t needed, up, waiting;
 
     if (!asked->op.within_reach)
         return;
@@ -225,19 +269,11 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
     if (run->users->mode != USERS_ANY)
         return;
     topology = moves_look(&run->moves);
-    shard = key_shard(key, topology->shards);
     needed = asked->word || asked->condition || asked->latest ? topology->replicas / 2 + 1
                                                               : asked->level;
-    for (uint32_t rank = 0; rank < topology->replicas; rank++) {
-        const struct handover *handover = topology_handover(topology, shard, rank);
-        const struct store *store =
-            store_of(run, &topology->members[topology_owners(topology, shard)[rank]]);
-
-        up += store != NULL;
-        waiting += store && handover && awaits_handoff(run, store, shard, handover);
-    }
-    if (up < needed ||
-        (up - waiting < needed && verdict_exempts(&run->verdict, EXEMPT_AWAITS_HANDOFF)))
+    up = owners_up(run, key, &waiting);
+    if (up < needed || ((up - waiting < needed || lacks_properties(run, key, reply)) &&
+                        verdict_exempts(&run->verdict, EXEMPT_AWAITS_HANDOFF)))
         asked->op.within_reach = false;
 }
 

@@ -68,7 +68,8 @@
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \
       "replicas with equal clocks differ after a data file has hidden records of the shard")       \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
-      "a request fails while a new owner of its shard awaits its data, or an absent node")
+      "a request fails while a new owner of its shard awaits its data, or an absent node; before " \
+      "release 0.5, also if no owner can serve its bucket's properties")
 
 enum exemption {
 #define X(name, ...) EXEMPT_##name,
