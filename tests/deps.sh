@@ -24,7 +24,7 @@ headers='argp.h:libc6-dev execinfo.h:libc6-dev sys/prctl.h:libc6-dev msgpack.h:l
 llhttp.h:libllhttp-dev'
 linters='clang clang-format clang-tidy shellcheck eslint node-typescript flake8 mypy
 golang-go checkstyle'
-extra='libclang-rt-dev curl openssl valgrind iproute2 libfaketime nodejs npm chromium prometheus
+extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime nodejs npm chromium prometheus
 redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build'
 # Release 0.1 is built with the first two.
 release='libinih-dev uthash-dev debhelper lintian debootstrap serf

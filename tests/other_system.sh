@@ -52,6 +52,8 @@ elif [ "$(cat "$root/$root_mark" 2>/dev/null)" != "$release" ]; then
     fail "$root is not a folder that this script filled with $release's packages"
 fi
 copy_tree
+# `ip netns` works only if the root directory is a mount point.
+mount --bind "$root" "$root" || fail "$root cannot be mounted"
 root_mount "$root" || fail 'proc, sys and dev cannot be mounted'
 # The only part that needs the network, for the packages.
 { inside tests/deps.sh && inside tests/deps.sh --extra; } || fail 'the packages were not installed'

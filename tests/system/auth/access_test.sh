@@ -210,8 +210,9 @@ asks 200 /cluster.json -u "bob:${passwords[bob]}"
 asks 200 /metrics -u "bob:${passwords[bob]}"
 
 # Nothing that a node tells of itself has a password in it, and none stands in its command line. Core
-# files are named after threads: all have the name of the program.
-[ "$(sort -u "/proc/${node_pids[1]}"/task/*/comm)" = quorate-node ] || fail 'a thread has a name of its own'
+# files are named after threads: all have the name of the program, except the workers of libuv 1.50.
+[ "$(sort -u "/proc/${node_pids[1]}"/task/*/comm | grep -vx libuv-worker)" = quorate-node ] ||
+    fail 'a thread has a name of its own'
 by root 0 -f json cluster status
 out+=$(cat body "/proc/${node_pids[1]}/cmdline" | tr '\0' ' ')
 for user in "${!passwords[@]}"; do

@@ -7,9 +7,10 @@ import random
 import socket
 import sys
 
-SCORES = ["inf", "-inf", "+inf", "0.5", "-2.25", "1e3", "0x10", "1700000000123"]
+SCORES = ["inf", "-inf", "+inf", "0.5", "-2.25", "1e3", "1700000000123"]
 INEXACT = ["0.1", "1e300", "-1e-300", "5e-324", "3.141592653589793"]
-INVALID = ["", "nan", "x", "1e999", " 1", "1 ", "(", "1.5", "limit", "9223372036854775807"]
+INVALID = ["", "nan", "x", "1e999", "1 ", "(", "1.5", "limit"]
+OFFSETS = list(range(10))
 NAMES = ["", "\0", "a", "a\0", "a\0\0", "ab", "\xff", "\xff\xff", "m" * 300]
 SCRIPT = """local replies, at = {}, 1
 while ARGV[at] do
@@ -79,7 +80,7 @@ class Key:
         by = [] if order == "rank" else ["by" + order]
         words = self.bounds(order)[::-1 if reverse and by else 1]
         words += maybe("withscores", chance=0.05 if order == "lex" else 0.5)
-        words += maybe("limit", random.randint(-1, 9), self.rank(), chance=0.6 if by else 0.05)
+        words += maybe("limit", random.choice(OFFSETS), self.rank(), chance=0.6 if by else 0.05)
         if maybe(1):
             return ["zrange", *words, *by, *reverse]
         return ["".join(["z", *reverse, "range", *by]), *words]
@@ -140,11 +141,12 @@ def steps(count):
 def main(seed, count, theirs, *ours):
     random.seed(int(seed))
     servers = [[Connection(port, protocol) for port in (theirs, *ours)] for protocol in (2, 3)]
-    # Since 7.2, Redis prints the shortest digits of a score instead of 17.
+    # Since 7.2, Redis prints the shortest digits of a score instead of 17. Redis 8 also parses
+    # scores more strictly, and can return members for a negative offset.
     if b"redis_version:7.0." in servers[0][0].run([["info", "server"]])[0]:
-        SCORES.extend(INEXACT)
-    else:
-        INVALID.pop()
+        SCORES.extend(["0x10", *INEXACT])
+        INVALID.extend([" 1", "9223372036854775807"])
+        OFFSETS.append(-1)
     for commands in steps(int(count)):
         redis, *nodes = random.choice(servers)
         for command, wanted, got in zip(commands, redis.run(commands),
