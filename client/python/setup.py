@@ -4,7 +4,7 @@ import email
 import json
 from pathlib import Path
 
-from setuptools import setup  # type: ignore[import]
+from setuptools import setup  # type: ignore
 
 
 def version() -> str:

@@ -194,7 +194,7 @@ def words_of(failure: OSError) -> str:
     if isinstance(failure, ssl.SSLError):
         return f"TLS: {failure.reason or failure}"
     # asyncio puts words of its own before those of the system.
-    known = os.strerror(failure.errno) if (failure.errno or 0) > 0 else failure.strerror
+    known = os.strerror(failure.errno) if failure.errno and failure.errno > 0 else failure.strerror
     return known or str(failure) or "no answer in time"
 
 
