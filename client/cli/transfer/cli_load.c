@@ -92,6 +92,7 @@ static void description_load(struct load *load)
             description_report(load,
                                "keeps its current definition, which applies to the saved items");
         restore_convert(&load->restore, items_id, live);
+        restore_note_live(&load->restore, id, result->values[result->value_count - 1].stamp_ms);
     } else {
         if (live.size)
             description_report(
@@ -112,6 +113,7 @@ static void table_record_send(void *data, const struct record *record)
     struct load *load = data;
 
     load->writer.forces = restore_overwrites(&load->restore, record);
+    load->writer.refreshes_before_ms = restore_described_ms(&load->restore, record);
     writer_add(&load->writer, record, load->line);
     load->writer.follows = true;
 }
@@ -133,6 +135,7 @@ static void table_record_load(struct load *load, const struct record *record)
         load->writer.is_new = was_new;
     }
     load->writer.forces = load->writer.follows = false;
+    load->writer.refreshes_before_ms = 0;
 }
 
 // The surplus goes last, so that the collection is never empty in between.

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "client/cli/cli_options.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_sorter.h"
 #include "node/dynamo/dynamo.h"
@@ -108,6 +109,21 @@ bool restore_overwrites(const struct restore *restore, const struct record *reco
     return table_find(&restore->restored, restore_table_of(record));
 }
 
+void restore_note_live(struct restore *restore, uint64_t id, uint64_t stamp_ms)
+{
+    uint64_t *time = arena_alloc(&restore->arena, sizeof *time);
+
+    *time = stamp_ms;
+    table_set(&restore->described, id, time);
+}
+
+uint64_t restore_described_ms(const struct restore *restore, const struct record *record)
+{
+    const uint64_t *time = table_find(&restore->described, restore_table_of(record));
+
+    return time ? *time : cli_wall_ms();
+}
+
 // ---- the second pass ----------------------------------------------------------------------------
 
 static bool spool_fail(struct source *source)
@@ -170,4 +186,6 @@ void restore_done(struct restore *restore)
     if (restore->spool)
         (void)fclose(restore->spool);
     table_done(&restore->restored);
+    table_done(&restore->described);
+    arena_done(&restore->arena);
 }

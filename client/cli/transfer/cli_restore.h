@@ -7,6 +7,9 @@
 // after the description, in a second pass over the input. And it writes them even if they are still
 // there, because their deletion may be in flight.
 //
+// An earlier load may have written the description and then stopped. A stored record that is older
+// than the description may therefore still be deleted, so load refreshes it instead of skipping it.
+//
 // A table that still exists keeps its definition, which may have other indexes or another TTL
 // attribute than the saved one. Its items are therefore converted (cli_definition.h). So are those
 // of a table that was saved during a background job, whose expiry times and index entries lag.
@@ -24,6 +27,8 @@ struct restore {
     FILE *spool;              // the deferred lines of input that cannot be read twice
     uint64_t last_line;       // of the last deferred record; 0: there is none
     struct table definitions; // to which items are converted, by the saved id of their table
+    struct table described;   // when the descriptions of existing tables were written, by id
+    struct arena arena;       // of those times
 };
 
 bool restore_is_description(const struct record *record);
@@ -51,6 +56,12 @@ bool restore_rewind(struct restore *restore, struct source *source);
 
 // Whether the record must be written regardless of what is stored.
 bool restore_overwrites(const struct restore *restore, const struct record *record);
+
+// The table exists, and its description was written at this time.
+void restore_note_live(struct restore *restore, uint64_t id, uint64_t stamp_ms);
+
+// That time for the record's table. If the input has no description, it is the present.
+uint64_t restore_described_ms(const struct restore *restore, const struct record *record);
 
 void restore_done(struct restore *restore);
 

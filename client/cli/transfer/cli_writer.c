@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/cli/cli_options.h"
+#include "client/cli/transfer/cli_committed.h"
 #include "client/cli/transfer/cli_import.h"
 #include "client/lib/api.h"
 #include "client/lib/retry.h"
@@ -13,6 +14,7 @@
 
 enum {
     CLOCKS_APART_MS = 2000, // an expiry is set by the node's clock and read by ours
+    CONFLICTS_MAX = 100,    // of one refresh
     DOUBTFUL_BYTES_MAX = 64 << 20
 };
 
@@ -24,7 +26,7 @@ struct delivery {
     uint64_t hash;          // of the key
     uint64_t line;
     uint64_t failing_us; // since when; 0: not so
-    uint32_t timeouts;
+    uint32_t timeouts, conflicts;
     bool is_merged;                  // its siblings exceed the limits of ordinary puts
     uint64_t default_ttl_ms;         // with is_merged: for values without an expiry
     bool is_unknown;                 // the last put may have taken effect
@@ -32,6 +34,8 @@ struct delivery {
     bool is_forced;                  // see struct writer
     bool is_new;                     // the same
     bool only_compares, is_follower; // the same
+    uint64_t refreshes_before_ms;    // the same
+    uint64_t *outcome;               // the counter of a record whose refresh has been attempted
     // what was there when it was read first
     bool has_read;
     struct buffer context;
@@ -326,6 +330,72 @@ static void delivery_put(struct delivery *delivery)
     ask(delivery, is_conditional(delivery) ? ask_if(CONDITION_ABSENT, put) : put, put_answered);
 }
 
+// ---- refreshing ---------------------------------------------------------------------------------
+//
+// A compare-and-set stores the same value as a new version, which a delete in flight cannot remove.
+
+static void delivery_count(struct delivery *delivery, uint64_t *outcome)
+{
+    delivery_skip(delivery, outcome,
+                  outcome == &delivery->writer->counts.kept ? 1 : delivery->count);
+}
+
+static void refresh_answered(void *data, const struct quorate_result *result)
+{
+    struct delivery *delivery = data;
+
+    delivery->writer->last_us = now_us();
+    if (!result->err)
+        delivery_count(delivery, delivery->outcome);
+    else if (result->err == ERR_PRECONDITION && ++delivery->conflicts < CONFLICTS_MAX)
+        delivery_go_on(delivery);
+    else
+        delivery_failed(delivery, result);
+}
+
+// The sibling that a table shows, or NULL.
+static const struct quorate_value *newest_of(const struct quorate_result *result)
+{
+    const struct quorate_value *newest = NULL;
+
+    for (size_t i = 0; i < result->value_count; i++) {
+        if (!newest || result->values[i].stamp >= newest->stamp)
+            newest = &result->values[i];
+    }
+    return newest;
+}
+
+// Ends a record whose key keeps the value that was read. A marked item belongs to its transaction.
+static void delivery_leave(struct delivery *delivery, const struct quorate_result *result,
+                           uint64_t *outcome)
+{
+    const struct writer *writer = delivery->writer;
+    const struct quorate_value *value = newest_of(result);
+    uint64_t now_ms = cli_wall_ms();
+    struct quorate_item item = {delivery->key, result->values, result->value_count,
+                                result->context};
+    struct quorate_put_options options = {.context = result->context,
+                                          .timeout_ms = writer->put.timeout_ms};
+    struct ask put;
+
+    if (!value || !delivery->refreshes_before_ms || writer->would_write ||
+        value->stamp_ms >= delivery->refreshes_before_ms + CLOCKS_APART_MS ||
+        (value->expires_ms && value->expires_ms <= now_ms) || committed_is_needed(&item)) {
+        delivery_count(delivery, outcome);
+        return;
+    }
+    if (value->expires_ms && !writer->keeps_expiry)
+        options.ttl_ms =
+            value->expires_ms - now_ms < TTL_MS_MAX ? value->expires_ms - now_ms : TTL_MS_MAX;
+    put = ask_put(delivery->key, value->value, &options);
+    if (writer->keeps_expiry) {
+        put.request.set = PUT_SET_EXPIRES;
+        put.request.write.expires_ms = value->expires_ms;
+    }
+    delivery->outcome = outcome;
+    ask(delivery, ask_if(CONDITION_UNCHANGED, put), refresh_answered);
+}
+
 // ---- reading ------------------------------------------------------------------------------------
 
 // True when nothing would change for a reader. A time to live begins anew with each load.
@@ -349,6 +419,10 @@ static bool is_there(const struct delivery *delivery, const struct quorate_resul
 {
     bool taken[RECORD_VALUES_MAX] = {0};
 
+    // A table shows only the newest sibling. Its index check can add an entry beside a loaded one.
+    if (delivery->count == 1 && result->value_count &&
+        bucket_is_table(slice_of_bytes(delivery->key.bucket)))
+        return is_same(delivery, 0, newest_of(result));
     if (result->value_count != delivery->count)
         return false;
     for (uint32_t i = 0; i < delivery->count; i++) {
@@ -405,13 +479,13 @@ static void get_answered(void *data, const struct quorate_result *result)
         delivery->was_unknown = true;
         delivery->is_unknown = false;
     } else if (!delivery->is_forced && is_there(delivery, result)) {
-        delivery_skip(delivery, &writer->counts.skipped, delivery->count);
+        delivery_leave(delivery, result, &writer->counts.skipped);
         return;
     } else if (delivery->only_compares ||
                (!delivery->is_forced && writer->if_absent && result->found)) {
         if (!result->found)
             writer->omitted(writer->data, delivery->key);
-        delivery_skip(delivery, &writer->counts.kept, 1);
+        delivery_leave(delivery, result, &writer->counts.kept);
         return;
     } else if (writer->would_write) {
         writer->would_write(writer->data, delivery->key, result->found);
@@ -436,6 +510,8 @@ static void delivery_go_on(struct delivery *delivery)
 
     if (delivery->is_unknown ? overwrites : writer->blind || delivery->has_read)
         delivery_put(delivery);
+    else if (delivery->outcome)
+        ask(delivery, ask_get_latest(NULL, delivery->key, NULL), get_answered);
     else
         ask(delivery, ask_get(delivery->key, &writer->get), get_answered);
 }
@@ -552,6 +628,7 @@ void writer_add(struct writer *writer, const struct record *record, uint64_t lin
 
     delivery->line = line;
     delivery->is_forced = writer->forces;
+    delivery->refreshes_before_ms = writer->refreshes_before_ms;
     delivery->only_compares = writer->compares;
     delivery->is_follower = writer->follows;
     delivery->has_read = delivery->is_new = writer->is_new;

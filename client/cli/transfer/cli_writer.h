@@ -47,6 +47,8 @@ struct writer {
     bool is_new;    // their keys are known to have no value, so they are not read first
     bool compares;  // they are only counted as skipped or kept
     bool follows;   // they wait for the record before them, although its key is another
+    // Not 0: if they are skipped or kept, a stored value from before this time is refreshed.
+    uint64_t refreshes_before_ms;
     // Expiry times are stored exactly, and a bucket's default TTL is not applied. Requires 0.3.
     bool keeps_expiry;
     // Not NULL: values are the bodies of PutItem requests, which this runs. Requires `blind`.

@@ -38,6 +38,10 @@ done
 says 0 load "$TMPDIR/all.json" --w all # the next reads ask one replica
 has ' 0 failed'
 [[ $out != *DynamoDB* ]] || fail "a warning about a table that did not exist: $out"
+# The background index check can add equal siblings in the same way.
+"$QUORATE_BIN/quorate" dump --no-marks | grep -F '"$index.' >"$TMPDIR/entries.json"
+sed -i 's/\("value":".*"\)}$/"values":[{\1},{\1}]}/' "$TMPDIR/entries.json"
+says 0 load "$TMPDIR/entries.json" --w all
 says 0 load "$TMPDIR/all.json"
 [[ $'\n'$out == *$'\n0 written'* && $out != *DynamoDB* ]] || fail "the second load: $out"
 dynamo_ask GetItem '{"TableName":"links","Key":{"code":{"S":"b"}}}' 200 '"owner":{"S":"ann"}'
@@ -111,4 +115,17 @@ says 0 dump
 [[ $out != *transactions* ]] || fail 'the dump has transaction records'
 marked=$(sed -n 's/.*table.marked","key":"\\u0001\(.\)".*"value":"\\u0000\([^"]*\)".*/\1=\2/p' <<<"$out" | sort | xargs)
 [ "$marked" = 'c=new m=old p=old' ] || fail "marked items: $marked in $out"
+
+# A load that stopped after the description is repeated while the removing node is paused.
+sed -i '$d' "$TMPDIR/all.json"
+grep -F '"$tables"' "$TMPDIR/all.json" >"$TMPDIR/description.json"
+dynamo_ask DeleteTable '{"TableName":"links"}' 200 DELETING
+sleep 0.03 # lets the node read a page
+kill -STOP "${node_pids[1]}"
+soon 0 load "$TMPDIR/description.json" -e "127.0.0.1:${node_clients[2]}"
+soon 0 load "$TMPDIR/all.json" --if-absent -e "127.0.0.1:${node_clients[2]}"
+kill -CONT "${node_pids[1]}"
+soon 0 verify --wait 30s
+says 0 load "$TMPDIR/all.json" --dry-run
+has 'would create 0 and replace 0'
 [ "$failures" = 0 ]
