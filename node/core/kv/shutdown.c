@@ -15,6 +15,7 @@
 
 #include "node/core/kv/lock.h"
 #include "node/core/kv/relay.h"
+#include "node/core/kv/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -23,8 +24,9 @@
 #include "node/core/time/api.h"
 
 enum {
-    SILENT_US = 1000000, // a peer that is silent for this long does not delay the shutdown
-    LINKS_US = 3000000   // after a start, a member that has no link by now is taken to be down
+    SILENT_US = 1000000,    // a peer that is silent for this long does not delay the shutdown
+    LINKS_US = 3000000,     // after a start, a member that has no link by now is taken to be down
+    LINKS_US_MAX = 10000000 // the same if it is known to run, or is needed for a majority
 };
 
 static bool takes_part(const struct node *node, const struct peer *peer)
@@ -60,6 +62,25 @@ bool node_is_drained(const struct node *node)
     return node->client_ops == 0;
 }
 
+static bool lacks_majority(const struct node *node)
+{
+    for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
+        if (owner_is_self(node, shard) && owners_reachable(node, shard) <= replicas_count(node) / 2)
+            return true;
+    }
+    return false;
+}
+
+static bool awaits_links(const struct node *node)
+{
+    uint64_t age_us = node->now_us - node->started_us;
+
+    if (age_us < LINKS_US)
+        return true;
+    return age_us < LINKS_US_MAX &&
+           (node->now_us < node->kv->unlinked_until_us || lacks_majority(node));
+}
+
 // Links are one-way, so peers can reach a restarted node before it can reach a quorum or reply.
 static bool can_coordinate(const struct node *node)
 {
@@ -67,7 +88,7 @@ static bool can_coordinate(const struct node *node)
         return false;
     for (uint32_t i = 0; i < members_count(node); i++) {
         if (!node_reachable(node, member_at(node, i)))
-            return node->now_us - node->started_us >= LINKS_US;
+            return !awaits_links(node);
     }
     return true;
 }
@@ -110,6 +131,8 @@ void shutdown_message(struct node *node, uint64_t from, const struct message *me
 {
     struct peer *peer = peer_find(node, from);
 
+    if (message->kind == MESSAGE_DRAINED && member_is(node, from) && !node_reachable(node, from))
+        node->kv->unlinked_until_us = node->now_us + SILENT_US;
     if (!peer)
         return;
     if (message->kind == MESSAGE_DRAIN) {

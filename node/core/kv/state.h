@@ -33,6 +33,8 @@ struct kv_state {
 
     struct buffer doubtful;     // the entries that retract.c has yet to save
     uint64_t doubtful_position; // of the log, at which its last save is durable
+
+    uint64_t unlinked_until_us; // until when a member without a link counts as running (shutdown.c)
 };
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "node/data/group.h"
 #include "sim/world/host.h"
+#include "sim/world/net.h"
 #include "sim/world/sim.h"
 
 #include <setjmp.h>
@@ -63,7 +64,7 @@ static void pass(struct play *play, uint64_t us)
     sim_run(play->sim, sim_now_us(play->sim) + us);
 }
 
-static void begin(struct play *play, uint32_t one_way_us)
+static void begin(struct play *play, uint32_t one_way_us, uint32_t rejoin_us)
 {
     struct sim_settings settings;
 
@@ -73,6 +74,8 @@ static void begin(struct play *play, uint32_t one_way_us)
     sim_settings_init(&settings);
     settings.nodes = NODES;
     settings.apart_us = play->apart_us;
+    if (rejoin_us)
+        settings.rejoin_us = rejoin_us;
     settings.data = play;
     settings.calls.reply = on_reply;
     play->sim = sim_new(&settings);
@@ -93,7 +96,7 @@ static void restart_under_load(uint32_t one_way_us)
 {
     struct play play;
 
-    begin(&play, one_way_us);
+    begin(&play, one_way_us, 0);
     for (uint32_t client = 0; client < CLIENTS; client++)
         client_ask(&play, client);
     for (uint32_t round = 0; round < 8; round++) {
@@ -123,12 +126,33 @@ static void restarts_fail_no_request_on_a_wan(void **state)
     restart_under_load(20000);
 }
 
+// The restarted node learns of each member after 2.5 to 5 s.
+static void a_restarted_node_waits_for_late_links(void **state)
+{
+    struct play play;
+
+    (void)state;
+    begin(&play, 0, 5 * SECOND / 2);
+    for (uint32_t node = 0; node < NODES; node++) {
+        uint64_t resumes = sim_counts(play.sim)->traffic[MESSAGE_RESUME].count;
+        uint64_t end_us = sim_now_us(play.sim) + 7ULL * SECOND;
+
+        terminate(&play, node);
+        assert_int_equal(host_start(play.sim, node), 0);
+        while (sim_counts(play.sim)->traffic[MESSAGE_RESUME].count == resumes)
+            assert_true(sim_step(play.sim, end_us));
+        assert_true(net_is_linked(play.sim));
+        pass(&play, 5ULL * SECOND);
+    }
+    sim_free(play.sim);
+}
+
 static void a_hung_peer_does_not_use_up_the_drain_timeout(void **state)
 {
     struct play play;
 
     (void)state;
-    begin(&play, 0);
+    begin(&play, 0, 0);
     host_pause(play.sim, 0);
     terminate(&play, 1);
     sim_free(play.sim);
@@ -139,6 +163,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(restarts_fail_no_request_on_a_lan),
         cmocka_unit_test(restarts_fail_no_request_on_a_wan),
+        cmocka_unit_test(a_restarted_node_waits_for_late_links),
         cmocka_unit_test(a_hung_peer_does_not_use_up_the_drain_timeout),
     };
 
