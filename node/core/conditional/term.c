@@ -247,13 +247,29 @@ void term_yield(struct node *node, struct leading *leading, uint64_t number)
                node->now_us + leading->pause_us + rng_below(&node->rng, leading->pause_us));
 }
 
+// Another owner can begin a term just to settle its open writes (leftover.c). If an idle leader
+// learned of that only from its next request, the request would wait for the whole pause.
+static bool is_deposed(const struct node *node, const struct leading *leading)
+{
+    uint32_t shard = leading->poll.key.shard;
+    uint64_t position;
+
+    if (leading->phase != TERM_LEADS || !leader_is_self(node, shard))
+        return false;
+    return term_compare(store_acceptor(node->store, shard, &position)->promised, leading->term) > 0;
+}
+
 void terms_upkeep(struct node *node)
 {
     for (uint32_t shard = 0;
-         node->counts.disk_stalled && node->topology && shard < node->topology->shards; shard++) {
+         node->conditional->terms.count && node->topology && shard < node->topology->shards;
+         shard++) {
         struct leading *leading = term_find(node, shard);
 
-        if (leading && leading->phase != TERM_FAILED && self_steps_aside(node, shard))
+        if (!leading || leading->phase == TERM_FAILED)
+            continue;
+        if ((node->counts.disk_stalled && self_steps_aside(node, shard)) ||
+            is_deposed(node, leading))
             term_yield(node, leading, 0);
     }
 }

@@ -60,7 +60,8 @@ struct leading *term_begin(struct node *node, uint32_t shard, int *out_err, cons
 // Somebody has promised a newer one, with this number.
 void term_yield(struct node *node, struct leading *leading, uint64_t number);
 
-// Yields the shards that this node leaves to others because its disk is stalled.
+// Yields the shards that this node leaves to others because its disk is stalled, and those for
+// which it has promised a later term.
 void terms_upkeep(struct node *node);
 
 // Ends the term soon, unless it is used again.
