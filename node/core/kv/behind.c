@@ -9,7 +9,8 @@
 //
 // A delete is different: one that misses a write is acknowledged and removes nothing. A node cannot
 // know that it has just been cut off or paused, so a delete always reads first, from a majority of
-// the owners, and fails if that read fails.
+// the owners, and fails if that read fails. So does a strict put with a TTL, which is a deferred
+// delete: a value that it has missed would return when it expires.
 //
 // For a write at `local`, all of this concerns only the owners in the region.
 #include "node/core/kv/behind.h"
@@ -83,13 +84,14 @@ static bool may_be_behind(const struct node *node, uint32_t shard, struct locali
     return first_owner_is_another(node, shard, locality.first);
 }
 
-static void delete_refuse(struct node *node, struct op *op)
+static void removal_refuse(struct node *node, struct op *op)
 {
     reply_error(node, &op->origin, op->method, ERR_UNAVAILABLE,
                 arena_text(&node->arena,
-                           "delete: %s could not read the key from a majority of its replicas: "
-                           "nothing was deleted; retry, or use another node",
-                           node->settings.self.name));
+                           "%s: %s could not read the key from a majority of its replicas: "
+                           "nothing was %s; retry, or use another node",
+                           method_title(op->method), node->settings.self.name,
+                           op->method == METHOD_DELETE ? "deleted" : "written"));
     op_end(node, op);
 }
 
@@ -110,7 +112,7 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
 
         queue_remove(&parked->turn);
         if (parked->op.origin.needs_majority && !has_majority) {
-            delete_refuse(node, &parked->op);
+            removal_refuse(node, &parked->op);
             continue;
         }
         parked->op.origin.repair_err = (int8_t)refusal;
@@ -172,6 +174,18 @@ static bool wants_read(const struct node *node, const struct key *key,
            owners_reachable_among(node, key->shard, locality.allowed) > 1;
 }
 
+// A put that is not strict must stay available without a majority.
+static bool is_deferred_delete(const struct request *request,
+                               const struct bucket_properties *properties)
+{
+    if (request->method != METHOD_PUT || !(request->strict || properties->strict) ||
+        request->write.blind == BLIND_SIBLINGS || !bucket_class_of(request->bucket)->has_kinds)
+        return false;
+    if (request->set & PUT_SET_EXPIRES)
+        return request->write.expires_ms != 0;
+    return request->write.ttl_ms || properties->ttl_ms;
+}
+
 // A client that asks for one replica, by the bucket's r or by the request's w, accepts the risk. A
 // sole replica is a majority, but may lack acknowledged writes until its handoff ends.
 static bool needs_majority(const struct node *node, const struct request *request,
@@ -180,7 +194,7 @@ static bool needs_majority(const struct node *node, const struct request *reques
     // At N=1, `quorum` also resolves to one, but the client has not asked for that.
     uint32_t replicas = replicas_count(node) > 1 ? replicas_count(node) : 2;
 
-    if (request->method != METHOD_DELETE)
+    if (request->method != METHOD_DELETE && !is_deferred_delete(request, properties))
         return false;
     if (replicas_count(node) == 1 && node_holds(node, key->shard))
         return takeover_waits(node, key->shard);
