@@ -99,6 +99,7 @@ report() {
         echo "FAIL $label ($why, $seconds s)"
         (echo "failed: $label ($why)" && complaint | sed 's/^/     | /') >>"$results/failed"
         tail -n 60 "$log" | sed 's/^/     | /'
+        echo "     its whole output: $log"
         [ -n "$(ls -A "$TMPDIR")" ] && echo "     its files: $TMPDIR"
     elif [ "$passed" = 0 ] && [ "$skipped" -gt 0 ]; then
         echo "skip $label ($(tail -n 1 "$log"))"
