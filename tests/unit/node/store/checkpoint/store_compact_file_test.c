@@ -32,7 +32,8 @@ static size_t call_at; // 1 and up: the one that fails, or at which the process 
 static int call_errno; // 0: the process dies
 static uint64_t room = UINT64_MAX;
 static uint64_t room_taken;   // by another program, when a copy begins
-static uint64_t tree_written; // bytes, to the data file and its copies
+static uint64_t tree_written; // bytes, to the data file
+static uint64_t copy_written; // bytes, to its copies
 
 static bool fails(char what)
 {
@@ -64,7 +65,9 @@ static bool is_within(int fd, const char *part, bool at_end)
 
 static ssize_t counted(int fd, long size)
 {
-    if (size > 0 && is_within(fd, "/data.mdb", false))
+    if (size > 0 && is_within(fd, "/tree-new/data", false))
+        copy_written += (uint64_t)size;
+    else if (size > 0 && is_within(fd, "/data.mdb", false))
         tree_written += (uint64_t)size;
     return size;
 }
@@ -508,22 +511,21 @@ static void test_a_busy_store_is_packed_unless_it_grows(void **state)
 
 static void test_estimates_match_the_file(void **state)
 {
-    uint64_t expected, written;
+    uint64_t expected;
     struct tree *tree;
     struct site site;
 
     (void)state;
-    tree_written = 0;
+    tree_written = copy_written = 0;
     site_make(&site);
     tree = site.store->tree;
-    written = tree_written;
-    assert_in_range(tree->written_bytes, written * 9 / 10, written * 11 / 10);
+    assert_in_range(tree->written_bytes, tree_written * 9 / 10, tree_written * 11 / 10);
     expected = site.store->room.live - tree->calls->slack(tree);
     assert_int_equal(pack(&site).state, COMPACTION_DONE);
     assert_in_range(site.store->room.live, expected * 8 / 10, expected * 21 / 20);
+    tree->calls->wait(tree); // A checkpoint follows the compaction.
     assert_in_range(tree->calls->slack(tree), 0, expected / 25);
-    written = tree_written - written;
-    assert_in_range(tree->copied_bytes, written * 9 / 10, written * 11 / 10);
+    assert_in_range(tree->copied_bytes, copy_written * 9 / 10, copy_written * 11 / 10);
     site_done(&site);
 }
 
