@@ -234,12 +234,14 @@ static void take_put(struct users *users, const struct delta *delta)
     }
 }
 
-static void take_delete(struct users *users, uint32_t key, const struct delta *delta)
+static void take_delete(struct users *users, uint32_t key, const struct delta *delta,
+                        bool is_retraction)
 {
     struct deletion deletion = {.key = key,
                                 .dot = {delta->dots.runs[0].actor, delta->dots.runs[0].first},
                                 .context = clock_in(&users->lasting),
-                                .at_us = sim_now_us(users->sim)};
+                                .at_us = sim_now_us(users->sim),
+                                .is_retraction = is_retraction};
 
     clock_copy(&deletion.context, &delta->context);
     buffer_add(&users->deletions, &deletion, sizeof deletion);
@@ -279,7 +281,9 @@ void users_applied(struct users *users, uint32_t node, const struct key *key,
     if (delta->count == 1 && clock_contains(&delta->dots, delta->versions[0].dot))
         take_put(users, delta);
     else if (is_client_delete(delta))
-        take_delete(users, number, delta);
+        take_delete(users, number, delta, false);
+    else if (delta->count == 0 && clock_size(&delta->context) == 2) // its own dot and one other
+        take_delete(users, number, delta, true);
 }
 
 // Dots are unique within a shard, so the key goes with them.
@@ -355,6 +359,17 @@ static void deletion_give(struct users *users, struct deletion *deletion,
     history_set_sent(users->history, ids[best], &deletion->context);
 }
 
+static void retraction_record(struct history *history, const struct deletion *deletion)
+{
+    for (uint32_t i = 0; i < history->op_count; i++) {
+        struct history_op *op = &history->ops[i];
+
+        if (op->key == deletion->key && op->method == HISTORY_PUT && op->dot.counter &&
+            clock_contains(&deletion->context, op->dot))
+            op->retracted = deletion->at_us;
+    }
+}
+
 // Deletes whose clients were told nothing: what a store has taken and is nobody's may be theirs.
 // They are given out in the order of time: who may have an earlier one may have a later one too.
 void users_settle(struct users *users)
@@ -367,7 +382,9 @@ void users_settle(struct users *users)
     for (size_t i = 0; i < users->deletions.size / sizeof *list; i++) {
         arena_reset(&users->arena);
         without_dot(users, &list[i].context, list[i].dot);
-        if (!deletion_is_told(users, &list[i], &told))
+        if (list[i].is_retraction)
+            retraction_record(users->history, &list[i]);
+        else if (!deletion_is_told(users, &list[i], &told))
             deletion_give(users, &list[i], &untold);
     }
     buffer_done(&told);

@@ -135,6 +135,8 @@ static void begin_op(struct users *users, const struct user *user, struct asked 
     op->condition = asked->condition;
     op->latest = asked->latest;
     op->node = (users->lives[asked->node] + 1) * SIM_NODES_MAX + asked->node;
+    op->via = asked->node;
+    op->is_blind = !asked->token.size && !asked->condition;
     op->asked = asked->level;
     op->owners = asked->owners;
     op->strict = asked->strict || !users->guests;

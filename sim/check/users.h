@@ -73,6 +73,7 @@ struct deletion {
     struct dot dot;
     struct clock context;
     uint64_t at_us;
+    bool is_retraction; // a replica has deleted one version by itself (node/core/kv/retract.c)
 };
 
 enum users_mode {

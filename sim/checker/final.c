@@ -131,6 +131,23 @@ static void place_account(void *context, uint32_t place)
     end->accounted[place] = true;
 }
 
+// A blind delete also applies to a put that the same node has abandoned, although its context lacks
+// that put. Replies can be late or lost, so the two may overlap in the history.
+static bool was_retracted_by_delete(const struct book *book, const struct history_op *put)
+{
+    if (!put->retracted || put->outcome != HISTORY_UNKNOWN)
+        return false;
+    for (uint32_t i = 0; i < book->count; i++) {
+        const struct history_op *it = book_op(book, book->ops[i]);
+
+        if (it->method == HISTORY_DELETE && op_writes(it) && it->is_blind && it->via == put->via &&
+            it->began <= put->retracted &&
+            (it->ended >= put->began || it->outcome == HISTORY_UNKNOWN))
+            return true;
+    }
+    return false;
+}
+
 static bool needs_no_explanation(const struct ending_up *end, uint32_t op)
 {
     const struct book *book = end->book;
@@ -138,7 +155,7 @@ static bool needs_no_explanation(const struct ending_up *end, uint32_t op)
     uint32_t place = book->places[op];
 
     return it->method == HISTORY_DELETE || book_may_expire(book, it, end->now) ||
-           (place != NOBODY && end->there[place]) ||
+           (place != NOBODY && end->there[place]) || was_retracted_by_delete(book, it) ||
            (!book->dots[op].counter && it->outcome == HISTORY_UNKNOWN);
 }
 

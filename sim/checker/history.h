@@ -88,6 +88,10 @@ struct history_op {
     // The recorder's own knowledge: enough nodes were up and reachable from `began` until the
     // deadline, no fault was on: it must succeed (L4).
     bool within_reach;
+
+    bool is_blind;      // put, delete: it has neither a causal context nor a condition
+    uint32_t via;       // the node that was asked; unlike `node`, it is the same after a restart
+    uint64_t retracted; // put: when a replica last deleted only this version by itself; 0: never
 };
 
 // A disk was destroyed, or set back to an older state, at time `at`. What the node had put on

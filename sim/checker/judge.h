@@ -75,6 +75,8 @@ void judge_history(const struct history *history, const struct judge_settings *s
 // outcome whose dot nobody ever told is taken to be accounted for: tell the dots
 // (history_set_dot) to be exact. Not judged is a write of which no acknowledging node's disk is
 // left.
+// A put of unknown outcome is also accounted for if a replica has retracted it after a blind delete
+// through the same node.
 // S7: no value is there that the context of an acknowledged write with a copy left covers.
 void judge_final(const struct history *history, const struct judge_settings *settings,
                  const struct replica_states *states, uint64_t now, struct verdict *verdict);

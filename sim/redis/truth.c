@@ -319,6 +319,8 @@ static bool supersedes(const struct sight *sight, const struct redis_op *op,
 {
     if (!touches(sight, op) || (sight->has_two_types && op->action.kind))
         return false;
+    if (op->action.kind && op->action.kind != write->action.kind)
+        return false; // HDEL does not remove a string, although their elements have the same number
     if (op->action.verb == VERB_REMOVE && has_found(sight, op) &&
         !element_had(sight, INCIDENT_DELETE_MISSED, write->began, op->ended))
         return true;

@@ -78,6 +78,41 @@ static void replaced_through_a_chain(void **state)
     assert_int_equal(((struct story *)*state)->verdict.counts[VERDICT_SUPERFLUOUS], 3);
 }
 
+static void a_later_delete_applies_to_an_abandoned_put(void **state)
+{
+    struct story *story = *state;
+    struct history_op *put, *removal;
+
+    story_put(story, (struct told){AT(1, 2), .value = 1});
+    story_put(story,
+              (struct told){AT(3, 4), .value = 2, .seen = LIST(1), .outcome = HISTORY_UNKNOWN});
+    story_delete(story, (struct told){AT(5, 6)});
+    put = &story->history.ops[1];
+    removal = &story->history.ops[2];
+    removal->is_blind = true;
+    expect(story, NOTHING, VERDICT_LOST); // no replica has retracted the put
+    put->retracted = 4;
+    expect(story, NOTHING, VERDICT_LOST);
+    put->retracted = 7;
+    expect_clean(story, NOTHING);
+
+    removal->via = 1;
+    expect(story, NOTHING, VERDICT_LOST);
+    removal->via = 0;
+    removal->is_blind = false;
+    expect(story, NOTHING, VERDICT_LOST);
+    removal->is_blind = true;
+    removal->outcome = HISTORY_REFUSED;
+    expect(story, NOTHING, VERDICT_LOST);
+    removal->outcome = HISTORY_ACKNOWLEDGED;
+    put->outcome = HISTORY_ACKNOWLEDGED;
+    story_finish(story, NOTHING);
+    assert_false(verdict_is_clean(&story->verdict));
+    put->outcome = HISTORY_UNKNOWN;
+    removal->began = removal->ended = 2;
+    expect(story, NOTHING, VERDICT_LOST);
+}
+
 static void chain_that_ends_nowhere(void **state)
 {
     story_put(*state, (struct told){AT(1, 2), .value = 1});
@@ -214,6 +249,7 @@ int main(void)
         TEST(acknowledged_value_is_there),
         TEST(unknown_and_refused_values_need_not_be_there),
         TEST(replaced_through_a_chain),
+        TEST(a_later_delete_applies_to_an_abandoned_put),
         TEST(chain_that_ends_nowhere),
         TEST(chain_into_a_put_nobody_can_name),
         TEST(deleted_knowingly),

@@ -154,6 +154,20 @@ static void a_deleted_key_stays_deleted(void **state)
     assert_true(is_accepted(ROLE_TEXT, HEALTHY, events));
 }
 
+static void a_removal_of_another_type_removes_nothing(void **state)
+{
+    struct event_row events[] = {{"set $k $v", 1, 2, "+OK"},
+                                 {"spop $k 1000", 3, 4, "*0"},
+                                 {"get $k", HEALED, HEALED + 1, "+A"},
+                                 {0}};
+
+    (void)state;
+    assert_true(is_accepted(ROLE_MIXED, STRICT, events));
+    assert_false(is_accepted(ROLE_MIXED, HEALTHY, events)); // the reply must be WRONGTYPE
+    events[1] = (struct event_row){"del $k", 3, 4, ":1"};
+    assert_false(is_accepted(ROLE_MIXED, STRICT, events));
+}
+
 static void one_of_two_deletions_wins(void **state)
 {
     struct event_row events[] = {
@@ -378,6 +392,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_has_a_simulated_workload),
         cmocka_unit_test(a_deleted_key_stays_deleted),
+        cmocka_unit_test(a_removal_of_another_type_removes_nothing),
         cmocka_unit_test(one_of_two_deletions_wins),
         cmocka_unit_test(the_order_of_a_key_returns_after_faults),
         cmocka_unit_test(only_compare_and_set_interleaves_outside_the_home_region),
