@@ -25,9 +25,11 @@ static void write_instead(struct task *task)
     task->is_last_round = true;
 }
 
+// Another client may have written a string before the key is locked. Deleting that string would
+// let readers miss the key.
 void replace_other(struct task *task)
 {
-    static const struct rewrite wish = {.arg = 1, .then = write_instead};
+    static const struct rewrite wish = {.arg = 1, .keeps_string = true, .then = write_instead};
 
     if (task_lock(task, ACCESS_WRITE))
         rewrite_start(task, &wish);

@@ -84,6 +84,8 @@ static void page_write(struct task *task)
         return;
     task->number |= page->first != NULL;
     for (const struct record *record = page->first; record; record = record->next) {
+        if (wish->keeps_string && !record->rest.size)
+            continue;
         if (!wish->spares || !wish->spares(task, record))
             records[count++] = record;
     }

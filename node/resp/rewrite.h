@@ -11,6 +11,7 @@ struct rewrite {
     bool expires;      // the records get the task's expiry; otherwise they are deleted
     bool is_last;      // the command makes no request afterwards
     bool precedes_put; // the size quota must refuse the command before it deletes anything
+    bool keeps_string; // the command overwrites it next
     // Sees the first record. Returns false if it has answered, and nothing is written. May be NULL.
     bool (*approve)(struct task *task, const struct record *first);
     // Whether a record stays as it is. May be NULL.

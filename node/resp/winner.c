@@ -232,8 +232,8 @@ static void set_judge(struct task *task, const struct typed_view *is, struct cha
 
 static void set_start(struct task *task);
 
-// A command that has lost its lock can find a string that is newer than its own read. Deleting that
-// string would let readers miss the key, so the command starts again.
+// A command that has lost its lock can find a string that is newer than its own read. The command
+// then starts again, so that it replaces that string by compare-and-set.
 static void replace_found(struct task *task)
 {
     struct winner *winner = task->state;

@@ -270,6 +270,34 @@ static void test_string_between_condition_and_listing(void **state)
     typed_store_done(&store);
 }
 
+// The first put finds a hash, which another client replaces with a string before the key is locked.
+static void test_string_between_put_and_lock(void **state)
+{
+    static const char *const rows[][2] = {{"SET k v\r\n", "$1\r\nv\r\n:-1\r\n"},
+                                          {"SETEX k 9 v\r\n", "$1\r\nv\r\n:9\r\n"},
+                                          {"MSET k v s y\r\n", "$1\r\nv\r\n:-1\r\n"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct typed_store store;
+
+        typed_store_init(&store);
+        typed_store_say(&store, "SET k other EX 50\r\nSET s x\r\n");
+        store.holds = true;
+        typed_store_say(&store, rows[i][0]);
+        store.fails = ERR_KIND;
+        typed_store_release(&store, 0);
+        store.fails = 0;
+        while (!*typed_store_heard(&store)) {
+            typed_store_release(&store, 0);
+            assert_int_equal(store.count, 2);
+        }
+        store.holds = false;
+        assert_string_equal(say(&store, "GET k\r\nTTL k\r\n").bytes, rows[i][1]);
+        typed_store_done(&store);
+    }
+}
+
 // Whichever write of a script fails, the values x and y that it renames are still under some key.
 static void test_script_renames_a_key_that_it_has_written(void **state)
 {
@@ -452,6 +480,7 @@ int main(void)
         cmocka_unit_test(test_refusal_is_no_failed_condition),
         cmocka_unit_test(test_hash_between_read_and_write),
         cmocka_unit_test(test_string_between_condition_and_listing),
+        cmocka_unit_test(test_string_between_put_and_lock),
         cmocka_unit_test(test_script_renames_a_key_that_it_has_written),
         cmocka_unit_test(test_any_rename_finishes_any_other),
         cmocka_unit_test(test_script_copies_a_divided_value),
