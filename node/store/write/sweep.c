@@ -131,7 +131,8 @@ static void lapsed_note(struct write_state *state, struct store_lapsed record, s
     state->lapsed->records += continues;
 }
 
-// A reset that a wrong clock has dated far ahead is due as well.
+// A reset that a wrong clock has dated far ahead is due as well. The shard stays due until the
+// delete, because the reports that one attempt requests would be outdated after RECHECK_MS.
 static void resets_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
     struct replica *replica = replica_of(store, item->tree_key);
@@ -142,12 +143,14 @@ static void resets_check(struct store *store, const struct store_item *item, uin
     for (uint32_t i = 0; i < item->object.count; i++) {
         const struct version *version = &item->object.versions[i];
         uint64_t stamp_ms = version->stamp >> STAMP_LOGICAL_BITS;
+        uint64_t due_ms =
+            stamp_ms < wall_ms + RECHECK_MS ? stamp_ms + STORE_LOCKABLE_DELAY_MS : wall_ms;
 
         if (!version_is_reset(version) || reset_is_needed(&item->object, version))
             continue;
-        if (stamp_ms + STORE_LOCKABLE_DELAY_MS < replica->seen_due_ms)
-            replica->seen_due_ms = stamp_ms + STORE_LOCKABLE_DELAY_MS;
-        if (stamp_ms + STORE_LOCKABLE_DELAY_MS > wall_ms && stamp_ms < wall_ms + RECHECK_MS)
+        if (due_ms < replica->seen_due_ms)
+            replica->seen_due_ms = due_ms;
+        if (due_ms > wall_ms)
             continue;
         record.deadline_ms = stamp_ms;
         lapsed_note(store->writes, record, item->key.size + sizeof record, true);
@@ -197,13 +200,21 @@ static bool sweep_pass(struct store *store)
     return key_up(store->writes->sweep_at);
 }
 
+// shard_seen postpones a shard by at most RECHECK_MS. A much later due time means that the wall
+// clock has since been set back. A wall_ms of 0 means that the time is unknown.
+static bool shard_is_due(const struct replica *replica, uint64_t wall_ms)
+{
+    return replica->expiring &&
+           (replica->due_ms <= wall_ms || (wall_ms && replica->due_ms - wall_ms > 2 * RECHECK_MS));
+}
+
 // Moves the cursor on until it stands in a shard in which something may be due. False at the end
 // of a round.
 static bool sweep_seek(struct store *store, uint64_t wall_ms)
 {
     const struct replica *replica = replica_of(store, store->writes->sweep_at);
 
-    while (replica->expiring == 0 || replica->due_ms > wall_ms) {
+    while (!shard_is_due(replica, wall_ms)) {
         if (!sweep_pass(store))
             return false;
         replica = replica_of(store, store->writes->sweep_at);
