@@ -6,6 +6,7 @@
 struct replacement {
     struct dot write;
     struct clock versions;
+    struct clock kept; // these dots remain in `versions` if it is compacted
     const struct replacement *earlier;
 };
 
@@ -59,8 +60,10 @@ void replaced_note(struct replaced *replaced, const struct key *key, const struc
     if (!clock_contains(&entry->writes, write)) {
         struct replacement *next = arena_alloc(&replaced->arena, sizeof *next);
 
-        *next = (struct replacement){write, clock_in(&replaced->arena), entry->newest};
+        *next = (struct replacement){write, clock_in(&replaced->arena), clock_in(&replaced->arena),
+                                     entry->newest};
         clock_copy(&next->versions, &context);
+        clock_copy(&next->kept, &own);
         entry->newest = next;
         (void)clock_add(&entry->writes, write);
     }
@@ -80,7 +83,8 @@ bool replaced_within(const struct replaced *replaced, const struct key *key, str
     const struct replaced_key *entry = table_find(&replaced->by_key, key->high);
 
     for (const struct replacement *at = entry ? entry->newest : NULL; at; at = at->earlier) {
-        if (clock_contains(&at->versions, version) && clock_contains(writes, at->write))
+        if (clock_contains(&at->versions, version) && !clock_contains(&at->kept, version) &&
+            clock_contains(writes, at->write))
             return true;
     }
     return false;

@@ -18,7 +18,8 @@ void replaced_done(struct replaced *replaced);
 // A store is about to apply a delta.
 void replaced_note(struct replaced *replaced, const struct key *key, const struct delta *delta);
 
-// Whether any write on any node has replaced the version.
+// Whether any write on any node has replaced the version. The result is also true for a version
+// that a write has kept, if the compacted part of that write's context covers it.
 bool replaced_anywhere(const struct replaced *replaced, const struct key *key, struct dot version);
 
 // Whether a write whose dot is in `writes` has replaced the version.
