@@ -68,15 +68,23 @@ static void add_record(struct task *task, struct gathered *group, const struct s
     group->count++;
 }
 
+// A read of one record can meet a deleted one. The key may be written before the next page, so that
+// page starts over: it would otherwise miss a new value that lies before the cursor. Commands that
+// want causal contexts hold the exclusive lock.
+static bool starts_over(const struct gather *gather, const struct gathered *group)
+{
+    return gather->items_max == 1 && !gather->wants_tokens && !group->more && !group->first;
+}
+
 static void read_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     struct gathered *group = &task->gather->groups[task->gather->asked[part]];
 
     for (uint32_t i = 0; i < reply->scan.item_count; i++)
         add_record(task, group, &reply->scan.items[i]);
-    group->more = reply->more;
-    if (reply->more)
+    if (reply->more && !starts_over(task->gather, group))
         group->after = arena_copy(&task->pages, reply->after);
+    group->more = reply->more;
 }
 
 static void read_end(struct task *task);

@@ -219,6 +219,11 @@ static void list(struct typed_store *store, const struct request *request, struc
     struct reply single = {0};
 
     reply->scan.items = items;
+    if (max == 1 && store->deleted.size) {
+        reply->more = true;
+        reply->after = store->deleted;
+        return;
+    }
     for (uint32_t i = 0; i < store->count; i++) {
         struct typed_record *record = &store->records[i];
         uint32_t at = reply->scan.item_count;

@@ -43,6 +43,7 @@ struct typed_store {
     bool disagrees;      // they never agree how many records there are
     struct held_ask *held;
     uint32_t held_count;
+    struct slice deleted; // a page of one record is empty, and ends at this tree key
 };
 
 void typed_store_init(struct typed_store *store);

@@ -298,6 +298,20 @@ static void test_string_between_put_and_lock(void **state)
     }
 }
 
+// The first page has only a deleted string beside a hash. SET replaces the hash before the next one.
+static void test_string_between_pages(void **state)
+{
+    struct typed_store store;
+
+    (void)state;
+    typed_store_init(&store);
+    typed_store_say(&store, "SET k v\r\n");
+    store.deleted = slice_of(store.records[0].tree_key, sizeof store.records[0].tree_key);
+    assert_string_equal(say(&store, "EXPIRETIME k\r\nEXISTS k k\r\nTYPE k\r\n").bytes,
+                        ":-1\r\n:2\r\n+string\r\n");
+    typed_store_done(&store);
+}
+
 // Whichever write of a script fails, the values x and y that it renames are still under some key.
 static void test_script_renames_a_key_that_it_has_written(void **state)
 {
@@ -485,6 +499,7 @@ int main(void)
         cmocka_unit_test(test_any_rename_finishes_any_other),
         cmocka_unit_test(test_script_copies_a_divided_value),
         cmocka_unit_test(test_script_ignores_a_stale_journal),
+        cmocka_unit_test(test_string_between_pages),
         cmocka_unit_test(test_script_swaps_keys),
         cmocka_unit_test(test_getex_leaves_fields_beside_its_string),
         cmocka_unit_test(test_wrong_clock),
