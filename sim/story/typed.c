@@ -123,6 +123,7 @@ void scene_group(struct stage *stage, struct phrase *words)
     request_make(stage, words, METHOD_GROUP, &request);
     request.list.items_max =
         (uint32_t)stage_number(stage, phrase_value(words, "items_max", "0"), SCAN_ITEMS_MAX);
+    request.lock.mode = phrase_flag(words, "locked") ? LOCK_SHARED : 0;
     if (!stage->wrong[0])
         stage_ask(stage, words, &request);
 }

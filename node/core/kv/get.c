@@ -132,14 +132,15 @@ static void group_reply(struct node *node, struct get *get)
         poll_end(node, poll);
         return;
     }
-    if (poll->counts) {
-        tally_merge(node, poll, reply);
-    } else if (!poll->range.question.size) {
-        range_merge(node, poll, node->expiry_ms, reply);
-    } else if (!ordered_merge(node, poll, &get->write, reply)) {
+    if (poll->range.question.size ? !ordered_merge(node, poll, &get->write, reply)
+                                  : lock_read_has_gap(node, poll)) {
         get_renewed(node, &poll->op);
         return;
     }
+    if (poll->counts)
+        tally_merge(node, poll, reply);
+    else if (!poll->range.question.size)
+        range_merge(node, poll, node->expiry_ms, reply);
     if ((poll->counts || items_may_have_expired(node, reply)) && time_await(node, get))
         return;
     reply_outcome(node, &poll->op, reply);

@@ -571,6 +571,37 @@ bool lock_awaits_local(struct node *node, const struct poll *poll)
     return clock_last(&unseen, store_mint(node->store, poll->key.shard).actor) > 0;
 }
 
+// Plain writes do not wait for a shared lock, and a replica can apply them out of order, for example
+// while it fetches a record from disk. A new read finds them all in the local replica.
+bool lock_read_has_gap(struct node *node, const struct poll *poll)
+{
+    enum { REPEAT_SHARE = 4 }; // of the read's time, after which it accepts a gap
+    int own = poll->op.origin.claim ? poll_rank(poll, node->settings.self.id) : -1;
+    struct clock seen, later = clock_in(&node->arena);
+    struct run run;
+
+    if (own < 0 || !poll->key.key.size || poll->range.lists_gone ||
+        !poll->answers[own].object.size || poll->answers[own].err ||
+        op_age_us(node, &poll->op) >= op_time_us(&poll->op) / REPEAT_SHARE)
+        return false;
+    seen = answer_context(node, poll, (uint32_t)own);
+    run.actor = store_mint(node->store, poll->key.shard).actor;
+    run.first = clock_last(&seen, run.actor) + 1;
+    if (clock_last(store_clock(node->store, poll->key.shard), run.actor) <= run.first)
+        return false; // a gap needs two later writes
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (rank != (uint32_t)own && poll->answers[rank].state == ANSWER_OK) {
+            struct clock other = answer_context(node, poll, rank);
+
+            clock_join(&seen, &other);
+        }
+    }
+    run.last = clock_last(&seen, run.actor);
+    if (run.last > run.first)
+        clock_add_run(&later, run);
+    return !clock_covers(&seen, &later);
+}
+
 static bool claim_has_moved(const struct node *node, const struct claim *claim)
 {
     return node->now_us < node->kv->handover_end_us &&

@@ -29,6 +29,10 @@ void lock_applied(struct node *node, struct origin *origin);
 // Whether a read under a lock must wait for the local replica, although it has its quorum.
 bool lock_awaits_local(struct node *node, const struct poll *poll);
 
+// Whether the answers to a read of a set or hash include a write that this node made during the
+// read, but lack an earlier one. Their merge could show a state that the key never had.
+bool lock_read_has_gap(struct node *node, const struct poll *poll);
+
 // Passes locks on after the replies and writes of this step. Returns false if there were none.
 bool locks_step(struct node *node);
 
