@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/core/kv/api.h"
 #include "node/core/shard/keeper.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
@@ -25,8 +26,12 @@ enum {
     TIMED_KEYS = 16,
     FIELDS = 4,
     BRIEF_MS = 500,
+    HOLD_US = 500000, // for which a reply must wait for a slow disk
+    SAVE_POLL_US = 1000,
     LAST = 0 // the value of a last put; other values count from 1
 };
+
+static const char BUCKET[] = "$redis.retried";
 
 enum stage { STAGE_WRITES, STAGE_RETRIES, STAGE_LAST, STAGE_DONE, STAGE_READ };
 
@@ -59,6 +64,9 @@ struct retried_key {
     bool last_is_conditional; // the last one does
     bool is_strict;
     uint64_t ended_us; // when the last write was acknowledged
+    uint32_t node;
+    bool awaits_disk;  // that node's slow or full disk has yet to store the abandoned put's fate
+    bool fate_is_lost; // the node crashed meanwhile
 };
 
 struct retrier {
@@ -67,6 +75,7 @@ struct retrier {
     uint32_t value;
     uint32_t attempts;
     uint64_t began_us; // the first attempt at a timed request
+    uint64_t asked_us;
     bool is_waiting;
     uint32_t found; // the fields that a DEL has read and not yet deleted
 };
@@ -136,7 +145,7 @@ static void ask(struct retriers *all, uint64_t number, struct wish wish)
     char text[16];
 
     request_init(&request, wish.method);
-    request.bucket = slice_of_text("$redis.retried");
+    request.bucket = slice_of_text(BUCKET);
     snprintf(text, sizeof text, "k%" PRIu32, wish.key);
     group_encode(slice_of_text(text), slice_of(field, has_field ? sizeof field : 0), &key);
     request.key = buffer_slice(&key);
@@ -156,6 +165,7 @@ static void ask(struct retriers *all, uint64_t number, struct wish wish)
              wish.is_conditional ? "conditional " : "", method_name(wish.method), wish.key,
              wish.value);
     all->frontend->operations += 1;
+    all->clients[number].asked_us = sim_now_us(all->sim);
     (void)frontend_ask(
         all->frontend, all->clients[number].node,
         &(struct frontend_question){&request, {.is_node = true}, wish.answer, all, number});
@@ -196,12 +206,45 @@ static bool last_succeeded(struct retriers *all, uint64_t number, const struct r
     return !client->found;
 }
 
+static void save_poll(void *data, uint64_t number)
+{
+    struct retriers *all = data;
+    const struct incidents *incidents = all->frontend->setup.verdict->incidents;
+    struct retried_key *key = &all->keys[number];
+    char name[24];
+
+    if (!key->awaits_disk)
+        return;
+    snprintf(name, sizeof name, "k%" PRIu64, number);
+    key->awaits_disk = abandoned_awaits_disk(host_node(all->sim, key->node),
+                                             incidents_key(incidents, BUCKET, name, "").low);
+    if (key->awaits_disk)
+        sim_call(all->sim, sim_now_us(all->sim) + SAVE_POLL_US, save_poll, all, number);
+}
+
+// Only a slow or full disk allows a node to reply before it has stored the abandoned put's fate.
+static void save_watch(struct retriers *all, const struct retrier *client)
+{
+    const struct store *store = host_store(all->sim, client->node);
+    struct retried_key *key = &all->keys[client->key];
+
+    if (key->awaits_disk || !store)
+        return;
+    key->node = client->node;
+    key->awaits_disk = sim_now_us(all->sim) - client->asked_us >= HOLD_US ||
+                       node_disk_is_stalled(host_node(all->sim, client->node)) ||
+                       store_refusal(store) || store_job(store, STORE_JOB_SEGMENT).blocks_writes;
+    save_poll(all, client->key);
+}
+
 static void written(void *data, uint64_t number, const struct reply *reply)
 {
     struct retriers *all = data;
     struct retrier *client = answered(all, number, reply);
     struct retried_key *key = &all->keys[client->key];
 
+    if (key->stage == STAGE_LAST && !reply->err)
+        save_watch(all, client);
     if (key->stage == STAGE_WRITES && err_outcome_unknown(reply->err)) {
         key->stage = chance(all, 2) ? STAGE_RETRIES : STAGE_LAST;
     } else if (key->stage == STAGE_RETRIES && !reply->err) {
@@ -269,7 +312,9 @@ static void read_back(void *data, uint64_t number, const struct reply *reply)
         verdict_add(all->frontend->setup.verdict, VERDICT_ABANDONED,
                     "k%" PRIu32 " cannot be checked, because its final reads fail: %s", client->key,
                     err_code(reply->err));
-    else if (!is_as_left(key->ending, &view))
+    else if (!is_as_left(key->ending, &view) &&
+             !(key->fate_is_lost &&
+               verdict_exempts(all->frontend->setup.verdict, EXEMPT_ABANDONED_UNSAVED)))
         verdict_add(all->frontend->setup.verdict, VERDICT_ABANDONED,
                     "k%" PRIu32 " holds '%.*s', which was written before the %s acknowledged at "
                     "%" PRIu64,
@@ -424,6 +469,12 @@ static void crashed(void *data, uint32_t node)
     for (uint32_t i = 0; i < all->frontend->setup.clients; i++) {
         if (all->clients[i].node == node)
             all->clients[i] = (struct retrier){.key = KEYS_MAX, .value = all->clients[i].value};
+    }
+    for (struct retried_key *key = all->keys; key < all->keys + all->key_count; key++) {
+        if (key->node == node && key->awaits_disk) {
+            key->fate_is_lost = true;
+            key->awaits_disk = false;
+        }
     }
 }
 

@@ -69,7 +69,9 @@
       "replicas with equal clocks differ after a data file has hidden records of the shard")       \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
       "a request fails while a new owner of its shard awaits its data, or an absent node; before " \
-      "release 0.5, also if no owner can serve its bucket's properties")
+      "release 0.5, also if no owner can serve its bucket's properties")                           \
+    X(ABANDONED_UNSAVED, "abandoned-unsaved", DESIGN,                                              \
+      "an abandoned put stays after a crash, because a slow or full disk had not stored its fate")
 
 enum exemption {
 #define X(name, ...) EXEMPT_##name,

@@ -64,6 +64,7 @@ struct abandoned {
     struct key key;
     uint64_t number;   // the order of the reports
     uint64_t known_us; // when the coordinator answered; 0: it has yet to
+    uint64_t position; // of the log, at which its fate is durable; UINT64_MAX: not yet saved
     uint64_t due_us;
     uint64_t read;    // the latest read since the fate was set
     bool has_arrived; // in this region; until then, the reads do not cross the WAN
@@ -151,6 +152,10 @@ static void list_save(struct node *node)
     }
     if (!store_meta_put(node->store, abandoned_meta, buffer_slice(&bytes), &list->position))
         list->has_changed = false;
+    for (uint32_t i = 0; !list->has_changed && i < list->count; i++) {
+        if (list->puts[i]->position == UINT64_MAX)
+            list->puts[i]->position = list->position;
+    }
     buffer_done(&bytes);
 }
 
@@ -379,6 +384,7 @@ static bool watched_reply(struct node *node, const struct origin *origin, const 
             !(put->key.high == watch->high ? watch->effect.to_record : watch->effect.to_others))
             continue;
         put->fate = (struct fate){watch->stamp, watch->effect.deadline_ms};
+        put->position = UINT64_MAX;
         put->read = put->due_us = 0;
         put->is_waiting = false;
         list->has_changed = has_changed = true;
@@ -595,6 +601,17 @@ bool abandoned_is_read_by(const struct node *node, uint64_t op)
 
     for (uint32_t i = 0; list && i < list->count; i++) {
         if (list->puts[i]->read == op_id_of(op))
+            return true;
+    }
+    return false;
+}
+
+bool abandoned_awaits_disk(const struct node *node, uint64_t group)
+{
+    const struct abandoned_list *list = node->kv->abandoned;
+
+    for (uint32_t i = 0; list && i < list->count; i++) {
+        if (list->puts[i]->key.low == group && !wait_durable(node, list->puts[i]->position))
             return true;
     }
     return false;

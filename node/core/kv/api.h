@@ -103,4 +103,7 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
 // Whether this operation is the background read for an abandoned put. No request waits for it.
 bool abandoned_is_read_by(const struct node *node, uint64_t op);
 
+// Whether a crash would lose what a later write has done to an abandoned put of this key.
+bool abandoned_awaits_disk(const struct node *node, uint64_t group);
+
 #endif
