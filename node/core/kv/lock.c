@@ -571,7 +571,7 @@ bool lock_awaits_local(struct node *node, const struct poll *poll)
     return clock_last(&unseen, store_mint(node->store, poll->key.shard).actor) > 0;
 }
 
-// Plain writes do not wait for a shared lock, and a replica can apply them out of order, for example
+// Plain writes do not wait for a shared lock, and a replica can apply them out of order, such as
 // while it fetches a record from disk. A new read finds them all in the local replica.
 bool lock_read_has_gap(struct node *node, const struct poll *poll)
 {

@@ -298,7 +298,7 @@ static void test_string_between_put_and_lock(void **state)
     }
 }
 
-// The first page has only a deleted string beside a hash. SET replaces the hash before the next one.
+// The first page has only a deleted string beside a hash. SET replaces the hash before the next.
 static void test_string_between_pages(void **state)
 {
     struct typed_store store;
