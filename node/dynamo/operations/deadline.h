@@ -19,6 +19,14 @@ static inline bool deadline_is_near(const struct operation *op)
     return op->age_ms >= DEADLINE_COMPETE_MS;
 }
 
+// Whether a transaction that has not yet read all its items is certain to be cancelled.
+static inline bool deadline_forbids_marks(const struct operation *op)
+{
+    enum { MARK_BY_MS = 5000 };
+
+    return op->age_ms >= MARK_BY_MS;
+}
+
 // Whether the client has been told TIMEOUT. A write that began now could undo that client's next.
 static inline bool deadline_has_passed(const struct operation *op)
 {

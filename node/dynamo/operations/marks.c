@@ -219,11 +219,21 @@ static void fetch(struct resolver *resolver, const struct place *place, operatio
     operation_ask(resolver->op, &question, then, resolver);
 }
 
+// Removing a mark takes three requests. A late transaction needs that time to report its conflict.
+static void fetch_in_time(struct resolver *resolver, const struct place *place,
+                          operation_then *then)
+{
+    if (resolver->reader.policy == MARKS_PREPARE && deadline_forbids_marks(resolver->op))
+        give_up(resolver, ERR_CONFLICT, "Transaction is ongoing for the item");
+    else
+        fetch(resolver, place, then);
+}
+
 static void record_fetch(struct resolver *resolver)
 {
     struct place place = marks_record_place(resolver->mark.record);
 
-    fetch(resolver, &place, record_fetched);
+    fetch_in_time(resolver, &place, record_fetched);
 }
 
 static void item_fetched(struct operation *op, void *what, const struct dynamo_answer *answer)
@@ -247,7 +257,7 @@ static void item_fetched(struct operation *op, void *what, const struct dynamo_a
 
 static void item_fetch(struct resolver *resolver)
 {
-    fetch(resolver, &resolver->reader.place, item_fetched);
+    fetch_in_time(resolver, &resolver->reader.place, item_fetched);
 }
 
 static struct resolver *resolver_new(struct operation *op, const struct marks_reader *reader,

@@ -195,10 +195,19 @@ static bool has_premises(const struct transact *transact)
     return true;
 }
 
+static bool is_late_conflict(const struct operation *op, const struct transact *transact)
+{
+    for (uint32_t i = 0; i < transact->count; i++) {
+        if (transact->actions[i].fault && transact->actions[i].fault != FAULT_CONFLICT)
+            return false;
+    }
+    return transact->is_cancelled && deadline_forbids_marks(op);
+}
+
 // A failed condition also depends on the table: the items of a deleted one disappear one by one.
 static void entries_written(struct operation *op, struct transact *transact)
 {
-    if (transact->err || transact->must_restart)
+    if (transact->err || transact->must_restart || is_late_conflict(op, transact))
         complete(op, transact, TRANSACT_ABORTED);
     else if (has_premises(transact) && !transact_has_failed(op, transact))
         tables_checked(op, transact);
@@ -368,6 +377,11 @@ void transact_coordinate(struct operation *op, struct transact *transact)
     struct completion *own = &transact->completion;
     struct buffer names = {0};
 
+    if (transact->is_read && deadline_forbids_marks(op)) { // a write must still look up its token
+        transact_overdue(transact);
+        refuse(op, transact);
+        return;
+    }
     *own = (struct completion){.key = record_key_make(op, op->random),
                                .record = {.state = TRANSACT_PREPARING, .attempt = op->random},
                                .items = arena_new(&op->arena, transact->count * sizeof *own->items),

@@ -219,7 +219,7 @@ static void reads_ended(struct operation *op, struct transact *transact)
         busy++;
     if (busy < transact->locked && deadline_is_near(op))
         transact_conflict(transact->order[busy]);
-    if (op->age_ms >= TRANSACT_MARK_BY_MS && !transact_has_failed(op, transact))
+    if (deadline_forbids_marks(op) && !transact_has_failed(op, transact))
         transact_overdue(transact);
     if (transact_has_failed(op, transact)) {
         locks_release(op, transact, 0);
@@ -256,5 +256,8 @@ void transact_prepare(struct operation *op, struct transact *transact, transact_
     for (uint32_t i = 0; i < transact->count; i++)
         transact->order[i] = &transact->actions[i];
     qsort(transact->order, transact->count, sizeof(struct transact_action *), by_name);
-    locks_try(op, transact);
+    if (deadline_forbids_marks(op) && !transact->is_unrecorded)
+        reads_ended(op, transact);
+    else
+        locks_try(op, transact);
 }

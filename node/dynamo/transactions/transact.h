@@ -9,9 +9,9 @@
 
 enum { TRANSACT_SIZE_MAX = 4 << 20 }; // bytes of items, as attribute_item_size counts them
 
-// A transaction that has waited is cancelled unless it takes these steps by these ages. That leaves
+// A transaction that has waited is cancelled unless it begins its commit by this age. That leaves
 // it time to respond before its deadline at a round trip of 250 ms.
-enum { TRANSACT_MARK_BY_MS = 5000, TRANSACT_COMMIT_BY_MS = 6500 };
+enum { TRANSACT_COMMIT_BY_MS = 6500 };
 
 #define TRANSACT_TOO_LARGE   "Transaction request cannot be larger than 4 MB"
 #define TRANSACT_IN_PROGRESS "The transaction with this ClientRequestToken is still in progress"

@@ -467,6 +467,27 @@ static void a_waiting_write_ends_with_its_node(void **state)
     at_each_step(NULL, stopped);
 }
 
+// The store answers one question every 700 ms.
+static void read_slowly(struct dynamo_client *c, struct frozen *frozen)
+{
+    kill_coordinator(c, frozen);
+    c->memory.now_ms += 4000;
+    c->status = 0;
+    dynamo_client_begin(c, "TransactGetItems", get_all);
+    for (uint64_t ms = 700; !c->status; ms += 700) {
+        dynamo_tick(c->dynamo, &(struct dynamo_duty){.monotonic_ms = ms});
+        dynamo_memory_step(&c->memory);
+    }
+    assert_non_null(strstr((char *)c->body.data, "TransactionConflict"));
+    dynamo_client_drain(c);
+}
+
+static void a_late_read_is_cancelled_in_time(void **state)
+{
+    (void)state;
+    at_each_step(NULL, read_slowly);
+}
+
 static void a_silent_store_cannot_delay_the_response(void **state)
 {
     struct dynamo_client *c = *state;
@@ -742,6 +763,7 @@ int main(void)
                                        cmocka_unit_test(a_retry_takes_effect_once),
                                        cmocka_unit_test(writes_are_blocked_for_three_seconds),
                                        cmocka_unit_test(a_waiting_write_ends_with_its_node),
+                                       cmocka_unit_test(a_late_read_is_cancelled_in_time),
                                        cmocka_unit_test(a_backfill_misses_no_item),
                                        cmocka_unit_test(no_item_keeps_an_old_expiry),
                                        cmocka_unit_test(a_late_put_shortens_no_entry),
