@@ -272,6 +272,9 @@ int store_broken_whole(struct store *store, const struct store_broken *broken);
 // a key that has been written since, because the write kept that version as a sibling. ERR_IO.
 int store_verify(struct store *store, const struct key *key);
 
+// Whether the data file may hold such a deleted record, visible or hidden. Reads nothing.
+bool store_suspects_strays(const struct store *store);
+
 // Others say that the shard's digest is wrong: all of its blocks are looked at, and if they are
 // whole its objects are counted anew. Takes as long as reading the shard. Does nothing while
 // store_unknown_next or store_broken_next has a result.

@@ -65,7 +65,9 @@ bool complete_read(struct node *node, const struct batch *batch, struct object *
     const struct key *key = &batch->poll.key;
     struct store_view own;
 
-    check(line_is_first(batch)); // so the key's recovered proposals have been applied
+    check(line_is_first(batch));            // so the key's recovered proposals have been applied
+    if (store_suspects_strays(node->store)) // the clock covers a delete whose record may be back
+        return false;
     if (!bucket_class_of(key->bucket)->is_led || !is_complete(node, batch) ||
         !expects_majority(node, batch) || store_read(node->store, key, &node->arena, &own))
         return false;

@@ -151,6 +151,15 @@ static int member_answer(struct node *node, const struct key *key, struct messag
     return err;
 }
 
+// A deleted record that has reappeared must not decide a conditional write. With over two replicas,
+// this may be the only one in the leader's majority that has applied the delete.
+static int stray_refusal(struct node *node, const struct key *key)
+{
+    if (replicas_count(node) <= 2 || !store_suspects_strays(node->store))
+        return 0;
+    return store_verify(node->store, key);
+}
+
 static void key_read(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_OBJECT, .op = message->op};
@@ -172,6 +181,8 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
         answer.err = store_read(node->store, &key, &node->arena, &view);
     if (answer.err == ERR_DAMAGED)
         rebuild_start(node, &key);
+    if (!answer.err && message->replica.term.number && view.object.count)
+        answer.err = stray_refusal(node, &key);
     if (versions_size(view.object.versions, view.object.count) > node->settings.key_bytes_max)
         answer.err = ERR_TOO_LARGE;
     node->counts.replica_reads += !answer.err;

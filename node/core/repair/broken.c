@@ -345,6 +345,8 @@ static void record_merge(struct node *node, const struct page *page, const struc
         return;
     if (minted_repair(node, &key, &delta) == 0)
         node->counts.rebuilt += 1;
+    else
+        node->repair->blocks.no_room = true; // a whole block would make the record valid
 }
 
 // Our records of a block, as far as the page reaches.

@@ -138,6 +138,14 @@ int store_verify(struct store *store, const struct key *key)
     return presence_check(store, tree_key);
 }
 
+// The frozen memtable covers any stray that the running checkpoint leaves.
+bool store_suspects_strays(const struct store *store)
+{
+    const struct sums *sums = store->sums;
+
+    return key_set_count(&store->broken) || !(sums->ahead ? sums->was_exact : sums->is_exact);
+}
+
 int absence_look(struct store *store, struct key_range *range)
 {
     struct sum_range block;

@@ -24,6 +24,7 @@ struct sums {
     uint64_t serial; // of the checkpoint that made the tree's
     bool ahead;      // another one is under way; nobody changes blocks until sums_adopt
     bool is_exact;   // see sums.h; belongs to the job while `ahead`
+    bool was_exact;  // when the job began
 
     atomic_uint_fast64_t finished; // the last serial whose sums a job has finished with
 };

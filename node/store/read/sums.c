@@ -389,6 +389,7 @@ void sums_gather(struct store *store, uint64_t position, struct sums_load *load)
     check(!store->sums->ahead);
     store->sums->ahead = true;
     store->sums->is_exact &= key_set_count(&store->broken) == 0;
+    store->sums->was_exact = store->sums->is_exact;
     record_begin(head);
     buffer_add_u64(head, store->sums->serial + 1);
     buffer_add_u64(head, position);
@@ -405,6 +406,7 @@ void sums_gather_more(struct store *store, struct sums_load *load)
 {
     check(!store->sums->ahead);
     store->sums->ahead = true;
+    store->sums->was_exact = store->sums->is_exact;
     bytes_put_u64(load->head.data + TREE_RECORD_HEADER_SIZE, store->sums->serial + 1);
     load->head_size += load->broken.size;
 }
