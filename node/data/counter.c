@@ -290,7 +290,7 @@ static struct version reset_make(struct arena *arena, const struct counter_remov
         at += 8;
     }
     return (struct version){removal->dot, removal->stamp, EXPIRES_RENEWAL,
-                            slice_of(bytes, (size_t)(at - bytes))};
+                            .value = slice_of(bytes, (size_t)(at - bytes))};
 }
 
 // A later series of an actor comes with the end of its earlier ones, unless the actor erased its

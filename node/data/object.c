@@ -164,10 +164,15 @@ void object_copy(struct arena *arena, const struct object *from, struct object *
 
 static void version_encode(const struct version *version, struct buffer *out)
 {
-    enum { HEAD_SIZE_MAX = 2 * 8 + 3 * VARINT_SIZE_MAX };
+    enum { HEAD_SIZE_MAX = 4 * 8 + 3 * VARINT_SIZE_MAX };
     struct slice value = version->value;
     uint8_t *at = buffer_reserve(out, HEAD_SIZE_MAX + value.size);
 
+    if (version->copied_by) {
+        bytes_put_u64(at, 0); // no actor is 0
+        bytes_put_u64(at + 8, version->copied_by);
+        at += 2 * 8;
+    }
     bytes_put_u64(at, version->dot.actor);
     at = bytes_put_varint(at + 8, version->dot.counter);
     bytes_put_u64(at, version->stamp);
@@ -190,6 +195,9 @@ static void version_decode(struct reader *reader, struct version *out)
     struct reader near = *reader; // which no store to the version can change
 
     out->dot.actor = reader_u64(&near);
+    out->copied_by = out->dot.actor ? 0 : reader_u64(&near);
+    if (out->copied_by)
+        out->dot.actor = reader_u64(&near);
     out->dot.counter = reader_varint(&near);
     out->stamp = reader_u64(&near);
     out->expires_ms = reader_varint(&near);

@@ -19,6 +19,7 @@ struct version {
     uint64_t stamp;      // hybrid logical clock: milliseconds since 1970 << 16 | logical
     uint64_t expires_ms; // wall clock, milliseconds since 1970; 0: never
     struct slice value;
+    uint64_t copied_by; // the forwarded expire that made this copy (kv/abandoned.c), or 0
 };
 
 struct object {
@@ -92,6 +93,8 @@ void object_copy(struct arena *arena, const struct object *from, struct object *
 //   varint count, per version, ascending by dot: u64 actor, varint counter, u64 stamp,
 //          varint expires_ms, varint value size, value
 //   clock  rest (clock_encode)
+//
+// From format 5 on, a version that has `copied_by` is preceded by u64 0 and u64 copied_by.
 void object_encode(const struct object *object, struct buffer *out);
 
 // Decodes with versions in the arena and values as slices into the reader's bytes. ERR_PROTOCOL for

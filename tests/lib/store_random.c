@@ -188,8 +188,8 @@ static void shard_compare(struct world *world, uint32_t shard)
         want.keys += 1;
         want.bytes += key->bucket.size + key->key.size;
         for (uint32_t n = 0; n < object->count; n++) {
-            struct version version = {
-                object->versions[n].dot, 0, object->versions[n].expires_ms, {0}};
+            struct version version = {object->versions[n].dot, 0, object->versions[n].expires_ms,
+                                      .value = {0}};
 
             want.bytes += object->versions[n].size;
             want.digest ^= version_digest(key->low, key->high, &version);
@@ -306,7 +306,7 @@ struct version *random_versions(struct world *world, const struct model_op *op)
 
         model_value(version->dot, version->size, value);
         versions[i] = (struct version){version->dot, version->dot.counter, version->expires_ms,
-                                       slice_of(value, version->size)};
+                                       .value = slice_of(value, version->size)};
     }
     return versions;
 }

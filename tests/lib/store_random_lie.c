@@ -43,7 +43,7 @@ static struct object truth_of(struct world *world, uint32_t key)
 
         model_value(version->dot, version->size, value);
         versions[i] = (struct version){version->dot, version->dot.counter, version->expires_ms,
-                                       slice_of(value, version->size)};
+                                       .value = slice_of(value, version->size)};
     }
     for (uint32_t i = 1; i < from->count; i++) {
         for (uint32_t at = i; at > 0 && dot_compare(versions[at].dot, versions[at - 1].dot) < 0;

@@ -336,7 +336,7 @@ static void object_make(const struct toy *toy, uint64_t mask, struct final_objec
             out->values[at] = out->values[at - 1];
         }
         out->versions[at] =
-            (struct version){toy->writes[i].dot, i, toy->writes[i].expires, {NULL, 0}};
+            (struct version){toy->writes[i].dot, i, toy->writes[i].expires, .value = {NULL, 0}};
         out->values[at] = i + 1;
         out->object.count++;
     }

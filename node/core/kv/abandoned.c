@@ -12,8 +12,10 @@
 // previous process wrote with the same value while the request was in flight. That time ends
 // early enough to exclude every write that follows the report. In case the coordinator's clock was
 // set back, the dots of this node's later writes are excluded too. So is every copy by an expire,
-// which may have been acknowledged: its timestamp lacks STAMP_ORIGINAL. The copy of an abandoned
-// expire is therefore found only by its dot.
+// which may have been acknowledged: its timestamp lacks STAMP_ORIGINAL.
+//
+// In a finalized cluster, a copy carries the id of the operation that forwarded its expire. Any
+// replica can therefore identify the copy of an abandoned expire, without a clock.
 //
 // A value in a plain bucket cannot get a new expiry and keep its dot, and a copy would escape a
 // delete that has seen only the put. Such a put stays in the list, and is deleted at the deadline.
@@ -55,8 +57,8 @@ static const char abandoned_meta[] = "abandoned";
 
 struct abandoned {
     uint64_t op, coordinator;
-    struct dot dot; // until the counter is known, the actor is the coordinator's process
-    uint64_t value_hash;
+    struct dot dot;      // until the counter is known, the actor is the coordinator's process
+    uint64_t value_hash; // 0 for an expire, which must not match a put of an empty value
     uint64_t since_ms, until_stamp; // when the request was in flight
     struct dot later; // the first dot that this process gave to a later write of the key
     struct fate fate;
@@ -200,13 +202,14 @@ void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordina
     if (op->origin.kind != ORIGIN_CLIENT || !write_stores_value(op->method, poll->key.bucket) ||
         !cluster_runs(node, RELEASE_0_5))
         return;
-    list_append(node, &(struct abandoned){.op = op->id,
-                                          .coordinator = coordinator,
-                                          .dot = dot,
-                                          .value_hash = hash_64(value),
-                                          .since_ms = node->wall_ms - op_age_us(node, op) / 1000,
-                                          .until_stamp = stamp_bound(node, coordinator, dot.actor),
-                                          .key = poll->key});
+    list_append(node,
+                &(struct abandoned){.op = op->id,
+                                    .coordinator = coordinator,
+                                    .dot = dot,
+                                    .value_hash = op->method == METHOD_PUT ? hash_64(value) : 0,
+                                    .since_ms = node->wall_ms - op_age_us(node, op) / 1000,
+                                    .until_stamp = stamp_bound(node, coordinator, dot.actor),
+                                    .key = poll->key});
     list_save(node);
 }
 
@@ -432,6 +435,8 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
 
 static bool matches_without_dot(const struct abandoned *put, const struct version *version)
 {
+    if (version->copied_by == put->op)
+        return may_have_dot(put, version->dot);
     return may_have_dot(put, version->dot) && (version->stamp & STAMP_ORIGINAL) &&
            version->stamp <= put->until_stamp &&
            (version->stamp >> STAMP_LOGICAL_BITS) + SKEW_MS >= put->since_ms &&

@@ -31,7 +31,7 @@ enum {
     RESERVE_MAX = 128 << 10, // bytes that a buffer gets in advance
     // Memory is charged by these sizes and not by sizeof, so that every build decides the same.
     GET_COST = 176,
-    VERSION_COST = 48
+    VERSION_COST = 56
 };
 
 // A get that waits for the other owner. Its key is in the question. op.bytes holds this struct and

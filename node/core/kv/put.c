@@ -38,6 +38,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/takeover.h"
@@ -256,15 +257,19 @@ static uint64_t stamp_make(struct node *node, const struct write *write, bool is
 }
 
 // All of the new version but its dot.
-static void version_make(struct node *node, struct write *write, bool is_forwarded)
+static void version_make(struct node *node, struct write *write, const struct origin *origin)
 {
     uint64_t ttl_ms = write->params->ttl_ms;
+    bool is_forwarded = origin->peer != 0;
 
     if (!ttl_ms && write->request->method == METHOD_PUT)
         ttl_ms = write->properties->ttl_ms;
     write->version = (struct version){.stamp = stamp_make(node, write, is_forwarded),
                                       .expires_ms = ttl_ms ? node->begin_ms + ttl_ms : 0,
                                       .value = write->params->value};
+    if (is_forwarded && write->request->method == METHOD_EXPIRE && !write_is_typed(write) &&
+        cluster_finalized(node, RELEASE_0_5))
+        write->version.copied_by = op_id_of(origin->id);
     if (!write->params->ttl_ms && write->request->method != METHOD_EXPIRE &&
         write->found.expires_ms)
         write->version.expires_ms = write->found.expires_ms;
@@ -429,7 +434,7 @@ static void write_dispatch(struct node *node, struct put *put, struct write *wri
         !room_is_owed(node, &put->poll.op) || store_favors(node->store, write->key->bucket);
     int err = has_turn ? 0 : ERR_OVERLOADED;
 
-    version_make(node, write, put->poll.op.origin.peer != 0);
+    version_make(node, write, &put->poll.op.origin);
     if (write->prolonged && !prolong_version(node, write->key, write->prolonged, &write->version)) {
         put_fail(node, put, ERR_UNAVAILABLE,
                  "the key's expired members must be removed first, which requires all of its "
@@ -642,11 +647,9 @@ static void put_reply(struct node *node, struct put *put)
 // can be recognized without its dot, so it counts only if fallback nodes have replaced late owners.
 static bool may_be_hidden(const struct node *node, const struct poll *poll)
 {
-    if (quorum_owner_count(&poll->quorum) > poll->owner_count / 2)
-        return false;
-    return poll->op.method == METHOD_EXPIRE ||
-           (poll->answer_count > poll->owner_count &&
-            op_age_us(node, &poll->op) >= node->put_hedge.delay_us);
+    return quorum_owner_count(&poll->quorum) <= poll->owner_count / 2 &&
+           poll->answer_count > poll->owner_count &&
+           op_age_us(node, &poll->op) >= node->put_hedge.delay_us;
 }
 
 static void put_settle(struct node *node, struct op *op)

@@ -40,28 +40,15 @@ static void scratch_send(struct node *node, uint64_t to, enum message_kind kind,
 
 // ---- dots that survive a restart ----------------------------------------------------------------
 
-// Only the dot separates the copy of an abandoned expire from that of an acknowledged one, and a
-// search by timestamp misses a put if the coordinator's clock was read over a slow link. Saving
-// every dot would slow all writes, so the coordinator saves those of copies, and of writes that are
-// late, have failed or may be missing on most owners. A missing entry therefore proves nothing.
+// A search by timestamp misses a put if the coordinator's clock was read over a slow link. Saving
+// every dot would slow all writes, so the coordinator saves those of writes that are late, have
+// failed or may be missing on most owners. A missing entry therefore proves nothing.
 enum {
-    DOUBTFUL_US = UPKEEP_US / 2, // beyond the usual time of a write
-    ENTRY_BYTES = 3 * sizeof(uint64_t),
-    LIST_BYTES_MAX = 1024 * ENTRY_BYTES,
-    NEW_COPIES_BYTES =
-        32 * ENTRY_BYTES // a save logs its whole list, so copies start in a short one
+    DOUBTFUL_US = UPKEEP_US / 2,                     // beyond the usual time of a write
+    DOUBTFUL_BYTES_MAX = 1024 * 3 * sizeof(uint64_t) // each entry has op, actor and counter
 };
 
 static const char doubtful_meta[] = "doubtful";
-static const char copies_meta[] = "expire-dots";
-static const char new_copies_meta[] = "expire-dots-new";
-
-static void entry_add(struct buffer *entries, const struct op *op, struct dot dot)
-{
-    buffer_add_u64(entries, op_id_of(op->origin.id));
-    buffer_add_u64(entries, dot.actor);
-    buffer_add_u64(entries, dot.counter);
-}
 
 void retract_note_doubtful(struct node *node, struct put *put)
 {
@@ -71,57 +58,31 @@ void retract_note_doubtful(struct node *node, struct put *put)
 
     if (!op->origin.peer || !put->dot.counter || put->is_doubtful ||
         !write_stores_value(op->method, bucket) || !cluster_runs(node, RELEASE_0_5) ||
-        unsaved->size == LIST_BYTES_MAX)
+        unsaved->size == DOUBTFUL_BYTES_MAX)
         return;
     put->is_doubtful = true;
-    entry_add(unsaved, op, put->dot);
+    buffer_add_u64(unsaved, op_id_of(op->origin.id));
+    buffer_add_u64(unsaved, put->dot.actor);
+    buffer_add_u64(unsaved, put->dot.counter);
 }
 
-// Appends entries to a list on disk, which keeps the latest ones. Returns 0 or the store's error.
-static int list_extend(struct node *node, const char *name, struct slice entries,
-                       uint64_t *out_position)
-{
-    struct buffer all = {0};
-    size_t dropped;
-    int err;
-
-    (void)store_meta_get(node->store, name, &all);
-    buffer_add_slice(&all, entries);
-    dropped = all.size > LIST_BYTES_MAX ? all.size - LIST_BYTES_MAX : 0;
-    err = store_meta_put(node->store, name, slice_of(all.data + dropped, all.size - dropped),
-                         out_position);
-    buffer_done(&all);
-    return err;
-}
-
-// The entry directly follows the copy in the log, so one sync normally stores both. It must not
-// precede the copy, because the dot of a refused write is given to the next one.
-static void copy_save(struct node *node, const struct op *op, struct dot dot)
-{
-    struct buffer entries = {0};
-    uint64_t position;
-
-    entry_add(&entries, op, dot);
-    (void)list_extend(node, new_copies_meta, buffer_slice(&entries), &position);
-    entries.size = 0;
-    (void)store_meta_get(node->store, new_copies_meta, &entries);
-    if (entries.size >= NEW_COPIES_BYTES &&
-        !list_extend(node, copies_meta, buffer_slice(&entries), &position))
-        (void)store_meta_put(node->store, new_copies_meta, (struct slice){0}, &position);
-    buffer_done(&entries);
-}
-
-static struct dot saved_find(struct node *node, uint64_t op)
+// The latest entries, saved or not, in the node's scratch buffer.
+static struct slice doubtful_list(struct node *node)
 {
     struct buffer *all = &node->scratch;
-    struct reader list;
 
     all->size = 0;
-    (void)store_meta_get(node->store, new_copies_meta, all);
-    (void)store_meta_get(node->store, copies_meta, all);
     (void)store_meta_get(node->store, doubtful_meta, all);
     buffer_add_slice(all, buffer_slice(&node->kv->doubtful));
-    list = reader_of(buffer_slice(all));
+    if (all->size <= DOUBTFUL_BYTES_MAX)
+        return buffer_slice(all);
+    return slice_of(all->data + all->size - DOUBTFUL_BYTES_MAX, DOUBTFUL_BYTES_MAX);
+}
+
+static struct dot doubtful_find(struct node *node, uint64_t op)
+{
+    struct reader list = reader_of(doubtful_list(node));
+
     while (reader_left(&list) && !list.failed) {
         uint64_t id = reader_u64(&list), actor = reader_u64(&list), counter = reader_u64(&list);
 
@@ -144,7 +105,7 @@ void retract_upkeep(struct node *node)
             retract_note_doubtful(node, (struct put *)op);
     }
     if (kv->doubtful.size && wait_durable(node, kv->doubtful_position) &&
-        !list_extend(node, doubtful_meta, buffer_slice(&kv->doubtful), &kv->doubtful_position))
+        !store_meta_put(node->store, doubtful_meta, doubtful_list(node), &kv->doubtful_position))
         kv->doubtful.size = 0;
 }
 
@@ -160,8 +121,6 @@ void retract_note_made(struct node *node, const struct op *op, struct dot dot)
         ring = node->kv->made = memory_new(sizeof *ring);
     ring->items[ring->count++ % MADE_MAX] =
         (struct made){op_id_of(op->origin.id), dot, node->wall_ms};
-    if (op->method == METHOD_EXPIRE && cluster_runs(node, RELEASE_0_5))
-        copy_save(node, op, dot);
 }
 
 void retract_ask_dot(struct node *node, uint64_t to, uint64_t op, uint64_t life, uint64_t since_ms)
@@ -179,7 +138,7 @@ static void dot_tell(struct node *node, uint64_t to, uint64_t op, struct reader 
     uint64_t life = reader_u64(question), since_ms = reader_u64(question);
     bool remembers = life == store_life(node->store) &&
                      (!ring || ring->items[ring->count % MADE_MAX].at_ms < since_ms);
-    struct dot dot = saved_find(node, op);
+    struct dot dot = doubtful_find(node, op);
 
     for (uint32_t i = 0; ring && i < MADE_MAX && i < ring->count; i++) {
         if (ring->items[i].op == op)

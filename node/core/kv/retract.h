@@ -22,7 +22,7 @@ static inline bool write_stores_value(enum method method, struct slice bucket)
     return method == METHOD_PUT || (method == METHOD_EXPIRE && !bucket_is_typed(bucket));
 }
 
-// This node, as the coordinator, has just logged the put or copy of this operation.
+// This node, as the coordinator, has made the put of this operation.
 void retract_note_made(struct node *node, const struct op *op, struct dot dot);
 
 // The other owners may lack this write. The next upkeep saves its dot.

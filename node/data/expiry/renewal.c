@@ -274,7 +274,7 @@ void delta_renew(struct arena *arena, struct delta *delta, struct version wanted
     for (at = count; at && dot_compare(versions[at - 1].dot, wanted.dot) > 0; at--)
         versions[at] = versions[at - 1];
     versions[at] = (struct version){wanted.dot, wanted.stamp, EXPIRES_RENEWAL,
-                                    renewal_encode(arena, &renewal)};
+                                    .value = renewal_encode(arena, &renewal)};
     delta->versions = versions;
     delta->count = count + 1;
     clock_add(&delta->context, wanted.dot);

@@ -104,7 +104,7 @@ static void real_apply(struct arena *arena, struct replica *replica, const struc
     for (uint64_t left = change->versions; left; left &= left - 1) {
         unsigned bit = (unsigned)__builtin_ctzll(left);
 
-        delta.versions[delta.count++] = (struct version){naive_dot(bit), bit, 0, {0}};
+        delta.versions[delta.count++] = (struct version){naive_dot(bit), bit, 0, .value = {0}};
     }
     naive_clock(change->context, &delta.context);
     naive_clock(change->dots, &delta.dots);

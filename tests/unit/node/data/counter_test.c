@@ -12,7 +12,7 @@ static const struct slice hundred = {(const uint8_t *)"\000100", 4};
 // The first sum of a series, on no text.
 static struct version series_of(struct arena *arena, struct dot dot, uint64_t stamp, int64_t amount)
 {
-    struct version sum = {dot, stamp, 0, {0}};
+    struct version sum = {dot, stamp, 0, .value = {0}};
 
     sum.value = counter_continue(arena, &(struct typed_sum){.node = dot.actor, .amount = amount},
                                  &(struct object){0}, &sum);
@@ -50,7 +50,7 @@ static void released_sums_keep_their_totals(void **state)
 {
     struct arena arena = {0};
     struct buffer old = {0};
-    struct version versions[] = {{{1, 1}, 10, 0, hundred}, {{2, 1}, 20, 0, {0}}};
+    struct version versions[] = {{{1, 1}, 10, 0, .value = hundred}, {{2, 1}, 20, 0, .value = {0}}};
     const struct object both = {.versions = versions, .count = 2};
 
     (void)state;
@@ -69,8 +69,8 @@ static void a_released_sum_can_be_reset(void **state)
 {
     struct arena arena = {0};
     struct buffer bytes = {0};
-    struct version old = {{1, 7}, 10, 0, {0}},
-                   versions[] = {{{1, 9}, 20, 0, {0}}, {{0}, 0, 0, {0}}};
+    struct version old = {{1, 7}, 10, 0, .value = {0}},
+                   versions[] = {{{1, 9}, 20, 0, .value = {0}}, {{0}, 0, 0, .value = {0}}};
     const struct object before = {.versions = &old, .count = 1};
 
     (void)state;
@@ -104,7 +104,7 @@ static void resets_do_not_pile_up(void **state)
 static void a_copied_sum_in_another_bucket_keeps_its_own_expiry(void **state)
 {
     struct arena arena = {0};
-    struct version versions[] = {{{1, 1}, 10, 5000, hundred},
+    struct version versions[] = {{{1, 1}, 10, 5000, .value = hundred},
                                  series_of(&arena, (struct dot){2, 1}, 20, 1)};
     const struct object both = {.versions = versions, .count = 2};
 

@@ -25,7 +25,8 @@ struct side {
 static struct version version_of(unsigned bit)
 {
     static uint8_t values[NAIVE_DOTS];
-    struct version version = {naive_dot(bit), 1000 + bit % 3, 0, slice_of(&values[bit], 1)};
+    struct version version = {naive_dot(bit), 1000 + bit % 3, 0,
+                              .value = slice_of(&values[bit], 1)};
 
     values[bit] = (uint8_t)bit;
     return version;
@@ -204,7 +205,7 @@ static void copy_is_deep(void **state)
 {
     struct arena arena = {0};
     uint8_t value[] = "abc";
-    struct version version = {{3, 4}, 5, 6, slice_of(value, 3)};
+    struct version version = {{3, 4}, 5, 6, .value = slice_of(value, 3)};
     struct object object = {&version, 1, {0}};
     struct object copy;
 
@@ -257,12 +258,16 @@ static void encode_round_trip(void **state)
         struct reader reader;
 
         object_random(&arena, &rng, &object);
+        for (uint32_t k = 0; k < object.count; k++)
+            object.versions[k].copied_by = rng_below(&rng, 4) ? 0 : rng_u64(&rng);
         object_encode(&object, &bytes);
         reader = reader_of(buffer_slice(&bytes));
         assert_int_equal(object_decode(&reader, &arena, &read), 0);
         assert_true(reader_finished(&reader));
         assert_true(version_dots(&read) == version_dots(&object));
         assert_true(clock_equal(&read.rest, &object.rest));
+        for (uint32_t k = 0; k < object.count; k++)
+            assert_int_equal(read.versions[k].copied_by, object.versions[k].copied_by);
         object_encode(&read, &again);
         assert_true(slice_equal(buffer_slice(&bytes), buffer_slice(&again)));
         for (size_t cut = 0; i % 8 == 0 && cut < bytes.size; cut++) {
@@ -281,7 +286,7 @@ static void encode_round_trip(void **state)
 // The encoding of two versions with the given dots; `count` may lie.
 static int decode_dots(uint64_t count, struct dot first, struct dot second)
 {
-    struct version versions[] = {{first, 1, 0, {0}}, {second, 2, 0, {0}}};
+    struct version versions[] = {{first, 1, 0, .value = {0}}, {second, 2, 0, .value = {0}}};
     struct object object = {versions, 2, {0}};
     struct arena arena = {0};
     struct buffer bytes = {0};

@@ -138,7 +138,7 @@ static void test_integers(void **state)
 
 static struct version version_of(uint64_t actor, uint64_t stamp, const struct buffer *value)
 {
-    return (struct version){{actor, 1}, stamp, 0, buffer_slice(value)};
+    return (struct version){{actor, 1}, stamp, 0, .value = buffer_slice(value)};
 }
 
 static void test_sums_on_the_newest_text_count(void **state)
@@ -199,7 +199,7 @@ static uint32_t store_all(const struct stored *stored, uint32_t count, struct ve
             typed_write_sum(&(struct typed_sum){stored[i].text, stored[i].node, stored[i].number},
                             &bytes[i]);
         out[i] = (struct version){
-            {stored[i].actor, stored[i].counter}, 10 + i, 0, buffer_slice(&bytes[i])};
+            {stored[i].actor, stored[i].counter}, 10 + i, 0, .value = buffer_slice(&bytes[i])};
     }
     return count;
 }

@@ -113,7 +113,7 @@ static const struct dot dot = {0x0123456789abcdef, 3};
 static void get(void **state)
 {
     struct request request = keyed(METHOD_GET);
-    struct version version = {dot, 0x0192a1b2c3d40000, 0, slice_of_text("1815")};
+    struct version version = {dot, 0x0192a1b2c3d40000, 0, .value = slice_of_text("1815")};
     struct reply reply = {.method = METHOD_GET,
                           .kv.found = true,
                           .kv.versions = &version,
@@ -159,7 +159,7 @@ static void put(void **state)
 static void conditions(void **state)
 {
     struct request request = keyed(METHOD_PUT);
-    struct version version = {dot, 0x0192a1b2c3d40000, 0, slice_of_text("1815")};
+    struct version version = {dot, 0x0192a1b2c3d40000, 0, .value = slice_of_text("1815")};
     struct reply taken = {.method = METHOD_PUT,
                           .err = ERR_PRECONDITION,
                           .text = slice_of_text("put ada: there is a value"),
@@ -228,7 +228,7 @@ static void add(void **state)
 
 static void scan(void **state)
 {
-    struct version version = {dot, 0x0192a1b2c3d40000, 0, slice_of_text("1815")};
+    struct version version = {dot, 0x0192a1b2c3d40000, 0, .value = slice_of_text("1815")};
     struct scan_item item = {slice_of_text("users"), slice_of_text("ada"), &version, 1, token};
     struct reply reply = {.method = METHOD_SCAN,
                           .scan.items = &item,

@@ -40,9 +40,9 @@ static void node_make(struct world *world, uint32_t node)
 
     clock_add_run(&world->clocks[node], (struct run){1, 1, 5});
     clock_add_run(&world->clocks[node], (struct run){2, 1, 7});
-    world->versions[node][0][0] = (struct version){{1, 3}, 30, 0, slice_of_text("left")};
-    world->versions[node][0][1] = (struct version){{2, 7}, 31, 0, slice_of_text("right")};
-    world->versions[node][1][0] = (struct version){{2, 2}, 20, 99, slice_of_text("soon")};
+    world->versions[node][0][0] = (struct version){{1, 3}, 30, 0, .value = slice_of_text("left")};
+    world->versions[node][0][1] = (struct version){{2, 7}, 31, 0, .value = slice_of_text("right")};
+    world->versions[node][1][0] = (struct version){{2, 2}, 20, 99, .value = slice_of_text("soon")};
     for (uint32_t key = 0; key < KEYS; key++) {
         objects[key] = (struct object){world->versions[node][key], key ? 1 : 2, {0}};
         held[key] = (struct replica_object){key, &objects[key], NULL, NULL};

@@ -70,7 +70,7 @@ static uint64_t unknown_of(struct kit *kit, const char *name)
 static void rebuild(struct kit *kit, const char *name, bool there)
 {
     struct key key = kit_key(name);
-    struct version version = {{7, 1}, 1, 0, slice_of_text("fixed")};
+    struct version version = {{7, 1}, 1, 0, .value = slice_of_text("fixed")};
     struct object object = {&version, there, clock_in(&kit->arena)};
     uint64_t position;
 

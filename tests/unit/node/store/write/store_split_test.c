@@ -102,7 +102,7 @@ static void block_heal(struct kit *kit, uint32_t shard, const char *name)
     assert_int_equal(broken.shard, shard);
     if (name) {
         struct key key = kit_key(name);
-        struct version version = {{7, 1}, 1, 0, slice_of_text("fixed")};
+        struct version version = {{7, 1}, 1, 0, .value = slice_of_text("fixed")};
         struct object object = {&version, 1, clock_in(&kit->arena)};
         uint8_t tree_key[TREE_KEY_SIZE];
 
