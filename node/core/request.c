@@ -51,8 +51,7 @@ reserve_admits(const struct node *node, const struct origin *origin, const struc
     size_t operations_max = (size_t)node->settings.operations_max + SHARE_RESERVE;
     size_t memory_max = node->settings.memory_max;
 
-    return node->client_ops < operations_max &&
-           node->ops.count < operations_max * OPS_PER_REQUEST &&
+    return node->client_ops < operations_max && ops_load(node) < operations_max * OPS_PER_REQUEST &&
            node->memory + request_bytes(request) < memory_max + memory_max / 16 &&
            share_is_light(node, origin, request);
 }
@@ -68,7 +67,7 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
     }
     // Requests that wait for a lock must not keep its holder out. Memory bounds the holders too.
     if ((node->client_ops >= operations_max && !request->is_continued) ||
-        node->ops.count >= (size_t)operations_max * OPS_PER_REQUEST ||
+        ops_load(node) >= (size_t)operations_max * OPS_PER_REQUEST ||
         node->memory >= node->settings.memory_max) {
         if (reserve_admits(node, origin, request))
             return 0;

@@ -42,6 +42,12 @@ int premises_protect(struct node *node, const struct request **request, bool is_
 const struct request *leader_include(struct node *node, const struct request *request,
                                      uint32_t shard);
 
+// ---- term.c -------------------------------------------------------------------------------------
+
+// The number of operations that count against the node's limit. Terms do not count, because a node
+// keeps one for each shard that it leads, even while it is idle.
+size_t ops_load(const struct node *node);
+
 // ---- batch.c ------------------------------------------------------------------------------------
 
 // Identifies the queue of a key's batches. Two keys that collide merely wait for each other.

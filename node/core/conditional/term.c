@@ -17,6 +17,7 @@
 
 #include "base/backoff.h"
 #include "node/core/conditional/acceptor.h"
+#include "node/core/conditional/api.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
 #include "node/core/quorum/poll.h"
@@ -68,6 +69,11 @@ static const struct op_form leading_form; // at the end of this file
 struct leading *term_find(const struct node *node, uint32_t shard)
 {
     return table_find(&node->conditional->terms, shard);
+}
+
+size_t ops_load(const struct node *node)
+{
+    return node->ops.count - node->conditional->terms.count;
 }
 
 // Batches follow at the end of the step (leader_step).

@@ -4,6 +4,7 @@
 #include "node/core/feed/idle.h"
 
 #include "base/backoff.h"
+#include "node/core/conditional/api.h"
 #include "node/core/feed/giving.h"
 #include "node/core/feed/steer.h"
 #include "node/core/runtime/operation.h"
@@ -90,7 +91,7 @@ static void idle_look(struct node *node, struct op *op)
 {
     struct idle *idle = (struct idle *)op;
 
-    if (node->ops.count > node->settings.operations_max || has_changes(node, idle)) {
+    if (ops_load(node) > node->settings.operations_max || has_changes(node, idle)) {
         node_send(node, idle->to, &(struct message){.kind = MESSAGE_FED, .op = idle->asking});
         op_end(node, op);
         return;

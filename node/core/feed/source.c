@@ -2,6 +2,7 @@
 // An owner answers from the cursor alone. The rule numbers are those of docs/internals/feed.md.
 #include "node/core/feed/api.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/feed/follow.h"
 #include "node/core/feed/idle.h"
 #include "node/core/feed/provisional.h"
@@ -340,7 +341,7 @@ static int ask_refusal(const struct node *node, const struct feed_ask *ask)
         return ERR_STALE;
     if (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max ||
         memory_step_is_full(node) ||
-        node->ops.count >= (size_t)node->settings.operations_max * OPS_PER_REQUEST)
+        ops_load(node) >= (size_t)node->settings.operations_max * OPS_PER_REQUEST)
         return ERR_OVERLOADED;
     return 0;
 }

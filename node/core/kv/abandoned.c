@@ -22,6 +22,7 @@
 // Deleting it sooner could lose an acknowledged write that it has replaced.
 #include "node/core/kv/abandoned.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/lease.h"
 #include "node/core/kv/retract.h"
@@ -583,7 +584,7 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
 // Clients are refused once all operations are in use, so a burst of reads stops at half of them.
 static bool has_spare_operations(const struct node *node)
 {
-    return node->ops.count < (size_t)node->settings.operations_max * OPS_PER_REQUEST / 2;
+    return ops_load(node) < (size_t)node->settings.operations_max * OPS_PER_REQUEST / 2;
 }
 
 // The coordinator can delete the put before it spreads. The read may drop the put from the list.
