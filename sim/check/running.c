@@ -313,6 +313,9 @@ static void see_key(struct running *run, uint32_t from, uint32_t to, const struc
     acks_message(&run->acks, &sight, named ? &key : NULL, &run->verdict);
     if (named && message->kind == MESSAGE_READ && to < sim_nodes(run->sim))
         see_context(run, to, &key);
+    if (named && message->kind == MESSAGE_READ && run->users) // every rebuild begins with a read
+        users_note_corruption(run->users,
+                              users_key_number(message->replica.bucket, message->replica.key));
 }
 
 static void on_message(void *data, uint32_t from, uint32_t to, const struct message *message)

@@ -143,6 +143,7 @@ static void begin_op(struct users *users, const struct user *user, struct asked 
     // Owners of the first release follow no leader.
     op->within_reach = users->within && !users->stopped &&
                        !(users->knobs->at[KNOB_OLD] && (op->condition || op->latest));
+    asked->was_corrupt = op->within_reach && users_key_damaged(users, op->key);
     if (asked->method == METHOD_PUT)
         op->value = users_value_new(&users->values, asked);
     if (asked->ttl_ms)
@@ -304,6 +305,27 @@ static bool has_stand_ins(const struct users *users, const struct asked *asked)
            !users->layout.count && !at[KNOB_REDIS];
 }
 
+void users_note_corruption(struct users *users, uint32_t number)
+{
+    struct asked *asked;
+    size_t at = 0;
+
+    if (!users->within || !users_key_damaged(users, number))
+        return;
+    while ((asked = table_next(&users->asked, &at)))
+        asked->was_corrupt |= asked->op.key == number;
+}
+
+// A replica may rebuild its record while its refusal is on the way to the client.
+static bool failed_on_corruption(const struct asked *asked, const struct reply *reply)
+{
+    const char *code = err_code(ERR_DAMAGED);
+
+    return asked->was_corrupt && reply &&
+           (reply->err == ERR_DAMAGED ||
+            (reply->text.size && memmem(reply->text.data, reply->text.size, code, strlen(code))));
+}
+
 static void finish(struct users *users, struct asked *asked, int err, const struct reply *reply)
 {
     struct user *user = &users->list[asked->user];
@@ -315,7 +337,8 @@ static void finish(struct users *users, struct asked *asked, int err, const stru
     time_note(users, &asked->op);
     // What a damaged record held is known nowhere as long as others may come who have it: until
     // then its owner takes no writes of the key, and where owners are wanted nobody can help.
-    if (err && !has_stand_ins(users, asked) && users_key_damaged(users, asked->op.key))
+    if (err && !has_stand_ins(users, asked) &&
+        (users_key_damaged(users, asked->op.key) || failed_on_corruption(asked, reply)))
         asked->op.within_reach = false;
     users->done += !err;
     asked_record(users, asked, reply);

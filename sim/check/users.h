@@ -35,6 +35,7 @@ struct asked {
     struct clock context; // of an overwrite, as the store took it
     bool context_told;
     struct asked *next_free;
+    bool was_corrupt; // a replica of the key, while this request was in flight
 };
 
 struct user_tokens {
@@ -128,6 +129,9 @@ void users_settle(struct users *users);
 
 // Whether the key's record is known to be damaged on some node, and not rebuilt yet.
 bool users_key_damaged(const struct users *users, uint32_t number);
+
+// Sets was_corrupt in the key's requests, if its record is corrupt on some node now.
+void users_note_corruption(struct users *users, uint32_t number);
 
 // The number of a key a client wrote, 7 for "k7" in bucket "b"; UINT32_MAX when it is none.
 uint32_t users_key_number(struct slice bucket, struct slice key);
