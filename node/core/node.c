@@ -198,6 +198,8 @@ static void forwarded_step(struct node *node, uint64_t from, const struct messag
                             .since_us = node->now_us,
                             .lease_end_us = message->lease_end_us};
 
+    if (shares_apply(node))
+        share_assign_forwarded(message->request, &origin);
     if (lease_admit(node, &origin, message->request))
         request_step(node, &origin, message->request);
 }

@@ -193,7 +193,7 @@ static bool is_kept_out(struct node *node, const struct origin *origin,
 
     if (node->has_quotas && quota_holds_back(node, origin, request, key))
         return true;
-    queue = origin->flow ? share_queue(node, origin, request) : NULL;
+    queue = origin->flow && !origin->peer ? share_queue(node, origin, request) : NULL;
     if (queue)
         park_for_share(node, origin, request, queue);
     return queue != NULL;

@@ -62,6 +62,9 @@ struct shares {
     uint64_t busy_until_us, contended_until_us;
     uint64_t light_bucket; // the hash of the bucket of the last light request
     uint64_t requests;     // that the node had counted at the last upkeep
+
+    uint32_t forwarded[FLOWS]; // requests of peers in flight, by forwarded_slot
+    uint32_t forwarded_total;
 };
 
 static struct flow *flow_of(const struct node *node, const struct origin *origin)
@@ -180,6 +183,16 @@ void share_assign(struct node *node, const struct event *event, const struct req
     origin->cost = cost;
 }
 
+static uint8_t forwarded_slot(struct slice bucket)
+{
+    return (uint8_t)(1 + name_hash(bucket) % (FLOWS - 1));
+}
+
+void share_assign_forwarded(const struct request *request, struct origin *origin)
+{
+    origin->flow = forwarded_slot(request->bucket);
+}
+
 void share_withdraw(struct node *node, const struct origin *origin)
 {
     node->shares->flows[origin->flow].demand -= origin->cost;
@@ -195,6 +208,11 @@ void share_count(struct node *node, const struct origin *origin, int change)
 {
     struct flow *flow = flow_of(node, origin);
 
+    if (origin->kind == ORIGIN_PEER) {
+        node->shares->forwarded[origin->flow] += (uint32_t)change;
+        node->shares->forwarded_total += (uint32_t)change;
+        return;
+    }
     flow->count += (uint32_t)change;
     flow->running += (uint32_t)(change * origin->cost);
     if (change < 0 && origin->cost && flow->waiting.first) {
@@ -203,26 +221,40 @@ void share_count(struct node *node, const struct origin *origin, int change)
     }
 }
 
+// Peers can overload a node that has no clients. `count` is of the flow's local requests in flight.
+static bool is_light_beside_peers(const struct node *node, struct slice bucket, uint32_t count)
+{
+    uint32_t forwarded = node->shares->forwarded[forwarded_slot(bucket)];
+
+    count += forwarded;
+    return count < LIGHT_REQUESTS && count < node->settings.operations_max &&
+           count < node->shares->forwarded_total - forwarded;
+}
+
 // A peer does not name its client, so its request counts with all flows of its bucket.
 bool share_is_light(const struct node *node, const struct origin *origin,
                     const struct request *request)
 {
     const struct flow *heaviest = node->shares->heaviest; // is taken to have the uncounted requests
-    uint32_t count = flow_of(node, origin)->count, most = 0, uncounted = node->client_ops;
-    uint64_t bucket = origin->flow ? 0 : name_hash(request->bucket);
+    bool has_flow = origin->flow && origin->kind != ORIGIN_PEER;
+    uint32_t count = has_flow ? flow_of(node, origin)->count : 0, most = 0,
+             uncounted = node->client_ops;
+    uint64_t bucket = has_flow ? 0 : name_hash(request->bucket);
 
-    if (!origin->flow && (origin->kind != ORIGIN_PEER || !method_has_key(request->method)))
+    if (!has_flow && (origin->kind != ORIGIN_PEER || !method_has_key(request->method)))
         return false;
     for (const struct flow *flow = node->shares->flows; flow < node->shares->flows + FLOWS;
          flow++) {
-        if (!origin->flow && flow->bucket == bucket)
+        if (!has_flow && flow->bucket == bucket)
             count += flow->count;
         most = flow->count > most ? flow->count : most;
         uncounted -= flow->count;
     }
     if (!always_tracks(node) &&
-        (origin->flow ? flow_of(node, origin) == heaviest : bucket == heaviest->bucket))
+        (has_flow ? flow_of(node, origin) == heaviest : bucket == heaviest->bucket))
         count += uncounted;
+    if (is_light_beside_peers(node, request->bucket, count))
+        return true;
     return count < node->client_ops && count < node->settings.operations_max &&
            (count < LIGHT_REQUESTS || count * LIGHT_RATIO < most + uncounted);
 }

@@ -26,6 +26,9 @@ static inline bool shares_apply(const struct node *node)
 void share_assign(struct node *node, const struct event *event, const struct request *request,
                   struct origin *origin);
 
+// Likewise for a peer's request. Its `flow` identifies only its bucket, and has no window.
+void share_assign_forwarded(const struct request *request, struct origin *origin);
+
 // Takes back the demand that share_assign recorded, for a request that will be assigned again.
 void share_withdraw(struct node *node, const struct origin *origin);
 
@@ -51,10 +54,9 @@ void share_count(struct node *node, const struct origin *origin, int change);
 // An operation takes on a request (1), or is done with it (-1).
 static inline void origin_count(struct node *node, const struct origin *origin, int change)
 {
-    if (origin->kind != ORIGIN_CLIENT)
-        return;
-    node->client_ops += (uint32_t)change;
-    if (origin->flow)
+    if (origin->kind == ORIGIN_CLIENT)
+        node->client_ops += (uint32_t)change;
+    if (origin->flow && origin->kind != ORIGIN_NONE)
         share_count(node, origin, change);
 }
 
