@@ -605,6 +605,32 @@ static void a_broken_block_survives_a_start(void **state)
     kit_done(&kit);
 }
 
+// Suspicion costs each conditional write a round trip until the next scrub.
+static void only_corruption_makes_a_store_suspect(void **state)
+{
+    struct kit kit;
+    char name[16];
+
+    (void)state;
+    kit_fill(&kit, KEYS);
+    for (int i = 0; i < 4; i++) {
+        kit_key_number(i, name);
+        assert_int_equal(kit_delete(&kit, name), 0);
+        kit_key_number(KEYS + i, name);
+        assert_int_equal(kit_put(&kit, name, slice_of_text(name)), 0);
+        kit_turn(&kit);
+        if (i % 2)
+            assert_int_equal(kit_checkpoint(&kit), 0);
+        assert_false(store_suspects_strays(kit.store));
+        kit_crash(&kit, DISK_CRASH_LOSE);
+        assert_int_equal(kit_open(&kit), 0);
+        assert_false(store_suspects_strays(kit.store));
+    }
+    lose(&kit, "key7");
+    assert_true(store_suspects_strays(kit.store));
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -623,6 +649,7 @@ int main(void)
         cmocka_unit_test(a_block_is_not_whole_when_more_vanishes),
         cmocka_unit_test(a_block_is_not_whole_when_some_is_back),
         cmocka_unit_test(a_broken_block_survives_a_start),
+        cmocka_unit_test(only_corruption_makes_a_store_suspect),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
