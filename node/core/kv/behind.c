@@ -9,8 +9,11 @@
 //
 // A delete is different: one that misses a write is acknowledged and removes nothing. A node cannot
 // know that it has just been cut off or paused, so a delete always reads first, from a majority of
-// the owners, and fails if that read fails. So does a strict put with a TTL, which is a deferred
-// delete: a value that it has missed would return when it expires.
+// the owners, and fails if that read fails.
+//
+// An overwriting put with a TTL is a deferred delete: a value that it has missed would return when
+// it expires. It therefore reads first too, in plain buckets as well, and so does a blind delete
+// there. These writes fail with their read only if they are strict.
 //
 // For a write at `local`, all of this concerns only the owners in the region.
 #include "node/core/kv/behind.h"
@@ -95,14 +98,26 @@ static void removal_refuse(struct node *node, struct op *op)
     op_end(node, op);
 }
 
+// In a plain bucket, all intact replicas are as good as a majority. Otherwise a strict delete could
+// not remove a key that is corrupt on every replica.
+static bool read_suffices(const struct poll *poll, int err)
+{
+    uint32_t owners = poll->owner_count - (uint32_t)__builtin_popcount(poll->quorum.remote);
+    uint32_t read = err ? 0 : quorum_count(&poll->quorum), corrupt = 0;
+
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
+        corrupt +=
+            poll->answers[rank].state == ANSWER_FAILED && poll->answers[rank].err == ERR_DAMAGED;
+    return read > owners / 2 || (!bucket_is_typed(poll->key.bucket) && read + corrupt == owners);
+}
+
 // Our own copy need not be among those that have answered: it may not count yet.
 static void line_resume(struct node *node, const struct poll *poll, int err,
                         const struct object *merged)
 {
     struct line *line =
         table_remove(&node->kv->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
-    uint32_t owners = poll->owner_count - (uint32_t)__builtin_popcount(poll->quorum.remote);
-    bool has_majority = !err && quorum_count(&poll->quorum) > owners / 2;
+    bool has_majority = read_suffices(poll, err);
     int refusal = !err && node_holds(node, poll->key.shard) ? own_repair(node, poll, merged) : 0;
 
     if (refusal == ERR_DAMAGED) // the write has it rebuilt by the others
@@ -166,7 +181,7 @@ static bool wants_read(const struct node *node, const struct key *key,
 {
     bool reads_one = level_resolve(properties->r, replicas_count(node)) == 1;
 
-    if (!node_holds(node, key->shard))
+    if (!bucket_is_typed(key->bucket) || !node_holds(node, key->shard))
         return false;
     if (takeover_waits(node, key->shard))
         return !reads_one || replicas_count(node) == 1;
@@ -174,12 +189,20 @@ static bool wants_read(const struct node *node, const struct key *key,
            owners_reachable_among(node, key->shard, locality.allowed) > 1;
 }
 
-// A put that is not strict must stay available without a majority.
-static bool is_deferred_delete(const struct request *request,
-                               const struct bucket_properties *properties)
+// Whether the write is meant to leave the key without a value, at once or when it expires.
+static bool is_removal(const struct request *request, const struct bucket_properties *properties)
 {
-    if (request->method != METHOD_PUT || !(request->strict || properties->strict) ||
-        request->write.blind == BLIND_SIBLINGS || !bucket_class_of(request->bucket)->has_kinds)
+    const struct bucket_class *class = bucket_class_of(request->bucket);
+
+    if (class->is_typed && request->method == METHOD_DELETE)
+        return true;
+    if (class->is_reserved || (class->is_typed && !class->has_kinds) ||
+        request->write.blind == BLIND_SIBLINGS)
+        return false;
+    if (request->method != METHOD_PUT)
+        return request->method == METHOD_DELETE;
+    if (!class->is_typed && request->write.blind != BLIND_OVERWRITE &&
+        properties->conflict != CONFLICT_LWW)
         return false;
     if (request->set & PUT_SET_EXPIRES)
         return request->write.expires_ms != 0;
@@ -188,18 +211,43 @@ static bool is_deferred_delete(const struct request *request,
 
 // A client that asks for one replica, by the bucket's r or by the request's w, accepts the risk. A
 // sole replica is a majority, but may lack acknowledged writes until its handoff ends.
-static bool needs_majority(const struct node *node, const struct request *request,
+static bool wants_majority(const struct node *node, const struct request *request,
                            const struct key *key, const struct bucket_properties *properties)
 {
     // At N=1, `quorum` also resolves to one, but the client has not asked for that.
     uint32_t replicas = replicas_count(node) > 1 ? replicas_count(node) : 2;
 
-    if (request->method != METHOD_DELETE && !is_deferred_delete(request, properties))
+    if (!is_removal(request, properties))
         return false;
     if (replicas_count(node) == 1 && node_holds(node, key->shard))
         return takeover_waits(node, key->shard);
     return level_resolve(properties->r, replicas) != 1 &&
            (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas) > 1);
+}
+
+enum removal_read { REMOVAL_READ_NONE, REMOVAL_READ_OPTIONAL, REMOVAL_READ_REQUIRED };
+
+// The read is optional for a write that must stay available without a majority of the owners.
+static enum removal_read removal_read_of(const struct node *node, const struct request *request,
+                                         const struct key *key,
+                                         const struct bucket_properties *properties)
+{
+    bool is_strict = request->strict || properties->strict;
+    uint32_t replicas = replicas_count(node);
+    int w;
+
+    if (request->write.has_token || !wants_majority(node, request, key, properties))
+        return REMOVAL_READ_NONE;
+    if (bucket_is_typed(key->bucket) && (is_strict || request->method == METHOD_DELETE))
+        return REMOVAL_READ_REQUIRED;
+    // A member that waited would be overtaken by later members, which inherit its expiry.
+    if (bucket_is_typed(key->bucket) && group_kind_of(key->key) != GROUP_TEXT)
+        return REMOVAL_READ_NONE;
+    w = level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM), replicas);
+    if (is_strict && w > (int)replicas / 2)
+        return REMOVAL_READ_REQUIRED;
+    return (w > 1 || replicas == 1) && node_holds(node, key->shard) ? REMOVAL_READ_OPTIONAL
+                                                                    : REMOVAL_READ_NONE;
 }
 
 // A delete can reset only the sums that its coordinator has (node/data/counter.h).
@@ -222,27 +270,29 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     struct locality locality;
     struct line *line;
     uint64_t read;
-    bool must_read, is_first, is_local;
+    enum removal_read removal;
+    bool must_read, is_required, is_first, is_local;
 
     if (origin->repair_err) {
         write_divert(node, origin, request, key, properties);
         return true;
     }
     // A token says itself what was seen.
-    if (!bucket_is_typed(key->bucket) ||
-        (request->write.has_token && (origin->has_read || !lacks_deleted(node, request, key))))
+    if (request->write.has_token && (origin->has_read || !lacks_deleted(node, request, key)))
+        return false;
+    removal = removal_read_of(node, request, key, properties);
+    if (!bucket_is_typed(key->bucket) && removal == REMOVAL_READ_NONE && !node->kv->behind.count)
         return false;
     // A fallback node does not store what it has read, so its delete would cover none of that.
-    if (origin->has_read && !node_holds(node, key->shard) &&
-        needs_majority(node, request, key, properties)) {
+    if (origin->has_read && !node_holds(node, key->shard) && removal == REMOVAL_READ_REQUIRED) {
         forward_refuse(node, origin, request, key->shard);
         return true;
     }
     locality = locality_of(node, request, key->shard);
     is_local = locality.allowed != RANKS_ALL;
     line = table_find(&node->kv->behind, line_name(key, is_local));
-    must_read = !origin->has_read && !request->write.has_token &&
-                needs_majority(node, request, key, properties);
+    must_read = !origin->has_read && removal != REMOVAL_READ_NONE;
+    is_required = must_read && removal == REMOVAL_READ_REQUIRED;
     if (!line && !must_read && !request->write.has_token &&
         (origin->has_read || !wants_read(node, key, properties, locality)))
         return false;
@@ -255,7 +305,7 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     // A read that began before a delete arrived may miss what that delete must remove.
     parked = *origin;
     parked.has_read = !must_read || origin->since_us <= line->started_us;
-    parked.needs_majority = must_read && parked.has_read;
+    parked.needs_majority = is_required && parked.has_read;
     park_in(node, &parked, request, &line->parked);
     if (is_first)
         get_start_internal(
@@ -263,7 +313,7 @@ bool behind_read_first(struct node *node, const struct origin *origin,
             (struct internal_read){
                 .fetched = line_resume,
                 .timeout_ms =
-                    request->timeout_ms / (must_read ? READ_SHARE_DELETE : READ_SHARE) + 1,
+                    request->timeout_ms / (is_required ? READ_SHARE_DELETE : READ_SHARE) + 1,
                 .is_local = is_local},
             &read);
     return true;
