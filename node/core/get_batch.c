@@ -14,6 +14,7 @@
 #include "node/core/fetch/api.h"
 #include "node/core/kv/api.h"
 #include "node/core/kv/at_hand.h"
+#include "node/core/kv/behind.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/read.h"
@@ -135,7 +136,7 @@ static bool hold(struct node *node, struct batch *batch, const struct key *key, 
                                 node->now_us + UINT64_C(1000) * batch->request.timeout_ms};
 
     if (!owner_is_self(node, key->shard) || self_steps_aside(node, key->shard) ||
-        memory_step_is_full(node))
+        memory_step_is_full(node) || behind_has_line(node, key))
         return false;
     if (shares_apply(node))
         share_assign(node, batch->event, &batch->request, &origin);

@@ -319,6 +319,41 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     return true;
 }
 
+bool behind_has_line(const struct node *node, const struct key *key)
+{
+    return node->kv->behind.count && !bucket_is_typed(key->bucket) &&
+           (table_find(&node->kv->behind, line_name(key, false)) ||
+            table_find(&node->kv->behind, line_name(key, true)));
+}
+
+// A delete would remove a pipelined put that overtook it. A get loses nothing by overtaking, so it
+// waits only for a part of its time, and not at all if it needs no other replica.
+bool behind_keep_order(struct node *node, const struct origin *origin,
+                       const struct request *request, const struct key *key,
+                       const struct bucket_properties *properties)
+{
+    bool is_get = request->method == METHOD_GET;
+    uint64_t due_us = origin->since_us + UINT64_C(1000) * request->timeout_ms / READ_SHARE;
+    struct line *line;
+    int r;
+
+    if (!behind_has_line(node, key) ||
+        !(is_get || request->method == METHOD_EXPIRE || request_write(request)->has_token))
+        return false;
+    r = level_resolve(level_pick(request->r, properties->r, LEVEL_QUORUM), replicas_count(node));
+    if (is_get && (r == 1 || node->now_us >= due_us))
+        return false;
+    line = table_find(&node->kv->behind, line_name(key, true));
+    if (!line && locality_of(node, request, key->shard).allowed == RANKS_ALL)
+        line = table_find(&node->kv->behind, line_name(key, false));
+    if (!line)
+        return false;
+    park_in(node, origin, request, &line->parked);
+    if (is_get)
+        op_look_at(node, queue_last(&line->parked), due_us);
+    return true;
+}
+
 void behind_done(struct node *node)
 {
     struct line *line;

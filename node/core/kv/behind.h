@@ -14,6 +14,15 @@ bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct bucket_properties *properties);
 
+// In a plain bucket, parks a get, an expire or a write with a token behind the writes of its key
+// that wait for their read. Returns whether it has done so.
+bool behind_keep_order(struct node *node, const struct origin *origin,
+                       const struct request *request, const struct key *key,
+                       const struct bucket_properties *properties);
+
+// Whether behind_keep_order may park a request for this key.
+bool behind_has_line(const struct node *node, const struct key *key);
+
 void behind_done(struct node *node);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The coordinator of a write. An owner mints the dot, applies the delta to its own replica and
-// sends the same delta to the other owners at once: no remote read comes before a write. It replies
+// sends the same delta to the other owners at once: only behind.c reads before a write. It replies
 // when w replicas, itself counted, have the write on stable storage.
 //
 // A sloppy write wants N copies whoever is away: an owner that cannot be reached, fails or stays
