@@ -365,7 +365,8 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
           method_title(op->method), poll->key.shard, poll->quorum.needed,
           poll->quorum.needed_owners, poll->owner_count, poll->sloppy ? "" : ", owners only");
     if (op->started_us < node->now_us && !write->params->stamp)
-        trace(poll, "waited for memtable space or bucket properties: starts after %" PRIu64 " us",
+        trace(poll, "waited for %s: starts after %" PRIu64 " us",
+              origin->has_read ? "a read of the key" : "memtable space or bucket properties",
               op_age_us(node, op));
     return put;
 }
