@@ -64,6 +64,12 @@ static void batch_lacks_majority(struct node *node, struct batch *batch)
     batch_fail(node, batch, ERR_UNAVAILABLE, term_shortfall(node, batch->poll.key.shard));
 }
 
+static void send_back(struct node *node, const struct origin *origin, enum method method)
+{
+    reply_error(node, origin, method, ERR_NOT_SERVING,
+                "another owner leads the shard again: nothing was done; retry");
+}
+
 // Another owner leads. Tasks restart there, except those whose writes may have been accepted.
 static void batch_move(struct node *node, struct batch *batch)
 {
@@ -71,8 +77,14 @@ static void batch_move(struct node *node, struct batch *batch)
 
     for (struct task *task = batch_first(batch), *next; task; task = next) {
         next = task_next(task);
-        if (!task->dot.counter)
+        if (task->dot.counter)
+            continue;
+        if (task->poll.op.origin.kind == ORIGIN_PEER && moved_back_earlier(node, batch)) {
+            send_back(node, &task->poll.op.origin, task->poll.op.method);
+            task_end(node, task);
+        } else {
             task_restart(node, task);
+        }
     }
     if (!batch_first(batch)) {
         batch_end(node, batch);
@@ -301,8 +313,7 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
         return;
     }
     if (origin->kind == ORIGIN_PEER && moved_back(node, key->shard)) {
-        reply_error(node, origin, request->method, ERR_NOT_SERVING,
-                    "another owner leads the shard again: nothing was done; retry");
+        send_back(node, origin, request->method);
         return;
     }
     if (request->method != METHOD_GET && clocks_wait(node)) {

@@ -34,6 +34,14 @@ bool moved_back(const struct node *node, uint32_t shard)
     return leading && leading->phase == TERM_YIELDS && first_has_returned(node, shard);
 }
 
+bool moved_back_earlier(const struct node *node, const struct batch *batch)
+{
+    uint32_t shard = batch->poll.key.shard;
+
+    return batch->state == BATCH_MOVED && !term_find(node, shard) &&
+           first_has_returned(node, shard);
+}
+
 uint64_t moved_successor(const struct node *node, uint32_t shard)
 {
     return node->draining || self_steps_aside(node, shard) || first_has_returned(node, shard)

@@ -26,4 +26,7 @@ bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
 // requests then go there too. Otherwise the two could keep deposing each other.
 bool moved_back(const struct node *node, uint32_t shard);
 
+// The same for a batch that has waited so long for its outcome that the yielded term is gone.
+bool moved_back_earlier(const struct node *node, const struct batch *batch);
+
 #endif
