@@ -372,6 +372,16 @@ static uint32_t longest_delay_us(const struct sim_settings *settings)
     return settings->delay_us + apart_us;
 }
 
+// Real parts have thousands of records. Each costs a round trip, so slow links get larger ones.
+// The minimum lets a Scan read a shard of a thousand records within its timeout.
+static uint32_t draw_part_items(const struct sim *sim, struct host *host)
+{
+    uint32_t delay_ms = longest_delay_us(&sim->settings) / 1000;
+    uint32_t items = 1 + (uint32_t)rng_below(&host->process_rng, 16) + delay_ms / 2;
+
+    return items > delay_ms ? items : delay_ms;
+}
+
 static int open_node(struct sim *sim, struct host *host)
 {
     struct node_settings settings;
@@ -396,10 +406,8 @@ static int open_node(struct sim *sim, struct host *host)
     settings.feeds = sim->settings.feed_bytes > 0;
     settings.siblings_max = sim->settings.siblings_max;
     settings.operations_max = sim->settings.operations_max;
-    // Real parts have thousands of records. Each costs a round trip, so slow links get larger ones.
     if (sim->settings.indexed)
-        settings.ordered_part_items = 1 + (uint32_t)rng_below(&host->process_rng, 16) +
-                                      longest_delay_us(&sim->settings) / 2000;
+        settings.ordered_part_items = draw_part_items(sim, host);
     if (sim->settings.value_size_max)
         settings.value_size_max = sim->settings.value_size_max;
     if (sim->settings.wan_bytes_per_s)
