@@ -23,8 +23,7 @@ FUZZ_SECONDS ?= 60
 # The files below the folders $1 whose names match $2.
 below = $(sort $(shell find $1 -name '$2' ! -path '*/node_modules/*'))
 # Each folder with C sources becomes an archive; tests/check/layers.awk says which may use which.
-FOLDERS := $(filter-out client/example,\
-           $(sort $(patsubst %/,%,$(dir $(call below,base net gossip node client sim,*.c)))))
+FOLDERS := $(sort $(patsubst %/,%,$(dir $(call below,base net gossip node client sim,*.c))))
 LIBRARY_FOLDERS := $(filter base net node/data% node/wire client/lib,$(FOLDERS))
 # program:main file
 PROGRAMS := quorate-node:node/node_main.c quorate:client/quorate_main.c \
@@ -349,7 +348,7 @@ $(B)/bin/quorate-node: $(B)/lto
 $(B)/obj/tests/%.o: private FLAGS += -Wno-pointer-sign
 
 # With sanitizers, optimizing these folders takes longer than it saves in the tests.
-$(foreach f,tests/unit client net node/io node/http node/report sim/output sim/forecast,$(B)/obj/$f/%.o): \
+$(foreach f,tests/unit client net node/io node/http node/report sim/common/output sim/study/forecast,$(B)/obj/$f/%.o): \
     private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
 
 $(B)/obj/%.o: %.c $(B)/flags | $(GENERATED)
@@ -460,8 +459,8 @@ COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 cfg-install:
 	install -d $(DESTDIR)$(PREFIX)/bin
 	$(if $(BIN_PROGRAMS),install -m 755 $(BIN_PROGRAMS) $(DESTDIR)$(PREFIX)/bin)
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/scripts sim/scripts/*.txt
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/lessons sim/lessons/*.txt
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/scripts sim/cluster/scripts/*.txt
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/lessons sim/scenario/lessons/*.txt
 	install -d $(COMPLETIONS)
 	for file in $(wildcard */completion/*.bash); do \
 	    install -m 644 $$file $(COMPLETIONS)/$$(basename $$file .bash) || exit 1; done

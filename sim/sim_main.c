@@ -2,13 +2,13 @@
 // quorate-sim: experiments on clusters that are not there.
 #include "base/err.h"
 #include "base/version.h"
-#include "sim/campaign/command.h"
-#include "sim/cluster/cluster.h"
-#include "sim/explore/command.h"
-#include "sim/forecast/command.h"
-#include "sim/placement/placement.h"
-#include "sim/reproduce/reproduce.h"
-#include "sim/story/command.h"
+#include "sim/cluster/experiment/cluster.h"
+#include "sim/faults/campaign/command.h"
+#include "sim/scenario/explore/command.h"
+#include "sim/scenario/story/command.h"
+#include "sim/study/forecast/command.h"
+#include "sim/study/placement/placement.h"
+#include "sim/study/reproduce/reproduce.h"
 
 #include <stdio.h>
 

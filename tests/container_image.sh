@@ -27,7 +27,7 @@ base=$(builder from scratch)
 builder add --quiet "$base" "$folder/base" /
 builder commit --quiet --rm "$base" localhost/debian
 builder bud --pull=false --build-arg BASE=localhost/debian \
-    -f client/package/container/Containerfile -t localhost/quorate .
+    -f deploy/container/Containerfile -t localhost/quorate .
 
 IMAGE_ROOT=$(builder mount "$(builder from --pull=false localhost/quorate)")
 mkdir "$folder/tmp"

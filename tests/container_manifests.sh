@@ -6,7 +6,7 @@
 # in a network namespace of its own.
 set -eu
 cd "$(dirname "$0")/.."
-files=client/package/container
+files=deploy/container
 
 if [ "${1:-}" != --inside ]; then
     tests/deps.sh --tools docker-compose etcd kube-apiserver kubectl openssl ip

@@ -122,7 +122,7 @@ by_hand() {
         echo "deps: install with:  apt-get update && apt-get install -y" $(known_names $*)
     fi
     echo 'deps: quorate builds on Debian 12 and 13. On other systems, build the container image:'
-    echo '      docker build -f client/package/container/Containerfile -t quorate .'
+    echo '      docker build -f deploy/container/Containerfile -t quorate .'
     exit 1
 } >&2
 

@@ -29,8 +29,8 @@ system_tests_of() {
     node/io/*) echo startup ;;
     node/store/*) echo kv repair ;;
     node/* | base/*) echo kv ;;
-    client/package/* | Makefile) echo packaging ;;
-    client/*) echo client ;;
+    client/package/* | deploy/* | Makefile) echo packaging ;;
+    client/* | examples/*) echo client ;;
     sim/*) echo sim ;;
     esac
 }

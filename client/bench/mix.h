@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What clients do: kinds of operations in their shares, on keys that sim/workload draws. Pure.
+// What clients do: kinds of operations in their shares, on keys that sim/common/workload draws. Pure.
 #ifndef CLIENT_BENCH_MIX_H
 #define CLIENT_BENCH_MIX_H
 
-#include "sim/workload/workload.h"
+#include "sim/common/workload/workload.h"
 
 // X(name, word, what it is)
 #define OP_MAP(X)                                                                                  \

@@ -158,7 +158,7 @@ static int finish_keys(struct bench_options *options)
     if (*other == OP_RMW)
         return refuse(
             "workload f updates existing keys, but the latest distribution writes new ones");
-    *other = OP_INSERT; // what sim/workload calls the writes of `latest`
+    *other = OP_INSERT; // what sim/common/workload calls the writes of `latest`
     return 0;
 }
 

@@ -2,7 +2,7 @@
 #include "client/bench/schedule.h"
 
 #include "base/check.h"
-#include "sim/number/number.h"
+#include "sim/common/number/number.h"
 
 #define NS_PER_S UINT64_C(1000000000)
 

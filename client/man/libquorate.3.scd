@@ -122,7 +122,7 @@ int main(void)
 }
 ```
 
-In the sources, client/example/list.c merges siblings and client/example/shorten.c
+In the sources, examples/c/list.c merges siblings and examples/c/shorten.c
 is a URL shortener.
 
 # SEE ALSO

@@ -15,6 +15,10 @@ export DEB_BUILD_OPTIONS="${DEB_BUILD_OPTIONS:+$DEB_BUILD_OPTIONS }noautodbgsym"
 rm -rf "$place"
 mkdir -p "$place"
 cp -R client/package/debian "$place/"
+cp deploy/systemd/quorate.service "$place/debian/"
+for unit in quorate-backup.service quorate-backup.timer; do
+    cp deploy/systemd/$unit "$place/debian/quorate.$unit"
+done
 maintainer=$(sed -n 's/^Maintainer: //p' "$place/debian/control")
 cat >"$place/debian/changelog" <<END
 quorate ($version) unstable; urgency=medium

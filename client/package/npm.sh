@@ -10,5 +10,7 @@ stage=$(mktemp -d)
 trap 'rm -r "$stage"' EXIT
 mkdir -p "$folder"
 cp -R --parents package.json LICENSE client/node "$stage"
-sed -E 's#\]\((index\.d\.ts|example/)#](client/node/\1#g' client/node/README.md >"$stage/README.md"
+cp -R examples/node "$stage/client/node/example"
+sed 's#](index\.d\.ts#](client/node/index.d.ts#g; s#](\.\./\.\./examples/node/#](client/node/example/#g' \
+    client/node/README.md >"$stage/README.md"
 npm pack --silent --pack-destination "$folder" "$stage"

@@ -18,7 +18,7 @@ if [ $status != 0 ]; then
     exit 1
 fi
 if grep '^never happened' campaign.txt; then
-    echo 'mend the knobs (sim/check/knobs.c) so that it happens, or delete the probe'
+    echo 'mend the knobs (sim/faults/check/knobs.c) so that it happens, or delete the probe'
     exit 1
 fi
 awk '/simulated hours/ { hours = $3 } END { exit !(hours >= 10) }' campaign.txt || {

@@ -22,31 +22,18 @@ BEGIN {
     rule("node/io", "base net gossip gossip/query node/data node/wire node/http node/resp node/dynamo " \
          "node/core node/store node/turn node/observe node/report client")
     rule("client", "base net node/data node/wire node/report node/dynamo gossip gossip/query") # the last three for load and restore
-    rule("client/bench", "base net node/data node/wire client sim/number sim/workload")
+    rule("client/bench", "base net node/data node/wire client sim/common")
     rule("client/demo", "base net client")
-    rule("sim/number", "base")
-    rule("sim/workload", "base node/data sim/number")
-    rule("sim/scheme", "base node/data sim/number")
-    rule("sim/question", "base node/data sim/number sim/workload sim/scheme")
-    rule("sim/output", "base sim/number")
-    rule("sim/placement", "base sim/number sim/workload sim/scheme sim/question sim/output")
-    rule("sim/world", "base gossip node/data node/wire node/core node/store node/turn node/dynamo " \
-         "sim/number")
-    rule("sim/cluster", "base node/data node/core node/store sim/number sim/workload " \
-         "sim/scheme sim/question sim/output sim/placement sim/world client")
-    rule("sim/forecast", "base node/data sim/number sim/scheme sim/output sim/placement")
-    rule("sim/swarm", "base gossip")
-    rule("sim/story", "base gossip node/data node/wire node/core node/store sim/number sim/world " \
-         "sim/swarm")
-    rule("sim/explore", "base node/http sim/placement sim/story")
-    rule("sim/frontend", "base node/data node/core sim/world sim/checker")
-    rule("sim/redis", "base node/data node/core node/resp sim/world sim/checker sim/frontend")
-    rule("sim/dynamo", "base node/data node/core node/dynamo sim/world sim/checker sim/frontend")
-    rule("sim/check", "base node/data node/core node/store sim/world sim/checker sim/frontend " \
-         "sim/redis sim/dynamo")
-    rule("sim/campaign", "base sim/world sim/checker sim/check")
-    rule("sim/checker", "base node/data")
-    rule("sim/reproduce", "base sim/number sim/output sim/placement")
+    rule("examples", "client")
+    rule("sim/common", "base node/data")
+    rule("sim/study", "base node/data sim/common")
+    rule("sim/cluster", "base gossip node/data node/wire node/core node/store node/turn node/dynamo " \
+         "client sim/common sim/study")
+    rule("sim/scenario", "base gossip node/data node/wire node/core node/store node/http " \
+         "sim/common sim/study sim/cluster")
+    rule("sim/faults", "base node/data node/core node/store node/resp node/dynamo sim/cluster " \
+         "sim/faults/checker")
+    rule("sim/faults/checker", "base node/data") # independent of the code that it checks
     folders["tests"] = 1
 
     # Subsystems, lowest first: each may include those before it. The files directly in the folder
@@ -58,6 +45,11 @@ BEGIN {
     subsystems("node/io", "config loop auth peer membership frontend .", "")
     subsystems("node/resp", ". sorted script", "script/api sorted/api")
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
+    subsystems("sim/common", "number workload output", "")
+    subsystems("sim/study", "scheme question placement forecast reproduce", "")
+    subsystems("sim/cluster", "swarm world experiment", "")
+    subsystems("sim/scenario", "story explore", "")
+    subsystems("sim/faults", "frontend redis dynamo check campaign", "")
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
@@ -160,6 +152,8 @@ function rule(folder, list,    count, i, names) {
 function folder_of(path,    parts, two) {
     split(path, parts, "/")
     two = parts[1] "/" parts[2]
+    if ((two "/" parts[3]) in folders)
+        return two "/" parts[3]
     if (two in folders)
         return two
     return parts[1] in folders ? parts[1] : ""

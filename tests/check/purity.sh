@@ -10,8 +10,8 @@ cd "$(dirname "$0")/../.." || exit 1
 
 objects=build/release/obj
 sources=$(find base gossip/*.c node/data node/wire node/http node/dynamo node/core node/observe node/report \
-    sim/number sim/workload sim/scheme sim/question sim/output \
-    sim/checker client/bench/latency.c client/bench/mix.c client/bench/schedule.c \
+    sim/common/number sim/common/workload sim/study/scheme sim/study/question sim/common/output \
+    sim/faults/checker client/bench/latency.c client/bench/mix.c client/bench/schedule.c \
     client/bench/speak_*.c client/bench/tally.c client/bench/value.c -name '*.c' |
     grep -v -e '_main\.c$' -e '^base/.*file\.c$')
 [ -n "$sources" ] || exit 0

@@ -62,7 +62,7 @@ if part checkstyle; then
 fi
 if part mypy; then
     MYPYPATH=client/python mypy --strict --cache-dir build/mypy --no-error-summary \
-        client/python/quorate client/python/example client/python/setup.py || bad=1
+        client/python/quorate examples/python client/python/setup.py || bad=1
 fi
 
 [ $bad = 0 ] || exit 1

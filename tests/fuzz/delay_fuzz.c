@@ -2,8 +2,8 @@
 // Any text as a delay: refused with a sentence, or a distribution whose draws are finite and whose
 // distribution function rises from 0 to 1. Texts that would open a file are left alone.
 #include "base/check.h"
-#include "sim/number/delay.h"
-#include "sim/number/number.h"
+#include "sim/common/number/delay.h"
+#include "sim/common/number/number.h"
 #include "tests/lib/delay_cdf.h"
 
 #include <stdlib.h>

@@ -5,8 +5,8 @@
 // well-formed reply, and afterwards the nodes must hold nothing for it.
 #include "base/check.h"
 #include "node/resp/command.h"
-#include "sim/redis/client.h"
-#include "sim/world/host.h"
+#include "sim/cluster/world/host.h"
+#include "sim/faults/redis/client.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,8 +3,8 @@
 // of delays: refused with a sentence, or every line is counted and no key stands there twice.
 #include "base/check.h"
 #include "base/foreign.h"
-#include "sim/number/delay.h"
-#include "sim/workload/traces.h"
+#include "sim/common/number/delay.h"
+#include "sim/common/workload/traces.h"
 
 #include <stdio.h>
 #include <stdlib.h>

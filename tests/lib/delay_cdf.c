@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/lib/delay_cdf.h"
 
-#include "sim/number/number.h"
+#include "sim/common/number/number.h"
 
 // 1/2 + density(x) (x + x^3/3 + x^5/(3 5) + x^7/(3 5 7) + ...): Marsaglia, "Evaluating the normal
 // distribution", Journal of Statistical Software 11(4), 2004.

@@ -3,7 +3,7 @@
 #ifndef TESTS_LIB_DELAY_CDF_H
 #define TESTS_LIB_DELAY_CDF_H
 
-#include "sim/number/delay.h"
+#include "sim/common/number/delay.h"
 
 // P(a draw <= ms).
 double delay_cdf(const struct delay *delay, double ms);

@@ -7,7 +7,7 @@
 
 #include "base/rng.h"
 #include "client/quorate.h"
-#include "sim/checker/judge.h"
+#include "sim/faults/checker/judge.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

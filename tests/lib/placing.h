@@ -3,7 +3,7 @@
 #ifndef TESTS_LIB_PLACING_H
 #define TESTS_LIB_PLACING_H
 
-#include "sim/scheme/scheme.h"
+#include "sim/study/scheme/scheme.h"
 
 // A setup with its nodes. Alike, without zones, with 64 shards, 128 virtual nodes, 512 partitions,
 // a bound of 1.25 on keys and boosts of two copies; to be changed as a test wants.

@@ -3,7 +3,7 @@
 #ifndef TESTS_LIB_QUEUEING_H
 #define TESTS_LIB_QUEUEING_H
 
-#include "sim/question/latency.h"
+#include "sim/study/question/latency.h"
 
 enum { QUEUEING_REQUESTS = 400 * 1000 };
 

@@ -5,7 +5,7 @@
 #define TESTS_LIB_SIM_ROWS_H
 
 #include "base/arena.h"
-#include "sim/output/row.h"
+#include "sim/common/output/row.h"
 
 struct sim_rows {
     struct run_result result;

@@ -4,7 +4,7 @@
 #ifndef TESTS_LIB_STORY_H
 #define TESTS_LIB_STORY_H
 
-#include "sim/checker/judge.h"
+#include "sim/faults/checker/judge.h"
 
 // When an operation began and ended.
 #define AT(begin, end) .began = (begin), .ended = (end)

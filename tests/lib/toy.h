@@ -7,7 +7,7 @@
 #define TESTS_LIB_TOY_H
 
 #include "base/rng.h"
-#include "sim/checker/judge.h"
+#include "sim/faults/checker/judge.h"
 
 enum {
     TOY_OWNERS = 3,

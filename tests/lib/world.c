@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "node/store/engine.h"
 #include "node/wire/client.h"
-#include "sim/world/net.h"
+#include "sim/cluster/world/net.h"
 
 #include <stdio.h>
 #include <stdlib.h>

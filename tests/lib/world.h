@@ -4,7 +4,7 @@
 #ifndef TESTS_LIB_WORLD_H
 #define TESTS_LIB_WORLD_H
 
-#include "sim/world/inside.h"
+#include "sim/cluster/world/inside.h"
 
 enum { WORLD_NODES_MAX = 9 };
 

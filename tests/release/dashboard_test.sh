@@ -32,7 +32,7 @@ node_pids[4]=$!
 # shows [TITLE=VALUE...]: see dashboard.py. Requests keep coming, so that rates exist.
 shows() {
     local deadline=$((SECONDS + 120))
-    until out=$(python3 tests/release/dashboard.py client/package/grafana.json "$address" "$@" 2>&1); do
+    until out=$(python3 tests/release/dashboard.py deploy/grafana.json "$address" "$@" 2>&1); do
         ((SECONDS < deadline)) || { echo "$out" && exit 1; }
         "$QUORATE_BIN/quorate" put -b $'\xff' key value --blind overwrite >/dev/null 2>&1
         "$QUORATE_BIN/quorate" put -b '"quoted"' key value --blind overwrite >/dev/null 2>&1

@@ -13,7 +13,7 @@ need node npm
 # shellcheck source=tests/lib/npm.sh
 . tests/lib/npm.sh
 
-npm_app client/example/shortener-dynamodb
+npm_app examples/dynamodb
 cp tests/release/dynamo_keys_use.js "$TMPDIR/app/"
 http=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
 node_start 1 "$QUORATE_BIN/quorate-node" --http "$http"

@@ -48,7 +48,7 @@ answered() {
 }
 
 export AWS_REGION=eu-central-1 AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none NODE_NO_WARNINGS=1
-npm_app client/example/shortener-dynamodb
+npm_app examples/dynamodb
 
 http=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
 node_start 1 "$QUORATE_BIN/quorate-node" --http "$http"

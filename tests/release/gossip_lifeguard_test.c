@@ -9,7 +9,7 @@
 // message: of many probes that were due one is made. That is how the first test does it. In the
 // second one only the messages wait and probes go on, as with a slow network, which is harder.
 // QUORATE_SCALE=full takes all parts alone, and a grid of C, D and I.
-#include "sim/swarm/swarm.h"
+#include "sim/cluster/swarm/swarm.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 #include "gossip/exchange.h"
 #include "gossip/machine.h"
 #include "gossip/packet.h"
-#include "sim/swarm/swarm.h"
+#include "sim/cluster/swarm/swarm.h"
 
 #include <malloc.h>
 #include <setjmp.h>

@@ -4,12 +4,12 @@
 // Carlo of probabilistically bounded staleness, the same numbers for the same seed.
 
 #include "node/data/key.h"
-#include "sim/cluster/cluster.h"
-#include "sim/cluster/fresh.h"
-#include "sim/cluster/options.h"
-#include "sim/cluster/owners.h"
-#include "sim/number/number.h"
-#include "sim/question/staleness.h"
+#include "sim/cluster/experiment/cluster.h"
+#include "sim/cluster/experiment/fresh.h"
+#include "sim/cluster/experiment/options.h"
+#include "sim/cluster/experiment/owners.h"
+#include "sim/common/number/number.h"
+#include "sim/study/question/staleness.h"
 
 #include <math.h>
 #include <setjmp.h>

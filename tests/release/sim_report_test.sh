@@ -39,7 +39,7 @@ if [ -x "$sim" ]; then
         echo 'no report'
         exit 1
     }
-    "$sim" cluster --script sim/scripts/lost-zone.txt --report "$work/script.html" \
+    "$sim" cluster --script sim/cluster/scripts/lost-zone.txt --report "$work/script.html" \
         >"$work/script.txt" || {
         echo 'no page of a script'
         exit 1

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Staleness: one write and read against a plain search, for every N, R, W and random legs with many
 // ties; and the numbers that Bailis et al. (VLDB 2012) and REFERENCE print.
-#include "sim/question/staleness.h"
+#include "sim/study/question/staleness.h"
 
 #include "base/check.h"
-#include "sim/number/number.h"
+#include "sim/common/number/number.h"
 #include "tests/lib/near.h"
 
 #include <math.h>

@@ -2,7 +2,7 @@
 // Runs every tests/scenario/SUBSYSTEM/NAME.txt: one test a file. Names as arguments run only those
 // files; QUORATE_REWRITE=1 writes what comes out into the files.
 #include "base/check.h"
-#include "sim/story/scenario.h"
+#include "sim/scenario/story/scenario.h"
 #include "tests/lib/story_diff.h"
 
 #include <glob.h>

@@ -8,7 +8,7 @@
 
 #include "base/rng.h"
 #include "client/quorate.h"
-#include "sim/checker/judge.h"
+#include "sim/faults/checker/judge.h"
 #include "tests/lib/wait.h"
 
 #include <inttypes.h>

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
 // The URL shortener of the examples, as it stands.
-#include "client/example/shorten.c"
+#include "examples/c/shorten.c"

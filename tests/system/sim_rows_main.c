@@ -4,7 +4,7 @@
 // behind a line with its name) on stdout. SIZE: one, plain (default), nodes, theta, both, large or
 // hard (texts and values that are hard to show).
 #include "base/check.h"
-#include "sim/output/output.h"
+#include "sim/common/output/output.h"
 #include "tests/lib/sim_rows.h"
 
 #include <stdio.h>

@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/nodes.sh
 # shellcheck source=tests/lib/solo.sh
 . tests/lib/solo.sh
-unit=$PWD/client/package/debian/quorate.quorate-backup.service
+unit=$PWD/deploy/systemd/quorate-backup.service
 cd "${TMPDIR:?}" || exit 1
 solo_start one
 export QUORATE_ENDPOINTS=$solo

@@ -105,5 +105,5 @@ keys_agree 'it is back, and behind'
 grep -qx -e 1-1 -e 2-2 -e 3-3 "$TMPDIR/keys" && fail 'keys that were deleted'
 grep -qx new "$TMPDIR/keys" || fail 'a new key is missing'
 
-shorten_check node client/node/example/shorten.js
+shorten_check node examples/node/shorten.js
 [ "$failures" = 0 ]

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The URL shortener of client/python/example, while the node with the given process id is killed:
+"""The URL shortener of examples/python, while the node with the given process id is killed:
 it takes every URL, each name leads to its own, and all are listed."""
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def wait_for(server: subprocess.Popen[bytes]) -> None:
 
 
 def main() -> None:
-    program = Path(__file__).parents[3] / "client/python/example/shorten.py"
+    program = Path(__file__).parents[3] / "examples/python/shorten.py"
     server = subprocess.Popen([sys.executable, program, str(PORT), os.environ["QUORATE_ENDPOINTS"]])
     try:
         wait_for(server)

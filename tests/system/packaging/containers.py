@@ -20,7 +20,7 @@ from pathlib import Path
 
 import yaml
 
-FILES = Path('client/package/container')
+FILES = Path('deploy/container')
 ROOT = Path(sys.argv[1])
 TMP = Path(os.environ['TMPDIR'])
 VOLUMES = TMP / 'volumes'

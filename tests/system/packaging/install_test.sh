@@ -46,10 +46,10 @@ check_library() {
     # shellcheck disable=SC2046
     awk '/^# /{ on = $2 == "EXAMPLE" } /^```/{ code = !code; next } on && code' \
         client/man/libquorate.3.scd | compiled example
-    compiled list <client/example/list.c
+    compiled list <examples/c/list.c
     # shellcheck disable=SC2046
     compiled static-list "$prefix/lib/libquorate.a" $(pkg-config --static --libs-only-l quorate) \
-        <client/example/list.c
+        <examples/c/list.c
     cluster_begin 1
     "$TMPDIR/list" "${clients[0]}" shopping milk && "$TMPDIR/list" "${clients[0]}" shopping tea |
         grep -q milk || fail 'the list does not have what was added'

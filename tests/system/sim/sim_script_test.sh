@@ -37,14 +37,14 @@ holds() {
 
 # ---- the examples
 for script in rolling lost-zone growth regions; do
-    "$sim" cluster --script "$root/sim/scripts/$script.txt" --csv $script.csv >$script.out ||
+    "$sim" cluster --script "$root/sim/cluster/scripts/$script.txt" --csv $script.csv >$script.out ||
         fail "the example $script"
     awk 'length > 100 { bad = 1; print } END { exit bad }' $script.out || fail 'over 100 columns'
 done
 # The page shows it as it is, after the line of its licence.
 awk 'FILENAME ~ /txt$/ { if (FNR > 1) want = want ($0 ? "    " : "") $0 "\n"; next }
      { have = have $0 "\n" }
-     END { exit !index(have, want) }' "$root/sim/scripts/lost-zone.txt" \
+     END { exit !index(have, want) }' "$root/sim/cluster/scripts/lost-zone.txt" \
     "$root/docs/reference/simulator-scripts.md" || fail 'the page shows another lost-zone.txt'
 holds "$(sum lost-zone failed all 2 6 'sloppy') < 20" 'stand-ins take writes'
 holds "$(sum lost-zone handed_over all 6 16 'sloppy') > 0" 'and hand them over'

@@ -47,7 +47,7 @@ stop 1
 
 # --dev with the variables of the container image. A published port arrives at the container's
 # interface, and the clients cannot reach the address that the node advertises.
-mapfile -t image < <(sed -n 's/^ENV //p' "$root/client/package/container/Containerfile")
+mapfile -t image < <(sed -n 's/^ENV //p' "$root/deploy/container/Containerfile")
 env "${image[@]}" QUORATE_NODE_DEV=yes "$QUORATE_BIN/quorate-node" --data n3 --port-file ports3 \
     --advertise 10.77.9.9 >/dev/null 2>n3.log &
 supervisors[3]=$!

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whole rings in virtual time: what SWIM promises, under delay and loss.
 #include "gossip/machine.h"
-#include "sim/swarm/swarm.h"
+#include "sim/cluster/swarm/swarm.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "gossip/machine.h"
 #include "gossip/message.h"
-#include "sim/swarm/swarm.h"
+#include "sim/cluster/swarm/swarm.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #include "base/buffer.h"
 #include "gossip/exchange.h"
 #include "gossip/machine.h"
-#include "sim/swarm/swarm.h"
+#include "sim/cluster/swarm/swarm.h"
 
 #include <malloc.h>
 #include <setjmp.h>

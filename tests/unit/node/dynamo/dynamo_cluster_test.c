@@ -4,10 +4,10 @@
 #include "node/core/shard/keeper.h"
 #include "node/data/group.h"
 #include "node/store/tree/tree_memory.h"
-#include "sim/dynamo/servers.h"
-#include "sim/world/host.h"
-#include "sim/world/inside.h"
-#include "sim/world/net.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/inside.h"
+#include "sim/cluster/world/net.h"
+#include "sim/faults/dynamo/servers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 #include "node/report/advice.h"
 #include "node/report/names.h"
 #include "node/report/top_json.h"
-#include "sim/workload/zipf.h"
+#include "sim/common/workload/zipf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

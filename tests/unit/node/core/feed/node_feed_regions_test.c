@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The change feed in two regions. Each has three nodes and two replicas, so every node needs other
 // owners for some shards.
-#include "sim/world/sim.h"
+#include "sim/cluster/world/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 // The order of a key's writes at its first owner: locks, atomic expiry, deletes that read first.
 #include "base/err.h"
 #include "node/data/typed.h"
-#include "sim/world/host.h"
+#include "sim/cluster/world/host.h"
 #include "tests/lib/typed.h"
 
 #include <setjmp.h>

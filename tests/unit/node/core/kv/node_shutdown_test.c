@@ -2,9 +2,9 @@
 // Graceful restarts of simulated nodes, while clients keep other nodes busy.
 #include "base/err.h"
 #include "node/data/group.h"
-#include "sim/world/host.h"
-#include "sim/world/net.h"
-#include "sim/world/sim.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/net.h"
+#include "sim/cluster/world/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

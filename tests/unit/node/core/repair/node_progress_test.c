@@ -3,7 +3,7 @@
 #include "base/err.h"
 #include "node/data/status.h"
 #include "node/report/cluster.h"
-#include "sim/check/thin.h"
+#include "sim/faults/check/thin.h"
 #include "tests/lib/level.h"
 #include "tests/lib/query.h"
 

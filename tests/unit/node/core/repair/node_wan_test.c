@@ -3,8 +3,8 @@
 // A region catches up after a WAN partition: how many bytes cross, and how fast. Six simulated
 // nodes hold three replicas in eu and three in us, 40 ms apart.
 
-#include "sim/world/host.h"
-#include "sim/world/net.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/net.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/core/shard/copies.h"
-#include "sim/world/host.h"
-#include "sim/world/sim.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+// Rows for programs, and a table of some twenty lines for people.
+#include "sim/cluster/experiment/timeline.h"
+
+#include "base/json.h"
+#include "base/text.h"
+#include "sim/common/output/show.h"
+
+#include <inttypes.h>
+
+enum { DIGITS = 9, LINES_MAX = 25, BESIDE = 2 };
+
+static const double none = __builtin_nan("");
+
+// ---- curves -------------------------------------------------------------------------------------
+
+static double sum_of(const struct series *series, uint32_t node, struct span span,
+                     enum series_column column)
+{
+    double sum = 0;
+
+    for (uint32_t i = span.from; i < span.to; i++)
+        sum += series_row(series, i, node)->values[column];
+    return sum;
+}
+
+static double most_of(const struct series *series, uint32_t node, struct span span,
+                      enum series_column column)
+{
+    double most = none;
+
+    for (uint32_t i = span.from; i < span.to; i++) {
+        double value = series_row(series, i, node)->values[column];
+
+        if (value == value && !(value <= most))
+            most = value;
+    }
+    return most;
+}
+
+static double share(double part, double whole)
+{
+    return whole > 0 ? part / whole : none;
+}
+
+double series_curve(const struct series *series, uint32_t node, struct span span, enum curve curve)
+{
+    double reads = sum_of(series, node, span, SERIES_reads);
+    double good = reads + sum_of(series, node, span, SERIES_writes);
+    double seconds = (double)(span.to - span.from) * (double)series->every_us / 1e6;
+
+    switch (curve) {
+    case CURVE_ANSWERED:
+        return share(good, good + sum_of(series, node, span, SERIES_failed));
+    case CURVE_READ:
+        return most_of(series, node, span, SERIES_read_p99);
+    case CURVE_WRITE:
+        return most_of(series, node, span, SERIES_write_p99);
+    case CURVE_STALE:
+        return share(sum_of(series, node, span, SERIES_stale), reads);
+    case CURVE_SIBLINGS:
+        return share(sum_of(series, node, span, SERIES_siblings), reads);
+    case CURVE_REPAIR:
+        return (sum_of(series, node, span, SERIES_handed_over) +
+                sum_of(series, node, span, SERIES_repaired)) /
+               seconds;
+    case CURVE_MOVING:
+        return most_of(series, node, span, SERIES_moving);
+    }
+    return none;
+}
+
+// ---- rows ---------------------------------------------------------------------------------------
+
+static const char *node_name(struct arena *arena, uint32_t node)
+{
+    return node == SERIES_ALL ? "all" : arena_text(arena, "n%" PRIu32, node + 1);
+}
+
+static const char *zone_name(const struct timeline *timeline, uint32_t node)
+{
+    int zone = node == SERIES_ALL ? -1 : script_zone(&timeline->script, node);
+
+    return zone < 0 ? "" : timeline->script.zones[zone].name;
+}
+
+// Calls for each row of each variant, in the order of time.
+typedef void row_writer(const struct timeline *timeline, const struct variant *variant,
+                        uint32_t interval, const struct series_row *row, struct buffer *out);
+
+static void rows_write(const struct timeline *timeline, row_writer *write, struct buffer *out)
+{
+    for (unsigned i = 0; i < timeline->count; i++) {
+        const struct variant *variant = &timeline->variants[i];
+        size_t width = variant->series.nodes + 1;
+
+        for (size_t at = 0; at < variant->series.intervals * width; at++)
+            write(timeline, variant, (uint32_t)(at / width), &variant->series.rows[at], out);
+    }
+}
+
+static void csv_row(const struct timeline *timeline, const struct variant *variant,
+                    uint32_t interval, const struct series_row *row, struct buffer *out)
+{
+    struct arena arena = {0};
+
+    buffer_add_format(out, "%s,", variant->name);
+    number_write(out, (double)(interval * variant->series.every_us) / 1e6, DIGITS);
+    buffer_add_format(out, ",%s,%s", node_name(&arena, row->node), zone_name(timeline, row->node));
+    for (unsigned i = 0; i < SERIES_COLUMNS; i++) {
+        buffer_add_u8(out, ',');
+        if (row->values[i] == row->values[i])
+            number_write(out, row->values[i], DIGITS);
+    }
+    buffer_add_u8(out, '\n');
+    arena_done(&arena);
+}
+
+void timeline_csv(const struct timeline *timeline, struct buffer *out)
+{
+    buffer_add_format(out, "variant,at,node,zone");
+    for (unsigned i = 0; i < SERIES_COLUMNS; i++)
+        buffer_add_format(out, ",%s", series_names[i]);
+    buffer_add_u8(out, '\n');
+    rows_write(timeline, csv_row, out);
+}
+
+static void json_row(const struct timeline *timeline, const struct variant *variant,
+                     uint32_t interval, const struct series_row *row, struct buffer *out)
+{
+    struct arena arena = {0};
+
+    json_open_line(out);
+    show_json_text(out, "variant", variant->name);
+    show_json_number(out, "at", (double)(interval * variant->series.every_us) / 1e6);
+    show_json_text(out, "node", node_name(&arena, row->node));
+    show_json_text(out, "zone", zone_name(timeline, row->node));
+    for (unsigned i = 0; i < SERIES_COLUMNS; i++)
+        show_json_number(out, series_names[i], row->values[i]);
+    json_close(out, '}');
+    arena_done(&arena);
+}
+
+void timeline_json(const struct timeline *timeline, struct buffer *out)
+{
+    const struct options *options = &timeline->variants[0].options.shared;
+
+    show_json_begin(out, (const char *)options->command.data, options->seed, "rows");
+    rows_write(timeline, json_row, out);
+    buffer_add_format(out, "\n]}\n");
+}
+
+// ---- the answer ---------------------------------------------------------------------------------
+
+static const struct {
+    enum curve curve;
+    const char *group, *title;
+    enum answer_style style;
+} totals[] = {{CURVE_ANSWERED, "", "answered", ANSWER_PERCENT},
+              {CURVE_STALE, "", "stale reads", ANSWER_PERCENT},
+              {CURVE_SIBLINGS, "", "reads with siblings", ANSWER_PERCENT},
+              {CURVE_READ, "worst p99, ms", "reads", ANSWER_NUMBER},
+              {CURVE_WRITE, "worst p99, ms", "writes", ANSWER_NUMBER}};
+
+static double total_of(const struct variant *variant, enum curve curve)
+{
+    return series_curve(&variant->series, SERIES_ALL, (struct span){0, variant->series.intervals},
+                        curve);
+}
+
+// "12% of the reads are stale", with the variant that does worst if there are several.
+static const char *worst_told(const struct timeline *timeline, enum curve curve, const char *what,
+                              struct arena *arena)
+{
+    const struct variant *worst = NULL;
+    double most = 0;
+
+    for (const struct variant *one = timeline->variants; one < timeline->variants + timeline->count;
+         one++) {
+        double value = curve == CURVE_ANSWERED ? 1 - total_of(one, curve) : total_of(one, curve);
+
+        worst = value > most ? one : worst;
+        most = value > most ? value : most;
+    }
+    if (!worst)
+        return arena_text(arena, "none of the %s", what);
+    if (timeline->count == 1)
+        return arena_text(arena, "%s of the %s", answer_number(arena, most, ANSWER_PERCENT), what);
+    return arena_text(arena, "up to %s of the %s (with %s)",
+                      answer_number(arena, most, ANSWER_PERCENT), what, worst->name);
+}
+
+struct answer timeline_answer(const struct timeline *timeline, struct arena *arena)
+{
+    const struct variant *first = &timeline->variants[0];
+    struct answer answer = {
+        "What clients observe over the whole run", {.arena = arena}, "", "", ""};
+
+    sheet_column(&answer.sheet, &(struct sheet_column){"", "", SHEET_TEXTS, 0, 20});
+    for (size_t i = 0; i < sizeof totals / sizeof *totals; i++)
+        sheet_column(&answer.sheet,
+                     &(struct sheet_column){totals[i].group, totals[i].title, SHEET_NUMBERS, 0, 0});
+    for (unsigned i = 0; i < timeline->count; i++) {
+        struct sheet_cell *cells = sheet_line(&answer.sheet);
+
+        cells[0].text = timeline->variants[i].name;
+        for (size_t k = 0; k < sizeof totals / sizeof *totals; k++)
+            cells[1 + k].text = answer_number(
+                arena, total_of(&timeline->variants[i], totals[k].curve), totals[k].style);
+    }
+    answer.sentence =
+        arena_text(arena, "Over the whole run, %s, %s, and %s.",
+                   worst_told(timeline, CURVE_ANSWERED, "requests fail", arena),
+                   worst_told(timeline, CURVE_STALE, "reads are stale", arena),
+                   worst_told(timeline, CURVE_SIBLINGS, "reads return siblings", arena));
+    answer.setup = arena_text(
+        arena, "Setup: %s, %" PRIu32 " nodes, seed %" PRIu64 "; a p99 covers %" PRIu64 " ms.",
+        show_line(arena, timeline->script.path), first->series.nodes, first->options.shared.seed,
+        first->options.every_ms);
+    return answer;
+}
+
+// ---- the table ----------------------------------------------------------------------------------
+
+static const char *percent(struct arena *arena, double value)
+{
+    if (!(value == value))
+        return "-";
+    if (value > 0 && value < 0.001)
+        return "<0.1%";
+    return arena_text(arena, "%.*f%%", value < 1 && value > 0 ? 1 : 0,
+                      value < 1 && value > 0.999 ? 99.9 : value * 100);
+}
+
+static const char *number(struct arena *arena, double value)
+{
+    return value == value ? show_digits(arena, value, 3) : "-";
+}
+
+static void cells_add(const struct series *series, struct span span, struct arena *arena,
+                      struct buffer *out)
+{
+    double curves[CURVE_REPAIR + 1];
+
+    for (unsigned i = 0; i <= CURVE_REPAIR; i++)
+        curves[i] = series_curve(series, SERIES_ALL, span, i);
+    buffer_add_format(out, "  %8s %6s %6s %5s %8s %6s", percent(arena, curves[CURVE_ANSWERED]),
+                      number(arena, curves[CURVE_READ]), number(arena, curves[CURVE_WRITE]),
+                      percent(arena, curves[CURVE_STALE]), percent(arena, curves[CURVE_SIBLINGS]),
+                      number(arena, curves[CURVE_REPAIR]));
+}
+
+static void heads_add(const struct timeline *timeline, unsigned from, unsigned to,
+                      struct buffer *out)
+{
+    if (timeline->count > 1) {
+        buffer_add_format(out, "%7s", "");
+        for (unsigned i = from; i < to; i++)
+            buffer_add_format(out, "  %-44.44s", timeline->variants[i].name);
+        while (out->data[out->size - 1] == ' ')
+            out->size -= 1;
+        buffer_add_u8(out, '\n');
+    }
+    buffer_add_format(out, "%7s", "s");
+    for (unsigned i = from; i < to; i++)
+        buffer_add_format(out, "  %8s %6s %6s %5s %8s %6s", "answered", "read", "write", "stale",
+                          "siblings", "repair");
+    buffer_add_u8(out, '\n');
+}
+
+// What begins from one time up to another, a line each.
+static void acts_add(const struct script *script, uint64_t from_us, uint64_t to_us,
+                     struct buffer *out)
+{
+    for (unsigned i = 0; i < script->act_count; i++) {
+        const struct act *act = &script->acts[i];
+
+        if (act->at_us >= from_us && act->at_us < to_us)
+            buffer_add_format(out, "%7.4g  -- %s\n", (double)act->at_us / 1e6, act->text);
+    }
+}
+
+// How many intervals share a line: 1, 2, 5, 10, ..
+static uint32_t step_of(const struct series *series)
+{
+    uint32_t step = 1;
+
+    for (unsigned i = 0; series->intervals > (uint64_t)LINES_MAX * step; i++)
+        step = i % 3 == 1 ? step / 2 * 5 : step * 2;
+    return step;
+}
+
+static void columns_add(const struct timeline *timeline, unsigned from, struct arena *arena,
+                        struct buffer *out)
+{
+    const struct series *series = &timeline->variants[0].series;
+    uint32_t step = step_of(series);
+    unsigned to = from + BESIDE < timeline->count ? from + BESIDE : timeline->count;
+
+    heads_add(timeline, from, to, out);
+    for (uint32_t at = 0; at < series->intervals; at += step) {
+        struct span span = {at, at + step < series->intervals ? at + step : series->intervals};
+        uint64_t from_us = at * series->every_us;
+
+        acts_add(&timeline->script, from_us, from_us + 1, out);
+        buffer_add_format(out, "%7.4g", (double)from_us / 1e6);
+        for (unsigned i = from; i < to; i++)
+            cells_add(&timeline->variants[i].series, span, arena, out);
+        buffer_add_u8(out, '\n');
+        acts_add(&timeline->script, from_us + 1, span.to * series->every_us, out);
+    }
+}
+
+void timeline_table(const struct timeline *timeline, struct buffer *out)
+{
+    const struct variant *first = &timeline->variants[0];
+    struct arena arena = {0};
+    struct answer answer = timeline_answer(timeline, &arena);
+
+    answer_write(&answer,
+                 &(struct table_setup){.columns = 100, .color = first->options.shared.color}, out);
+    buffer_add_format(out,
+                      "\nOver time (read and write: worst p99 in ms; stale and siblings: share "
+                      "of reads; repair: keys/s):\n");
+    for (unsigned from = 0; from < timeline->count; from += BESIDE) {
+        if (from > 0)
+            buffer_add_u8(out, '\n');
+        columns_add(timeline, from, &arena, out);
+    }
+    arena_done(&arena);
+}

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+// The answer to each question. Load always counts all replicas, because a node serves them all.
+#include "sim/common/output/comparison.h"
+#include "sim/common/output/idle.h"
+#include "sim/common/output/quorums.h"
+#include "sim/common/output/show.h"
+
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
+
+static void balance(const struct view *view, struct answer *answer)
+{
+    bool has_load = view_has(view, &(struct spot){.subject = "load", .metric = "peak/average"});
+    const struct measure peak = {
+        "",
+        "busiest node",
+        {.subject = has_load ? "load" : "keys", .copies = "all", .metric = "peak/average"},
+        ANSWER_RATIO,
+        0};
+    const struct verdict_words words = {"the load of the busiest node", " times the average",
+                                        "is more even than", "is the most even"};
+    struct comparison comparison = comparison_of(view, false);
+
+    answer->heading =
+        "Load of the busiest node over the average, counting all replicas (1 is perfectly even)";
+    comparison_table(&comparison, &peak, 1, &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, &peak, &words);
+}
+
+static const char *event_name(struct arena *arena, const char *event)
+{
+    static const char *const verbs[][2] = {
+        {"add", "adding"}, {"remove", "removing"}, {"fail", "losing"}};
+    size_t size = strcspn(event, ":");
+    const char *number = event[size] ? event + size + 1 : NULL;
+
+    for (size_t i = 0; i < COUNT(verbs); i++) {
+        if (slice_is(slice_of(event, size), verbs[i][0]))
+            return number ? arena_text(arena, "%s %s node%s", verbs[i][1], number,
+                                       strcmp(number, "1") == 0 ? "" : "s")
+                          : arena_text(arena, "%s a node", verbs[i][1]);
+    }
+    if (strcmp(event, "double") == 0)
+        return "doubling shards or tokens";
+    if (strncmp(event, "to:", 3) == 0)
+        return arena_text(arena, "going to %s nodes", number);
+    return show_line(arena, event);
+}
+
+static void movement(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "moved", {.subject = "keys", .copies = "all", .metric = "moved"}, ANSWER_PERCENT, 0},
+        {"",
+         "minimum",
+         {.subject = "keys", .copies = "all", .metric = "minimum"},
+         ANSWER_PERCENT,
+         1}};
+    static const struct verdict_words words = {"the share that moves", "", "moves less data than",
+                                               "moves the least data"};
+    const char **events;
+    size_t count = view_values(view, &measures[0].spot, LABEL_EVENT, &events);
+    struct spot *spots = arena_new(view->arena, count * sizeof *spots);
+    struct comparison comparison;
+    struct view relevant;
+
+    for (size_t i = 0; i < count; i++) {
+        spots[i] = measures[0].spot;
+        spots[i].event = events[i];
+    }
+    relevant = view_without_idle(view, spots, count);
+    comparison = comparison_by(&relevant, &measures[0].spot, LABEL_EVENT, event_name);
+    answer->heading = "Share of all replicas that move, and the minimum for an even spread";
+    comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &words);
+    for (size_t i = 0; i < comparison.count; i++) {
+        if (!(entrant_mean(&comparison.entrants[i], measures) >= 0))
+            answer->notes = "A dash marks an event that the scheme does not support.";
+    }
+}
+
+static void growth(const struct view *view, struct answer *answer)
+{
+    static const struct verdict_words words = {"the data moved", " of what is stored",
+                                               "moves less data than", "moves the least data"};
+    const struct spot peak = {.subject = "load", .metric = "peak/average"};
+    const char **steps;
+    size_t count = view_values(view, &peak, LABEL_AT, &steps);
+    struct measure measures[] = {{"",
+                                  "moved",
+                                  {.event = "all steps", .subject = "keys", .metric = "moved"},
+                                  ANSWER_PERCENT,
+                                  0},
+                                 {"", "peak", peak, ANSWER_RATIO, 1}};
+    struct comparison comparison = comparison_of(view, false);
+
+    measures[1].spot.at = count ? steps[count - 1] : NULL;
+    answer->heading =
+        "Data moved over all steps, and the busiest node's final load over the average";
+    comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &words);
+}
+
+static const char *load_name(struct arena *arena, const char *at)
+{
+    double load = 0;
+
+    (void)view_read(at, &load);
+    return arena_text(arena, "%s%% of capacity", number_text(arena, 100 * load, 6));
+}
+
+static void latency(const struct view *view, struct answer *answer)
+{
+    static const struct verdict_words words = {"the p99", " ms", "has a lower p99 than",
+                                               "has the lowest p99"};
+    struct measure tail = {"", "p99, ms", {.subject = "reads", .metric = "p99"}, ANSWER_NUMBER, 0};
+    struct comparison comparison;
+
+    if (!(view_mean(view->cases, &tail.spot) >= 0))
+        tail.spot.subject = "writes";
+    comparison = comparison_by(view, &tail.spot, LABEL_AT, load_name);
+    answer->heading = arena_text(
+        view->arena, "Milliseconds within which 99%% of the %s finish (p99)", tail.spot.subject);
+    comparison_table(&comparison, &tail, 1, &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, &tail, &words);
+    for (size_t i = 0; i < comparison.count; i++) {
+        if (entrant_mean(&comparison.entrants[i], &(struct measure){.spot.metric = "busiest"}) >= 1)
+            answer->notes = "At the highest loads a node is saturated. Its queue then keeps "
+                            "growing, so those figures depend on --requests.";
+    }
+}
+
+static const char *rate_name(struct arena *arena, const char *at)
+{
+    return arena_text(arena, "%s change%s per interval", at, strcmp(at, "1") == 0 ? "" : "s");
+}
+
+static void drift(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "mean", {.subject = "load", .metric = "peak/average"}, ANSWER_RATIO, 0},
+        {"", "worst", {.metric = "worst"}, ANSWER_RATIO, 2},
+        {"", "moved", {.metric = "moved"}, ANSWER_PERCENT, 1}};
+    static const struct verdict_words words = {"the mean load of the busiest node",
+                                               " times the average", "is more even than",
+                                               "is the most even"};
+    struct comparison comparison = comparison_by(view, &measures[0].spot, LABEL_AT, rate_name);
+
+    answer->heading =
+        "Load of the busiest node over the average, and replicas moved per change of the hot keys";
+    comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &words);
+    answer->notes = "A timer balances once per interval, and the moves take half an interval. The "
+                    "mean and the worst are over time. The load does not include copying.";
+}
+
+static void cost(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "metadata", {.metric = "metadata"}, ANSWER_BYTES, 0},
+        {"", "lookup", {.metric = "look-up"}, ANSWER_NS, 1},
+        {"", "rebuild", {.metric = "rebuild"}, ANSWER_NS, 2}};
+    static const struct verdict_words words = {"the metadata", "", "needs less metadata than",
+                                               "needs the least metadata"};
+    struct comparison comparison = comparison_of(view, false);
+
+    answer->heading = "Size of the map, and the time to look up a key and to rebuild the map";
+    comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &words);
+}
+
+static void cluster(const struct view *view, struct answer *answer)
+{
+    static const struct measure succeed[] = {
+        {"succeed", "reads", {.subject = "reads", .metric = "available"}, ANSWER_PERCENT, 1},
+        {"succeed", "writes", {.subject = "writes", .metric = "available"}, ANSWER_PERCENT, 1}};
+    static const struct verdict_words words[] = {
+        {"the p99 of reads", " ms", "has a lower read p99 than", "has the lowest read p99"},
+        {"the p99 of writes", " ms", "has a lower write p99 than", "has the lowest write p99"}};
+    struct measure measures[6] = {
+        {"p99, ms", "reads", {.subject = "reads", .metric = "p99"}, ANSWER_NUMBER, 0},
+        {"p99, ms", "writes", {.subject = "writes", .metric = "p99"}, ANSWER_NUMBER, 0},
+        {"", "requests/s", {.metric = "throughput"}, ANSWER_NUMBER, 2},
+        {"", "stale", {.subject = "reads", .metric = "stale"}, ANSWER_PERCENT, 3},
+        {"", "busiest", {.subject = "messages", .metric = "peak/average"}, ANSWER_RATIO, 4}};
+    struct comparison comparison = comparison_of(view, false);
+    bool has_no_reads = !(view_mean(view->cases, &measures[0].spot) >= 0), any_failed = false;
+
+    for (size_t i = 0; i < COUNT(succeed) * view->count; i++)
+        any_failed |= view_mean(&view->cases[i / 2], &succeed[i % 2].spot) < 1;
+    if (any_failed)
+        memcpy(&measures[4], succeed, sizeof succeed);
+    answer->heading =
+        any_failed
+            ? "Latency, throughput, stale reads and successful requests"
+            : "Latency, throughput, stale reads, and the busiest node's work over the average";
+    comparison_list(&comparison, measures, 5 + any_failed, &answer->sheet);
+    answer->sentence =
+        comparison_verdict(&comparison, &measures[has_no_reads], &words[has_no_reads]);
+    if (any_failed)
+        answer->notes = "Some requests failed. Latencies count only those that succeeded.";
+}
+
+static const char *sentence_finish(struct arena *arena, const char *text)
+{
+    if (!*text)
+        return text;
+    return arena_text(arena, "%c%s.", *text >= 'a' && *text <= 'z' ? *text - 'a' + 'A' : *text,
+                      text + 1);
+}
+
+struct answer answer_of(const struct view *view)
+{
+    static const struct {
+        const char *question;
+        void (*make)(const struct view *view, struct answer *answer);
+    } questions[] = {{"balance", balance},          {"movement", movement}, {"growth", growth},
+                     {"latency", latency},          {"cost", cost},         {"cluster", cluster},
+                     {"staleness", quorums_answer}, {"drift", drift}};
+    struct answer answer = {"", {.arena = view->arena}, "", "", ""};
+    const char *caption = view_caption(view);
+
+    for (size_t i = 0; i < COUNT(questions); i++) {
+        bool is_sweep = questions[i].make == cluster && quorums_vary(view);
+
+        if (strcmp(view->question, questions[i].question) == 0)
+            (is_sweep ? quorums_answer : questions[i].make)(view, &answer);
+    }
+    answer.setup = *caption ? arena_text(view->arena, "Setup: %s.", caption) : "";
+    answer.sentence = sentence_finish(view->arena, answer.sentence);
+    return answer;
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/faults/redis/exposure.h"
+
+#include "base/err.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/shard/first.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/net.h"
+
+enum {
+    SLOW_US = 200000,    // two such requests can outlast an idle lock
+    RECENT_US = 2000000, // a broken link releases locks, and loses writes in flight
+    CLOCK_ERROR_MS = 100
+};
+
+static bool is_off(const struct sim *sim, uint64_t wall_ms)
+{
+    return wall_ms + CLOCK_ERROR_MS < sim_wall_ms(sim) ||
+           wall_ms > sim_wall_ms(sim) + CLOCK_ERROR_MS;
+}
+
+// Whether the node can use all owners of the shard, and could for a while.
+static bool sees_owners(const struct node *node, uint32_t shard)
+{
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners);
+
+    for (uint32_t rank = 0; rank < count; rank++) {
+        const struct peer *peer = peer_find(node, owners[rank]);
+
+        if (!first_owner(node, shard, 1u << rank) ||
+            (peer && peer->changed_us + RECENT_US > node->now_us))
+            return false;
+    }
+    return node_has_key_locks(node);
+}
+
+// The incidents that the request's node and the owners of its key show now.
+static unsigned incidents_seen(const struct sim *sim, const struct exposed_request *request)
+{
+    unsigned kinds = 0;
+
+    for (uint32_t i = 0; i < sim_nodes(sim); i++) {
+        const struct node *node = host_node(sim, i);
+        const struct topology *topology = node ? node_topology(node) : NULL;
+        uint32_t shard = topology ? (uint32_t)(request->hash % topology->shards) : 0;
+
+        if (!topology || (i != request->node &&
+                          topology_rank(topology, shard,
+                                        topology_member(topology, host_member(sim, i)->id)) < 0))
+            continue;
+        if (!sees_owners(node, shard) || net_has_reordered(sim, i, request->began_us))
+            kinds |= INCIDENT_DISTURBED;
+        if (is_off(sim, host_wall_ms(sim, i)))
+            kinds |= INCIDENT_CLOCK_USED;
+        if (host_time_is_unsure(sim, i))
+            kinds |= INCIDENT_TIME_UNSURE;
+    }
+    return kinds;
+}
+
+static void exposure_note(const struct frontend *frontend, const struct exposed_request *request,
+                          unsigned kinds)
+{
+    const struct sim *sim = frontend->setup.sim;
+    struct incidents *incidents =
+        frontend->setup.verdict ? frontend->setup.verdict->incidents : NULL;
+
+    if (request->is_ignored || !incidents)
+        return;
+    kinds |= incidents_seen(sim, request);
+    if (!incidents_any(incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS))
+        kinds &= ~(unsigned)INCIDENT_TIME_UNSURE;
+    if (!request->slots)
+        incidents_add_key(incidents, kinds, request->hash, sim_now_us(sim));
+    else if (kinds & INCIDENT_DISTURBED)
+        incidents_add(incidents, INCIDENT_LISTING_DISTURBED, request->slots, sim_now_us(sim));
+}
+
+struct exposed_request redis_exposure_begin(const struct frontend *frontend, uint32_t node,
+                                            const struct request *request)
+{
+    const struct topology *topology = node_topology(host_node(frontend->setup.sim, node));
+    struct exposed_request exposed = {.began_us = sim_now_us(frontend->setup.sim), .node = node};
+    uint8_t place[TREE_KEY_SIZE] = {0};
+    struct key key;
+
+    if (topology && request->method == METHOD_GROUP && !request->key.size) {
+        if (request->list.after.size == TREE_KEY_SIZE)
+            bytes_put_u64_big(place, bytes_u64_big(request->list.after.data) + 1);
+        exposed.hash = key_of_tree(place, 1).low;
+        exposed.slots = slots_of_shard(exposed.hash, topology->shards);
+    } else if (topology && !key_make(topology->seed, 1, request->bucket, request->key, &key)) {
+        exposed.hash = key.low;
+    } else {
+        exposed.is_ignored = true;
+    }
+    exposure_note(frontend, &exposed, 0);
+    return exposed;
+}
+
+void redis_exposure_end(const struct frontend *frontend, const struct exposed_request *request,
+                        int err)
+{
+    bool has_failed = err && err != ERR_KIND && err != ERR_PRECONDITION && err != ERR_INVALID;
+    bool is_slow = sim_now_us(frontend->setup.sim) - request->began_us > SLOW_US;
+
+    exposure_note(frontend, request, has_failed || is_slow ? INCIDENT_DISTURBED : 0);
+}

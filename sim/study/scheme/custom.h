@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// A placement that the user gives as tables of owners, one table for each size of the cluster:
+//
+//     nodes 4          # optional for a single table
+//     n1 n2            # a line is a shard: its owners, in order of preference
+//     n3 n4 size=2     # twice as much of the hash space
+#ifndef SIM_STUDY_SCHEME_CUSTOM_H
+#define SIM_STUDY_SCHEME_CUSTOM_H
+
+#include "sim/study/scheme/scheme.h"
+
+struct owner_table {
+    uint32_t nodes;
+    struct buffer owners; // uint16_t, `replicas` for each shard
+    struct buffer sizes;  // a double for each shard
+};
+
+struct owner_tables {
+    struct owner_table *list;
+    uint32_t count;
+    uint32_t replicas;
+};
+
+// Reads scheme_setup.tables. It is not in scheme_kinds, because it needs a file.
+extern const struct scheme_kind scheme_custom;
+
+// `out` must be zeroed, and must be released even after a failure. ERR_INVALID: `why` names the
+// line and the cause.
+int owner_tables_read(struct slice text, struct owner_tables *out, struct buffer *why);
+void owner_tables_done(struct owner_tables *tables);
+
+#endif
