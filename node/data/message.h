@@ -545,7 +545,8 @@ enum {
     FEATURE_DRAIN = 8192,        // takes part in graceful shutdowns (core/kv/shutdown.c)
     FEATURE_0_4 = FEATURE_DRAIN, // runs release 0.4 or later
     FEATURE_0_5 = 16384,         // runs release 0.5 or later
-    FEATURES_ALL = 32767
+    FEATURE_0_6 = 32768,         // runs release 0.6 or later
+    FEATURES_ALL = 65535
 };
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that

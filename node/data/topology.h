@@ -76,7 +76,7 @@ struct pin {
     uint64_t from, to; // member ids
 };
 
-enum { FINALIZED_0_4 = 4, FINALIZED_RELEASE = 5, FIRST_PERCENT_MAX = 1000 };
+enum { FINALIZED_0_4 = 4, FINALIZED_0_5 = 5, FINALIZED_RELEASE = 6, FIRST_PERCENT_MAX = 1000 };
 
 struct topology {
     uint64_t epoch;         // from 1; 0: none
@@ -99,7 +99,7 @@ struct topology {
     uint32_t era;            // of the dots that are made now (era.h)
     uint32_t fold;           // the eras before this one are folded: `era`, or the one before
     struct regions regions;
-    // N once no member can return to a release before 0.N: FINALIZED_0_4 or FINALIZED_RELEASE.
+    // N once no member can return to a release before 0.N: FINALIZED_0_4 to FINALIZED_RELEASE.
     // Until then it is 0, as are all fields below.
     uint32_t finalized;
     struct pin *pins; // ascending by shard

@@ -401,7 +401,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     security_text(cli, report);
     if (report->topology->epoch && report->topology->finalized < FINALIZED_RELEASE)
         output_labelled(output, "upgrade",
-                        "not finalized: once all members are to stay on 0.5, run quorate cluster "
+                        "not finalized: once all members are to stay on 0.6, run quorate cluster "
                         "finalize");
     if (report->topology->epoch)
         moves_text(cli, survey);

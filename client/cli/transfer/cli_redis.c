@@ -525,7 +525,7 @@ void redis_source_check_target(struct source *source, struct quorate_client *cli
 {
     source->redis->skips_sorted_sets = quorate_topology(client, NULL) == 0 &&
                                        client_topology(client) &&
-                                       client_topology(client)->finalized < FINALIZED_RELEASE;
+                                       client_topology(client)->finalized < FINALIZED_0_5;
 }
 
 void redis_source_close(struct source *source)

@@ -386,7 +386,7 @@ static void plan_commit(struct node *node, const struct origin *origin,
         return;
     }
     // The stored steps of the last plan would count as staged again under another id.
-    if (!slice_is(steps, STEP_FINALIZE) && !slice_is(steps, STEP_FINALIZE_0_4))
+    if (!step_finalizes_for(steps))
         planned.next->plan = id;
     record_commit(node, origin, request, planned.next);
 }

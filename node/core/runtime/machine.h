@@ -38,7 +38,8 @@ enum release {
     RELEASE_0_3,
     RELEASE_0_4,
     RELEASE_0_5,
-    RELEASE_OWN = RELEASE_0_5
+    RELEASE_0_6,
+    RELEASE_OWN = RELEASE_0_6
 };
 
 // Whether a peer coordinates forwarded requests (kv/shutdown.c).

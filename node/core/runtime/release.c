@@ -78,7 +78,9 @@ void release_update(struct node *node, uint64_t reported)
 
 void release_linked(struct node *node, struct peer *peer)
 {
-    if (peer->features & FEATURE_0_5)
+    if (peer->features & FEATURE_0_6)
+        peer->release = RELEASE_0_6;
+    else if (peer->features & FEATURE_0_5)
         peer->release = RELEASE_0_5;
     else if (peer->features & FEATURE_0_4)
         peer->release = RELEASE_0_4;
@@ -108,7 +110,7 @@ const struct member *member_before(const struct node *node, enum release release
 const struct member *member_against_finalize(const struct node *node, const struct topology *next,
                                              uint32_t release)
 {
-    uint32_t feature = release == FINALIZED_0_4 ? FEATURE_0_4 : FEATURE_0_5;
+    uint32_t feature = release == FINALIZED_0_4 ? FEATURE_0_4 : release == FINALIZED_0_5 ? FEATURE_0_5 : FEATURE_0_6;
 
     for (uint32_t i = 0; i < next->member_count; i++) {
         const struct member *member = &next->members[i];

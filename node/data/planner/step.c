@@ -389,12 +389,21 @@ static int step_fold(struct applying *applying, const struct words *words)
                         "the cluster has reached the maximum number of clock compactions");
 }
 
+uint32_t step_finalizes_for(struct slice step)
+{
+    if (slice_is(step, STEP_FINALIZE_0_4))
+        return FINALIZED_0_4;
+    if (slice_is(step, STEP_FINALIZE_0_5))
+        return FINALIZED_0_5;
+    return slice_is(step, STEP_FINALIZE) ? FINALIZED_RELEASE : 0;
+}
+
 static int step_finalize(struct applying *applying, const struct words *words)
 {
-    if (strcmp(words->at[0], STEP_FINALIZE) == 0)
-        applying->next->finalized = FINALIZED_RELEASE;
-    else if (!applying->next->finalized)
-        applying->next->finalized = FINALIZED_0_4;
+    uint32_t release = step_finalizes_for(slice_of_text(words->at[0]));
+
+    if (release > applying->next->finalized)
+        applying->next->finalized = release;
     return 0;
 }
 
@@ -591,6 +600,7 @@ static const struct {
      false, false},
     {"unpin", 2, 2, step_unpin, "unpin SHARD, or unpin all", true, false},
     {STEP_FINALIZE_0_4, 1, 1, step_finalize, STEP_FINALIZE_0_4, false, false},
+    {STEP_FINALIZE_0_5, 1, 1, step_finalize, STEP_FINALIZE_0_5, false, false},
     {STEP_FINALIZE, 1, 1, step_finalize, STEP_FINALIZE, false, false},
 };
 

@@ -400,7 +400,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.finalizes = sim->settings.finalizes;
     // A sole member has no link that would keep it from finalizing for a release that it lacks.
-    settings.features &= net_features(sim, host->index) | ~(uint32_t)(FEATURE_0_4 | FEATURE_0_5);
+    settings.features &= net_features(sim, host->index) | ~(uint32_t)(FEATURE_0_4 | FEATURE_0_5 | FEATURE_0_6);
     settings.probes_disk = sim->settings.probes_disks;
     settings.fold_lives = sim->settings.fold_lives;
     settings.feeds = sim->settings.feed_bytes > 0;
