@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What clients do: kinds of operations in their shares, on keys that sim/common/workload draws. Pure.
+// What clients do: kinds of operations in their shares, on keys that sim/common/workload draws.
+// Pure.
 #ifndef CLIENT_BENCH_MIX_H
 #define CLIENT_BENCH_MIX_H
 

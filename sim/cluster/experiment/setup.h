@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `quorate-sim cluster` sets beside placement, workload and quorums (sim/study/question/trial.h).
+// What `quorate-sim cluster` sets beside placement, workload and quorums
+// (sim/study/question/trial.h).
 #ifndef SIM_CLUSTER_EXPERIMENT_SETUP_H
 #define SIM_CLUSTER_EXPERIMENT_SETUP_H
 

@@ -19,8 +19,8 @@
 
 // The tables behind number_log, number_pow and number_exp.
 //
-// Computed with 300 bits and rounded to nearest; tests/unit/sim/common/number/sim_number_test.c holds the
-// functions that rest on them against libm.
+// Computed with 300 bits and rounded to nearest; tests/unit/sim/common/number/sim_number_test.c
+// holds the functions that rest on them against libm.
 
 enum { NUMBER_STEPS = 128 };
 

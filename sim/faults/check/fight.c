@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Clients that fight: they write with conditions only, and read the latest. What they have of their
-// own keys is judged as a register (sim/faults/checker/winner.c); now and then they ask for the keys of
-// the others, too.
+// own keys is judged as a register (sim/faults/checker/winner.c); now and then they ask for the
+// keys of the others, too.
 #include "sim/faults/check/users.h"
 
 enum { READS = 35, PLAIN_READS = 5, DELETES = 30, ELSEWHERE = 15 }; // percent

@@ -67,7 +67,8 @@ int story_main(int argc, char **argv)
     int code = 0;
 
     if (!count) {
-        buffer_add_format(&why, "name a scenario file, such as sim/scenario/lessons/3-siblings.txt");
+        buffer_add_format(&why,
+                          "name a scenario file, such as sim/scenario/lessons/3-siblings.txt");
         option_fail(PROGRAM, &why);
     }
     for (int i = 1; i <= count && !code; i++)

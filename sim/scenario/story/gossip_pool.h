@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A gossip pool for scenarios: the real gossip/ code on the network of sim/cluster/swarm, with no store.
-// The type is opaque because the headers of gossip/ and of the node define the same names.
+// A gossip pool for scenarios: the real gossip/ code on the network of sim/cluster/swarm, with no
+// store. The type is opaque because the headers of gossip/ and of the node define the same names.
 #ifndef SIM_SCENARIO_STORY_GOSSIP_POOL_H
 #define SIM_SCENARIO_STORY_GOSSIP_POOL_H
 

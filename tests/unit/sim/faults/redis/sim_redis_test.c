@@ -54,7 +54,8 @@ static void every_command_has_a_simulated_workload(void **state)
             next += 1;
     }
     if (next < command_count)
-        fail_msg("the simulator never sends %s: add it to sim/faults/redis/table.c", commands[next].name);
+        fail_msg("the simulator never sends %s: add it to sim/faults/redis/table.c",
+                 commands[next].name);
 }
 
 // ---- the checkers -------------------------------------------------------------------------------
