@@ -352,6 +352,11 @@ struct quorate_result {
     const struct quorate_access *access;   /* of quorate_access.h */
     const struct quorate_changes *changes; /* of quorate_changes.h */
     struct quorate_quota quota;            /* of `bucket` */
+
+    /* Reads: only fallback nodes answered, and they hold only what was written while the owners
+       were unreachable. The key may exist even if it was not found. With pr = 1, a get fails with
+       QUORATE_UNAVAILABLE instead. */
+    bool fallback_only;
 };
 
 /* Frees the result of a blocking call. Accepts NULL. */

@@ -96,6 +96,8 @@ struct quorate_status {
     /* Releases before 0.5 report 0. */
     uint32_t disk_stalled; /* 1 while the disk is hung or very slow */
     uint64_t disk_stalls;  /* times that it has become so since the node started */
+    /* Releases before 0.6 report 0. */
+    uint64_t fallback_reads; /* reads that no owner answered, only fallback nodes */
 };
 
 #endif

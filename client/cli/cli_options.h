@@ -37,6 +37,7 @@ struct cli {
     const char *bucket; // NULL: not given
     struct buffer context;
     bool latest;  // of gets
+    bool distinct; // of gets: siblings with equal bytes count as one value
     bool literal; // VALUE stands for itself
     // bucket set, bucket show
     bool defaults; // of the cluster, in place of a bucket

@@ -458,6 +458,7 @@ struct reply {
     uint64_t epoch;     // of the node that forwarded the request, unless that is 1; otherwise 0
     bool more;          // a listing has another page
     bool is_over_quota; // the cause of the error, for front ends; it is not sent
+    bool fallback_only; // get, group: no owner answered, so stored values may be missing
     struct slice after; // the cursor for that page
     struct kept_requester *slow_client; // an entry of the slow log, for the driver to complete
     union { // selected by method_row.result; the largest is first, so that initializers clear all
