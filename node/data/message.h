@@ -632,6 +632,7 @@ struct replica_params {
     struct slice bucket, key;
     bool guest;               // the receiver acts as a fallback node
     bool is_survey;           // read of bucket properties: any member answers with what it knows
+    bool is_clock_only;       // read: the answer has the shard clock and no versions
     uint32_t items_max;       // range
     struct slice after;       // range: a tree key, or empty
     uint64_t generation;      // of the shard, as the sender knows it; 0 is 1

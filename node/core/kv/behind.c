@@ -126,7 +126,7 @@ static void line_resume(struct node *node, const struct poll *poll, int err,
         struct parked *parked = (struct parked *)queue_first(&line->parked);
 
         queue_remove(&parked->turn);
-        if (parked->op.origin.needs_majority && !has_majority) {
+        if (parked->op.origin.removal_read && !has_majority) {
             removal_refuse(node, &parked->op);
             continue;
         }
@@ -305,7 +305,7 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     // A read that began before a delete arrived may miss what that delete must remove.
     parked = *origin;
     parked.has_read = !must_read || origin->since_us <= line->started_us;
-    parked.needs_majority = is_required && parked.has_read;
+    parked.removal_read = is_required && parked.has_read;
     park_in(node, &parked, request, &line->parked);
     if (is_first)
         get_start_internal(

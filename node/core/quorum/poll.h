@@ -46,6 +46,7 @@ struct poll {
     bool sloppy;          // others may stand in for owners
     struct range range;
     bool counts; // the records of a group (tally.c)
+    bool is_clock_only; // see struct internal_read
     bool explain;
     uint8_t first_asked; // 1 + the rank of an owner that was asked before the poll began; or 0
     uint64_t begun_us;   // when replicas were first asked, for the slow log; 0: not yet

@@ -105,12 +105,14 @@ struct origin {
     bool is_applied : 1;   // with `claim`: the local replica has applied the write
     bool is_past_gate : 1; // the request does not wait for uncached pages again (fetch/)
     bool has_read : 1;     // the record that the request changes has been read for it
-    bool needs_majority : 1; // the request fails unless a majority answers that read (kv/behind.c)
+    uint8_t removal_read : 2; // enum removal_read, while it waits for that read (kv/behind.c)
+    bool read_timed_out : 1; // too few owners have answered that read in time
     bool is_watched : 1;     // its key has an abandoned put (kv/abandoned.c)
     int8_t repair_err;       // why the local replica could not apply what was read, or 0
     uint8_t rereads;         // how often an expire has had to read again
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
     uint8_t flow, cost;    // share.c; flow 0: none
+    uint16_t client_port; // tells the connections of this node's clients apart; 0: unknown
     uint32_t delayed_us;   // how long the request waited in its flow's queue
     uint64_t claim;        // the OP_LOCK under which the request runs or waits; 0: none
     uint64_t id;           // ticket, or the peer's op
