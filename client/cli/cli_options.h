@@ -36,9 +36,9 @@ struct cli {
     struct quorate_put_options put;
     const char *bucket; // NULL: not given
     struct buffer context;
-    bool latest;  // of gets
-    bool distinct; // of gets: siblings with equal bytes count as one value
-    bool literal; // VALUE stands for itself
+    bool latest;   // of gets
+    bool collapse; // of gets: siblings count as one value if they are all equal
+    bool literal;  // VALUE stands for itself
     // bucket set, bucket show
     bool defaults; // of the cluster, in place of a bucket
     // bucket set

@@ -90,7 +90,7 @@
     X(moves_idle_ms, U64, "ms", NONE, "that a rebalancing has made no progress on this node")      \
     X(disk_waits, TOTAL, "", NONE, "requests and peer messages that waited for uncached pages")    \
     X(disk_stalled, U32, "", NODE, "1 while the disk is hung or very slow")                        \
-    X(disk_stalls, TOTAL, "", NONE, "times that the disk has become hung or very slow") \
+    X(disk_stalls, TOTAL, "", NONE, "times that the disk has become hung or very slow")            \
     X(fallback_reads, TOTAL, "", NONE, "reads that no owner answered, only fallback nodes")
 
 enum { STATUS_PING = 6 };
