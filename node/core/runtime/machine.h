@@ -83,6 +83,7 @@ struct peer {
     uint64_t avoided_us;      // until when it is passed over for having been stuck repeatedly
     uint64_t monotonic_us;    // the last reading of its monotonic clock that it has sent
     uint64_t monotonic_at_us; // when that arrived; 0: none has
+    bool has_old_reading;     // its reading of our monotonic clock predates node->resumed_us
     // The speed of the link from the peer.
     uint64_t receiving_us; // when a part of a long message last arrived; 0: never
     uint64_t window_us;    // when `window` was last confirmed
@@ -234,12 +235,14 @@ struct node {
     struct actions actions;
     uint64_t now_us;
     uint64_t started_us;
+    uint64_t resumed_us; // when time/ last saw a sign that this node had been suspended; 0: never
     uint64_t stamp; // hybrid logical clock
 
     uint64_t wall_ms;   // cluster time, set by time/ in each step
     uint64_t stamp_us;  // the same for timestamps, in microseconds
     uint64_t expiry_ms; // what expires by then has expired; 0: nothing has
     uint64_t begin_ms;  // where a new time to live begins
+    uint64_t agreed_ms; // wall_ms if it comes from the members' clocks, and otherwise 0
     bool seals;         // set by auth/: causal contexts in replies are signed
     bool draining;
     enum release release;        // the oldest that any member runs (release.c)

@@ -68,7 +68,16 @@ static inline uint64_t op_time_us(const struct op *op)
 // Whether the request's client may already have been told that its outcome is unknown.
 static inline bool lease_has_ended(const struct node *node, const struct origin *origin)
 {
-    return origin->lease_end_us && node->now_us >= origin->lease_end_us;
+    return origin->lease_end_us &&
+           (node->now_us >= origin->lease_end_us || origin->since_us < node->resumed_us);
+}
+
+// Whether the request's write may have got this deadline from a clock that a suspend had stopped.
+// It must not be acknowledged then, because it could expire early.
+static inline bool deadline_is_suspect(const struct node *node, const struct origin *origin,
+                                       uint64_t expires_ms)
+{
+    return expires_ms && origin->since_us < node->resumed_us;
 }
 
 uint64_t op_left_us(const struct node *node, const struct op *op);
