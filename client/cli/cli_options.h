@@ -26,6 +26,7 @@ struct cli {
     uint32_t timeout_ms; // 0: default
     bool tls;
     struct tls_files tls_files;
+    const char *secrets;       // directory; NULL: not given
     uint64_t pinned;           // the cluster that the command works on; 0: not known yet
     const char *user;          // NULL: nobody logs in
     const char *password_file; // NULL: not given

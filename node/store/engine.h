@@ -50,6 +50,9 @@ struct store_found {
     char error[STORE_ERROR_SIZE]; // on failure: a sentence, what failed: what to do
 };
 
+// Why no store can be opened with these sizes, or NULL.
+const char *store_settings_flaw(const struct store_settings *settings);
+
 // Opens the store over a disk and a tree, which stay the caller's and outlive the store. Waits for
 // them. On failure nothing but found->error is written. ERR_DAMAGED: something durable is missing
 // or changed; ERR_INVALID: settings that contradict each other or the disk; ERR_IO; ERR_DISK_FULL.
@@ -103,5 +106,10 @@ void store_abandon(struct store *store);
 // directory, made by a newer version); ERR_DAMAGED; ERR_IO; ERR_DISK_FULL.
 int engine_open_directory(const struct engine_place *place, const struct store_settings *settings,
                           struct store **out, struct store_found *found);
+
+// The checks of engine_open_directory that need no write, with the same errors. The log is not
+// read. ERR_LOCKED means that a process runs here and that nothing else is wrong.
+int engine_check_directory(const struct engine_place *place, const struct store_settings *settings,
+                           struct store_found *found);
 
 #endif

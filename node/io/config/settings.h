@@ -124,6 +124,8 @@ struct settings {
     bool redis_isolated_only;
     bool redis_flush;   // FLUSHALL deletes all
     bool redis_cluster; // SCAN speaks for the node's own slots
+    char *secrets;      // directory; NULL: none
+    unsigned given;     // the marks of the rows that were set explicitly
     enum tls_mode tls;
     char *tls_ca, *tls_cert, *tls_key; // files; NULL: not given
     char *tls_crl;                     // file; NULL: no certificate is revoked
@@ -191,6 +193,9 @@ const struct option_row *settings_find(const char *name);
 // Appends the value of a setting as one would type it.
 void settings_add_value(const struct settings *settings, const struct option_row *row,
                         struct buffer *out);
+
+// With `secrets`, gives each security setting that was not set explicitly its secure value.
+void settings_apply_secrets(struct settings *settings);
 
 // Fills in `digests`.
 void settings_digest(struct settings *settings);
