@@ -39,7 +39,8 @@ typedef int option_reader(const struct option_row *row, void *at, const char *te
 enum option_repeat {
     OPTION_UNDECLARED,
     OPTION_LAST, // a setting, such as a timeout: the last value wins
-    OPTION_ONCE, // selects what the command works on: a different second value is refused
+    OPTION_WARN, // selects the one thing to work on: the last value wins, with a warning
+    OPTION_ONCE, // a dropped value would omit data or do harm: a different second value is refused
     OPTION_EACH, // the reader adds each value to the earlier ones
 };
 
@@ -108,6 +109,7 @@ struct option_line {
     const char *arguments; // what it takes besides, for the usage line; NULL: nothing
     const char *text;      // what the program does, "\v", what --help says below the options
     bool shows_rare;       // in --help
+    bool is_reread;        // an earlier reading has printed the warnings
     struct option_table tables[4]; // the last stays empty
 };
 

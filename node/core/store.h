@@ -575,6 +575,9 @@ void store_compact(struct store *store);
 // How it stands with the last one, requested or automatic.
 void store_compaction(const struct store *store, struct compaction *out);
 
+// Gives the result of the last one that has ended. Returns false if it has been taken already.
+bool store_compaction_take(struct store *store, struct compaction *out);
+
 struct store_totals {
     uint64_t actor; // of this life
     uint64_t keys;
