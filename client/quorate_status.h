@@ -98,7 +98,7 @@ struct quorate_status {
     uint64_t disk_stalls;  /* times that it has become so since the node started */
     /* Releases before 0.6 report 0. */
     uint64_t fallback_reads; /* reads that no owner answered, only fallback nodes */
-    uint64_t compactions; /* of the data file, completed since the node started */
+    uint64_t compactions;    /* of the data file, completed since the node started */
     uint64_t compaction_failures;
 };
 

@@ -22,6 +22,11 @@ enum {
     SLOTS = 1 << SLOT_BITS
 };
 
+// The same limit for clients, who do not see the bytes that a record adds for its kind and score.
+#define GROUP_SIZE_TEXT                                                                            \
+    "a key may have at most 2040 bytes, or 2039 together with a field or member, or 2031 in a "    \
+    "sorted set"
+
 // What the rest of a record in "$redis." begins with. A text has no rest.
 enum group_kind { GROUP_TEXT = 0, GROUP_HASH = 'h', GROUP_SET = 's', GROUP_SORTED = 'z' };
 enum { GROUP_LIFETIME = 'e' }; // the expiry register (expiry/lifetime.h), which clients never see

@@ -648,7 +648,7 @@ struct message {
     int err;
     uint64_t op;
     uint64_t sent_ms; // the sender's cluster time; 0: not stated
-    uint64_t ballot; // a Paxos ballot, or the number of the term that the sender has promised
+    uint64_t ballot;  // a Paxos ballot, or the number of the term that the sender has promised
     // The part that the subsystems encode themselves, such as a topology or a page. A received
     // object or page is here as well as in the union.
     struct slice payload;

@@ -91,8 +91,8 @@
     X(disk_waits, TOTAL, "", NONE, "requests and peer messages that waited for uncached pages")    \
     X(disk_stalled, U32, "", NODE, "1 while the disk is hung or very slow")                        \
     X(disk_stalls, TOTAL, "", NONE, "times that the disk has become hung or very slow")            \
-    X(fallback_reads, TOTAL, "", NONE, "reads that no owner answered, only fallback nodes") \
-    X(compactions, TOTAL, "", NONE, "completed compactions of the data file") \
+    X(fallback_reads, TOTAL, "", NONE, "reads that no owner answered, only fallback nodes")        \
+    X(compactions, TOTAL, "", NONE, "completed compactions of the data file")                      \
     X(compaction_failures, TOTAL, "", NONE, "failed compactions of the data file")
 
 enum { STATUS_PING = 6 };

@@ -43,9 +43,7 @@ static bool is_denied(struct task *task, enum method method, struct slice key)
 bool task_authorize(struct task *task, struct slice key, unsigned rights, size_t name_size)
 {
     if (key.size + name_size > GROUP_SIZE_MAX) {
-        say_error(task,
-                  "ERR TOO_LARGE a key and a field may have at most %d bytes together, not %zu",
-                  GROUP_SIZE_MAX, key.size + name_size);
+        say_error(task, "ERR TOO_LARGE " GROUP_SIZE_TEXT);
         return false;
     }
     if ((rights & ACCESS_WRITE && is_denied(task, METHOD_PUT, key)) ||

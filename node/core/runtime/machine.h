@@ -107,13 +107,13 @@ struct origin {
     bool is_past_gate : 1; // the request does not wait for uncached pages again (fetch/)
     bool has_read : 1;     // the record that the request changes has been read for it
     uint8_t removal_read : 2; // enum removal_read, while it waits for that read (kv/behind.c)
-    bool read_timed_out : 1; // too few owners have answered that read in time
-    bool is_watched : 1;     // its key has an abandoned put (kv/abandoned.c)
-    int8_t repair_err;       // why the local replica could not apply what was read, or 0
-    uint8_t rereads;         // how often an expire has had to read again
+    bool read_timed_out : 1;  // too few owners have answered that read in time
+    bool is_watched : 1;      // its key has an abandoned put (kv/abandoned.c)
+    int8_t repair_err;        // why the local replica could not apply what was read, or 0
+    uint8_t rereads;          // how often an expire has had to read again
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
     uint8_t flow, cost;    // share.c; flow 0: none
-    uint16_t client_port; // tells the connections of this node's clients apart; 0: unknown
+    uint16_t client_port;  // tells the connections of this node's clients apart; 0: unknown
     uint32_t delayed_us;   // how long the request waited in its flow's queue
     uint64_t claim;        // the OP_LOCK under which the request runs or waits; 0: none
     uint64_t id;           // ticket, or the peer's op
@@ -236,7 +236,7 @@ struct node {
     uint64_t now_us;
     uint64_t started_us;
     uint64_t resumed_us; // when time/ last saw a sign that this node had been suspended; 0: never
-    uint64_t stamp; // hybrid logical clock
+    uint64_t stamp;      // hybrid logical clock
 
     uint64_t wall_ms;   // cluster time, set by time/ in each step
     uint64_t stamp_us;  // the same for timestamps, in microseconds

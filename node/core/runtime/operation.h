@@ -77,7 +77,7 @@ static inline bool lease_has_ended(const struct node *node, const struct origin 
 static inline bool deadline_is_suspect(const struct node *node, const struct origin *origin,
                                        uint64_t expires_ms)
 {
-    return expires_ms && origin->since_us < node->resumed_us;
+    return expires_ms && origin->kind != ORIGIN_NONE && origin->since_us < node->resumed_us;
 }
 
 uint64_t op_left_us(const struct node *node, const struct op *op);

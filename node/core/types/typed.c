@@ -175,9 +175,7 @@ int typed_refusal(struct node *node, const struct request *request, const char *
     if (*out_text)
         return ERR_INVALID;
     if (group_decode(request->key, &group, &rest) == 0 && group.size + rest.size > GROUP_SIZE_MAX) {
-        *out_text = arena_text(&node->arena,
-                               "a key and a field may have at most %d bytes together, not %zu",
-                               GROUP_SIZE_MAX, group.size + rest.size);
+        *out_text = GROUP_SIZE_TEXT;
         return ERR_TOO_LARGE;
     }
     if (record_is_scored(request->bucket, request->key) ||

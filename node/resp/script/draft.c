@@ -361,7 +361,7 @@ static int admit(struct draft *draft, const struct request *request, const char 
     *out_why = "the value is larger than value-max";
     if (request_write(request)->value.size > draft->all.value_max)
         return ERR_TOO_LARGE;
-    *out_why = "a key and a field may have at most 2040 bytes together";
+    *out_why = GROUP_SIZE_TEXT;
     if (group_decode(request->key, &group, &rest) == 0 && group.size + rest.size > GROUP_SIZE_MAX)
         return ERR_TOO_LARGE;
     *out_why = "the command cannot run here";
