@@ -27,7 +27,8 @@ void op_answered(struct node *node, uint64_t from, const struct message *message
         return;
     poll_expect_next(node, op);
     if (message->kind == form->answers[0] || message->kind == form->answers[1] ||
-        message->kind == form->answers[2] || message->kind == form->answers[3])
+        message->kind == form->answers[2] || message->kind == form->answers[3] ||
+        message->kind == form->answers[4])
         form->answered(node, op, from, message);
 }
 

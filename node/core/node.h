@@ -15,6 +15,7 @@
 #include "node/data/latencies.h"
 
 struct figures;
+struct execution;
 struct node;
 
 // Forms a cluster without `cluster init`. Zeroed: off. What it points to is kept by reference.
@@ -66,6 +67,7 @@ struct node_settings {
     void (*watch)(void *data, const struct key *key, const struct delta *delta);
     void *watch_data;
     updater *update; // runs the updates of buckets whose class is_led; NULL: they are declined
+    void (*execute)(struct execution *execution); // the same for programs (node/data/program.h)
 };
 
 // Sensible values for everything but self and seed.
@@ -176,6 +178,9 @@ bool node_has_key_locks(const struct node *node);
 
 // Whether every member has lock sets, and the keys of one hash tag still share a shard.
 bool node_has_lock_sets(const struct node *node);
+
+// Whether the bucket is strict, or this node has yet to read its current properties.
+bool node_may_be_strict(const struct node *node, struct slice name);
 
 // What the driver's configuration would leave open if access were off and users had API keys: a set
 // of EXPOSED(...). The status reports those that apply.

@@ -318,6 +318,9 @@ int store_missing(struct store *store, const struct store_ask *ask, struct arena
 // Whether the dot log proves that none of these dots is a write of this key.
 bool store_dots_exclude(struct store *store, const struct key *key, const struct clock *dots);
 
+// The tree key to which a dot of the shard was applied, or NULL if the dot log cannot tell.
+const uint8_t *store_dot_key(struct store *store, uint32_t shard, struct dot dot);
+
 // For a delta that store_apply refused with ERR_DAMAGED. The shard clock gains its dots, as in a
 // full transfer, and the key stays corrupt until a rebuild covers them.
 int store_apply_corrupt(struct store *store, const struct key *key, const struct delta *delta,

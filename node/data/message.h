@@ -191,8 +191,9 @@ struct write_params {
     // token, stamp and expiry that were read, and the node does not read again. An add brings the
     // digits that were read, fails if they have changed, and may set an expiry as a put does.
     bool follows_read;
-    bool is_update; // a put of a front end, whose `value` is the program of a record_update
-    uint64_t stamp; // 0: the current time
+    bool is_update;  // a put of a front end, whose `value` is the program of a record_update
+    bool is_program; // a get or put of the Redis front end, whose `value` is a struct program
+    uint64_t stamp;  // 0: the current time
     // A put that prepares one in this bucket is refused if that one would exceed a quota. It is
     // valid only while the request is admitted, and may be NULL.
     const struct slice *prepares;
@@ -602,7 +603,10 @@ enum {
     X(EXTEND, "extend", PAYLOAD, false)          /* new leases of forwards (core/kv/lease.c) */    \
     X(RETRACT, "retract", PAYLOAD, false)        /* name or change an abandoned put */             \
     X(RETRACTED, "retracted", PAYLOAD, false)    /* its dot (core/kv/retract.c) */                 \
-    X(DISK, "disk", NONE, false)                 /* IO: the sender's disk is stalled */
+    X(DISK, "disk", NONE, false)                 /* IO: the sender's disk is stalled */            \
+    X(APPLY_ALL, "apply_all", REPLICA, false)    /* apply the records of this commit (term.h) */   \
+    X(DIFF, "diff", REPLICA, false)              /* what does the leader lack of these keys? */    \
+    X(DIFFED, "diffed", PAYLOAD, true)           /* those records */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };

@@ -35,17 +35,23 @@ void written_encode(const struct written *written, struct buffer *out)
     delta_encode(&written->delta, out);
 }
 
+bool written_next(struct reader *commit, struct arena *arena, struct written *out)
+{
+    if (!reader_left(commit) || commit->failed)
+        return false;
+    out->bucket = reader_slice(commit, reader_u8(commit));
+    out->key = reader_slice(commit, reader_varint(commit));
+    if (!out->bucket.size || !out->key.size || out->key.size > KEY_SIZE_MAX ||
+        delta_decode(commit, arena, &out->delta))
+        commit->failed = true;
+    return !commit->failed;
+}
+
 int written_decode(struct slice bytes, struct arena *arena, struct written *out)
 {
     struct reader reader = reader_of(bytes);
-    struct written written = {.bucket = reader_slice(&reader, reader_u8(&reader))};
 
-    written.key = reader_slice(&reader, reader_varint(&reader));
-    if (!written.bucket.size || !written.key.size || written.key.size > KEY_SIZE_MAX ||
-        delta_decode(&reader, arena, &written.delta) || !reader_finished(&reader))
-        return ERR_PROTOCOL;
-    *out = written;
-    return 0;
+    return written_next(&reader, arena, out) && reader_finished(&reader) ? 0 : ERR_PROTOCOL;
 }
 
 void open_write_encode(const struct open_write *write, struct buffer *out)

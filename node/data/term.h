@@ -40,6 +40,10 @@ struct written {
 void written_encode(const struct written *written, struct buffer *out);
 int written_decode(struct slice bytes, struct arena *arena, struct written *out); // ERR_PROTOCOL
 
+// A commit is a sequence of such writes to different records of one Redis slot, each with its own
+// dots. Before format 6 it has one write. Returns false at the end, or after failing the reader.
+bool written_next(struct reader *commit, struct arena *arena, struct written *out);
+
 // What an owner remembers of the leaders of a shard. All zero: none has ever asked.
 struct acceptor {
     struct term promised;     // the newest that it follows: it accepts nothing of older ones

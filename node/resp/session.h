@@ -66,6 +66,8 @@ struct session_calls {
     bool (*has_lock_sets)(void *client);
     // A block or command runs without isolation, and has been counted. May be NULL.
     void (*note_unisolated)(void *client, const char *name, const char *why);
+    // See node_may_be_strict. NULL: no database is.
+    bool (*may_be_strict)(void *client, struct slice bucket);
 };
 
 // What all sessions of a node share. What stands before `args` is the driver's to set and to keep.
@@ -83,6 +85,7 @@ struct sessions {
     bool has_regions;
     bool has_renewals;    // the cluster is finalized (node/data/expiry/renewal.h)
     bool has_sorted_sets; // it is finalized for release 0.5
+    bool has_programs;    // and for release 0.6
     uint64_t seed;        // of the hash of keys
     uint64_t now_ms;      // since 1970
     int64_t ahead_ms;     // the error of now_ms, if the members outvote this clock

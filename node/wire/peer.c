@@ -9,6 +9,7 @@
 //
 //      apply                       role, bucket, key, delta
 //      read                        role, bucket, key
+//      apply_all, diff             role, bucket, key, varint size, payload
 //      applied                     nothing, or more of them, to the end (acks.h): each the op's
 //                                  distance from the one before (varint, zigzag), err (u8)
 //      object                      object; then ballot, with PRECONDITION: of a newer term
@@ -134,7 +135,8 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     if (role & ROLE_RELAYED)
         out->replica.coordinator = reader_u64(reader);
     if (role > ROLES || (role & ROLE_GENERATION && out->replica.generation < 2) ||
-        (role & ROLE_TERM && (!out->replica.term.number || out->kind != MESSAGE_READ)) ||
+        (role & ROLE_TERM &&
+         (!out->replica.term.number || (out->kind != MESSAGE_READ && out->kind != MESSAGE_DIFF))) ||
         (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY) ||
         (role & ROLE_SURVEY && out->kind != MESSAGE_READ) ||
         (role & ROLE_RELAYED && (role & ROLE_RELAY || !out->replica.coordinator)))
@@ -161,6 +163,8 @@ static void write_replica(const struct message *message, struct buffer *out)
     write_sized(replica->key, out);
     if (message->kind == MESSAGE_APPLY)
         delta_encode(&replica->delta, out);
+    else if (message->kind == MESSAGE_APPLY_ALL || message->kind == MESSAGE_DIFF)
+        write_sized(message->payload, out);
     if (message->kind != MESSAGE_RANGE)
         return;
     buffer_add_varint(out, replica->items_max);
@@ -418,6 +422,8 @@ static int read_of_key(struct reader *reader, struct arena *arena, struct messag
     read_key(reader, out->kind, &out->replica.bucket, &out->replica.key);
     if (out->kind == MESSAGE_APPLY)
         return delta_decode(reader, arena, &out->replica.delta);
+    if (out->kind == MESSAGE_APPLY_ALL || out->kind == MESSAGE_DIFF)
+        out->payload = reader_slice(reader, reader_varint(reader));
     return out->kind == MESSAGE_RANGE ? read_range(reader, arena, out) : 0;
 }
 

@@ -185,7 +185,7 @@ bool saying_to_the_end(enum message_kind kind)
            kind == MESSAGE_LED || kind == MESSAGE_DECIDE || kind == MESSAGE_ACCESS ||
            kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED || kind == MESSAGE_FEED ||
            kind == MESSAGE_FED || kind == MESSAGE_USAGE || kind == MESSAGE_EXTEND ||
-           kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED;
+           kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED || kind == MESSAGE_DIFFED;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)
@@ -244,6 +244,8 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
         out->replica.term = (struct term){number(saying) | 1, number(saying)};
     if (kind == MESSAGE_APPLY)
         apply_message(saying, out);
+    if (kind == MESSAGE_APPLY_ALL || kind == MESSAGE_DIFF)
+        out->payload = key_bytes(saying, KEY_SIZE_MAX);
     if (kind == MESSAGE_CLOCK)
         out->clock_ms = number(saying);
     if (kind == MESSAGE_OBJECT) {

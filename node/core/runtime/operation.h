@@ -17,7 +17,7 @@ struct op_form {
     void (*done)(struct node *node, struct op *op);  // gives back what else it has; NULL: nothing
     void (*ended)(struct node *node, struct op *op); // the node goes on without it; NULL: so what
 
-    enum message_kind answers[4]; // what peers answer it with
+    enum message_kind answers[5]; // what peers answer it with
     void (*answered)(struct node *node, struct op *op, uint64_t from,
                      const struct message *message);
     void (*peer_gone)(struct node *node, struct op *op, uint64_t peer);

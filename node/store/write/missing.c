@@ -305,6 +305,16 @@ bool store_dots_exclude(struct store *store, const struct key *key, const struct
     return excludes;
 }
 
+const uint8_t *store_dot_key(struct store *store, uint32_t shard, struct dot dot)
+{
+    struct key_range range = shard_range(shard, store->shards);
+    const uint8_t *tree_key;
+
+    dot_log_index(&store->dot_log, shard);
+    tree_key = dot_log_find(&store->dot_log, shard, dot);
+    return tree_key && memcmp(tree_key, range.last, TREE_KEY_SIZE) != 0 ? tree_key : NULL;
+}
+
 bool store_unknown_next(const struct store *store, uint32_t shard, const uint8_t *after,
                         uint8_t out[TREE_KEY_SIZE])
 {
