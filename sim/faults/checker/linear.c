@@ -13,18 +13,23 @@
 #include <xxhash.h>
 
 // The order in which operations are tried. A read that fits is placed at once and for good: it
-// changes nothing, so placing it later cannot help.
-enum pass { PASS_READS, PASS_REQUIRED, PASS_OPTIONAL, PASS_OVER };
+// changes nothing, so placing it later cannot help. As a last resort, the operation that is due
+// lapses, if it may.
+enum pass { PASS_READS, PASS_REQUIRED, PASS_OPTIONAL, PASS_LAPSE, PASS_OVER };
 
 // One level of the search: which operation is tried there.
 struct frame {
-    uint32_t first; // all earlier operations are placed
     uint32_t op;
     uint32_t choice;
-    uint32_t due;   // the required operation that ends first among those not placed; count: none
+    uint32_t due;   // the unplaced operation that must take effect or lapse first; count: none
     uint64_t limit; // the same end, regular reads aside
     uint64_t set;   // hash of the placed operations
     enum pass pass;
+};
+
+// The unplaced operations form a circular list, whose head has the index `count`.
+struct link {
+    uint32_t next, previous;
 };
 
 struct search {
@@ -32,21 +37,31 @@ struct search {
     struct frame *frames;
     uint8_t *states; // one for each frame
     bool *placed;
+    struct link *links;
     struct table seen;
     uint64_t steps;
 };
 
-static struct frame frame_open(const struct search *search, uint32_t first, uint64_t set)
+// Placements must be undone in reverse order, which keeps the links of placed operations valid.
+static void set_placed(struct search *search, uint32_t op, bool is_placed)
+{
+    struct link link = search->links[op];
+
+    search->placed[op] = is_placed;
+    search->links[link.previous].next = is_placed ? link.next : op;
+    search->links[link.next].previous = is_placed ? link.previous : op;
+}
+
+static struct frame frame_open(const struct search *search, uint64_t set)
 {
     const struct linear_op *ops = search->history->ops;
     uint32_t count = search->history->count;
     struct frame frame = {.due = count, .limit = UINT64_MAX, .set = set};
 
-    while (first < count && search->placed[first])
-        first += 1;
-    frame.first = frame.op = first;
-    for (uint32_t i = first; i < count && ops[i].began <= frame.limit; i++) {
-        if (search->placed[i] || ops[i].is_optional)
+    frame.op = search->links[count].next;
+    for (uint32_t i = frame.op; i < count && ops[i].began <= frame.limit;
+         i = search->links[i].next) {
+        if (ops[i].is_optional && !ops[i].lapses)
             continue;
         if (frame.due == count || ops[i].ended < ops[frame.due].ended)
             frame.due = i;
@@ -64,7 +79,9 @@ static bool may_place(const struct search *search, const struct frame *frame)
                      : op->is_optional   ? PASS_OPTIONAL
                                          : PASS_REQUIRED;
 
-    return !search->placed[frame->op] && pass == frame->pass &&
+    if (frame->pass == PASS_LAPSE)
+        return frame->op == frame->due && op->lapses;
+    return pass == frame->pass && (!op->before || !search->placed[op->before - 1]) &&
            (!op->after || search->placed[op->after - 1] || ops[op->after - 1].is_optional);
 }
 
@@ -78,11 +95,11 @@ static bool frame_seek(const struct search *search, struct frame *frame)
 
         if (frame->op == history->count || history->ops[frame->op].began > limit) {
             frame->pass += 1;
-            frame->op = frame->first;
+            frame->op = search->links[history->count].next;
         } else if (may_place(search, frame)) {
             return true;
         } else {
-            frame->op += 1;
+            frame->op = search->links[frame->op].next;
         }
     }
     return false;
@@ -96,43 +113,49 @@ static bool descend(struct search *search, uint32_t depth)
     size_t size = history->state_size;
     uint8_t *state = search->states + (depth + 1) * size;
     uint64_t set = frame->set ^ rng_mix(frame->op + 1);
-    enum linear_step step;
+    enum linear_step step = LINEAR_YES;
     uint64_t hash;
 
     memcpy(state, state - size, size);
     search->steps += 1;
-    step = history->step(history->data, frame->op, frame->choice++, state);
+    if (frame->pass != PASS_LAPSE)
+        step = history->step(history->data, frame->op, frame->choice++, state);
     if (step == LINEAR_NO_MORE) {
-        frame->op += 1;
+        frame->op = search->links[frame->op].next;
         frame->choice = 0;
     }
     if (step != LINEAR_YES ||
         (frame->pass == PASS_OPTIONAL && memcmp(state, state - size, size) == 0))
         return false;
-    if (frame->pass == PASS_READS)
+    if (frame->pass == PASS_READS || frame->pass == PASS_LAPSE)
         frame->pass = PASS_OVER;
     hash = XXH3_64bits_withSeed(state, size, set);
     if (table_find(&search->seen, hash))
         return false;
     table_set(&search->seen, hash, search);
-    search->placed[frame->op] = true;
-    frame[1] = frame_open(search, frame->first, set);
+    set_placed(search, frame->op, true);
+    frame[1] = frame_open(search, set);
     return true;
 }
 
-static enum linear_result run(struct search *search, uint32_t *out_stuck)
+static enum linear_result run(struct search *search, struct linear_stuck *out)
 {
     const struct linear_history *history = search->history;
+    size_t size = history->state_size;
     uint64_t reached = 0;
     uint32_t depth = 0;
 
-    search->frames[0] = frame_open(search, 0, 0);
+    search->frames[0] = frame_open(search, 0);
     while (search->frames[depth].due < history->count) {
         struct frame *frame = &search->frames[depth];
+        uint64_t due = history->ops[frame->due].ended;
 
-        if (history->ops[frame->due].ended >= reached) {
-            reached = history->ops[frame->due].ended;
-            *out_stuck = frame->due;
+        if (due > reached || (due == reached && depth >= out->placed)) {
+            reached = due;
+            out->op = frame->due;
+            out->placed = depth;
+            if (out->state)
+                memcpy(out->state, search->states + depth * size, size);
         }
         if (search->steps >= history->steps_max)
             return LINEAR_GAVE_UP;
@@ -141,25 +164,30 @@ static enum linear_result run(struct search *search, uint32_t *out_stuck)
         else if (depth == 0)
             return LINEAR_IMPOSSIBLE;
         else
-            search->placed[search->frames[--depth].op] = false;
+            set_placed(search, search->frames[--depth].op, false);
     }
     return LINEAR_FOUND;
 }
 
-enum linear_result linear_search(const struct linear_history *history, uint32_t *out_stuck)
+enum linear_result linear_search(const struct linear_history *history, struct linear_stuck *out)
 {
     size_t levels = (size_t)history->count + 2;
     struct search search = {.history = history,
                             .frames = memory_new(levels * sizeof *search.frames),
                             .states = memory_new(levels * history->state_size),
-                            .placed = memory_new(levels * sizeof *search.placed)};
+                            .placed = memory_new(levels * sizeof *search.placed),
+                            .links = memory_new(levels * sizeof *search.links)};
     enum linear_result result;
 
     memcpy(search.states, history->initial, history->state_size);
-    result = run(&search, out_stuck);
+    for (uint32_t i = 0, head = history->count; i <= head; i++)
+        search.links[i] = (struct link){i < head ? i + 1 : 0, i > 0 ? i - 1 : head};
+    out->op = out->placed = 0;
+    result = run(&search, out);
     table_done(&search.seen);
     free(search.frames);
     free(search.states);
     free(search.placed);
+    free(search.links);
     return result;
 }

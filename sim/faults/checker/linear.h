@@ -12,9 +12,11 @@ struct linear_op {
     uint64_t began;
     uint64_t ended;   // UINT64_MAX: it may take effect at any later time
     bool is_optional; // its outcome is unknown, so it may have had no effect
+    bool lapses;      // it is optional, and cannot take effect after its end
     // It changes nothing and need not follow other such reads, as with a regular register.
     bool is_regular_read;
-    uint32_t after; // 1 + the index of an operation that must precede it; 0: none
+    uint32_t after;  // 1 + the index of an operation that must precede it; 0: none
+    uint32_t before; // likewise, an operation after which it cannot take effect
 };
 
 enum linear_step {
@@ -36,7 +38,13 @@ struct linear_history {
 
 enum linear_result { LINEAR_FOUND, LINEAR_IMPOSSIBLE, LINEAR_GAVE_UP };
 
-// With LINEAR_IMPOSSIBLE, `out_stuck` is the operation that the best order could not include.
-enum linear_result linear_search(const struct linear_history *history, uint32_t *out_stuck);
+// Where the best order of an impossible history ends.
+struct linear_stuck {
+    uint32_t op;     // the operation that it could not include
+    uint32_t placed; // the length of the order
+    void *state;     // the caller's storage for the state that it reached, or NULL
+};
+
+enum linear_result linear_search(const struct linear_history *history, struct linear_stuck *out);
 
 #endif

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Is there an order in which all calls to a register happened, each at one moment between its begin
-// and its end, so that every answer is right? That is linearizability (Herlihy and Wing, 1990). The
-// search is that of Wing and Gong ("Testing and verifying concurrent objects", 1993), with the
-// memory of where it has been that Lowe added ("Testing for linearizability", 2017) and Porcupine
-// made known. Pure; which call suits which state the caller knows.
+// and its end, so that every answer is right? That is linearizability (Herlihy and Wing, 1990).
+// This is the model of a register for the search in linear.h.
+// Pure; which call suits which state the caller knows.
 //
 // The register is empty, 0, or has what one call wrote, that call's number and 1. Nothing is
 // written twice, and that keeps the search short: before something is replaced, all must have

@@ -206,7 +206,7 @@ static bool search(const struct redis_key *key, struct buffer *list, enum scope 
                                      .data = &(struct order){key, ops},
                                      .steps_max = STEPS_MAX};
     enum linear_result result;
-    uint32_t stuck;
+    struct linear_stuck stuck = {0};
 
     qsort(ops, count, sizeof *ops, op_compare);
     for (uint32_t i = 0; i < count; i++) {
@@ -236,7 +236,7 @@ static bool search(const struct redis_key *key, struct buffer *list, enum scope 
                     : scope == SCOPE_HEALED ? "after the faults have ended"
                     : is_promised           ? "although no fault reached it"
                                             : "under faults",
-                    ops[stuck].command, ops[stuck].text);
+                    ops[stuck.op].command, ops[stuck.op].text);
     return false;
 }
 
