@@ -57,8 +57,11 @@ BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_S
 SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
             unit/node/store/store_history_test unit/node/store/wal/store_sync_test) \
             tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts dynamo redis)
-UNIT     := $(strip $(call programs,asan,unit) $(call programs,asan,scenario) \
-            $(call pick,$(patsubst %.c,build/asan/%,$(wildcard tests/fuzz/*_fuzz.c))))
+units    = $(strip $(call programs,$1,unit) $(call programs,$1,scenario) \
+           $(call pick,$(patsubst %.c,build/$1/%,$(wildcard tests/fuzz/*_fuzz.c))))
+UNIT     := $(call units,asan)
+# Outside CI, `make test` runs the unit tests on the release build, which `make demo` has already made.
+TEST_CFG := $(if $(filter true,$(CI)),asan,release)
 SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
 CHECKS   := $(call pick,$(filter-out %/files.sh,$(wildcard tests/check/*.sh)))
@@ -73,8 +76,10 @@ before_release = $(if $(SYSTEM)$(filter %/purity.sh %/circles.sh %/names.sh %/li
     --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library \
     $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests)')
 before_tools   = $(if $(filter true,$(CI)),--before 'linters and optional tools' 'tests/deps.sh --extra')
-asan_goals     = $(strip $(if $(T),$(UNIT),cfg-tests) $(if $(filter %sim_asserts_test.sh,$(SYSTEM)),cfg-simulator))
-with_asan      = $(if $(asan_goals),--meanwhile 'sanitized build' '$(MAKE) CFG=asan $(asan_goals)')
+with_units     = $(if $(UNIT),--meanwhile '$1 build of the unit tests' \
+    '$(MAKE) CFG=$1 $(if $(T),$(call units,$1),cfg-tests)')
+with_asserts   = $(if $(filter %sim_asserts_test.sh,$1),\
+    --meanwhile 'asan build of the simulator' '$(MAKE) CFG=asan cfg-simulator')
 with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
@@ -96,25 +101,23 @@ demo: deps ## run a guided tour of a small local cluster
 quick: deps ## while you work: check what has changed since BASE (the upstream branch, or HEAD)
 	+$(Q)$(BRIEF) tests/quick.sh $(UNIT)
 
-test: deps ## run tests and static checks; T=word selects by name, CI=true adds long campaigns
-	$(if $(LONG),,@echo 'campaigns are skipped: make test CI=true runs them')
-	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(with_asan) $(with_plants) \
-	    $(CHECKS) $(UNIT) $(SYSTEM)
+test: deps ## run tests and static checks; T=word selects by name, CI=true adds sanitizers and campaigns
+	$(if $(LONG),,@echo 'sanitizers and campaigns are skipped: make test CI=true runs them')
+	@tests/deps.sh --tests
+	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(call with_units,$(TEST_CFG)) \
+	    $(call with_asserts,$(SYSTEM)) $(with_plants) $(CHECKS) $(call units,$(TEST_CFG)) $(SYSTEM)
 
 test-unit: deps ## run unit and scenario tests and fuzz replay, with sanitizers
-	+$(Q)tests/run.sh $(with_asan) $(UNIT)
+	+$(Q)tests/run.sh $(call with_units,asan) $(UNIT)
 
 test-system: deps ## run the tests that start real processes, with the release programs
-	+$(Q)tests/run.sh $(before_release) $(with_plants) \
-	    $(if $(filter %sim_asserts_test.sh,$(SYSTEM)),$(with_asan)) $(SYSTEM)
+	+$(Q)tests/run.sh $(before_release) $(with_plants) $(call with_asserts,$(SYSTEM)) $(SYSTEM)
 
 release-check: deps ## before a release: old upgrades, packages, outside clients, campaigns; needs root
 	@tests/deps.sh --release
 	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 \
 	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
-	    $(filter build/%,$(RELEASE))' \
-	    $(if $(filter %sim_asserts_test.sh,$(RELEASE)),--meanwhile 'sanitized build' '$(MAKE) CFG=asan cfg-simulator') \
-	    $(RELEASE)
+	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(RELEASE)
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
 	$(Q)$(MAKE) CFG=release cfg-everything
@@ -347,8 +350,10 @@ $(B)/bin/quorate-node: $(B)/lto
 # From version 1.1.7, cmocka's string assertions no longer cast the bytes of a buffer to char.
 $(B)/obj/tests/%.o: private FLAGS += -Wno-pointer-sign
 
-# With sanitizers, optimizing these folders takes longer than it saves in the tests.
-$(foreach f,tests/unit client net node/io node/http node/report sim/common/output sim/study/forecast,$(B)/obj/$f/%.o): \
+# Optimizing the unit tests takes longer than it saves. With sanitizers, so does optimizing these folders.
+$(B)/obj/tests/unit/%.o: private FLAGS += \
+    $(if $(filter asan release,$(CFG)),-O0 -U_FORTIFY_SOURCE -Wno-maybe-uninitialized)
+$(foreach f,client net node/io node/http node/report sim/common/output sim/study/forecast,$(B)/obj/$f/%.o): \
     private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
 
 $(B)/obj/%.o: %.c $(B)/flags | $(GENERATED)
@@ -399,20 +404,19 @@ endef
 $(foreach p,$(LIVE_PROGRAMS),\
     $(eval $(call program_rule,$(firstword $(subst :, ,$p)),$(lastword $(subst :, ,$p)))))
 
-# Sanitized tests load the project as one shared library, so a change relinks only that library.
-ifeq ($(CFG),asan)
-UNDER_TEST := | $(B)/lib/libtested.so
-to_root     = $(subst $() ,/,$(patsubst %,..,$(subst /, ,$(dir $1))))
-tested      = $(TEST_ARCHIVE) -L$(B)/lib -ltested -Wl,-rpath,'$$ORIGIN/$(call to_root,$1)/$(B)/lib' $(LIBS)
+# These tests load the project as one shared library, so a change relinks only that library.
+SHARED_asan    := $(TEST_PROGRAMS) $(FUZZ_PROGRAMS)
+SHARED_release := $(filter $(B)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS)
+$(SHARED_$(CFG)): | $(B)/lib/libtested.so
+$(filter-out $(SHARED_$(CFG)),$(TEST_PROGRAMS) $(FUZZ_PROGRAMS)): $(ARCHIVES)
+to_root = $(subst $() ,/,$(patsubst %,..,$(subst /, ,$(dir $1))))
+shared  = $(TEST_ARCHIVE) -L$(B)/lib -ltested -Wl,-rpath,'$$ORIGIN/$(call to_root,$1)/$(B)/lib' $(LIBS)
+tested  = $(if $(filter $1,$(SHARED_$(CFG))),$(call shared,$1),$(call group,$(TEST_ARCHIVE) $(ARCHIVES)))
 $(B)/lib/libtested.so: $(ARCHIVES) $(B)/sources
 	$(call say,LINK,libtested.so)
-	$(Q)$(LINK) -shared -o $@ -Wl,--whole-archive $(ARCHIVES) -Wl,--no-whole-archive $(LIBS)
-else
-UNDER_TEST := $(ARCHIVES)
-tested      = $(call group,$(TEST_ARCHIVE) $(ARCHIVES))
-endif
+	$(Q)$(call link,$@) -shared -o $@ -Wl,--whole-archive $(ARCHIVES) -Wl,--no-whole-archive $(LIBS)
 
-$(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources $(UNDER_TEST)
+$(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
 	$(call say,LINK,$*)
 	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call tested,$@) -lcmocka -ljansson
@@ -422,7 +426,7 @@ FUZZ_DRIVER := -fsanitize=fuzzer
 else
 $(FUZZ_PROGRAMS): $(call objects,tests/lib/fuzz_replay.c)
 endif
-$(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources $(UNDER_TEST)
+$(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
 	$(call say,LINK,$*)
 	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call tested,$@) -lcmocka

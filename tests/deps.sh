@@ -6,6 +6,7 @@
 #   deps.sh --check          say what is missing and the line that installs it; install nothing, and
 #                            do without the tools for manual pages and tests
 #   deps.sh --tools NAME...  like --check, for developers' programs
+#   deps.sh --tests          install the small tools that many tests use, if possible; no service is started
 #   deps.sh --extra          install the linters, and as far as possible what only some tests need; no
 #                            service is started
 #   deps.sh --release        install what make release-check needs as well, or fail
@@ -34,6 +35,7 @@ php-cli php-redis default-jdk-headless maven'
 release_tools='seaweedfs terraform terraform-provider-aws go'
 
 # command:package
+test_tools='redis-cli:redis-tools curl:curl ip:iproute2 openssl:openssl'
 packaging='dh:debhelper dpkg-buildpackage:dpkg-dev'
 
 # missing_commands COMMAND:PACKAGE...: prints the packages of those that are missing.
@@ -214,6 +216,15 @@ install_release() {
         echo "$release_tools" >build/tools/installed
 }
 
+# A test that lacks its tool is skipped and says so, so a failure here is not an error.
+install_test_tools() {
+    wanted=$(echo $(missing_commands $test_tools))
+    [ -n "$wanted" ] && as_root=$(privilege) || return 0
+    keep_services_down
+    # shellcheck disable=SC2086
+    install_missing $wanted || return 0
+}
+
 install_packaging() {
     wanted=$(echo $(missing_commands $packaging))
     [ -n "$wanted" ] || return 0
@@ -227,6 +238,10 @@ case "${1:-}" in
 --tools)
     shift
     check_tools "$@"
+    exit
+    ;;
+--tests)
+    install_test_tools
     exit
     ;;
 --extra)
