@@ -18,7 +18,6 @@
 #include "node/core/time/clocks.h"
 #include "node/core/topology/api.h"
 #include "node/core/topology/cluster.h"
-#include "node/core/types/typed.h"
 
 static void peer_came_or_went(struct node *node, struct peer *peer)
 {
@@ -74,7 +73,7 @@ void peer_link(struct node *node, const struct event *event)
     peer->linked = event->up;
     peer->features = event->up ? event->features : 0;
     // The link has been up before, and nothing has arrived since it broke. A probe follows below.
-    peer->is_one_way = peer->features & FEATURE_CLOCKS && peer->release &&
+    peer->is_one_way = event->up && peer->release &&
                        (peer->received_us <= peer->changed_us ||
                         peer_is_silent(node, peer->id, FORWARD_SILENT_US));
     peer->received_us = node->now_us;
@@ -83,7 +82,6 @@ void peer_link(struct node *node, const struct event *event)
     peer->clock_asked_us = peer->clock_heard_us = 0;
     if (event->up) {
         release_linked(node, peer);
-        typed_linked(node, peer);
         shutdown_linked(peer);
         peer->life = event->life;
         peer->linked_epoch = event->epoch;

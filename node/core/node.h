@@ -173,10 +173,7 @@ bool node_seals(const struct node *node);
 // Whether this is a user, or nobody is asked who he is.
 bool node_knows(const struct node *node, const struct identity *who);
 
-// Whether every member runs a release whose first owners lock the keys of Redis commands.
-bool node_has_key_locks(const struct node *node);
-
-// Whether every member has lock sets, and the keys of one hash tag still share a shard.
+// Whether there is a cluster in which the keys of one hash tag still share a shard.
 bool node_has_lock_sets(const struct node *node);
 
 // Whether the bucket is strict, or this node has yet to read its current properties.

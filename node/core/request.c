@@ -206,12 +206,8 @@ static void data_request(struct node *node, const struct origin *origin,
     struct key key;
     int err = data_refusal(node, request, &text);
 
-    if (!err && is_typed(request) && origin->kind == ORIGIN_PEER)
-        typed_met(node, origin->peer);
     if (!err && is_typed(request))
         err = typed_refusal(node, request, &text);
-    if (!err && request_is_ordered(request) && origin->kind != ORIGIN_PEER)
-        err = ordered_refusal(node, &text);
     if (!err) {
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;

@@ -527,28 +527,14 @@ size_t reply_values_size(const struct reply *reply);
 
 // ---- among nodes --------------------------------------------------------------------------------
 
-// What a build can do beyond the first release, as bits. A node tells its own in hello. What
-// needs one is said only to peers that have it: all others are spoken to as ever, byte for byte.
+// The bits that a node announces in its hello. A message that needs one is sent only to peers that
+// have it.
 enum {
-    FEATURE_LIVES = 1,   // offers say to which life of the receiver they are made
-    FEATURE_CLOCKS = 2,  // nodes tell each other the time of day
-    FEATURE_CHANGES = 4, // owners may change: records of layout 2, generations, the register; and
-                         // buckets without properties have the cluster's defaults
-    FEATURE_EXPIRE = 8,  // may be asked to coordinate an expire
-    FEATURE_LEADER = 16, // shards have leaders: conditional writes, and reads of the latest
-    FEATURE_TYPES = 32,  // knows typed buckets (data/group.h)
-    FEATURE_ACCESS = 64, // asks who its clients are, once that is switched on
-    FEATURE_TALLY = 128, // counts the records of a group by itself
     FEATURE_SEALS = 256, // has the cluster's key, and seals contexts once that is switched on
-    FEATURE_ACKS = 512,  // takes many acknowledgements in one message
-    FEATURE_CONFIRM = 1024,      // compares its copies with those of who coordinates gets
-    FEATURE_ERAS = 2048,         // follows records with eras, and knows folded clocks
-    FEATURE_0_3 = 4096,          // runs release 0.3 or later (core/release.h)
-    FEATURE_DRAIN = 8192,        // takes part in graceful shutdowns (core/kv/shutdown.c)
-    FEATURE_0_4 = FEATURE_DRAIN, // runs release 0.4 or later
-    FEATURE_0_5 = 16384,         // runs release 0.5 or later
-    FEATURE_0_6 = 32768,         // runs release 0.6 or later
-    FEATURES_ALL = 65535
+    FEATURE_0_6 = 32768, // runs release 0.6 or later (core/runtime/release.h)
+    FEATURES_ALL = 65535,
+    // Every node of release 0.5 has these, and the handshake refuses a peer that lacks one.
+    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_6)
 };
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that

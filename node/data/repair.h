@@ -24,18 +24,14 @@ enum { SHARD_NAMES_MAX = 2 * SHARDS_MAX };
 // ---- offers -------------------------------------------------------------------------------------
 
 enum {
-    OFFER_ASK = 1,    // I do not know yours to be equal: tell me
-    OFFER_SERVES = 2, // complete: may feed others
-    OFFER_GUEST = 4,  // I own none of this; my copy goes when its owners have it
-    OFFER_RESTS = 8,  // some object here may know of more than the clock
-    OFFER_FLAGS_OLD = 15,
-    // only to peers with FEATURE_LIVES
-    OFFER_WORD = 16,  // the clock was taken when I knew of the life that the offers are made to
-    OFFER_WAITS = 32, // complete, but I do not know yet all that I have acknowledged: not read
-    // only to peers with FEATURE_CHANGES
+    OFFER_ASK = 1,      // I do not know yours to be equal: tell me
+    OFFER_SERVES = 2,   // complete: may feed others
+    OFFER_GUEST = 4,    // I own none of this; my copy goes when its owners have it
+    OFFER_RESTS = 8,    // some object here may know of more than the clock
+    OFFER_WORD = 16,    // the clock was taken when I knew of the life that the offers are made to
+    OFFER_WAITS = 32,   // complete, but I do not know yet all that I have acknowledged: not read
     OFFER_ENTERED = 64, // the clock was taken in the epoch that the offers name
-    // only to peers with FEATURE_LEADER
-    OFFER_TERMS = 128, // I have promised something to a leader of the shard
+    OFFER_TERMS = 128,  // I have promised something to a leader of the shard
     OFFER_FLAGS = 255
 };
 
@@ -70,8 +66,8 @@ struct offers {
     uint64_t epoch;     // of the topology that the node follows; 0: not said, it is the first
     bool emptied;       // its disk is not the one that the topology names
     bool ask;           // send me the same about you, be there nothing to offer
-    bool lost_fill;     // a fill clock here has dots that no owner has; only from release 0.3 on
-    bool fetching;      // a long fetch from another region is in progress; from release 0.4 on
+    bool lost_fill;     // a fill clock here has dots that no owner has
+    bool fetching;      // a long fetch from another region is in progress
     struct era_word word;
     struct offer *items;
     uint32_t count;
@@ -106,7 +102,7 @@ struct need {
     struct clock start;           // of the fill that goes on; empty: a new one begins
     bool has_after;               // false: from the first key on
     uint8_t after[TREE_KEY_SIZE]; // the page begins behind this key
-    bool takes_parts;             // the asker accepts pages with `is_part`; from release 0.5 on
+    bool takes_parts;             // the asker accepts pages with `is_part`
 };
 
 //   sync:  varint shard, clock have, clock want
@@ -145,7 +141,7 @@ struct page {
 
 enum { PAGE_ITEMS_MAX = 1024 };
 
-//   varint shard, u8 flags (1 more, 2 upto; from release 0.5 on: 4 part, 8 ahead), clock context,
+//   varint shard, u8 flags (1 more, 2 upto, 4 part, 8 ahead), clock context,
 //   clock start, with 8: clock ahead, with 2: 16 bytes upto, varint count, per item:
 //          u8 bucket size, bucket, then with 0: 16 bytes tree key, else varint key size, key
 //          object (versions and rest), clock dots without those of the versions

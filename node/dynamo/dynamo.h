@@ -24,8 +24,7 @@ void dynamo_free(struct dynamo *dynamo);
 struct dynamo_duty {
     uint64_t now_ms; // since 1970
     uint64_t monotonic_ms;
-    bool is_keeper;   // this node does the background work on tables
-    bool has_keepers; // every member runs a release that does so when it is the keeper
+    bool is_keeper; // this node does the background work on tables
     bool has_regions;
     bool is_finalized;        // no member can return to release 0.3
     bool is_idle;             // it refreshes no descriptions, so a simulation can come to rest

@@ -261,19 +261,12 @@ static void ask(struct dynamo_store *store, const struct dynamo_question *from)
     question_queue(question);
 }
 
-static bool runs_0_3(struct dynamo_store *store)
-{
-    struct records *records = (struct records *)(void *)store;
-
-    return !records->driver->runs_0_3 || records->driver->runs_0_3(records);
-}
-
 // The native protocol cannot carry a premise, so only the driver of a node qualifies.
 static const struct topology *topology_of(struct dynamo_store *store)
 {
     struct records *records = (struct records *)(void *)store;
 
-    return records->driver->runs_0_3 ? records->driver->topology(records) : NULL;
+    return records->driver->is_node ? records->driver->topology(records) : NULL;
 }
 
 static bool is_local(struct dynamo_store *store, struct slice bucket)
@@ -591,10 +584,8 @@ bool records_work(struct records *records)
 
 void records_init(struct records *records, const struct records_driver *driver, void *data)
 {
-    *records = (struct records){.store = {.ask = ask, .runs_0_3 = runs_0_3, .is_local = is_local},
-                                .driver = driver,
-                                .data = data,
-                                .tick = 1};
+    *records = (struct records){
+        .store = {.ask = ask, .is_local = is_local}, .driver = driver, .data = data, .tick = 1};
     records->store.topology = topology_of;
     TAILQ_INIT(&records->paced);
     TAILQ_INIT(&records->deferred);

@@ -27,7 +27,7 @@ struct records_driver {
     void (*wake)(struct records *records); // records_work is due; may be NULL
     uint64_t (*wall_ms)(struct records *records);
     const struct topology *(*topology)(struct records *records); // NULL without a cluster
-    bool (*runs_0_3)(struct records *records); // see dynamo_runs_0_3; NULL outside a node
+    bool is_node; // false: a client of the native protocol
     bool (*is_local)(struct records *records, struct slice bucket); // NULL: never
 };
 

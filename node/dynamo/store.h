@@ -97,7 +97,7 @@ struct dynamo_question {
     bool behind;
     uint32_t size_max; // bytes of values, about, in an answer to a range or a walk
     // The records of a group come in the order of their rests, at a cost that follows the answer.
-    // It requires dynamo_runs_0_3, and so do the members after it.
+    // The members after it apply only then.
     bool is_ordered;
     struct key_span span;       // of the rests of a range, instead of `behind`
     uint32_t segment, segments; // of a walk: one of so many disjoint parts; 0: all
@@ -120,19 +120,12 @@ struct topology;
 struct dynamo_store {
     // Answers by question->then, exactly once and after this call has returned.
     void (*ask)(struct dynamo_store *store, const struct dynamo_question *question);
-    bool (*runs_0_3)(struct dynamo_store *store);
     // NULL, or returning NULL: the store supports no premises.
     const struct topology *(*topology)(struct dynamo_store *store);
     // Whether DYNAMO_DEFAULT reads of the bucket must not wait for other regions. NULL: never.
     bool (*is_local)(struct dynamo_store *store, struct slice bucket);
     struct account *account; // is charged for the items that calls read; NULL: no limit
 };
-
-// Whether every member of the cluster runs release 0.3 or later.
-static inline bool dynamo_runs_0_3(struct dynamo_store *store)
-{
-    return store->runs_0_3(store);
-}
 
 static inline const struct topology *dynamo_topology(struct dynamo_store *store)
 {

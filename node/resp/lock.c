@@ -94,12 +94,10 @@ static void acquire_make(struct task *task, uint32_t part, struct request *out)
     out->timeout_ms = LEASE_MS;
 }
 
-// A first owner of release 0.2 has no locks and reads the key instead.
 static void acquire_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     (void)part;
-    task->has_old_owner |= reply->err == ERR_KIND || reply->kv.token.size;
-    if (reply->err && reply->err != ERR_KIND)
+    if (reply->err)
         task_fail(task, reply->err, reply->text);
 }
 
@@ -302,7 +300,7 @@ const char *lock_set_obstacle(const struct session *session, struct key_list lis
     if (list.count > LOCK_SET_KEYS_MAX)
         return "it has more than 16384 keys";
     if (!session->all->calls->has_lock_sets(session->client))
-        return "locking several keys needs release 0.5 on all members and at most 16384 shards";
+        return "locking several keys needs a cluster with at most 16384 shards";
     return NULL;
 }
 

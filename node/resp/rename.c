@@ -216,16 +216,15 @@ static int name_compare(const void *a, const void *b)
     return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-// A record that is about to be overwritten stays, so a reader never finds it missing. A node of
-// release 0.2 would pass its expiry on to the new record.
+// A record that is about to be overwritten stays, so a reader never finds it missing.
 static bool is_spared(struct task *task, const struct record *record)
 {
     const struct rename *rename = task->state;
 
     if (rename->resumes)
         return kind_of(record) == kind_of(&rename->records[0]);
-    return !task->has_old_owner && bsearch(&record->rest, rename->names, rename->count,
-                                           sizeof *rename->names, name_compare);
+    return bsearch(&record->rest, rename->names, rename->count, sizeof *rename->names,
+                   name_compare);
 }
 
 static bool may_replace(struct task *task, const struct record *first)

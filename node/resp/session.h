@@ -53,8 +53,6 @@ struct session_calls {
     void (*log_out)(void *client);
     // The name of the client's user; empty if it has not authenticated.
     struct slice (*user)(void *client);
-    // Whether every member runs release 0.3 or later, and therefore has key locks.
-    bool (*is_upgraded)(void *client);
     // Offers a batch of gets to the store, which sets their outcomes. session_reply follows later
     // for each that is held. May be NULL.
     void (*get)(void *client, struct quick_get *gets, uint32_t count);

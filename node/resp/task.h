@@ -64,7 +64,6 @@ struct task {
     bool holds_lock;            // no request has released it yet
     bool locks_leader;          // with regions: the shard's leader has had a request with the lock
     bool owns_set;              // otherwise its block or its parent does
-    bool has_old_owner;         // of two locks, one could not be taken at a node of release 0.2
     struct lock_use lock;       // lock.h
     struct slice locked[2];     // keys
     struct lock_set *set;       // under which it runs; or NULL

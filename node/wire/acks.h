@@ -14,7 +14,7 @@ struct acks {
     uint64_t last; // op
 };
 
-// Appends an `applied`, for a peer with FEATURE_ACKS. Before anything else is appended to the
+// Appends an `applied`. Before anything else is appended to the
 // buffer, or any of it leaves, acks_end is called.
 void acks_add(struct acks *acks, const struct message *applied, struct buffer *out);
 void acks_end(struct acks *acks, struct buffer *out);

@@ -7,14 +7,13 @@
 #include "node/wire/envelope.h"
 #include "node/wire/rpc.h"
 
-// A request under a lock has a prefix before its frame. Nodes before release 0.3 get none.
+// A request under a lock has a prefix before its frame.
 //
 //      u8 0xc1 (no MessagePack value begins so), u8 lock mode and flags, varint lock id
 //      with ADDS:      u8 1 and varint expires_ms, or u8 0 and varint ttl_ms; the value
 //      with REWRITES:  varint stamp, varint read_expires_ms, the value, the token
 //
-// These two flags mark an add or an expire with `follows_read`. A lease comes before that prefix,
-// and only nodes since release 0.5 get one:
+// These two flags mark an add or an expire with `follows_read`. A lease comes before that prefix:
 //
 //      u8 0xc1, u8 0, varint lease_end_us (not 0)
 enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };

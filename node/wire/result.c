@@ -473,7 +473,8 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
                        (extension.size && topology_decode_extension(extension, decoder->topology))))
         fields->failed = true;
     else if (epoch && extension.size && finalized > FINALIZED_0_4)
-        decoder->topology->finalized = finalized < FINALIZED_RELEASE ? (uint32_t)finalized : FINALIZED_RELEASE;
+        decoder->topology->finalized =
+            finalized < FINALIZED_RELEASE ? (uint32_t)finalized : FINALIZED_RELEASE;
     out->cluster.topology = decoder->topology ? decoder->topology : &none;
 }
 

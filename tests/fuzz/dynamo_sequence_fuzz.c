@@ -190,8 +190,7 @@ static void tick(struct run *run, uint64_t after_ms)
     run->memory.now_ms += after_ms;
     dynamo_tick(run->dynamo, &(struct dynamo_duty){.now_ms = run->memory.now_ms,
                                                    .monotonic_ms = run->memory.now_ms,
-                                                   .is_keeper = true,
-                                                   .has_keepers = true});
+                                                   .is_keeper = true});
 }
 
 static int status_of(struct run *run, const char *operation, const char *body)

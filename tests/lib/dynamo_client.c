@@ -65,6 +65,17 @@ void dynamo_client_drain(struct dynamo_client *client)
         ;
 }
 
+void dynamo_client_keep(struct dynamo_client *client, int seconds)
+{
+    for (int i = 0; i < 4 * seconds; i++) {
+        client->memory.now_ms += 250;
+        dynamo_tick(client->dynamo, &(struct dynamo_duty){.now_ms = client->memory.now_ms,
+                                                          .monotonic_ms = client->memory.now_ms,
+                                                          .is_keeper = true});
+        dynamo_client_drain(client);
+    }
+}
+
 const char *dynamo_client_ask(struct dynamo_client *client, const char *operation, const char *body)
 {
     client->status = 0;

@@ -28,6 +28,9 @@ void dynamo_client_begin(struct dynamo_client *client, const char *operation, co
 // Lets the store answer all there is to answer.
 void dynamo_client_drain(struct dynamo_client *client);
 
+// Lets time pass while the node does the background work on tables.
+void dynamo_client_keep(struct dynamo_client *client, int seconds);
+
 // The answer's text, good until the next one.
 const char *dynamo_client_ask(struct dynamo_client *client, const char *operation,
                               const char *body);

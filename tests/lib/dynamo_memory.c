@@ -26,14 +26,9 @@ struct memory_pending {
 
 static void ask(struct dynamo_store *store, const struct dynamo_question *question);
 
-static bool runs_0_3(struct dynamo_store *store)
-{
-    return !((struct dynamo_memory *)(void *)store)->is_old;
-}
-
 void dynamo_memory_init(struct dynamo_memory *memory, uint64_t seed)
 {
-    *memory = (struct dynamo_memory){.store = {.ask = ask, .runs_0_3 = runs_0_3}};
+    *memory = (struct dynamo_memory){.store = {.ask = ask}};
     rng_init(&memory->rng, seed);
 }
 

@@ -24,7 +24,6 @@ struct dynamo_memory {
     uint64_t version; // of the last write
     uint64_t asked;   // questions so far
     uint64_t listed;  // records in answers to ranges and walks
-    bool is_old;      // a member runs release 0.2
     // Before a question is carried out: to write something, or to say that it fails. NULL: nothing.
     int (*before)(struct dynamo_memory *memory, const struct dynamo_question *question, void *what);
     void *what;

@@ -320,7 +320,7 @@ static struct slice redis_user(void *client)
     return (struct slice){0};
 }
 
-static bool redis_is_upgraded(void *client)
+static bool redis_has_lock_sets(void *client)
 {
     (void)client;
     return true;
@@ -340,8 +340,7 @@ static void redis_init(struct fronts *fronts)
                                                redis_log_out,
                                                .get = redis_get,
                                                .user = redis_user,
-                                               .has_lock_sets = redis_is_upgraded,
-                                               .is_upgraded = redis_is_upgraded};
+                                               .has_lock_sets = redis_has_lock_sets};
 
     fronts->sessions = (struct sessions){.calls = &calls,
                                          .value_max = VALUE_MAX,

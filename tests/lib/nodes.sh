@@ -60,6 +60,16 @@ node_stop() {
     done
 }
 
+# nodes_restart PROGRAM NUMBER...: stops all of these nodes, and then starts the program on their data.
+nodes_restart() {
+    local n
+    node_stop "${@:2}"
+    for n in "${@:2}"; do
+        node_start "$n" "$1"
+    done
+    node_ready "${@:2}" || exit 1
+}
+
 nodes_end() {
     local pid
     for pid in "${node_pids[@]}"; do

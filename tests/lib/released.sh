@@ -6,7 +6,7 @@
 
 # released_build COMMIT PROGRAM...: afterwards they are in build/released/COMMIT, or the test has ended.
 released_build() {
-    local commit=$1 source=$TMPDIR/source folder=build/released/$1 program targets=()
+    local commit=$1 source=$TMPDIR/source-$1 folder=build/released/$1 program targets=()
     shift
     mkdir -p "$folder"
     exec 8>"$folder/lock" && flock 8 # tests run side by side
@@ -26,7 +26,7 @@ released_make() {
     mkdir -p "$source"
     git archive "$commit" -- . ':!tests' ':!docs' | tar x -C "$source"
     # The Makefile compiles every folder that exists, so those that no program needs are removed.
-    find "$source/sim" -name '*.c' ! -path '*/sim/common/number/*' ! -path '*/sim/common/workload/*' -delete
+    find "$source/sim" -name '*.c' ! -path '*/number/*' ! -path '*/workload/*' -delete
     [ "$*" != quorate-node ] || rm -rf "$source"/{client/{bench,cli,demo},sim}
     [ "$*" != quorate-node ] || [ "$commit" != df4d13c ] || rm -rf "$source/client"
     # Releases 0.2 and 0.3 know llhttp only as the C sources of Debian 12.

@@ -384,9 +384,9 @@ static struct slice user(void *client)
     return slice_of_text(((struct typed_store *)client)->is_ada ? "ada" : "");
 }
 
-static bool is_upgraded(void *client)
+static bool has_lock_sets(void *client)
 {
-    return !((struct typed_store *)client)->has_old_member;
+    return !((struct typed_store *)client)->lacks_lock_sets;
 }
 
 static const struct session_calls calls = {.ask = ask,
@@ -398,8 +398,7 @@ static const struct session_calls calls = {.ask = ask,
                                            .knows = knows,
                                            .log_out = log_out,
                                            .user = user,
-                                           .has_lock_sets = is_upgraded,
-                                           .is_upgraded = is_upgraded};
+                                           .has_lock_sets = has_lock_sets};
 
 void typed_store_init(struct typed_store *store)
 {

@@ -30,17 +30,17 @@ struct typed_store {
     uint32_t count;
     struct topology *topology; // one node, 4 shards
     uint64_t generation;
-    uint32_t asked;      // requests, ever
-    int fails;           // every request with this error; 0: none
-    const char *denied;  // a key for which the client has no permission
-    bool asks_who;       // only the user "ada" with the password "secret" is served
-    bool is_ada;         // the client has logged in
-    bool is_read_only;   // the client lacks the permission to write
-    bool has_old_member; // of release 0.2
-    bool holds;          // requests are held back
-    bool is_full;        // there is no memory for long answers
-    int counts_on;       // so often the owners are still counting
-    bool disagrees;      // they never agree how many records there are
+    uint32_t asked;     // requests, ever
+    int fails;          // every request with this error; 0: none
+    const char *denied; // a key for which the client has no permission
+    bool asks_who;      // only the user "ada" with the password "secret" is served
+    bool is_ada;        // the client has logged in
+    bool is_read_only;  // the client lacks the permission to write
+    bool lacks_lock_sets;
+    bool holds;     // requests are held back
+    bool is_full;   // there is no memory for long answers
+    int counts_on;  // so often the owners are still counting
+    bool disagrees; // they never agree how many records there are
     struct held_ask *held;
     uint32_t held_count;
     struct slice deleted; // a page of one record is empty, and ends at this tree key

@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Transactions, updates and snapshots compete for three items through all nodes, at each stage of an
-# upgrade from release 0.3, whose nodes neither take nor grant the locks of items. Halfway, a node
-# of each release is killed and restarted.
+# upgrade from release 0.5. Halfway, a node of each release is killed and restarted.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -13,12 +12,12 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build 7f95ae4d quorate-node quorate
-old=$PWD/build/released/7f95ae4d
+released_build c328ad15 quorate-node quorate
+old=$PWD/build/released/c328ad15
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
-# Every node must continue the same feed, for a client of release 0.3.
+# Every node must continue the same feed, for a client of release 0.5.
 follow() {
     local port
     for port in "${node_clients[@]}"; do

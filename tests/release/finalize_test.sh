@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster of release 0.3 can be upgraded and downgraded until it is finalized. After that it places
-# shards by load, 0.3 clients still work, and 0.3 nodes refuse its data.
+# A cluster of release 0.3 is stopped, upgraded and finalized. Only then does it place
+# shards by load. Its 0.3 clients still work, and 0.3 nodes refuse its data.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -10,38 +10,25 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 released_build 7f95ae4d quorate-node quorate
-old=$PWD/build/released/7f95ae4d new=${QUORATE_BIN:?} node_count=4
+old=$PWD/build/released/7f95ae4d new=${QUORATE_BIN:?}
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
-# becomes FOLDER NUMBER...
-becomes() {
-    local n
-    for n in "${@:2}"; do
-        node_stop "$n"
-        node_start "$n" "$1/quorate-node"
-        node_ready "$n" || exit 1
-    done
-    soon 0 cluster status
-}
-
-node_start 1 "$new/quorate-node"
-node_start 2 "$old/quorate-node"
-node_start 3 "$old/quorate-node"
+for n in 1 2 3; do
+    node_start $n "$old/quorate-node"
+done
 node_ready 1 2 3 || exit 1
 soon 0 cluster init --nodes 3 --replicas 2 --shards 32 -e "127.0.0.1:${node_clients[1]}"
 soon 0 put colour red --w all --blind overwrite
-SOON_HAS='needs release 0.5 on every member' soon 7 cluster finalize
-becomes "$new" 2 3
+SOON_HAS='needs release 0.6 on every member' soon 7 cluster finalize
+nodes_restart "$new/quorate-node" 1 2 3
+soon 0 cluster status
 has 'run quorate cluster finalize'
 says 7 cluster plan balance
 says 2 cluster plan move 0 n1 n2
 has 'run quorate cluster finalize'
 says 0 cluster plan weight n1 100
 says 0 cluster plan commit --wait
-becomes "$old" 1
-SOON_HAS='needs release 0.5 on every member' soon 7 cluster finalize
-becomes "$new" 1
 soon 0 cluster finalize
 SOON_HAS='"finalized":true*"staged":[]' soon 0 cluster status --format json
 says 0 cluster finalize
@@ -72,9 +59,7 @@ QUORATE_BIN=$old SOON_HAS=lww soon 0 bucket show limited
 QUORATE_BIN=$old SOON_HAS='"conflict":"lww"' soon 0 dump -b limited --format json
 QUORATE_BIN=$old says 0 backup "$TMPDIR/backup"
 
-node_start 4 "$old/quorate-node"
-SOON_HAS='too old for this cluster' soon 2 cluster plan join n4
-node_stop 3 4
+node_stop 3
 node_start 3 "$old/quorate-node"
 wait "${node_pids[3]}" && fail 'release 0.3 accepted a finalized data directory'
 grep -q 'created by a newer version' "$TMPDIR/n3.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n3.log")"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Porcupine checks histories of native conditional writes, a DynamoDB item and a Redis lock. Three
-# nodes of release 0.4 are upgraded, downgraded, upgraded and finalized, and then each is killed,
+# nodes of release 0.5 are upgraded, downgraded, upgraded and finalized, and then each is killed,
 # paused and partitioned. Clients share their node's namespace, so the minority gets requests too.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -15,8 +15,8 @@ need go curl
 net_begin 3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build 1d41a478 quorate-node quorate
-old=$PWD/build/released/1d41a478 new=$QUORATE_BIN apis=(native dynamo lock)
+released_build c328ad15 quorate-node quorate
+old=$PWD/build/released/c328ad15 new=$QUORATE_BIN apis=(native dynamo lock)
 export AWS_EC2_METADATA_DISABLED=true CGO_ENABLED=0
 cp -R tests/release/porcupine "$TMPDIR/" || exit 1
 (cd "$TMPDIR/porcupine" && go build -mod=mod -o ../check .) || exit 1

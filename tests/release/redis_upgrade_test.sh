@@ -20,9 +20,12 @@ bucket='$redis.0' keys=(set hash string counter) ports=()
 first=9000000000000 later=9000000005000
 
 restart_as_new() {
-    node_stop "$1"
-    node_start "$1" "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:${ports[$1]}"
-    node_ready "$1" || exit 1
+    local n
+    node_stop "$@"
+    for n in "$@"; do
+        node_start "$n" "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:${ports[n]}"
+    done
+    node_ready "$@" || exit 1
     soon 0 cluster status
     soon 0 verify --wait 1m
 }
@@ -52,10 +55,8 @@ redis_says "${ports[1]}" 'INCR counter' 1
 for key in "${keys[@]}"; do redis_says "${ports[2]}" "PEXPIREAT $key $first" 1; done
 redis_says "${ports[3]}" 'HINCRBY hash 1 5' 7
 
-for n in 1 2 3; do
-    restart_as_new $n
-    expire_at $first 202
-done
+restart_as_new 1 2 3
+expire_at $first 202
 soon 0 cluster finalize
 for n in 1 2 3; do
     SOON_HAS='"finalized":true' soon 0 cluster status --format json -e "127.0.0.1:${node_clients[n]}"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster that release 0.2 has secured is upgraded node by node while a client reads and writes,
-# and no request fails. Passwords keep the old scrypt cost until the last member is upgraded.
+# A cluster that release 0.2 has secured is stopped and upgraded. Its certificates, keys and passwords
+# still work, and a password keeps the old scrypt cost until it is set again.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -52,25 +52,18 @@ export QUORATE_USER=root QUORATE_PASSWORD=r00t
 previous access seal
 previous access seal-only
 
-client_begin ca.crt root.pem
+says 7 access check
+has 'runs a release that cannot be checked'
+node_stop 1 2 3
 for n in 1 2 3; do
-    says 7 access check
-    has 'runs a release that cannot be checked'
-    node_stop "$n"
     start "$n" "$QUORATE_BIN"
-    node_ready "$n"
-    all_well "n$n is upgraded"
-    [ "$n" = 3 ] && break
-    "$QUORATE_BIN/quorate" -e "127.0.0.1:${node_clients[n]}" user add "during$n" <<<r00t ||
-        fail 'no user can be added during the upgrade'
-    logs_in_everywhere "during$n"
 done
-client_end 'the upgrade'
+node_ready 1 2 3 || exit 1
+all_well 'after the upgrade'
+logs_in_everywhere root
 
 says 7 access check
-has 'during1, during2, root: the password was hashed at a lower scrypt cost'
-says 0 user remove during1
-says 0 user remove during2
+has 'root: the password was hashed at a lower scrypt cost'
 "$QUORATE_BIN/quorate" user password root <<<r00t || fail 'the password cannot be set again'
 logs_in_everywhere root
 says 0 access check

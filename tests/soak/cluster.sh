@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Five real nodes serve all APIs, two feed consumers and a continuous backup for MINUTES (60), with
-# RATE (100) native requests per second. They start on release 0.4 and are upgraded and finalized.
+# RATE (100) native requests per second. They start on release 0.5 and are upgraded and finalized.
 # Then they are killed, restarted, paused and balanced and their disks hang, while a sixth node joins
 # and leaves. n1 never exits after its upgrade, so that a leak can show.
 #
@@ -21,8 +21,8 @@ export TMPDIR
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 need python3 curl
-released_build 1d41a478 quorate quorate-node
-mkdir "$TMPDIR"/{old,new} && cp build/released/1d41a478/quorate{,-node} "$TMPDIR/old" &&
+released_build c328ad15 quorate quorate-node
+mkdir "$TMPDIR"/{old,new} && cp build/released/c328ad15/quorate{,-node} "$TMPDIR/old" &&
     cp "$QUORATE_BIN"/quorate{,-node} "$TMPDIR/new" && cp tests/soak/load.py "$TMPDIR" &&
     "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c &&
     cd "$TMPDIR" || exit 1

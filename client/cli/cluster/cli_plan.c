@@ -656,7 +656,8 @@ static int finalize_send(struct cli *cli)
     int code = 0;
 
     if (err == ERR_INVALID && strstr(result->message, STEP_UNKNOWN)) {
-        complain("cluster finalize needs release 0.%d on every member: upgrade them first", FINALIZED_RELEASE);
+        complain("cluster finalize needs release 0.%d on every member: upgrade them first",
+                 FINALIZED_RELEASE);
         code = err_exit(ERR_PRECONDITION);
     } else if (err) {
         code = complain_result(result);
@@ -681,7 +682,8 @@ int command_cluster_finalize(struct cli *cli)
         json_bool(&json, "finalized", true);
         output_object(&cli->output, &json);
     } else if (!code) {
-        output_format(&cli->output, "finalized: no member can return to a release before 0.%d\n", FINALIZED_RELEASE);
+        output_format(&cli->output, "finalized: no member can return to a release before 0.%d\n",
+                      FINALIZED_RELEASE);
     }
     return code;
 }

@@ -34,9 +34,7 @@ static void about_fail(struct node *node, const struct origin *origin, enum meth
                        uint64_t member, int err)
 {
     struct reply *reply = reply_new(node, method);
-    const char *what = err == ERR_TIMEOUT  ? "does not answer"
-                       : err == ERR_METHOD ? "runs an older release than"
-                                           : "cannot be reached from";
+    const char *what = err == ERR_TIMEOUT ? "does not answer" : "cannot be reached from";
 
     reply->err = err;
     reply->text =
@@ -53,11 +51,6 @@ void about_start(struct node *node, const struct origin *origin, const struct re
 
     if (!node_reachable(node, request->about)) {
         about_fail(node, origin, request->method, request->about, ERR_CLOSED);
-        return;
-    }
-    if ((request->method == METHOD_TOP || request->method == METHOD_SLOW) &&
-        !peer_has(node, request->about, FEATURE_0_3)) { // it would drop the request silently
-        about_fail(node, origin, request->method, request->about, ERR_METHOD);
         return;
     }
     op = op_new(node, &about_form, origin, request->method, request->timeout_ms);

@@ -49,21 +49,6 @@ static const char *levels_wrong(const struct bucket_properties *properties)
     return why ? why : levels_misuse('w', properties->w, properties->pw);
 }
 
-// A node of an earlier release could not read properties that name `local` or `each`.
-static const char *regional_refusal(struct node *node, const struct bucket_properties *properties)
-{
-    const struct member *member = member_before(node, RELEASE_0_3);
-
-    if (levels_wrong(properties) || !member ||
-        (properties->r > LEVEL_LOCAL && properties->w > LEVEL_LOCAL))
-        return levels_wrong(properties);
-    return arena_text(
-        &node->arena, "the levels local and each need release 0.3 on every member, and %s %s",
-        member->name,
-        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down, so its release is unknown: start it");
-}
-
 static void properties_write(struct node *node, const struct origin *origin,
                              const struct request *request, const struct key *key,
                              struct bucket_properties *properties)
@@ -74,10 +59,9 @@ static void properties_write(struct node *node, const struct origin *origin,
     const char *why;
 
     properties_change(request, properties);
-    why = regional_refusal(node, properties);
+    why = levels_wrong(properties);
     if (why) {
-        reply_error(node, origin, METHOD_BUCKET_SET,
-                    levels_wrong(properties) ? ERR_INVALID : ERR_PRECONDITION, why);
+        reply_error(node, origin, METHOD_BUCKET_SET, ERR_INVALID, why);
         return;
     }
     if (!level_allowed(node, properties->r, 1) || !level_allowed(node, properties->w, 1) ||
@@ -143,36 +127,11 @@ static void bucket_show(struct node *node, const struct origin *origin,
     }
 }
 
-// Nodes of the first release would go on by the fixed defaults, and make siblings of what others
-// overwrite.
-static const char *defaults_refusal(struct node *node)
-{
-    const struct member *member = member_of_first_release(node, node->topology);
-
-    if (!member || cluster_finalized(node, RELEASE_0_4))
-        return NULL;
-    if (!node_reachable(node, member->id))
-        return arena_text(
-            &node->arena,
-            "%s is down, and a cluster that has never been changed needs every member to "
-            "set its defaults: start it, or if it is permanently lost: quorate cluster plan "
-            "remove %s --dead",
-            member->name, member->name);
-    return arena_text(&node->arena,
-                      "%s runs a release without cluster-wide bucket defaults: upgrade it first, "
-                      "or configure each bucket separately",
-                      member->name);
-}
-
 // Any node can show the defaults, also where their owners do not know what they are.
 static void defaults_request(struct node *node, const struct origin *origin,
                              const struct request *request, const struct key *key)
 {
-    const char *why = request->method == METHOD_BUCKET_SET ? defaults_refusal(node) : NULL;
-
-    if (why)
-        reply_error(node, origin, request->method, ERR_PRECONDITION, why);
-    else if (request->method == METHOD_BUCKET_SHOW)
+    if (request->method == METHOD_BUCKET_SHOW)
         bucket_show(node, origin, request, key);
     else if (node_holds(node, key->shard))
         bucket_change(node, origin, request, key);

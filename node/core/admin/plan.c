@@ -111,12 +111,8 @@ static struct joiner joiner_of(struct node *node, const struct peer *peer)
     } else if (!node_reachable(node, peer->id)) {
         joiner.obstacle = "is seen but not connected yet: try again; if this persists, see its log";
         joiner.passes = true;
-    } else if (peer->release < RELEASE_0_2 || peer->release < node->release) {
+    } else if (peer->release < node->release) {
         joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
-    } else if (peer->view.processes && !cluster_runs(node, RELEASE_0_3)) {
-        joiner.obstacle = "belongs to a node with several processes, which requires release 0.3 on "
-                          "every member: upgrade them first";
-        joiner.passes = true; // a node that has just started may not know yet
     }
     return joiner;
 }
@@ -136,19 +132,6 @@ static struct joiner *joiners_list(struct node *node, uint32_t *out_count)
     ids_sort(joiners, count, sizeof *joiners);
     *out_count = count;
     return joiners;
-}
-
-// An earlier release cannot read a topology that names regions.
-static const char *regions_too_early(struct node *node, const struct topology *next)
-{
-    const struct member *member = member_before(node, RELEASE_0_3);
-
-    if (!member || topology_names_regions(node->topology) || !topology_names_regions(next))
-        return NULL;
-    return arena_text(
-        &node->arena, "regions need release 0.3 on every member, and %s %s", member->name,
-        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down, so its release is unknown: start it");
 }
 
 static const char *finalize_too_early(struct node *node, const struct topology *next)
@@ -191,8 +174,7 @@ static struct planned plan_make(struct node *node, struct slice text)
     supervised_list(node, &steps);
     planned.err =
         steps_apply(&steps, planned.next, &node->arena, &planned.shared_hosts, &planned.why);
-    if (!planned.err && ((planned.why = regions_too_early(node, planned.next)) ||
-                         (planned.why = finalize_too_early(node, planned.next))))
+    if (!planned.err && (planned.why = finalize_too_early(node, planned.next)))
         planned.err = ERR_PRECONDITION;
     if (planned.err) {
         topology_free(planned.next);
@@ -316,39 +298,28 @@ static bool names_plan(const struct request *request, uint64_t *out_id)
            text_read_id(slice_of(steps.data + size, steps.size - size), out_id) == 0;
 }
 
-// Before the first era also of those that are away: they could read no record any more.
-static const char *eras_refusal(struct node *node, const struct topology *next)
-{
-    for (uint32_t i = 0; next->era && i < next->member_count; i++) {
-        const struct member *member = &next->members[i];
-        bool is_there = node_reachable(node, member->id);
-
-        if (member->id == node->settings.self.id || member->role == ROLE_DEAD)
-            continue;
-        if (is_there ? !peer_has(node, member->id, FEATURE_ERAS) : !node->topology->era)
-            return arena_text(
-                &node->arena, "%s %s", member->name,
-                is_there ? "runs a release that does not support clock compaction: upgrade it first"
-                         : "is down, and the first clock compaction needs every member: start it");
-    }
-    return NULL;
-}
-
-// Who would be in the record and cannot follow it; NULL: nobody.
+// The first change and the first clock compaction need every member. Returns why `next` must wait,
+// or NULL.
 static const char *members_refusal(struct node *node, const struct topology *next)
 {
-    const struct member *member = member_of_first_release(node, next);
+    for (uint32_t i = 0; i < next->member_count; i++) {
+        const struct member *member = &next->members[i];
 
-    if (!member)
-        return eras_refusal(node, next);
-    if (!node_reachable(node, member->id))
-        return arena_text(&node->arena,
-                          "%s is down, and the first change of a cluster needs every member: start "
-                          "it, or if it is permanently lost, add the step: remove %s --dead",
-                          member->name, member->name);
-    return arena_text(&node->arena,
-                      "%s runs a release that does not support topology changes: upgrade it first",
-                      member->name);
+        if (member->role == ROLE_DEAD || node_reachable(node, member->id))
+            continue;
+        if (node->topology->epoch == 1)
+            return arena_text(
+                &node->arena,
+                "%s is down, and the first change of a cluster needs every member: start "
+                "it, or if it is permanently lost, add the step: remove %s --dead",
+                member->name, member->name);
+        if (next->era && !node->topology->era)
+            return arena_text(
+                &node->arena,
+                "%s is down, and the first clock compaction needs every member: start it",
+                member->name);
+    }
+    return NULL;
 }
 
 static void record_commit(struct node *node, const struct origin *origin,

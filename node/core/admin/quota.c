@@ -388,7 +388,7 @@ static void report_send(struct node *node, struct slice buckets)
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t member = member_at(node, i);
 
-        if ((int)i != node->self && peer_has(node, member, FEATURE_0_4))
+        if (peer_is_linked(node, member))
             node_send(node, member, &message);
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sizes of buckets in the whole cluster. Each member reports its own counts (census.c) and the
 // share of the key space that they cover. The sum is divided by the total share, which is the
-// replication factor when all members answer. A member that is down, slow or of an older release is
+// replication factor when all members answer. A member that is down or slow is
 // left out, and makes the result an estimate. A node that serves every shard asks no peer.
 #include "node/core/admin/sizes.h"
 
@@ -91,7 +91,7 @@ static void members_ask(struct node *node, struct sizes *sizes, const struct req
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t member = member_at(node, i);
 
-        if (!peer_has(node, member, FEATURE_0_3) || !node_reachable(node, member))
+        if ((int)i == node->self || !node_reachable(node, member))
             continue;
         table_set(&sizes->asked, member, sizes);
         node_send(node, member, &message);

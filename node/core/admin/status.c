@@ -13,7 +13,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
@@ -37,9 +36,7 @@ static void status_topology(struct node *node, struct status *status)
     status->epoch = topology->epoch;
     status->digest = node->topology_digest;
     status->folds = topology->fold;
-    // The topology cannot change while a member runs release 0.1, so the node needs no vote.
-    status->vote_lost =
-        node->self >= 0 && !register_remembers(node) && cluster_runs(node, RELEASE_0_2);
+    status->vote_lost = node->self >= 0 && !register_remembers(node);
     for (uint32_t shard = 0; shard < topology->shards; shard++) {
         bool owned = owner_is_self(node, shard);
 

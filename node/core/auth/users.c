@@ -126,7 +126,7 @@ static void switch_send(struct node *node, uint64_t to)
     struct message message = {.kind = MESSAGE_ACCESS};
     struct access only;
 
-    if (!entry || !peer_has(node, to, FEATURE_ACCESS))
+    if (!entry || !peer_is_linked(node, to))
         return;
     check(access_with(&none, entry, &only) == 0);
     message.access_digest = only.digest;
@@ -140,7 +140,7 @@ static void list_send(struct node *node, uint64_t to, uint64_t op, bool whole)
     struct message message = {
         .kind = MESSAGE_ACCESS, .op = op, .access_digest = node->auth->access.digest};
 
-    if (!peer_has(node, to, FEATURE_ACCESS))
+    if (!peer_is_linked(node, to))
         return;
     if (whole && node->auth->access.digest)
         message.payload = arena_copy(&node->arena, buffer_slice(&node->auth->access.bytes));
@@ -188,15 +188,10 @@ void users_linked(struct node *node, const struct peer *peer)
         list_send(node, peer->id, 0, true);
     else
         switch_send(node, peer->id);
-    if (node->auth->access.is_on && !(peer->features & FEATURE_ACCESS))
-        node_log(
-            node, LOG_ALARM,
-            "%s runs a release without authentication: any client can read and write through it",
-            node_name_of(node, peer->id));
-    else if (node->auth->access.seals && !(peer->features & FEATURE_SEALS))
+    if (node->auth->access.seals && !(peer->features & FEATURE_SEALS))
         node_log(node, LOG_ALARM,
                  "causal contexts are signed, but %s or this node cannot sign them: it has no "
-                 "cluster-key, or runs an older release",
+                 "cluster-key",
                  node_name_of(node, peer->id));
 }
 

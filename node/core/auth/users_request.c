@@ -225,15 +225,14 @@ static const char *member_without(struct node *node, uint32_t feature)
 // Who serves everybody would be a way around all rights.
 static const char *member_refusal(struct node *node)
 {
-    const char *name = member_without(node, FEATURE_ACCESS);
+    const char *name = member_without(node, FEATURES_REQUIRED);
 
     if (!name)
         return NULL;
-    return arena_text(
-        &node->arena,
-        "access on: %s is down, or runs a release without authentication: start or upgrade it, or "
-        "if it is permanently lost: quorate cluster plan remove %s --dead",
-        name, name);
+    return arena_text(&node->arena,
+                      "access on: %s is down: start it, or "
+                      "if it is permanently lost: quorate cluster plan remove %s --dead",
+                      name, name);
 }
 
 // Who seals nothing would give out contexts that the others do not take one day.
@@ -243,10 +242,9 @@ static const char *sealer_refusal(struct node *node)
 
     if (!name)
         return NULL;
-    return arena_text(&node->arena,
-                      "access seal: %s is down, has no cluster-key, or runs a release that cannot "
-                      "sign causal contexts: all members need the same key",
-                      name);
+    return arena_text(
+        &node->arena,
+        "access seal: %s is down or has no cluster-key: all members need the same key", name);
 }
 
 // NULL, or why it cannot be switched so.
@@ -387,7 +385,7 @@ static void spread_expect(struct node *node, struct spread *spread)
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
 
-        if (node_reachable(node, id) && peer_has(node, id, FEATURE_ACCESS))
+        if (id != node->settings.self.id && node_reachable(node, id))
             spread->nodes[spread->count++] = id;
     }
 }

@@ -8,7 +8,6 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/state.h"
-#include "node/core/runtime/release.h"
 
 #include <inttypes.h>
 
@@ -78,8 +77,7 @@ int premises_protect(struct node *node, const struct request **request, bool is_
     const struct request *given = *request;
     struct request *copy;
 
-    if ((request_is_led(given) && !is_of_client) ||
-        (!cluster_runs(node, RELEASE_0_5) && given->premise.id != PREMISE_UNLEASED))
+    if (request_is_led(given) && !is_of_client)
         return 0;
     if (given->method != METHOD_PUT && given->method != METHOD_DELETE) {
         *out_text = "a table's description can only be put or deleted";

@@ -154,18 +154,6 @@ static void term_start(struct node *node, struct leading *leading)
     term_ask(node, leading);
 }
 
-// A member without the feature may get a place, and would forget what was promised for it.
-static const char *old_member(const struct node *node)
-{
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        uint64_t id = member_at(node, i);
-
-        if ((int)i != node->self && node_reachable(node, id) && !peer_has(node, id, FEATURE_LEADER))
-            return node_name_of(node, id);
-    }
-    return NULL;
-}
-
 // As far as this node knows: who can be reached, and has a copy that counts.
 static uint32_t deciders(const struct node *node, uint32_t shard)
 {
@@ -193,18 +181,9 @@ const char *term_shortfall(struct node *node, uint32_t shard)
 
 struct leading *term_begin(struct node *node, uint32_t shard, int *out_err, const char **out_text)
 {
-    const char *old = old_member(node);
     struct leading *leading;
 
     check(!term_find(node, shard));
-    if (old) {
-        *out_err = ERR_METHOD;
-        *out_text = arena_text(&node->arena,
-                               "%s runs an older release that supports neither conditional writes "
-                               "nor latest reads: nothing was done; upgrade it",
-                               old);
-        return NULL;
-    }
     if (owners_reachable(node, shard) < replicas_count(node) / 2 + 1) {
         *out_err = ERR_UNAVAILABLE;
         *out_text = term_shortfall(node, shard);

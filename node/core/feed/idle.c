@@ -8,6 +8,7 @@
 #include "node/core/feed/giving.h"
 #include "node/core/feed/steer.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 
 enum {
@@ -26,7 +27,7 @@ bool idle_is_possible(const struct node *node, const struct cursor *cursor)
 
         if (place->state &&
             (place->state != CURSOR_LOG || place->stalled_ms || !place->hint ||
-             !steer_reaches(node, place->member) || !clock_covers(&place->done, &place->shown)))
+             !node_reachable(node, place->member) || !clock_covers(&place->done, &place->shown)))
             return false;
     }
     return !cursor->goal_ms && cursor->epoch == node->topology->epoch &&

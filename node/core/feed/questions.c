@@ -3,6 +3,7 @@
 
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 
 // Sends the question with the shards that are meant for this member.
@@ -87,7 +88,7 @@ void questions_send(struct node *node, struct changes *changes, enum changes_pha
 bool questions_send_clocks(struct node *node, struct changes *changes, enum changes_phase phase)
 {
     for (uint32_t i = 0; i < members_count(node); i++) {
-        if (steer_reaches(node, member_at(node, i)))
+        if (node_reachable(node, member_at(node, i)))
             table_set(&changes->awaited, member_at(node, i), changes);
     }
     if (changes->awaited.count)
@@ -107,7 +108,7 @@ bool questions_send_epoch(struct node *node, struct changes *changes)
     for (uint32_t i = 0; i < members_count(node); i++) {
         if (member_is_dead(node, member_at(node, i)))
             continue;
-        if (!steer_reaches(node, member_at(node, i)))
+        if (!node_reachable(node, member_at(node, i)))
             return false;
         table_set(&changes->awaited, member_at(node, i), changes);
     }

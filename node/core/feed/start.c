@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/feed/start.h"
 
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/data/hash.h"
 
@@ -36,8 +35,6 @@ static const char *options_fault(struct node *node, const struct request *reques
 
 int start_refusal(struct node *node, const struct request *request, const char **out_text)
 {
-    const struct member *old;
-
     *out_text = reply_no_cluster;
     if (!node->topology)
         return ERR_NO_CLUSTER;
@@ -45,16 +42,7 @@ int start_refusal(struct node *node, const struct request *request, const char *
     if (node->self < 0)
         return ERR_NOT_SERVING;
     *out_text = options_fault(node, request);
-    if (*out_text)
-        return ERR_INVALID;
-    old = member_before(node, RELEASE_0_3);
-    if (!old)
-        return 0;
-    *out_text = arena_text(&node->arena,
-                           "changes: the feed requires release 0.3 on all members, and %s may run "
-                           "an older one: upgrade it, or start it if it is down",
-                           old->name);
-    return ERR_PRECONDITION;
+    return *out_text ? ERR_INVALID : 0;
 }
 
 static uint64_t filter_of(struct node *node, const struct request *request)

@@ -16,12 +16,6 @@ enum {
     STALL_BEHIND_MS = 60000 // the same for owners that are reachable but do not catch up
 };
 
-bool steer_reaches(const struct node *node, uint64_t member)
-{
-    return member == node->settings.self.id ||
-           (node_reachable(node, member) && peer_has(node, member, FEATURE_0_3));
-}
-
 bool steer_has_quorum(const struct node *node, const struct steer *steer)
 {
     return __builtin_popcount(steer->clocks) >= level_resolve(LEVEL_QUORUM, replicas_count(node));
@@ -95,7 +89,7 @@ static bool needs_check(const struct node *node, const struct steer *steer, uint
     uint64_t member = steer->place->member;
 
     return !steer->has_begun && steer->place->state >= CURSOR_SCAN && chosen != member &&
-           owner_rank(node, steer->shard, member) >= 0 && steer_reaches(node, member);
+           owner_rank(node, steer->shard, member) >= 0 && node_reachable(node, member);
 }
 
 uint64_t steer_choose(const struct node *node, struct steer *steer)
@@ -113,7 +107,7 @@ uint64_t steer_choose(const struct node *node, struct steer *steer)
 
         if ((passed | place->tried) >> rank & 1 || member_is_dead(node, owner))
             continue;
-        if (!steer_reaches(node, owner)) {
+        if (!node_reachable(node, owner)) {
             steer->refused |= (uint8_t)(1U << rank);
             steer->silent |= (uint8_t)(1U << rank);
         } else if (is_congested(node, owner)) {
@@ -178,7 +172,7 @@ static enum steer_verdict stall_judge(const struct node *node, const struct stee
                                       enum feed_reason *out_reason)
 {
     struct cursor_place *place = steer->place;
-    bool misses = steer->silent || (steer->behind && !steer_reaches(node, place->member));
+    bool misses = steer->silent || (steer->behind && !node_reachable(node, place->member));
     bool is_damaged = steer->damaged || place->is_damaged;
     uint64_t age_ms;
 

@@ -36,9 +36,6 @@ enum steer_verdict {
     STEER_DAMAGED      // the same, because of corrupt records
 };
 
-// Whether a feed may send a question to this member.
-bool steer_reaches(const struct node *node, uint64_t member);
-
 // Whether a quorum of the shard's owners has reported its clocks.
 bool steer_has_quorum(const struct node *node, const struct steer *steer);
 

@@ -200,8 +200,7 @@ void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordina
 {
     const struct op *op = &poll->op;
 
-    if (op->origin.kind != ORIGIN_CLIENT || !write_stores_value(op->method, poll->key.bucket) ||
-        !cluster_runs(node, RELEASE_0_5))
+    if (op->origin.kind != ORIGIN_CLIENT || !write_stores_value(op->method, poll->key.bucket))
         return;
     list_append(node,
                 &(struct abandoned){.op = op->id,

@@ -158,10 +158,6 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
         ask_self(node, poll, rank);
         return;
     }
-    if (poll->range.question.size && !peer_has(node, answer->node, FEATURE_0_3)) {
-        answer_fail(poll, rank, ERR_NOT_SERVING);
-        return;
-    }
     if (poll->range.question.size)
         message.payload = ordered_ask(node, poll, answer);
     message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);

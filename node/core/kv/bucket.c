@@ -16,7 +16,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/greeted.h"
 
@@ -289,7 +288,7 @@ static void bucket_surveyed(struct node *node, const struct poll *poll, int err,
 // A node that has just started must first have had time to connect to the other members.
 static bool bucket_may_survey(const struct node *node, const struct bucket *bucket)
 {
-    return !bucket->is_confirmed && !greeted_listens(node) && cluster_runs(node, RELEASE_0_5);
+    return !bucket->is_confirmed && !greeted_listens(node);
 }
 
 static void bucket_confirm(struct node *node, struct bucket *bucket, const struct poll *poll,

@@ -94,7 +94,7 @@ static bool can_be_asked(const struct node *node, uint32_t shard, uint64_t owner
 {
     const struct peer *peer = peer_find(node, owner);
 
-    return peer && peer->features & FEATURE_CONFIRM && !state_is_gone(peer->view.state) &&
+    return peer && peer->linked && !state_is_gone(peer->view.state) &&
            !member_is_dead(node, owner) && owner_serves(node, shard, owner);
 }
 
@@ -344,8 +344,6 @@ void confirm_asked(struct node *node, uint64_t from, const struct message *messa
         for (uint32_t i = 0; i < named.count; i++) {
             struct confirmed confirmed = {.state = CONFIRMED_NOT};
 
-            if (bucket_is_typed(named.confirms[i].bucket))
-                typed_met(node, from);
             if (is_cached(node, &named.keys[i]))
                 confirmed = compare(node, &named.confirms[i], &named.keys[i], &objects);
             confirmed_encode(&confirmed, &answers);

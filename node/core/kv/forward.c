@@ -203,14 +203,6 @@ static bool forward_further(struct node *node, struct forward *forward)
     return true;
 }
 
-static bool bucket_lacks_ttl(struct node *node, struct slice name)
-{
-    struct bucket_properties properties;
-    uint64_t waits_for;
-
-    return bucket_lookup(node, name, &properties, &waits_for) == 0 && !properties.ttl_ms;
-}
-
 void forward_start(struct node *node, const struct origin *origin, const struct request *request,
                    const struct key *key)
 {
@@ -230,8 +222,6 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
     if (may_coordinate(node, request, key->shard) ||
         (cluster_finalized(node, RELEASE_0_4) && method_has_key(request->method)))
         bucket_remember(node, request->bucket);
-    if (request->set & PUT_SET_EXPIRES && !request->write.expires_ms)
-        forward->bucket_lacks_ttl = bucket_lacks_ttl(node, request->bucket);
     if (!forward_next(node, forward))
         forward_nobody(node, forward);
 }

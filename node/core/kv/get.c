@@ -702,8 +702,7 @@ void get_start(struct node *node, const struct origin *origin, const struct requ
     struct get *get = get_of(node, origin, request, key, properties);
 
     get->poll.sloppy = guests_allowed(node, request->strict || properties->strict);
-    get->poll.counts =
-        request->method == METHOD_GROUP && request->list.counts && tally_is_known(node);
+    get->poll.counts = request->method == METHOD_GROUP && request->list.counts;
     if (request->method == METHOD_GROUP && !get->poll.counts)
         get->poll.range = range_of(request);
     if (request_is_ordered(request))

@@ -46,7 +46,7 @@ void wait_prolong(struct node *node, struct op *op, const struct request *reques
 
     if (op_time_us(op) + STEP_US > PROLONGED_US_MAX || lease_has_ended(node, origin))
         return;
-    if (origin->kind == ORIGIN_PEER && peer_has(node, origin->peer, FEATURE_0_5))
+    if (origin->kind == ORIGIN_PEER && peer_is_linked(node, origin->peer))
         node_send(node, origin->peer, &(struct message){.kind = MESSAGE_EXTEND, .op = origin->id});
     else if (origin->kind == ORIGIN_CLIENT && may_be_prolonged(request))
         origin->lease_end_us += STEP_US;
@@ -92,7 +92,7 @@ uint64_t lease_grant(struct node *node, struct forward *forward, uint64_t to)
 
     forward->lease_end_us = 0;
     forward->is_cut = false;
-    if (!(method_writes(request->method) || locks) || !peer_has(node, to, FEATURE_0_5))
+    if (!(method_writes(request->method) || locks) || !peer_is_linked(node, to))
         return 0;
     forward->life = peer->life;
     return lease_extend(node, forward, peer);
@@ -121,7 +121,7 @@ void coordinator_probe(struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);
 
-    if (!peer || !(peer->features & FEATURE_CLOCKS))
+    if (!peer || !peer->linked)
         return;
     if (peer->clock_heard_us < peer->clock_asked_us) // a probe is under way
         clocks_ask(node, id, 0);
@@ -140,7 +140,7 @@ void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind)
     struct peer *peer = peer_find(node, id);
 
     if (!peer || !peer->forwarded_us ||
-        (peer->features & FEATURE_CLOCKS && !message_rows[kind].is_answer && kind != MESSAGE_CLOCK))
+        (peer->linked && !message_rows[kind].is_answer && kind != MESSAGE_CLOCK))
         return;
     if (peer_is_stuck(node, id)) {
         if (peer->returned_us && node->now_us - peer->returned_us < FLAP_US)

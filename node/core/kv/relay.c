@@ -14,7 +14,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/first.h"
@@ -38,41 +37,6 @@ static uint32_t forward_timeout_ms(const struct node *node, const struct forward
     return left_ms - spare_ms < 1 ? 1 : (uint32_t)(left_ms - spare_ms);
 }
 
-// A node of an earlier release drops what it does not know without a word.
-static bool forward_is_understood(const struct node *node, const struct request *request,
-                                  uint64_t to)
-{
-    bool scans_bucket = request->method == METHOD_SCAN && request->bucket.size;
-
-    if (request_is_led(request) && !peer_has(node, to, FEATURE_LEADER))
-        return false;
-    if (request_is_ordered(request) && !peer_has(node, to, FEATURE_0_3))
-        return false;
-    if ((bucket_is_typed(request->bucket) || scans_bucket ||
-         request_write(request)->condition == CONDITION_ANY) &&
-        !peer_has(node, to, FEATURE_TYPES))
-        return false;
-    return request->method != METHOD_EXPIRE || peer_has(node, to, FEATURE_EXPIRE);
-}
-
-// Whether other owners are reachable, and none of them runs a release that knows the request.
-static bool owners_are_too_old(const struct node *node, const struct request *request,
-                               uint32_t shard)
-{
-    uint64_t owners[REPLICAS_MAX];
-    uint32_t count = owners_list(node, shard, owners);
-    bool any = false;
-
-    for (uint32_t rank = 0; rank < count; rank++) {
-        if (owners[rank] == node->settings.self.id || !node_reachable(node, owners[rank]))
-            continue;
-        if (forward_is_understood(node, request, owners[rank]))
-            return false;
-        any = true;
-    }
-    return any;
-}
-
 void forward_refuse(struct node *node, const struct origin *origin, const struct request *request,
                     uint32_t shard)
 {
@@ -84,17 +48,9 @@ void forward_refuse(struct node *node, const struct origin *origin, const struct
     uint32_t owners =
         ranks == RANKS_ALL ? replicas_count(node) : (uint32_t)__builtin_popcount(ranks);
     const char *local = ranks == RANKS_ALL ? "" : "local ";
-    int err = ERR_UNAVAILABLE;
     const char *text;
 
-    if (owners_are_too_old(node, request, shard)) {
-        err = ERR_METHOD;
-        text = arena_text(&node->arena,
-                          "%s: the owners of shard %" PRIu32
-                          " that are reachable from %s run an older release that does not support "
-                          "this request: nothing was done; upgrade them",
-                          title, shard, self);
-    } else if (reachable) {
+    if (reachable) {
         text =
             arena_text(&node->arena,
                        "%s: %s can reach %" PRIu32 " of the %" PRIu32 " %sowners of shard %" PRIu32
@@ -106,7 +62,7 @@ void forward_refuse(struct node *node, const struct origin *origin, const struct
                           " is reachable from %s%s: nothing was done; try another node",
                           title, owners, local, shard, self, strict);
     }
-    reply_error(node, origin, request->method, err, text);
+    reply_error(node, origin, request->method, ERR_UNAVAILABLE, text);
 }
 
 // The ranks among which the first owner is chosen. Only owners know whose replica is incomplete.
@@ -178,8 +134,7 @@ static struct answer *forward_choose(const struct node *node, struct forward *fo
         const struct answer *answer = &poll->answers[rank];
 
         if (answer->state == ANSWER_UNASKED && answer->node != node->settings.self.id &&
-            node_reachable(node, answer->node) &&
-            forward_is_understood(node, &forward->request, answer->node))
+            node_reachable(node, answer->node))
             by_phase[owner_phase(node, poll->key.shard, answer->node)] |= 1u << rank;
     }
     ranks = by_phase[PEER_RUNNING] ? by_phase[PEER_RUNNING] : by_phase[PEER_RESTARTING];
@@ -190,17 +145,6 @@ static struct answer *forward_choose(const struct node *node, struct forward *fo
             return &poll->answers[ranks_first(rest)];
     }
     return ranks ? &poll->answers[ranks_first(ranks)] : NULL;
-}
-
-// The expiry time as a duration, for an owner of release 0.2 or earlier. In a put, 0 selects
-// the bucket's time to live, so "never" becomes the longest duration if the bucket may have one.
-static uint64_t ttl_for_old_owner(const struct node *node, const struct forward *forward)
-{
-    uint64_t ttl_ms = request_ttl_left(&forward->request, node->begin_ms);
-
-    if (!ttl_ms && forward->request.method == METHOD_PUT && !forward->bucket_lacks_ttl)
-        return TTL_MS_MAX;
-    return ttl_ms < TTL_MS_MAX ? ttl_ms : TTL_MS_MAX;
 }
 
 void forward_send(struct node *node, struct forward *forward, struct answer *answer)
@@ -215,30 +159,6 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
     request = arena_alloc(&node->arena, sizeof *request);
     *request = forward->request; // its slices stay where the operation keeps them
     request->timeout_ms = forward_timeout_ms(node, forward);
-    if (request->method == METHOD_GROUP && !peer_has(node, answer->node, FEATURE_TALLY))
-        request->list.counts = false; // the owner sends the records instead
-    if (request->set & PUT_SET_EXPIRES && !peer_has(node, answer->node, FEATURE_0_3)) {
-        request->write.ttl_ms = ttl_for_old_owner(node, forward);
-        request->set = request->method == METHOD_EXPIRE ? EXPIRE_SET_TTL : 0;
-    }
-    if (request->lock.is_set && !peer_has(node, answer->node, FEATURE_0_5))
-        request->lock = (struct lock_use){0};
-    if (request->lock.mode &&
-        !peer_has(node, answer->node,
-                  bucket_class_of(request->bucket)->locks_records ? FEATURE_0_4 : FEATURE_0_3))
-        request->lock = (struct lock_use){0};
-    if (request->premise.id == PREMISE_UNLEASED && !peer_has(node, answer->node, FEATURE_0_5))
-        request->premise = (struct premise){0};
-    if (request->latest && !peer_has(node, answer->node, FEATURE_0_5)) {
-        request->lock.is_urgent = request->lock.discards = false;
-        // Leaders verify premises only in a finalized cluster, where all of them know fences.
-        if (premise_is_fence(request->premise) && !cluster_finalized(node, RELEASE_0_5))
-            request->premise = (struct premise){0};
-    }
-    if (!cluster_has_regions(node) && !peer_has(node, answer->node, FEATURE_0_3)) {
-        request->r = request->r == LEVEL_LOCAL ? LEVEL_QUORUM : request->r;
-        request->w = request->w <= LEVEL_LOCAL ? LEVEL_QUORUM : request->w;
-    }
     message.request = request;
     message.lease_end_us = lease_grant(node, forward, answer->node);
     node_send(node, answer->node, &message);

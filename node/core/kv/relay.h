@@ -15,7 +15,6 @@ struct forward {
     struct poll poll;
     struct request request;
     int refusal;           // why this owner does not coordinate itself; 0: it is none
-    bool bucket_lacks_ttl; // for certain; looked up only for a value that must never expire
     bool was_sent;         // to at least one owner
     bool is_cut;           // the coordinator of a write has become unreachable
     uint64_t lease_end_us; // on this node's clock; 0: the coordinator has no lease (lease.c)

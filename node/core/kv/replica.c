@@ -41,8 +41,6 @@ static int key_accept(struct node *node, uint64_t from, const struct message *me
         return ERR_NO_CLUSTER;
     if (node->tracks_flows)
         share_note_remote(node, message->replica.bucket);
-    if (bucket_is_typed(message->replica.bucket))
-        typed_met(node, from);
     err = range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,
                        out);
     if (err)

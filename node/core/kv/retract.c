@@ -11,7 +11,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/data/counter.h"
@@ -34,7 +33,7 @@ static void scratch_send(struct node *node, uint64_t to, enum message_kind kind,
     struct message message = {.kind = kind, .op = op};
 
     message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    if (to == node->settings.self.id || peer_has(node, to, FEATURE_0_5))
+    if (to == node->settings.self.id || peer_is_linked(node, to))
         node_send(node, to, &message);
 }
 
@@ -57,8 +56,7 @@ void retract_note_doubtful(struct node *node, struct put *put)
     struct slice bucket = put->poll.key.bucket;
 
     if (!op->origin.peer || !put->dot.counter || put->is_doubtful ||
-        !write_stores_value(op->method, bucket) || !cluster_runs(node, RELEASE_0_5) ||
-        unsaved->size == DOUBTFUL_BYTES_MAX)
+        !write_stores_value(op->method, bucket) || unsaved->size == DOUBTFUL_BYTES_MAX)
         return;
     put->is_doubtful = true;
     buffer_add_u64(unsaved, op_id_of(op->origin.id));

@@ -29,11 +29,6 @@ enum {
     LINKS_US_MAX = 10000000 // the same if it is known to run, or is needed for a majority
 };
 
-static bool takes_part(const struct node *node, const struct peer *peer)
-{
-    return node_reachable(node, peer->id) && peer_has(node, peer->id, FEATURE_DRAIN);
-}
-
 // ---- the node that stops ------------------------------------------------------------------------
 
 void node_drain(struct node *node)
@@ -44,7 +39,7 @@ void node_drain(struct node *node)
 
 static bool awaits_peer(const struct node *node, const struct peer *peer)
 {
-    if (!takes_part(node, peer) || peer->has_drained)
+    if (!node_reachable(node, peer->id) || peer->has_drained)
         return false;
     return !peer->drain_sent_us || node->now_us - peer->drain_sent_us < SILENT_US ||
            !peer_is_silent(node, peer->id, SILENT_US);
@@ -99,7 +94,7 @@ static void resume_send(struct node *node)
     const struct peer *peer;
 
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
-        if (takes_part(node, peer))
+        if (node_reachable(node, peer->id))
             node_send(node, peer->id, &(struct message){.kind = MESSAGE_RESUME});
     }
 }
@@ -122,7 +117,7 @@ void shutdown_linked(struct peer *peer)
 {
     peer->has_drained = false;
     if (peer->phase != PEER_RUNNING)
-        peer->phase = peer->features & FEATURE_DRAIN ? PEER_RESTARTING : PEER_RUNNING;
+        peer->phase = PEER_RESTARTING;
 }
 
 // ---- both sides ---------------------------------------------------------------------------------
@@ -155,9 +150,9 @@ void shutdown_upkeep(struct node *node)
     if (node->draining)
         locks_hand_over(node);
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
-        if (peer->phase != PEER_RUNNING && takes_part(node, peer))
+        if (peer->phase != PEER_RUNNING && node_reachable(node, peer->id))
             drained_send(node, peer->id);
-        if (!node->draining || !takes_part(node, peer))
+        if (!node->draining || !node_reachable(node, peer->id))
             continue;
         if (!peer->drain_sent_us)
             peer->drain_sent_us = node->now_us;

@@ -140,7 +140,7 @@ uint64_t survey_start(struct node *node, const struct key *key, uint32_t timeout
         struct answer *answer = &poll->answers[rank];
 
         if (answer->state == ANSWER_FAILED ||
-            (answer->node != self && !peer_has(node, answer->node, FEATURE_0_5)))
+            (answer->node != self && !peer_is_linked(node, answer->node)))
             continue;
         member_ask(node, poll, answer);
     }

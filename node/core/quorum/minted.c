@@ -5,14 +5,12 @@
 #include "node/core/quorum/nearest.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/data/region.h"
 
 static bool mints(const struct node *node, uint32_t shard)
 {
-    return node->settings.feeds && cluster_runs(node, RELEASE_0_3) && owner_is_self(node, shard) &&
-           store_is_born(node->store, shard);
+    return node->settings.feeds && owner_is_self(node, shard) && store_is_born(node->store, shard);
 }
 
 // Like a write, the delta crosses the WAN once for each region (kv/put_send.c). `remote` are the

@@ -94,10 +94,9 @@ int poll_rank(const struct poll *poll, uint64_t node_id)
     return -1;
 }
 
-// A peer of the first release says STALE when it is no member: asking it again would not help.
 bool answer_is_soon(const struct node *node, uint64_t from, int err)
 {
-    return err == ERR_AGAIN || (err == ERR_STALE && peer_has(node, from, FEATURE_CHANGES));
+    return err == ERR_AGAIN || (err == ERR_STALE && peer_is_linked(node, from));
 }
 
 uint64_t answer_soon_us(const struct node *node, const struct poll *poll)

@@ -55,7 +55,7 @@ void fill_ask(struct node *node, struct pull *pull)
             memcpy(need->after, fill.cursor, TREE_KEY_SIZE);
     }
     // The source will rely on this clock, so it must not be that of a replica which can be erased.
-    need->takes_parts = own->owned && peer_has(node, pull->node, FEATURE_0_5);
+    need->takes_parts = own->owned;
     need->have = clock_in(&node->arena);
     if (need->takes_parts)
         clock_copy(&need->have, store_clock(node->store, pull->shard));

@@ -8,7 +8,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/reports.h"
@@ -47,11 +46,10 @@ static bool must_answer(const struct node *node, uint32_t member)
 static bool all_can_answer(const struct node *node)
 {
     for (uint32_t i = 0; i < members_count(node); i++) {
-        if (must_answer(node, i) && !(node_reachable(node, member_at(node, i)) &&
-                                      peer_has(node, member_at(node, i), FEATURE_0_5)))
+        if (must_answer(node, i) && !node_reachable(node, member_at(node, i)))
             return false;
     }
-    return cluster_runs(node, RELEASE_0_5) && repair_all_follow(node, false);
+    return repair_all_follow(node, false);
 }
 
 // A write that this node still coordinates may yet reach another replica, and be acknowledged.

@@ -231,11 +231,9 @@ static struct offers *offers_new(struct node *node, uint64_t to)
     struct offers *offers = arena_new(&node->arena, sizeof *offers);
     const struct member_report *report = report_of(node, to);
 
-    if (peer_has(node, to, FEATURE_LIVES)) {
-        offers->position = past_position(node);
-        offers->met = (struct life){report->actor, report->position};
-        offers->before = report->before;
-    }
+    offers->position = past_position(node);
+    offers->met = (struct life){report->actor, report->position};
+    offers->before = report->before;
     if (node->topology->epoch > 1) {
         offers->epoch = node->topology->epoch;
         offers->emptied = disk_is_new(node);
@@ -318,16 +316,11 @@ static bool offer_is_due(const struct node *node, const struct own_copy *own,
     return true;
 }
 
-// A peer without the feature is offered what it always was.
 static uint32_t flags_for(const struct node *node, const struct own_copy *own, uint64_t to)
 {
     const struct member_report *report = report_of(node, to);
     uint32_t flags = own->ours.flags;
 
-    if (!peer_has(node, to, FEATURE_LIVES))
-        return flags & OFFER_FLAGS_OLD;
-    if (!peer_has(node, to, FEATURE_LEADER))
-        flags &= ~(uint32_t)OFFER_TERMS;
     if (report->actor && own->taken > report->turn)
         flags |= OFFER_WORD;
     if (node->topology->epoch > 1 && own->taken > node->replicas->entered)
@@ -408,7 +401,7 @@ void offers_greet(struct node *node, uint64_t to)
 {
     struct batch batch = {0};
 
-    if (!repair_ready(node) || !member_is(node, to) || !peer_has(node, to, FEATURE_LIVES))
+    if (!repair_ready(node) || !member_is(node, to) || !peer_is_linked(node, to))
         return;
     batch.offers = offers_new(node, to);
     batch_send(node, to, &batch);
@@ -422,7 +415,7 @@ void offers_report_fetch(struct node *node)
         uint64_t to = member_at(node, i);
         struct batch batch = {0};
 
-        if (member_is_remote(node, to) || !peer_has(node, to, FEATURE_0_4))
+        if (member_is_remote(node, to) || !peer_is_linked(node, to))
             continue;
         batch.offers = offers_new(node, to);
         batch.offers->fetching = true;
@@ -579,7 +572,7 @@ static void offer_of_owner(struct node *node, uint64_t from, const struct offers
         // It believes us to be a guest still, or needs our word, since we had the place before it.
         if (nothing_is_here(node, offer->shard))
             none.flags |= OFFER_WORD | OFFER_ENTERED;
-        if (acceptor_promised(node, offer->shard) && peer_has(node, from, FEATURE_LEADER))
+        if (acceptor_promised(node, offer->shard))
             none.flags |= OFFER_TERMS;
         batch_add(node, from, answers, &none);
     }

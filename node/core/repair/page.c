@@ -55,7 +55,7 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
 
     named.shard = shard_name(node, page->shard);
     named.ahead = clock_in(&node->arena);
-    if (node->settings.feeds && peer_has(node, to, FEATURE_0_5))
+    if (node->settings.feeds)
         ahead_join(node, page->shard, &named.ahead);
     page_encode(&named, &bytes);
     if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (catch_up.c)

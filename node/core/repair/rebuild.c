@@ -612,8 +612,7 @@ static void proposals_ask(struct node *node, struct rebuild *rebuild)
 
         if (answer->state == ANSWER_WAITING)
             answer_fail(poll, rank, ERR_TIMEOUT);
-        if (!is_given(answer) ||
-            (node_reachable(node, answer->node) && !peer_has(node, answer->node, FEATURE_LEADER)))
+        if (!is_given(answer) || answer->node == node->settings.self.id)
             continue;
         rebuild->acceptors |= 1U << rank;
         answer->asked_us = node->now_us;

@@ -74,8 +74,7 @@ bool answer_is_lost(struct node *node, uint64_t source, uint64_t due_us)
 {
     if (node->now_us < due_us)
         return false;
-    if (!node_reachable(node, source) || !peer_has(node, source, FEATURE_CLOCKS) ||
-        clocks_heard(node, source, due_us) ||
+    if (!node_reachable(node, source) || clocks_heard(node, source, due_us) ||
         (peer_is_silent(node, source, SILENT_US) && !peer_is_sending(node, source, SILENT_US)))
         return true;
     clocks_ask(node, source, due_us);

@@ -117,7 +117,7 @@ static void peers_tell(struct node *node)
     const struct peer *peer;
 
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
-        if (node_reachable(node, peer->id) && peer_has(node, peer->id, FEATURE_0_5))
+        if (node_reachable(node, peer->id))
             node_send(node, peer->id, &message);
     }
 }

@@ -157,7 +157,7 @@ static uint64_t owed_us(const struct node *node, const struct peer *peer)
 
     if (peer->forwarded_us <= peer->receiving_us) // or 0: it has answered
         return 0;
-    return peer->features & FEATURE_CLOCKS || age_us < STUCK_US_MAX ? age_us : 0;
+    return peer->linked || age_us < STUCK_US_MAX ? age_us : 0;
 }
 
 uint64_t peer_allowance_us(const struct node *node, uint64_t id)
@@ -228,24 +228,18 @@ const char *node_name_of(const struct node *node, uint64_t id)
     return peer && peer->view.member.name[0] ? peer->view.member.name : "an unknown node";
 }
 
+bool peer_is_linked(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer && peer->linked;
+}
+
 bool peer_has(const struct node *node, uint64_t node_id, uint32_t feature)
 {
     const struct peer *peer = peer_find(node, node_id);
 
     return peer && (peer->features & feature) == feature;
-}
-
-// Who follows a record behind the first one has shown that he is newer.
-const struct member *member_of_first_release(const struct node *node, const struct topology *record)
-{
-    for (uint32_t i = 0; i < record->member_count && node->topology->epoch == 1; i++) {
-        const struct member *member = &record->members[i];
-
-        if (member->id != node->settings.self.id && member->role != ROLE_DEAD &&
-            !(node_reachable(node, member->id) && peer_has(node, member->id, FEATURE_CHANGES)))
-            return member;
-    }
-    return NULL;
 }
 
 enum member_state node_state_of(const struct node *node, uint64_t id)

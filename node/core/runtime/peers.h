@@ -57,13 +57,11 @@ uint64_t peer_distance_us(const struct node *node, uint64_t id);
 void peer_read_asked(struct node *node, uint64_t id);
 void peer_read_answered(struct node *node, uint64_t id, uint64_t asked_us);
 
+// Whether the link to another node is up, even if gossip has declared that node dead.
+bool peer_is_linked(const struct node *node, uint64_t id);
+
 // A link to it stands, and both sides have the feature (FEATURE_*): it may be sent what needs it.
 bool peer_has(const struct node *node, uint64_t node_id, uint32_t feature);
-
-// The first member of the record that runs the first release, or is away and may; NULL: there is
-// none, and none can join.
-const struct member *member_of_first_release(const struct node *node,
-                                             const struct topology *record);
 
 enum member_state node_state_of(const struct node *node, uint64_t id);
 

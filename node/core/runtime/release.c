@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each node tracks the oldest release that any member runs. A member that this process has
 // connected to counts with the release of its last handshake. Any other member counts with the best
-// of three lower bounds:
+// of two lower bounds:
 //
 //   - the previous result, which is stored on disk, for a restart while the member is down;
-//   - the result of a peer, which comes with every topology, for a new or emptied disk;
-//   - release 0.2 once the topology has changed, because release 0.1 cannot follow a change.
+//   - the result of a peer, which comes with every topology, for a new or emptied disk.
 //
 // The bounds also hold for later members, because no node joins with an older release (plan.c).
+// They can be below 0.5 in an older data directory. The handshake refuses such a member, but the
+// bound must stay true for the release that the operator then returns to.
 #include "node/core/runtime/release.h"
 
 #include "node/core/runtime/peers.h"
@@ -19,6 +20,11 @@ static const char release_meta[] = "release";
 static enum release release_of(uint64_t number)
 {
     return number < RELEASE_OWN ? (enum release)number : RELEASE_OWN;
+}
+
+static enum release release_with(uint32_t features)
+{
+    return features & FEATURE_0_6 ? RELEASE_0_6 : RELEASE_0_5;
 }
 
 void release_load(struct node *node)
@@ -59,12 +65,10 @@ void release_update(struct node *node, uint64_t reported)
 {
     const struct topology *topology = node->topology;
     enum release bound = release_of(reported > node->release ? reported : node->release);
-    enum release oldest = RELEASE_OWN;
+    enum release oldest = release_with(node->settings.features);
 
     if (!topology)
         return;
-    if (topology->epoch > 1 && bound < RELEASE_0_2)
-        bound = RELEASE_0_2;
     for (uint32_t i = 0; i < topology->member_count; i++) {
         enum release seen = release_seen(node, &topology->members[i]);
         enum release runs = seen ? seen : bound;
@@ -78,39 +82,14 @@ void release_update(struct node *node, uint64_t reported)
 
 void release_linked(struct node *node, struct peer *peer)
 {
-    if (peer->features & FEATURE_0_6)
-        peer->release = RELEASE_0_6;
-    else if (peer->features & FEATURE_0_5)
-        peer->release = RELEASE_0_5;
-    else if (peer->features & FEATURE_0_4)
-        peer->release = RELEASE_0_4;
-    else if (peer->features & FEATURE_0_3)
-        peer->release = RELEASE_0_3;
-    else
-        peer->release = peer->features & FEATURE_TYPES ? RELEASE_0_2 : RELEASE_0_1;
+    peer->release = release_with(peer->features);
     release_update(node, RELEASE_UNKNOWN);
-}
-
-const struct member *member_before(const struct node *node, enum release release)
-{
-    const struct member *down = NULL;
-
-    for (uint32_t i = 0; !cluster_runs(node, release) && i < node->topology->member_count; i++) {
-        const struct member *member = &node->topology->members[i];
-
-        if (!member_counts(node, member) || release_seen(node, member) >= release)
-            continue;
-        if (node_reachable(node, member->id))
-            return member;
-        down = down ? down : member;
-    }
-    return down;
 }
 
 const struct member *member_against_finalize(const struct node *node, const struct topology *next,
                                              uint32_t release)
 {
-    uint32_t feature = release == FINALIZED_0_4 ? FEATURE_0_4 : release == FINALIZED_0_5 ? FEATURE_0_5 : FEATURE_0_6;
+    uint32_t feature = release == RELEASE_0_6 ? FEATURE_0_6 : FEATURES_REQUIRED;
 
     for (uint32_t i = 0; i < next->member_count; i++) {
         const struct member *member = &next->members[i];
@@ -125,10 +104,5 @@ const struct member *member_against_finalize(const struct node *node, const stru
 
 bool node_has_lock_sets(const struct node *node)
 {
-    return node->topology && node->topology->shards <= SLOTS && cluster_runs(node, RELEASE_0_5);
-}
-
-bool node_has_key_locks(const struct node *node)
-{
-    return node->topology && cluster_runs(node, RELEASE_0_3);
+    return node->topology && node->topology->shards <= SLOTS;
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The gate for features that older releases lack: they stay off until every member has them.
+// A connected peer runs this release or the previous one (FEATURES_REQUIRED), but a cluster can be
+// finalized for any earlier release, or for none.
 #ifndef NODE_CORE_RUNTIME_RELEASE_H
 #define NODE_CORE_RUNTIME_RELEASE_H
 
@@ -28,10 +30,6 @@ static inline bool cluster_may_return_to_0_1(const struct node *node)
 {
     return node->topology->epoch == 1 && !node->topology->finalized;
 }
-
-// The member to name when cluster_runs is false, and NULL when it is true. A reachable member does
-// run an older release, and is preferred. An unreachable one only may.
-const struct member *member_before(const struct node *node, enum release release);
 
 // A member of `next` that is not connected with release 0.`release` or a later one right now; NULL
 // if there is none.

@@ -57,8 +57,6 @@ static bool record_is_new_enough(const struct node *node)
 
         if (member_is_dead(node, member_at(node, i)))
             continue;
-        if (peer && peer->linked && !(peer->features & FEATURE_ERAS))
-            return true; // no era has begun
         voters += 1;
         vouch += (int)i == node->self || (peer && peer_vouches(node, peer));
         has_witness |= peer && peer_vouches(node, peer) && !peer->era_unknown;

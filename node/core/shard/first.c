@@ -9,7 +9,6 @@
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 
 bool owner_steps_aside(const struct node *node, uint32_t shard, uint64_t id)
@@ -17,7 +16,7 @@ bool owner_steps_aside(const struct node *node, uint32_t shard, uint64_t id)
     uint64_t owners[REPLICAS_MAX];
     uint32_t count, healthy = 0;
 
-    if (!disk_is_stalled(node, id) || !cluster_runs(node, RELEASE_0_5))
+    if (!disk_is_stalled(node, id))
         return false;
     count = owners_list(node, shard, owners);
     for (uint32_t rank = 0; rank < count; rank++) {

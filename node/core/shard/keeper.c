@@ -34,11 +34,6 @@ bool node_keeps_group(struct node *node, struct slice bucket, struct slice group
     return keeps;
 }
 
-bool node_has_keepers(const struct node *node)
-{
-    return cluster_runs(node, RELEASE_0_3);
-}
-
 bool node_is_finalized(const struct node *node)
 {
     return cluster_finalized(node, RELEASE_0_4);

@@ -11,9 +11,6 @@ struct node;
 // Whether this node leads the shard of a group in a typed bucket, and stores records of the group.
 bool node_keeps_group(struct node *node, struct slice bucket, struct slice group);
 
-// Whether every member runs release 0.3 or later, in which the leader does this work.
-bool node_has_keepers(const struct node *node);
-
 bool node_is_finalized(const struct node *node); // its cluster, with release 0.4
 
 #endif

@@ -4,7 +4,6 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/table.h"
 
@@ -71,7 +70,7 @@ bool repair_all_well(const struct node *node)
 
 bool repair_reports_lost_fill(const struct node *node)
 {
-    return node->now_us < node->replicas->lost_fill_us && cluster_runs(node, RELEASE_0_3);
+    return node->now_us < node->replicas->lost_fill_us;
 }
 
 bool repair_owner_has_lost_fill(const struct node *node, uint32_t shard)

@@ -163,7 +163,6 @@ void takeover_again(struct node *node)
 
 // ---- words --------------------------------------------------------------------------------------
 
-// One that lacks the feature cannot give its word: then one source is enough, as it is for itself.
 static bool has_all_words(const struct node *node, struct own_copy *own)
 {
     const struct clock *ours = store_clock(node->store, own->shard);
@@ -173,8 +172,6 @@ static bool has_all_words(const struct node *node, struct own_copy *own)
         struct word *word = &own->words[i];
         const struct peer_copy *other = peer_copy_find(own, word->node);
 
-        if (node_reachable(node, word->node) && !peer_has(node, word->node, FEATURE_LIVES))
-            return true;
         word->covered |= word->said && other && clock_covers(ours, &other->offer.clock);
         all &= word_is_complete(word);
     }

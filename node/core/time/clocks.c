@@ -105,7 +105,7 @@ void clocks_ask(struct node *node, uint64_t id, uint64_t since_us)
 {
     struct peer *peer = peer_find(node, id);
 
-    if (peer && peer->features & FEATURE_CLOCKS &&
+    if (peer && peer->linked &&
         (peer->clock_asked_us < since_us || node->now_us >= peer->clock_asked_us + ASK_SOON_US))
         ask(node, peer);
 }
@@ -141,8 +141,7 @@ static void ask_due(struct node *node)
     for (uint32_t i = 0; topology && node->self >= 0 && i < topology->member_count; i++) {
         struct peer *peer = peer_find(node, topology->members[i].id);
 
-        if (peer && node->now_us >= peer->clock_due_us && node_reachable(node, peer->id) &&
-            peer_has(node, peer->id, FEATURE_CLOCKS))
+        if (peer && node->now_us >= peer->clock_due_us && node_reachable(node, peer->id))
             ask(node, peer);
     }
 }
@@ -278,14 +277,8 @@ static bool region_has_reported(const struct node *node)
 void clocks_judge(struct node *node)
 {
     const struct topology *topology = node->topology;
-    uint32_t mute = 0;
 
-    for (uint32_t i = 0; topology && i < topology->member_count; i++) {
-        const struct peer *peer = peer_find(node, topology->members[i].id);
-
-        mute += peer && peer->linked && !peer_has(node, peer->id, FEATURE_CLOCKS);
-    }
-    wall_judge(&node->time->wall, node->now_us, topology ? topology->member_count : 0, mute);
+    wall_judge(&node->time->wall, node->now_us, topology ? topology->member_count : 0);
     if (topology && node->time->wall.by == WALL_BY_NOBODY && region_has_reported(node))
         wall_accept(&node->time->wall, node->now_us);
     take_time(node);

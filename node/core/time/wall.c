@@ -116,19 +116,18 @@ static void find_middle(struct wall *wall, uint64_t now_us)
     free(clocks);
 }
 
-void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members, uint32_t mute)
+void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members)
 {
     uint32_t majority = members / 2 + 1;
-    bool waited = now_us - wall->since_us >= WALL_MINUTE_US;
 
     wall->known = known_count(wall, now_us);
-    if (members <= 1 || members - mute < majority) {
+    if (members <= 1) {
         wall->by = WALL_BY_SELF;
     } else if (wall->known >= majority) {
         wall->by = WALL_BY_MEMBERS;
         find_middle(wall, now_us);
     } else if (wall->by != WALL_BY_MEMBERS) {
-        wall->by = waited && wall->known + mute >= majority ? WALL_BY_SELF : WALL_BY_NOBODY;
+        wall->by = WALL_BY_NOBODY;
     }
 }
 

@@ -18,10 +18,7 @@
 // Nothing expires before a majority of the members has spoken, or one of this node's region
 // (clocks.c). When a majority falls silent later, the time goes on from what was agreed.
 //
-// Members of the first release cannot speak. While the others are no majority, a node goes by its
-// own clock, as that release does, and so does a node that is alone. It also does when a minute
-// after its start a majority is there, but part of it cannot speak: else nothing would expire as
-// long as one of the others is away.
+// A sole member follows its own clock.
 #ifndef NODE_CORE_TIME_WALL_H
 #define NODE_CORE_TIME_WALL_H
 
@@ -43,7 +40,7 @@ struct wall_said {
 
 enum wall_by {
     WALL_BY_NOBODY, // no majority yet: our own clock, and nothing expires
-    WALL_BY_SELF,   // nobody else can speak: our own clock
+    WALL_BY_SELF,   // a sole member: our own clock
     WALL_BY_MEMBERS
 };
 
@@ -72,9 +69,8 @@ bool wall_own(struct wall *wall, uint64_t now_us, uint64_t clock_ms);
 void wall_receive(struct wall *wall, uint64_t member, uint64_t asked_us, uint64_t now_us,
                   uint64_t clock_ms);
 
-// Finds the middle among `members` (this node included), of which `mute` are known to be unable to
-// speak.
-void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members, uint32_t mute);
+// Finds the middle among `members` (this node included).
+void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members);
 
 // Whether the member has reported its clock within the last minute.
 bool wall_has_heard(const struct wall *wall, uint64_t member, uint64_t now_us);

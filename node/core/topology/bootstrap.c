@@ -57,9 +57,7 @@ static const char *founder_find(struct node *node, const char *name, struct memb
     *out = found ? found->view.member : node->settings.self;
     if (count != 1)
         return count ? "several nodes have this name" : "gossip does not see it";
-    if (found && !found->linked)
-        return "not connected";
-    return found && !(found->features & FEATURE_0_3) ? "it runs an older release" : NULL;
+    return found && !found->linked ? "not connected" : NULL;
 }
 
 uint32_t bootstrap_processes_of(const struct node *node, uint64_t id)

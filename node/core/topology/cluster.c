@@ -396,8 +396,7 @@ static void record_send(struct node *node, uint64_t to, uint64_t op, struct slic
 {
     struct message message = {.kind = MESSAGE_TOPOLOGY, .op = op, .payload = record};
 
-    if (peer_has(node, to, FEATURE_0_3))
-        message.release = node->release;
+    message.release = node->release;
     node_send(node, to, &message);
 }
 

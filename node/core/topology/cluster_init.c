@@ -201,7 +201,7 @@ static const char *record_make(struct node *node, struct init *init, const struc
     if (plan_regions(&topology, NULL, &init->shared_hosts))
         return "cannot assign the shards: at least as many nodes as the replication factor need a "
                "weight above 0";
-    for (uint32_t release = FINALIZED_0_4; release <= FINALIZED_RELEASE; release++) {
+    for (uint32_t release = FINALIZED_0_5; release <= FINALIZED_RELEASE; release++) {
         if (node->settings.finalizes && !member_against_finalize(node, &topology, release))
             topology.finalized = release;
     }

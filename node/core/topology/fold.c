@@ -23,15 +23,13 @@ enum {
 };
 #define WARN_US UINT64_C(3600000000) // between two warnings
 
-// One that is dead, away, or cannot follow; NULL: there is none.
+// One that is dead or away; NULL: there is none.
 static const struct member *member_missing(const struct node *node)
 {
     for (uint32_t i = 0; i < members_count(node); i++) {
         const struct member *member = &node->topology->members[i];
 
-        if (member->role == ROLE_DEAD ||
-            ((int)i != node->self &&
-             !(node_reachable(node, member->id) && peer_has(node, member->id, FEATURE_ERAS))))
+        if (member->role == ROLE_DEAD || !node_reachable(node, member->id))
             return member;
     }
     return NULL;

@@ -271,7 +271,7 @@ static void remains_erase(struct node *node)
 }
 
 // A new disk that is full needs a vote where the others are too few to name it: in the first
-// change, and where there are two members. Members of the first release have none to tell of.
+// change, and where there are two members.
 static void vote_regain(struct node *node)
 {
     if (!node->topology || node->self < 0 || register_remembers(node) ||
@@ -281,8 +281,7 @@ static void vote_regain(struct node *node)
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
 
-        if (id != node->settings.self.id && !member_is_dead(node, id) &&
-            !peer_has(node, id, FEATURE_CHANGES))
+        if (id != node->settings.self.id && !member_is_dead(node, id) && !peer_is_linked(node, id))
             return;
     }
     node->cluster->moves_due_us = node->now_us + PAUSE_US + rng_below(&node->rng, PAUSE_RANDOM_US);

@@ -135,9 +135,6 @@ void trace_winner(struct poll *poll, const struct reply *reply, const struct obj
 
 // ---- tally.c ------------------------------------------------------------------------------------
 
-// Whether all who may be asked know this.
-bool tally_is_known(const struct node *node);
-
 // What our own replica counts, encoded in the arena; it depends on the position. ERR_DAMAGED: some
 // of the group may be hidden.
 int tally_read(struct node *node, const struct key *key, struct slice *out, uint64_t *out_position);
@@ -146,9 +143,6 @@ int tally_read(struct node *node, const struct key *key, struct slice *out, uint
 void tally_merge(struct node *node, const struct poll *poll, struct reply *reply);
 
 // ---- typed.c ------------------------------------------------------------------------------------
-
-// Somebody has begun to use them: he has seen that all members know them.
-void typed_met(struct node *node, uint64_t from);
 
 // Whether a script asks for a renewal by compare-and-set. It does so only in a finalized cluster.
 bool put_renews(const struct request *request);

@@ -13,8 +13,6 @@ struct kin {
 enum { KIN_MAX = 1024 };
 
 struct types_state {
-    uint64_t
-        served_epoch; // the topology under which typed buckets were found to be served (typed.c)
     struct kin kin[KIN_MAX]; // by the last bits of `low`
 };
 

@@ -9,18 +9,6 @@
 #include "node/core/types/range.h"
 #include "node/data/tally.h"
 
-bool tally_is_known(const struct node *node)
-{
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        uint64_t id = member_at(node, i);
-
-        if (id != node->settings.self.id && node_reachable(node, id) &&
-            !peer_has(node, id, FEATURE_TALLY))
-            return false;
-    }
-    return true;
-}
-
 // ---- as a replica -------------------------------------------------------------------------------
 
 int tally_read(struct node *node, const struct key *key, struct slice *out, uint64_t *out_position)

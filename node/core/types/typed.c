@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether typed buckets are served, and what a record in them must look like.
-//
-// A node of an earlier release would place such records elsewhere. So they are served once every
-// member runs a release that knows them (release.h). Their first use is stored on disk: from then
-// on only an older member that is reachable stops them.
+// Validates requests for typed buckets.
 #include "node/core/types/typed.h"
 
-#include "node/core/runtime/owners.h"
-#include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/types/api.h"
 #include "node/core/types/state.h"
@@ -15,62 +9,6 @@
 #include "node/data/sorted/score.h"
 
 #include <stdlib.h>
-
-static const char TYPES_KNOWN[] = "types"; // a record of the node itself: members know them
-
-// A new topology may have a new member, so the answer holds for one epoch.
-static bool is_served(const struct node *node)
-{
-    return node->topology && node->types->served_epoch == node->topology->epoch;
-}
-
-static bool is_remembered(struct node *node)
-{
-    node->scratch.size = 0;
-    return store_meta_get(node->store, TYPES_KNOWN, &node->scratch) == 0;
-}
-
-static void remember(struct node *node)
-{
-    uint64_t position;
-
-    node->types->served_epoch = node->topology->epoch;
-    if (!is_remembered(node))
-        (void)store_meta_put(node->store, TYPES_KNOWN, slice_of_text("1"), &position);
-}
-
-static int build_refusal(struct node *node, const char **out_text)
-{
-    const struct member *member;
-
-    if (is_served(node))
-        return 0;
-    member = member_before(node, RELEASE_0_2);
-    if (!member || (!node_reachable(node, member->id) && is_remembered(node))) {
-        remember(node);
-        return 0;
-    }
-    *out_text = arena_text(
-        &node->arena, "%s %s", member->name,
-        node_reachable(node, member->id)
-            ? "runs a release that does not support typed buckets: upgrade it first"
-            : "is down, and is not known to run a release that has typed buckets: start it");
-    return ERR_PRECONDITION;
-}
-
-void typed_met(struct node *node, uint64_t from)
-{
-    if (!is_served(node) && member_is(node, from))
-        remember(node);
-}
-
-void typed_linked(struct node *node, const struct peer *peer)
-{
-    if (!(peer->features & FEATURE_TYPES))
-        node->types->served_epoch = 0;
-}
-
-// ---- records ------------------------------------------------------------------------------------
 
 static const char *order_wrong(const struct request *request)
 {
@@ -85,19 +23,6 @@ static const char *order_wrong(const struct request *request)
         return "an ordered read needs a key, unless it reads a bucket $table.NAME or $index.NAME "
                "forwards";
     return NULL;
-}
-
-int ordered_refusal(struct node *node, const char **out_text)
-{
-    const struct member *member = member_before(node, RELEASE_0_3);
-
-    if (!member)
-        return 0;
-    *out_text = arena_text(
-        &node->arena, "ordered reads need release 0.3 on every member, and %s %s", member->name,
-        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down, so its release is unknown: start it");
-    return ERR_PRECONDITION;
 }
 
 bool put_renews(const struct request *request)
@@ -161,16 +86,12 @@ static int sorted_refusal(struct node *node, const struct request *request, cons
 int typed_refusal(struct node *node, const struct request *request, const char **out_text)
 {
     struct slice group, rest;
-    int err;
 
     if (!bucket_is_typed(request->bucket)) {
         *out_text = "only typed buckets have counters and groups: their names begin with $redis., "
                     "$table. or $index.";
         return ERR_INVALID;
     }
-    err = build_refusal(node, out_text);
-    if (err)
-        return err;
     *out_text = record_wrong(request);
     if (*out_text)
         return ERR_INVALID;

@@ -6,7 +6,6 @@
 #include "base/json.h"
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/operations.h"
-#include "node/dynamo/operations/upkeep.h"
 
 #include <inttypes.h>
 
@@ -121,7 +120,6 @@ static void described(struct operation *op, void *what, const struct table *tabl
         if (table->indexes[i].is_global)
             measure(op, description, &table->indexes[i]);
     }
-    upkeep_notice(op, table);
 }
 
 void tables_describe(struct operation *op)

@@ -9,8 +9,7 @@
 #include <stdlib.h>
 
 // Requests normally wait for the item's lock, and meet no undecided mark. They do if its writer
-// is slow or dead, or if a node of release 0.3 is involved. They then read the record a few times
-// in a row, and afterwards once per tick.
+// is slow or dead. They then read the record a few times in a row, and afterwards once per tick.
 enum {
     QUICK_POLLS = 8,
     WRITE_TICKS = 4,

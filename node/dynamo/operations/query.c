@@ -2,8 +2,8 @@
 // Query: the records of a group are read in order, from the first that can match, until the page is
 // full. Those of a global index are entries, whose items are read then.
 //
-// The store's order does not help with a local index, with a global one of release 0.2, or while a
-// member runs that release. Then the whole group is read and sorted.
+// The store's order does not help with a local index, or with a global one that release 0.2
+// created. Then the whole group is read and sorted.
 #include "base/err.h"
 #include "node/dynamo/expressions/legacy.h"
 #include "node/dynamo/operations/gather.h"
@@ -296,8 +296,7 @@ static void question_make(struct operation *op, struct query *query)
     *question = operation_question(DYNAMO_RANGE, &place);
     question->level = page->consistent ? DYNAMO_QUORUM : DYNAMO_DEFAULT;
     question->size_max = RANGE_SIZE_MAX;
-    question->is_ordered = page->index == query->global && place_is_sorted(query->global) &&
-                           dynamo_runs_0_3(op->store);
+    question->is_ordered = page->index == query->global && place_is_sorted(query->global);
     if (question->is_ordered)
         question->span = span_of(op, query);
 }

@@ -2,10 +2,7 @@
 // Scan: the records of a table or an index in the order of the store, which stays the same, so that
 // a page begins where the last one ended. Partitions come in the order of their hashes, and the
 // items of each in the order of their range keys.
-//
-// While a member runs release 0.2, all nodes use that release's order and its segments.
 #include "base/err.h"
-#include "node/data/hash.h"
 #include "node/dynamo/expressions/legacy.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/operations/marks.h"
@@ -24,7 +21,6 @@ struct scan {
     int64_t segment;
     int64_t segments;
     struct place place; // of the last record seen
-    bool is_ordered;
     bool behind;
     bool more;
     struct arena arena; // of one answer
@@ -93,12 +89,10 @@ static void looked_up(struct operation *op, struct lookup *lookup)
 
 // ---- records ------------------------------------------------------------------------------------
 
-// Whether a record is the table's, and in the part that this request is about.
+// Whether a record is the table's.
 static bool is_wanted(const struct scan *scan, const struct dynamo_record *record)
 {
-    return record->value.size && place_is_of(scan->page.table, record->group) &&
-           (scan->segments <= 1 || scan->is_ordered ||
-            (int64_t)(hash_64(record->group) % (uint64_t)scan->segments) == scan->segment);
+    return record->value.size && place_is_of(scan->page.table, record->group);
 }
 
 static int record_add(struct operation *op, struct scan *scan, const struct dynamo_record *record)
@@ -149,12 +143,10 @@ static void walk(struct operation *op, struct scan *scan)
     question.behind = scan->behind;
     question.level = scan->page.consistent ? DYNAMO_QUORUM : DYNAMO_DEFAULT;
     question.size_max = scan->page.limit > FEW ? WALK_SIZE_MAX : WALK_SIZE_FEW;
-    question.is_ordered = scan->is_ordered;
-    if (scan->is_ordered) {
-        question.segment = (uint32_t)scan->segment;
-        question.segments = (uint32_t)scan->segments;
-        question.count_max = page_next_count(&scan->page);
-    }
+    question.is_ordered = true;
+    question.segment = (uint32_t)scan->segment;
+    question.segments = (uint32_t)scan->segments;
+    question.count_max = page_next_count(&scan->page);
     marks_ask(op, &question, walked, scan);
 }
 
@@ -175,7 +167,6 @@ static void scan_in(struct operation *op, void *what, const struct table *table)
         return;
     }
     index = page->index && page->index->is_global ? page->index : NULL;
-    scan->is_ordered = dynamo_runs_0_3(op->store);
     scan->behind = page->start.count > 0;
     if (scan->behind)
         scan->place = index ? place_of_entry(&op->arena, table, index, &page->start)

@@ -134,10 +134,7 @@ static void walk(struct operation *op, struct sweep *sweep)
     struct place place = {sweep->bucket, buffer_slice(&sweep->group), buffer_slice(&sweep->rest)};
     struct dynamo_question question = operation_question(DYNAMO_WALK, &place);
 
-    question.is_ordered = dynamo_runs_0_3(op->store);
-    if (question.is_ordered != sweep->is_ordered) // its place means nothing in the other order
-        sweep->group.size = 0;
-    sweep->is_ordered = question.is_ordered;
+    question.is_ordered = true;
     question.behind = sweep->group.size > 0;
     question.level = DYNAMO_QUORUM;
     question.priority = sweep->priority;

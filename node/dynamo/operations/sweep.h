@@ -27,7 +27,6 @@ struct sweep {
     uint32_t fed;
     uint32_t open;
     uint32_t window; // records at once
-    bool is_ordered; // the order in which that record was reached
     bool more;
     bool has_failed;
     struct sweep *next_stalled;

@@ -7,7 +7,6 @@
 #include "node/dynamo/operations/alter.h"
 #include "node/dynamo/operations/operations.h"
 #include "node/dynamo/operations/params.h"
-#include "node/dynamo/operations/upkeep.h"
 
 static const struct json *specification(const struct operation *op)
 {
@@ -52,7 +51,6 @@ static void time_to_live_altered(struct operation *op, struct alteration *altera
     json_write_tree(specification(op), &op->body);
     json_close(&op->body, '}');
     operation_respond(op);
-    upkeep_notice(op, now);
 }
 
 void time_to_live_update(struct operation *op)

@@ -265,7 +265,7 @@ static void indexes_write(struct operation *op, const struct table *old, const s
         patch_apply(&patch, one, out);
     }
     if (created)
-        create_write_index(out, created, old->name, "CREATING", dynamo_runs_0_3(op->store));
+        create_write_index(out, created, old->name, "CREATING");
     list_close(out);
 }
 

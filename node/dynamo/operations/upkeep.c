@@ -20,12 +20,6 @@ void upkeep_done(struct upkeep *upkeep)
     buffer_done(&upkeep->checks.after);
 }
 
-void upkeep_notice(struct operation *op, const struct table *table)
-{
-    if (!op->dynamo->duty.has_keepers)
-        jobs_start_due(op->dynamo, table, op->now_ms);
-}
-
 static uint64_t check_pause_ms(uint64_t took_ms)
 {
     uint64_t pause_ms = CHECK_PAUSE_FACTOR * took_ms;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides when background jobs (job.h) run. The keeper, the node that leads the shard with the
 // table descriptions, looks for due jobs every second and checks the indexes of one table after the
-// other. Nodes of release 0.2 are no keepers, so while the cluster has any, a node also starts the
-// jobs that it notices in DescribeTable and UpdateTimeToLive.
+// other.
 #ifndef NODE_DYNAMO_OPERATIONS_UPKEEP_H
 #define NODE_DYNAMO_OPERATIONS_UPKEEP_H
 
@@ -26,8 +25,5 @@ struct upkeep {
 void upkeep_done(struct upkeep *upkeep);
 
 void upkeep_tick(struct dynamo *dynamo);
-
-// An operation has seen this description.
-void upkeep_notice(struct operation *op, const struct table *table);
 
 #endif

@@ -304,7 +304,7 @@ static void arn_write(struct buffer *out, const char *member, struct slice table
 }
 
 void create_write_index(struct buffer *out, const struct json *index, struct slice table,
-                        const char *status, bool is_sorted)
+                        const char *status)
 {
     json_open(out, NULL, '{');
     copy(out, index, "IndexName");
@@ -316,14 +316,13 @@ void create_write_index(struct buffer *out, const struct json *index, struct sli
     if (status) {
         json_text(out, "IndexStatus", status);
         settings_write(out, index);
-    }
-    if (is_sorted)
         json_bool(out, "SortedEntries", true);
+    }
     json_close(out, '}');
 }
 
 static void indexes_write(struct buffer *out, const struct json *request, const char *member,
-                          const char *status, bool is_sorted)
+                          const char *status)
 {
     const struct json *list = json_member(request, member);
 
@@ -331,7 +330,7 @@ static void indexes_write(struct buffer *out, const struct json *request, const 
         return;
     json_open(out, member, '[');
     for (const struct json *one = list->first; one; one = one->next)
-        create_write_index(out, one, json_member_text(request, "TableName"), status, is_sorted);
+        create_write_index(out, one, json_member_text(request, "TableName"), status);
     json_close(out, ']');
 }
 
@@ -359,8 +358,8 @@ static void description_write(struct buffer *out, const struct json *request,
     copy(out, request, "TableName");
     copy(out, request, "AttributeDefinitions");
     copy(out, request, "KeySchema");
-    indexes_write(out, request, "LocalSecondaryIndexes", NULL, false);
-    indexes_write(out, request, "GlobalSecondaryIndexes", "ACTIVE", how->sorts_indexes);
+    indexes_write(out, request, "LocalSecondaryIndexes", NULL);
+    indexes_write(out, request, "GlobalSecondaryIndexes", "ACTIVE");
     json_text(out, "TableStatus", "ACTIVE");
     time_write(out, "CreationDateTime", how->now_ms);
     settings_write(out, request);

@@ -8,7 +8,6 @@
 struct create {
     uint64_t id; // of the new table
     uint64_t now_ms;
-    bool sorts_indexes; // see table_index.is_sorted
     bool is_leased;
 };
 
@@ -31,7 +30,7 @@ int create_check_index(struct scope *scope, const struct json *index,
 
 // Appends the description of an index as an array element. A local index has no status.
 void create_write_index(struct buffer *out, const struct json *index, struct slice table,
-                        const char *status, bool is_sorted);
+                        const char *status);
 
 // Appends the value of "ProvisionedThroughput". The units are 0 if `from` has none.
 void create_write_throughput(struct buffer *out, const struct json *from);

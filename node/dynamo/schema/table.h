@@ -44,7 +44,7 @@ struct table_index {
     struct slice name;
     struct table_keys keys;
     bool is_global;
-    bool is_sorted; // its entries are named in order (place.h); release 0.2 cannot write them
+    bool is_sorted; // its entries are named in order (place.h); false if release 0.2 created it
     enum index_status status;
     enum table_projection projection;
     const struct json *included; // names

@@ -181,14 +181,7 @@ static void actions_locate(struct operation *op, struct transact_action *from)
         transact_done(transact);
         return;
     }
-    if (dynamo_runs_0_3(op->store)) {
-        transact->then(op, transact);
-        return;
-    }
-    scope_refuse(
-        &op->scope, FAULT_OPERATION,
-        "Transactions are off until every member of the cluster runs release 0.3 or later");
-    operation_reject(op, &op->scope);
+    transact->then(op, transact);
 }
 
 static int actions_read(struct operation *op, struct transact *transact)

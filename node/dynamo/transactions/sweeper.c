@@ -143,7 +143,7 @@ void transact_sweeper_tick(struct dynamo *dynamo)
     if (dynamo->duty.provisional.size)
         provisional_tidy(dynamo);
     dynamo->has_released = false;
-    if (!dynamo->duty.is_keeper || !dynamo->duty.has_keepers)
+    if (!dynamo->duty.is_keeper)
         return;
     if (!sweeper) {
         sweeper = dynamo->sweeper = memory_new(sizeof *sweeper);

@@ -207,11 +207,6 @@ static struct slice user_name(void *client)
     return login_identity(&((struct port_conn *)client)->user).user;
 }
 
-static bool is_upgraded(void *client)
-{
-    return node_has_key_locks(((struct port_conn *)client)->port->loop->turn.node);
-}
-
 static void log_refusal(void *client, const char *name, const char *why)
 {
     char text[ADDRESS_TEXT];
@@ -256,7 +251,6 @@ static const struct session_calls session_calls = {.ask = ask,
                                                    .knows = knows,
                                                    .log_out = log_out,
                                                    .user = user_name,
-                                                   .is_upgraded = is_upgraded,
                                                    .log_refusal = log_refusal,
                                                    .has_lock_sets = has_lock_sets,
                                                    .note_unisolated = log_unisolated,

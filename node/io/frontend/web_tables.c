@@ -87,13 +87,6 @@ static const struct topology *topology(struct records *records)
     return node ? node_topology(node) : NULL;
 }
 
-static bool runs_0_3(struct records *records)
-{
-    const struct node *node = ((struct web *)records->data)->port.loop->turn.node;
-
-    return node && node_has_keepers(node);
-}
-
 static bool is_local(struct records *records, struct slice bucket)
 {
     const struct node *node = ((struct web *)records->data)->port.loop->turn.node;
@@ -112,7 +105,6 @@ static void on_tick(uv_timer_t *timer)
         return;
     duty.is_keeper = node_keeps_group(node, slice_of_text(DYNAMO_TABLES_BUCKET),
                                       slice_of_text(DYNAMO_TABLES_GROUP));
-    duty.has_keepers = node_has_keepers(node);
     duty.has_regions = node_topology(node) && node_topology(node)->regions.count;
     duty.expiry_ms = node_expiry_ms(node);
     duty.is_finalized = node_is_finalized(node);
@@ -125,7 +117,8 @@ static void on_tick(uv_timer_t *timer)
 
 void web_tables_init(struct web *web)
 {
-    static const struct records_driver driver = {ask, wake, wall_ms, topology, runs_0_3, is_local};
+    static const struct records_driver driver = {ask,     wake, wall_ms, topology, .is_node = true,
+                                                 is_local};
     struct web_tables *tables = &web->tables;
     struct loop *loop = web->port.loop;
 

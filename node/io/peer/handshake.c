@@ -30,6 +30,13 @@ int handshake_judge(const struct hello *own, const struct hello *other, struct b
                           (unsigned long long)other->cluster, (unsigned long long)own->cluster);
         return ERR_WRONG_CLUSTER;
     }
+    if (FEATURES_REQUIRED & ~other->features) { // the older node logs this text too
+        buffer_add_format(
+            why,
+            "release 0.6 cannot run beside a release before 0.5: upgrade all nodes "
+            "to 0.5 first, or stop all nodes and start 0.6 on their data; no data was exchanged");
+        return ERR_PROTOCOL;
+    }
     return 0;
 }
 

@@ -522,7 +522,7 @@ static void dial_send(struct dial *dial, const struct message *message)
 {
     struct buffer *out = stream_output(&dial->stream);
 
-    if (message->kind == MESSAGE_APPLIED && dial->link->features & FEATURE_ACKS) {
+    if (message->kind == MESSAGE_APPLIED) {
         acks_add(&dial->acks, message, out);
         return;
     }

@@ -737,16 +737,6 @@ static void run(struct task *task)
     }
 }
 
-bool atomic_is_enabled(struct task *task)
-{
-    const struct session *session = task->session;
-
-    if (!session->all->calls->is_upgraded(session->client))
-        say_failure(task, ERR_NOT_SERVING,
-                    slice_of_text("scripts and WATCH need release 0.3 or later on all members"));
-    return !task->is_done;
-}
-
 void atomic_start(struct task *task, const struct atomic_job *job)
 {
     const struct sessions *all = task->session->all;

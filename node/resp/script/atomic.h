@@ -36,9 +36,6 @@ struct atomic_job {
 
 enum { ATOMIC_KEYS_MAX = 1024 };
 
-// A first owner of release 0.2 has no locks. Returns false if it has answered.
-bool atomic_is_enabled(struct task *task);
-
 // The task keeps its arguments. Its state is taken over. Several keys must be fit for a lock set.
 void atomic_start(struct task *task, const struct atomic_job *job);
 

@@ -282,8 +282,7 @@ static void start(struct task *task)
     session->queued_at = session->queued.size;
     if (session->watch)
         watched_block_start(task, survey.list, run);
-    else if (survey.list.count == 1 && survey.fits_draft && session->queued_count > 1 &&
-             session->all->calls->is_upgraded(session->client))
+    else if (survey.list.count == 1 && survey.fits_draft && session->queued_count > 1)
         atomic_start(task, &job);
     else
         run_one_by_one(task, survey);

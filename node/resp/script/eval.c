@@ -25,7 +25,7 @@ static bool text_fits(struct task *task, struct slice text)
 // Stores the number of keys in task->number. Returns false if it has answered.
 static bool keys_read(struct task *task)
 {
-    if (!atomic_is_enabled(task) || !task_integer(task, 2, &task->number))
+    if (!task_integer(task, 2, &task->number))
         return false;
     if (task->number < 0)
         say_error(task, "ERR Number of keys can't be negative");
@@ -179,6 +179,5 @@ void script_command(struct task *task)
                                              {NULL, 0, 0, NULL}};
 
     task_keep_args(task);
-    if (atomic_is_enabled(task))
-        task_subcommand(task, list);
+    task_subcommand(task, list);
 }

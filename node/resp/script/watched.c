@@ -182,8 +182,6 @@ static void watch_admit(struct task *task, struct key_list list)
         if (!task_authorize(task, list.keys[i], ACCESS_READ, 0))
             return;
     }
-    if (!atomic_is_enabled(task))
-        return;
     if (calls->quota_refusal &&
         calls->quota_refusal(session->client, database_bucket(task->scope.database), false, &why)) {
         session->watch->is_over_quota = true;

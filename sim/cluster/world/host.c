@@ -399,8 +399,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.finalizes = sim->settings.finalizes;
-    // A sole member has no link that would keep it from finalizing for a release that it lacks.
-    settings.features &= net_features(sim, host->index) | ~(uint32_t)(FEATURE_0_4 | FEATURE_0_5 | FEATURE_0_6);
+    settings.features = net_features(sim, host->index);
     settings.probes_disk = sim->settings.probes_disks;
     settings.fold_lives = sim->settings.fold_lives;
     settings.feeds = sim->settings.feed_bytes > 0;
@@ -574,9 +573,7 @@ void host_resume(struct sim *sim, uint32_t node)
 void host_upgrade(struct sim *sim, uint32_t node)
 {
     check(sim->hosts[node].state == HOST_DOWN && node < 64);
-    sim->settings.previous_nodes &= ~(UINT64_C(1) << node);
-    sim->settings.nodes_0_3 &= ~(UINT64_C(1) << node);
-    sim->settings.nodes_0_4 &= ~(UINT64_C(1) << node);
+    sim->settings.old_nodes &= ~(UINT64_C(1) << node);
 }
 
 // ---- beginning and end --------------------------------------------------------------------------

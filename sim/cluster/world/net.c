@@ -119,13 +119,7 @@ uint32_t net_features(const struct sim *sim, uint32_t index)
 {
     uint64_t bit = index < 64 ? UINT64_C(1) << index : 0;
 
-    if (sim->settings.old_nodes & bit)
-        return 0;
-    if (sim->settings.nodes_0_3 & bit)
-        return FEATURE_0_3 | (FEATURE_0_3 - 1);
-    if (sim->settings.nodes_0_4 & bit)
-        return FEATURE_0_5 - 1;
-    return sim->settings.previous_nodes & bit ? FEATURE_0_3 - 1 : FEATURES_ALL;
+    return sim->settings.old_nodes & bit ? FEATURES_REQUIRED | FEATURE_SEALS : FEATURES_ALL;
 }
 
 static void tell_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
@@ -409,8 +403,6 @@ static void send_aside(struct sim *sim, struct host *from, uint32_t to, const st
     struct rng rng = wire->rng;
     uint64_t last_us = wire->last_us;
 
-    // The first release would not know what that is.
-    check(net_features(sim, from->index) & net_features(sim, to) & FEATURE_CLOCKS);
     wire->rng = wire->aside;
     wire_send(sim, from, to, action);
     wire->aside = wire->rng;

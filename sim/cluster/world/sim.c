@@ -527,11 +527,6 @@ void sim_set_delays(struct sim *sim, uint32_t tree_us, uint32_t tail_us)
     sim->settings.delay_tail_us = tail_us;
 }
 
-bool sim_has_old(const struct sim *sim)
-{
-    return sim->settings.old_nodes;
-}
-
 uint64_t sim_hash(const struct sim *sim)
 {
     return sim->hash;

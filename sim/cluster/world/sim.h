@@ -67,10 +67,7 @@ struct sim_settings {
     uint64_t seed;
     struct sim_calls calls;
     void *data;               // of the calls
-    uint64_t old_nodes;       // bits, of the first 64: nodes that speak as the first release did
-    uint64_t previous_nodes;  // the same for nodes that speak as release 0.2 did
-    uint64_t nodes_0_3;       // the same for release 0.3
-    uint64_t nodes_0_4;       // the same for release 0.4
+    uint64_t old_nodes;       // bits, of the first 64: nodes that emulate release 0.5
     uint32_t host_labels;     // that the nodes share in turn; 0: each node has its own
     uint32_t host_span;       // consecutive nodes that get the same label in one turn; 0: one
     bool has_processes;       // nodes with the same label are the processes n1, n1.2 and so on
@@ -150,7 +147,6 @@ int sim_found(struct sim *sim, const struct sim_plan *plan);
 
 uint64_t sim_now_us(const struct sim *sim);
 uint32_t sim_nodes(const struct sim *sim);
-bool sim_has_old(const struct sim *sim); // nodes that speak as the first release did
 
 // Changes the settings tree_us and delay_tail_us.
 void sim_set_delays(struct sim *sim, uint32_t tree_us, uint32_t tail_us);

@@ -217,7 +217,7 @@ static bool counter_choose(struct counting *counting, struct asking *asking)
         return true;
     op->method = !asking->op || percent(counting, counter->key % 3 == 1 ? 80 : 20) ? COUNTED_SET
                                                                                    : COUNTED_DELETE;
-    if (op->firm && !counting->knobs->at[KNOB_OLD] && percent(counting, CONDITIONAL))
+    if (op->firm && percent(counting, CONDITIONAL))
         asking->condition = asking->op ? CONDITION_PRESENT : CONDITION_ABSENT;
     return true;
 }

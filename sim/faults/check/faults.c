@@ -65,18 +65,17 @@ static bool victim_is_quorum(const struct faults *faults)
     return layout->count && layout->least[layout_region(layout, faults->victim)] < 2;
 }
 
-// An emptied disk is filled by the others, and read again when it has all that they know. (Where
-// some speak as the first release did, as soon as one of them has filled it.)
+// An emptied disk is filled by the others, and read again when it has all that they know.
 static void lose(struct faults *faults, uint64_t since_us, bool noticed)
 {
     struct history_loss loss = {.node = faults->victim,
                                 .since = since_us,
                                 .at = sim_now_us(faults->sim),
-                                .made_up = noticed && !faults->setup.knobs->at[KNOB_OLD]};
+                                .made_up = noticed};
 
     faults->destroyed = true;
     incident_note(faults, INCIDENT_DISK_LOST | (since_us ? INCIDENT_RESTORED : 0), faults->victim);
-    if (since_us || faults->setup.knobs->at[KNOB_OLD] || victim_is_quorum(faults))
+    if (since_us || victim_is_quorum(faults))
         incident_note(faults, INCIDENT_QUORUM_BROKEN, faults->victim);
     history_lose(faults->setup.history, &loss);
 }
@@ -385,8 +384,7 @@ static void region_fail(struct faults *faults, const struct fault *fault)
     }
 }
 
-// One clock is wrong at a time, so the median is right. But a sole member and nodes of release 0.1
-// follow their own clocks.
+// One clock is wrong at a time, so the median is right. But a sole member follows its own clock.
 static bool clock_is_outvoted(const struct faults *faults)
 {
     const uint64_t *at = faults->setup.knobs->at;
@@ -394,7 +392,7 @@ static bool clock_is_outvoted(const struct faults *faults)
 
     if (faults->layout.count)
         members = layout_least(&faults->layout);
-    return members > 1 && !at[KNOB_OLD];
+    return members > 1;
 }
 
 static void begin_clock(struct faults *faults, const struct fault *fault)

@@ -53,8 +53,6 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .has_moves = at[KNOB_MOVES_MS],
                                    .loses_disks = knobs_destroy(knobs),
                                    .skews_clocks = at[KNOB_FAULT_CLOCK],
-                                   .has_old_nodes = at[KNOB_OLD],
-                                   .has_0_2_nodes = at[KNOB_OLD_0_2],
                                    .has_short_queues = has_short_queues(knobs),
                                    .keeps_up = machines_keep_up(knobs) && has_short_queues(knobs),
                                    .is_local = at[KNOB_LOCAL_DEFAULT],

@@ -97,13 +97,6 @@ static void replica_read_state(struct inspect *inspect, struct store *store,
     state->dots = shard.dots;
 }
 
-static bool is_undecided(const struct sim *sim, const struct store *store, uint32_t shard)
-{
-    uint64_t position;
-
-    return sim_has_old(sim) && store_acceptor(store, shard, &position)->count > 0;
-}
-
 void inspect_read(struct inspect *inspect, struct sim *sim, const struct topology *topology)
 {
     uint32_t most = sim_nodes(sim) * topology->shards;
@@ -126,7 +119,6 @@ void inspect_read(struct inspect *inspect, struct sim *sim, const struct topolog
                 continue;
             *state = (struct replica_state){.node = node, .shard = shard, .owner = owner};
             replica_read_state(inspect, store, state);
-            state->undecided = is_undecided(sim, store, shard);
             inspect->states.count += 1;
         }
     }

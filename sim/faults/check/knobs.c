@@ -138,10 +138,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_REGIONS: // a fifth of the runs
         return rng_below(&rng, 5) ? 0 : 2 + rng_below(&rng, 2);
     case KNOB_OLD:
-    case KNOB_OLD_0_2:
-    case KNOB_OLD_0_3:
-    case KNOB_OLD_0_4:
-        return rng_below(&rng, 8) ? 0 : 1 + rng_below(&rng, rows[knob].most);
+        return rng_below(&rng, 5) ? 0 : 1 + rng_below(&rng, rows[knob].most);
     case KNOB_SECONDS:
         return 5 + rng_below(&rng, 56);
     case KNOB_KEYS: // half of the runs: one hot key
@@ -216,40 +213,14 @@ static void suit_processes(uint64_t *at)
     at[KNOB_HOSTS] = at[KNOB_PROCESSES] == 2 && at[KNOB_NODES] > 6 ? 4 : 3;
     at[KNOB_NODES] = at[KNOB_HOSTS] * at[KNOB_PROCESSES];
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], 3);
-    at[KNOB_OLD] = 0;
 }
 
-// Release 0.1 cannot follow topology changes. Regions, processes and the feed need release 0.3.
-static void releases_reconcile(struct knobs *knobs)
+static void releases_reconcile(uint64_t *at)
 {
-    uint64_t *at = knobs->at;
-    uint64_t founders = layout_of_knobs(knobs).nodes[0]; // 0 without regions
-    uint64_t all = (UINT64_C(1) << at[KNOB_NODES]) - 1;
-
-    if (at[KNOB_QUOTAS]) // they need a finalized cluster
-        at[KNOB_OLD] = at[KNOB_OLD_0_2] = at[KNOB_OLD_0_3] = 0;
-    at[KNOB_OLD] &= at[KNOB_MOVES_MS] ? 0 : all;
-    at[KNOB_OLD_0_2] &= at[KNOB_REGIONS] || at[KNOB_PROCESSES] ? 0 : all & ~at[KNOB_OLD];
-    at[KNOB_OLD_0_3] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2];
+    at[KNOB_OLD] &= (UINT64_C(1) << at[KNOB_NODES]) - 1;
     // Other regions join later, and a cluster that newer nodes have founded refuses older ones.
-    if (at[KNOB_REGIONS] && at[KNOB_OLD_0_3] &&
-        (at[KNOB_FINALIZED] || !(at[KNOB_OLD_0_3] & founders)))
-        at[KNOB_OLD_0_3] |= 1;
-    if (at[KNOB_REGIONS] && (at[KNOB_OLD_0_4] & all))
-        at[KNOB_OLD_0_4] |= 1;
-    if (founders == 1) // a simulated node is old only to its peers, so a sole founder is new
-        at[KNOB_OLD_0_3] = at[KNOB_OLD_0_4] = 0;
-    at[KNOB_OLD_0_4] &= all & ~at[KNOB_OLD] & ~at[KNOB_OLD_0_2] & ~at[KNOB_OLD_0_3];
-    if (at[KNOB_OLD_0_3]) // it forwards requests to a node that is stopping
-        at[KNOB_ROLLING] = 0;
-    if (at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || !at[KNOB_MOVES_MS])
-        at[KNOB_BALANCE] = 0;
-    if (!at[KNOB_BALANCE])
-        at[KNOB_COMPRESS_MS] = 0;
-    if (at[KNOB_OLD])
-        at[KNOB_FOLD_MS] = 0;
-    if (at[KNOB_OLD] || at[KNOB_OLD_0_2])
-        at[KNOB_WATCHERS] = at[KNOB_ROLLING] = 0;
+    if (at[KNOB_REGIONS] && at[KNOB_OLD])
+        at[KNOB_OLD] |= 1;
 }
 
 // The limits shrink to the values: two siblings can exceed what a segment normally takes.
@@ -271,10 +242,12 @@ static void reconcile(struct knobs *knobs)
 
     if (at[KNOB_PROCESSES] && !at[KNOB_REGIONS])
         suit_processes(at);
-    releases_reconcile(knobs);
+    releases_reconcile(at);
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
     if (!at[KNOB_MOVES_MS])
-        at[KNOB_BURY] = 0;
+        at[KNOB_BURY] = at[KNOB_BALANCE] = 0;
+    if (!at[KNOB_BALANCE])
+        at[KNOB_COMPRESS_MS] = 0;
     if (!at[KNOB_WATCHERS])
         at[KNOB_FEED_KIB] = 0;
     else if (!at[KNOB_FEED_KIB])
@@ -359,9 +332,8 @@ static void shorten(struct knobs *knobs)
         at[KNOB_SECONDS] /= 2;
 }
 
-// Front ends get short runs with room for a few hundred records. Nodes of release 0.1 make them
-// refuse every command, so those runs are rare. In half of the runs the machines are fast enough
-// that a healthy cluster must answer.
+// Front ends get short runs with room for a few hundred records. In half of the runs the machines
+// are fast enough that a healthy cluster must answer.
 static void suit_frontend(struct knobs *knobs, uint64_t seed)
 {
     static const struct fixed always[] = {{KNOB_KEYS, 600}, {KNOB_FIGHTERS, 0}, {KNOB_COUNTING, 0}};
@@ -373,8 +345,7 @@ static void suit_frontend(struct knobs *knobs, uint64_t seed)
     rng_init(&rng, rng_mix(rng_mix(seed) ^ 0xf40e));
     fix(knobs, always, sizeof always / sizeof *always);
     at[KNOB_SECONDS] = 3 + rng_below(&rng, 10);
-    if (rng_below(&rng, 4))
-        at[KNOB_OLD] = 0;
+    (void)rng_below(&rng, 4); // recorded seeds depend on the position of the next draw
     if (rng_below(&rng, 2)) {
         fix(knobs, fast, sizeof fast / sizeof *fast);
         at[KNOB_TAIL_US] = at_most(at[KNOB_TAIL_US], 100000);
@@ -416,12 +387,11 @@ static void suit_redis(struct knobs *knobs, uint64_t seed)
         fix(knobs, parted, sizeof parted / sizeof *parted);
 }
 
-// Timestamps order the writes of these clients, and older releases have no leases.
-static const struct fixed for_retriers[] = {
-    {KNOB_FAULT_CLOCK, 0}, {KNOB_FAULT_ROT, 0},  {KNOB_FAULT_ROLLBACK, 0},
-    {KNOB_FAULT_EMPTY, 0}, {KNOB_FAULT_HIDE, 0}, {KNOB_FAULT_REGION_LOST, 0},
-    {KNOB_BURY, 0},        {KNOB_QUOTAS, 0},     {KNOB_OLD, 0},
-    {KNOB_OLD_0_2, 0},     {KNOB_OLD_0_3, 0},    {KNOB_OLD_0_4, 0}};
+// Timestamps order the writes of these clients.
+static const struct fixed for_retriers[] = {{KNOB_FAULT_CLOCK, 0},    {KNOB_FAULT_ROT, 0},
+                                            {KNOB_FAULT_ROLLBACK, 0}, {KNOB_FAULT_EMPTY, 0},
+                                            {KNOB_FAULT_HIDE, 0},     {KNOB_FAULT_REGION_LOST, 0},
+                                            {KNOB_BURY, 0},           {KNOB_QUOTAS, 0}};
 
 static void suit_retriers(struct knobs *knobs)
 {
@@ -447,14 +417,14 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob mixed[] = {
-        KNOB_NATIVE,           KNOB_REDIS,         KNOB_DYNAMO,        KNOB_PROCESSES,
-        KNOB_OLD_0_2,          KNOB_OLD_0_3,       KNOB_EVERYWHERE,    KNOB_SPEED_UP,
-        KNOB_ROLLING,          KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF, KNOB_LARGE,
-        KNOB_LINK_KIB,         KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH,
-        KNOB_COMPRESS_MS,      KNOB_OLD_0_4,       KNOB_FINALIZED,     KNOB_RETRIERS,
-        KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED,
-        KNOB_REDIS_TAGS};
+    static const enum knob mixed[] = {KNOB_NATIVE,           KNOB_REDIS,      KNOB_DYNAMO,
+                                      KNOB_PROCESSES,        KNOB_OLD,        KNOB_EVERYWHERE,
+                                      KNOB_SPEED_UP,         KNOB_ROLLING,    KNOB_FAULT_RESTART,
+                                      KNOB_FAULT_CUT_OFF,    KNOB_LARGE,      KNOB_LINK_KIB,
+                                      KNOB_THIN_KIB,         KNOB_BALANCE,    KNOB_REDIS_WATCH,
+                                      KNOB_COMPRESS_MS,      KNOB_FINALIZED,  KNOB_RETRIERS,
+                                      KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE, KNOB_FAULT_HANG,
+                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
@@ -573,6 +543,12 @@ int knobs_set_check(const struct knobs_set *set, struct buffer *why)
 
 // ---- reading ------------------------------------------------------------------------------------
 
+// Released names of `old`. Their masks add up, and their nodes emulate the oldest supported peer.
+static bool is_alias_of_old(struct slice name)
+{
+    return slice_is(name, "old-0.2") || slice_is(name, "old-0.3") || slice_is(name, "old-0.4");
+}
+
 static int knob_find(const char *name, size_t size)
 {
     for (int knob = 0; knob < KNOBS; knob++) {
@@ -601,7 +577,9 @@ int knobs_set_read(struct knobs_set *set, struct slice text, struct buffer *why)
 {
     const uint8_t *sign = text.size ? memchr(text.data, '=', text.size) : NULL;
     size_t size = sign ? (size_t)(sign - text.data) : text.size;
-    int knob = knob_find((const char *)text.data, size);
+    int knob = is_alias_of_old(slice_of(text.data, size))
+                   ? KNOB_OLD
+                   : knob_find((const char *)text.data, size);
     uint64_t value;
 
     if (knob < 0)
@@ -615,7 +593,7 @@ int knobs_set_read(struct knobs_set *set, struct slice text, struct buffer *why)
         return option_refuse(
             why, "give copies as two or three digits from 1, with a sum of at most 7, such as 331");
     set->is[knob] = true;
-    set->to[knob] = value;
+    set->to[knob] = knob == KNOB_OLD ? set->to[knob] | value : value;
     return 0;
 }
 

@@ -27,10 +27,7 @@
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
-    X(OLD, "old", 0, 511, "bit mask of the nodes that behave as release 0.1")                      \
-    X(OLD_0_2, "old-0.2", 0, 511, "bit mask of the nodes that behave as release 0.2")              \
-    X(OLD_0_3, "old-0.3", 0, 511, "bit mask of the nodes that behave as release 0.3")              \
-    X(OLD_0_4, "old-0.4", 0, 511, "bit mask of the nodes that behave as release 0.4")              \
+    X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.5, the oldest peer")       \
     X(FINALIZED, "finalized", 0, 1, "1: the cluster starts finalized, for its oldest release")     \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
     X(KEYS, "keys", 1, 4096, "keys")                                                               \

@@ -129,7 +129,6 @@ static uint64_t hang_choose(struct running *run)
     bool is_used = at[KNOB_REDIS] && at[KNOB_LOCAL_DEFAULT] && hung & run->frontend->setup.nodes;
 
     if (at[KNOB_REPLICAS] == at[KNOB_W] || at[KNOB_REPLICAS] == at[KNOB_R] || is_used ||
-        at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || at[KNOB_OLD_0_4] ||
         run->faults->lost || (victim >= 0 && hung != UINT64_C(1) << victim))
         faults_end_hang(run->faults);
     return run->faults->hung;
@@ -231,31 +230,6 @@ static uint32_t owners_up(const struct running *run, const struct key *key, uint
     return up;
 }
 
-static bool properties_are_served(const struct running *run, struct slice name)
-{
-    struct key key;
-    uint32_t up, waiting;
-
-    check(key_make(run->moves.newest->seed, run->moves.newest->shards,
-                   slice_of_text(BUCKET_PROPERTIES), name, &key) == 0);
-    up = owners_up(run, &key, &waiting);
-    return up > waiting;
-}
-
-// Until every member runs release 0.5, only the owners of a bucket's properties can supply them.
-static bool lacks_properties(const struct running *run, const struct key *key,
-                             const struct reply *reply)
-{
-    const struct slice refusal = slice_of_text("cannot read the bucket's properties");
-    const uint64_t *at = run->knobs.at;
-
-    return (at[KNOB_OLD] || at[KNOB_OLD_0_2] || at[KNOB_OLD_0_3] || at[KNOB_OLD_0_4]) &&
-           run->moves.newest->finalized <= FINALIZED_0_4 && reply->text.size >= refusal.size &&
-           slice_equal(slice_of(reply->text.data, refusal.size), refusal) &&
-           !(properties_are_served(run, key->bucket) &&
-             properties_are_served(run, slice_of_text(BUCKET_DEFAULTS)));
-}
-
 void liveness_see_failure(struct running *run, struct asked *asked, const struct key *key,
                           const struct reply *reply)
 {
@@ -272,8 +246,8 @@ void liveness_see_failure(struct running *run, struct asked *asked, const struct
     needed = asked->word || asked->condition || asked->latest ? topology->replicas / 2 + 1
                                                               : asked->level;
     up = owners_up(run, key, &waiting);
-    if (up < needed || ((up - waiting < needed || lacks_properties(run, key, reply)) &&
-                        verdict_exempts(&run->verdict, EXEMPT_AWAITS_HANDOFF)))
+    if (up < needed ||
+        (up - waiting < needed && verdict_exempts(&run->verdict, EXEMPT_AWAITS_HANDOFF)))
         asked->op.within_reach = false;
 }
 

@@ -18,9 +18,6 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->host_labels = (uint32_t)at[KNOB_HOSTS];
     out->has_processes = at[KNOB_PROCESSES];
     out->host_span = at[KNOB_REGIONS] ? (uint32_t)at[KNOB_PROCESSES] : 0;
-    out->previous_nodes = at[KNOB_OLD_0_2];
-    out->nodes_0_3 = at[KNOB_OLD_0_3];
-    out->nodes_0_4 = at[KNOB_OLD_0_4];
     out->finalizes = at[KNOB_FINALIZED] || at[KNOB_BALANCE] == 1 || at[KNOB_QUOTAS];
     out->probes_disks = at[KNOB_FAULT_HANG];
     out->compress_ms = at[KNOB_COMPRESS_MS];

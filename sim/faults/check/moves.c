@@ -333,9 +333,11 @@ static bool placement_change(struct moves *moves)
 
     if (draw >= 10)
         return false;
-    if (!moves->newest->finalized)
+    if (!moves->newest->finalized && draw < 2) // like data that release 0.4 has left
+        buffer_add_format(&steps, STEP_FINALIZE_0_4);
+    else if (!moves->newest->finalized)
         buffer_add_format(&steps, "%s",
-                          moves->knobs->at[KNOB_OLD_0_4] ? STEP_FINALIZE_0_4 : STEP_FINALIZE);
+                          moves->knobs->at[KNOB_OLD] ? STEP_FINALIZE_0_5 : STEP_FINALIZE);
     else if (draw == 0)
         buffer_add_format(&steps, "unpin all");
     else if (draw < 5)

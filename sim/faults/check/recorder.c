@@ -2,7 +2,6 @@
 #include "sim/faults/check/recorder.h"
 
 #include "node/core/runtime/peers.h"
-#include "node/core/shard/ahead.h"
 #include "node/data/counter.h"
 #include "node/data/group.h"
 #include "node/store/feed/feed_log.h"
@@ -70,8 +69,6 @@ void recorder_topology(struct recorder *recorder, const struct topology *topolog
     recorder->incidents.hash_seed = topology->seed;
 }
 
-// A page from an unfinished transfer can carry the effects of dots that are in neither side's
-// clock. It names those dots only between nodes that run release 0.5.
 static void page_note(struct recorder *recorder, uint32_t from, uint32_t to,
                       const struct message *message)
 {
@@ -80,12 +77,8 @@ static void page_note(struct recorder *recorder, uint32_t from, uint32_t to,
     uint32_t shard =
         (uint32_t)(reader_varint(&reader) % store_shards(store)); // a page begins with it
     uint64_t slots = slots_of_shard(shard, store_shards(store));
-    const struct node *source = host_node(recorder->sim, from);
 
     recorder->incidents.held[to] |= slots;
-    if (replica_is_ahead(source, shard) &&
-        !peer_has(source, host_member(recorder->sim, to)->id, FEATURE_0_5))
-        note(recorder, INCIDENT_FILL_RELAYED, slots);
     if (message->kind == MESSAGE_FILLED && store_clock(store, shard)->count)
         note(recorder, INCIDENT_FILLED, slots);
 }

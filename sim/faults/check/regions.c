@@ -164,8 +164,7 @@ static uint64_t draw_of(uint64_t seed, uint64_t what, uint64_t below)
 // A run that is told the shape of its cluster has regions only on request.
 static uint64_t regions_count(const struct knobs *knobs, const struct knobs_set *set)
 {
-    bool shaped =
-        set->is[KNOB_NODES] || set->is[KNOB_REPLICAS] || set->to[KNOB_OLD] || set->to[KNOB_HOSTS];
+    bool shaped = set->is[KNOB_NODES] || set->is[KNOB_REPLICAS] || set->to[KNOB_HOSTS];
 
     if (knobs->at[KNOB_BOOTSTRAP] || (set->is[KNOB_REGIONS] && set->to[KNOB_REGIONS] < 2))
         return 0;
@@ -231,7 +230,6 @@ static void shape_reconcile(struct knobs *knobs, uint64_t seed, const struct kno
     check(digits_read(at[KNOB_COPIES], &layout));
     at[KNOB_REPLICAS] = copies_total(&layout, layout.copies);
     nodes_reconcile(knobs, seed, set);
-    at[KNOB_OLD] = 0;
     if (!set->is[KNOB_SECONDS] && at[KNOB_REPLICAS] > 4) // each operation costs more
         at[KNOB_SECONDS] = (at[KNOB_SECONDS] + 1) / 2;
     if (set->to[KNOB_GAIN] && !set->is[KNOB_MOVES_MS] && !at[KNOB_MOVES_MS])

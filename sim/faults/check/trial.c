@@ -72,9 +72,9 @@ static bool cluster_make(struct running *run)
     (void)moves_look(&run->moves);
     placed_check(run->moves.newest, &run->verdict);
     for (uint32_t node = run->moves.founders; node < at[KNOB_NODES]; node++) {
-        // Release 0.2 cannot decode a finalized topology. An emulated node would adopt it, and then
+        // Release 0.5 cannot decode such a topology. An emulated node would adopt it, and then
         // rely on parts of its requests that its links do not carry.
-        if (run->moves.newest->finalized && at[KNOB_OLD_0_2] >> node & 1)
+        if (run->moves.newest->finalized == FINALIZED_RELEASE)
             host_upgrade(run->sim, node);
         check(host_start(run->sim, node) == 0);
     }
@@ -108,7 +108,7 @@ static void pass(struct running *run, uint64_t us)
 
 static bool knobs_are_faultless(const struct knobs *knobs)
 {
-    bool faultless = !knobs->at[KNOB_BURY] && !knobs->at[KNOB_QUOTAS] && !knobs->at[KNOB_OLD];
+    bool faultless = !knobs->at[KNOB_BURY] && !knobs->at[KNOB_QUOTAS];
 
     for (int knob = 0; knob < KNOBS; knob++)
         faultless &= !knob_is_fault((enum knob)knob) || !knobs->at[knob];

@@ -140,9 +140,7 @@ static void begin_op(struct users *users, const struct user *user, struct asked 
     op->asked = asked->level;
     op->owners = asked->owners;
     op->strict = asked->strict || !users->guests;
-    // Owners of the first release follow no leader.
-    op->within_reach = users->within && !users->stopped &&
-                       !(users->knobs->at[KNOB_OLD] && (op->condition || op->latest));
+    op->within_reach = users->within && !users->stopped;
     asked->was_corrupt = op->within_reach && users_key_damaged(users, op->key);
     if (asked->method == METHOD_PUT)
         op->value = users_value_new(&users->values, asked);

@@ -158,8 +158,7 @@ static bool is_shown_replaced(const struct consumer *consumer, const struct key 
 }
 
 // A version can leave the mirror before the cursor has the write that replaces it: it expires on
-// one replica, a sibling hides it in a typed view, or the owner is ahead of its clock after a
-// relayed fill. It may then return.
+// one replica, or a sibling hides it in a typed view. It may then return.
 static bool on_removed(void *data, const struct mirror_key *entry, const struct version *version,
                        bool in_resync)
 {
@@ -176,10 +175,7 @@ static bool on_removed(void *data, const struct mirror_key *entry, const struct 
         return false;
     }
     if (is_replaced)
-        return !incidents_any(watched->setup.verdict->incidents, INCIDENT_FILL_RELAYED,
-                              slots_of(consumer, &entry->key)) ||
-               is_shown_replaced(consumer, &entry->key, dot) ||
-               !verdict_exempts(watched->setup.verdict, EXEMPT_FEED_RELAYED_FILL);
+        return true;
     if (in_resync)
         buffer_add(&consumer->drops, &(struct drop){entry, dot, false}, sizeof(struct drop));
     else
@@ -493,9 +489,6 @@ static void key_compare(struct comparison *comparison, const struct key *key,
     comparison->key = key;
     if (!key_differs(comparison, stored, mirrored,
                      sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS))
-        return;
-    if (!comparison->is_final && is_exempt(consumer, EXEMPT_FEED_RELAYED_FILL,
-                                           INCIDENT_FILL_RELAYED, slots_of(consumer, key)))
         return;
     if (!key_differs(comparison, stored, mirrored, UINT64_MAX) &&
         is_exempt(consumer, EXEMPT_FEED_CLOCK, INCIDENT_CLOCK_TRUSTED, ALL_SLOTS))

@@ -3,7 +3,6 @@
 //
 //   converges   After healing, a consumer catches up, and its mirror equals every owner.
 //   exact       Whenever its cursor equals a replica's clock, its mirror equals that replica.
-//               This holds for a shard until an older release has copied an unfinished transfer.
 //   monotonic   Between resets, no version returns to the mirror, within the documented limits.
 //   no gap      A GAP or resync has a cause of the kind that it names.
 //   durable     An event shows no version that a crash can undo.

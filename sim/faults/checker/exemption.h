@@ -32,13 +32,11 @@
     X(REPLICA_DAMAGED, "replica-damaged", DESIGN,                                                  \
       "a replica has lost writes, or regained old ones, after its disk was damaged")               \
     X(RESTART_SETTLES, "restart-settles", DESIGN,                                                  \
-      "a restart changes a shard that had orphaned dots or an undecided write")                    \
+      "a restart changes a shard that had orphaned dots")                                          \
     X(RESTART_COMPACTS, "restart-compacts", DESIGN,                                                \
       "a shard clock grows in a clock compaction that the restart has triggered")                  \
     X(FEED_LOST_WRITE, "feed-lost-write", LEVEL,                                                   \
       "a mirrored key reverts after corruption has destroyed the only replica of a write")         \
-    X(FEED_RELAYED_FILL, "feed-relayed-fill", DESIGN,                                              \
-      "a mirror differs for a while after an unfinished transfer of its shard was copied")         \
     X(FEED_CLOCK, "feed-clock", DESIGN,                                                            \
       "a mark or a mirrored expiry has a wrong time after a clock was wrong")                      \
     X(FEED_MARK_LOST_DISK, "feed-mark-lost-disk", DESIGN,                                          \
@@ -68,8 +66,7 @@
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \
       "replicas with equal clocks differ after a data file has hidden records of the shard")       \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
-      "a request fails while a new owner of its shard awaits its data, or an absent node; before " \
-      "release 0.5, also if no owner can serve its bucket's properties")                           \
+      "a request fails while a new owner of its shard awaits its data, or an absent node")         \
     X(ABANDONED_UNSAVED, "abandoned-unsaved", DESIGN,                                              \
       "an abandoned put stays after a crash, because a slow or full disk had not stored its fate")
 

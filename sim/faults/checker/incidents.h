@@ -18,7 +18,6 @@ enum incident {
     INCIDENT_DECLARED_DEAD = 1 << 3, // a member that has held the shard was declared dead
     INCIDENT_MOVED = 1 << 4,         // the shard's owners changed
     INCIDENT_FILLED = 1 << 5,        // a replica received a full shard transfer
-    INCIDENT_FILL_RELAYED = 1 << 6,  // a replica with an unfinished transfer was a source
     INCIDENT_LOG_TRIMMED = 1 << 7, // a change log neared its bound, or its disk was full or failed
     INCIDENT_CLOCK_WRONG = 1 << 8, // this concerns all shards, as do the next two
     INCIDENT_CLOCK_FAR = 1 << 9,   // it was wrong by years
@@ -34,7 +33,7 @@ enum incident {
     INCIDENT_CLOCK_USED = 1 << 17, // a Redis request for the key involved a node with a wrong clock
     INCIDENT_OLD_SUM = 1 << 18,    // a node that was not finalized for 0.5 added to the key
     // A quorum can miss a write: a disk was restored, a hidden record reappeared, or
-    // the lost disks were a whole quorum or were refilled as in release 0.1.
+    // the lost disks were a whole quorum.
     INCIDENT_QUORUM_BROKEN = 1 << 19,
     INCIDENT_TIME_UNSURE = 1 << 20 // host_time_is_unsure held during a request for the key
 };

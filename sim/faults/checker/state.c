@@ -265,8 +265,7 @@ static void clocks_compare(struct comparison *comparison)
 
 // ---- restarts -----------------------------------------------------------------------------------
 
-// Once an actor has retired, the owners adopt its orphaned dots. A node that starts may also lead
-// before it has a link to an old member, and decide an open write.
+// Once an actor has retired, the owners adopt its orphaned dots.
 static bool restart_is_exempt(const struct replica_states *before, const struct replica_state *old,
                               const struct replica_state *now, struct verdict *verdict)
 {
@@ -278,7 +277,7 @@ static bool restart_is_exempt(const struct replica_states *before, const struct 
         return verdict_exempts(verdict, EXEMPT_RESTART_COMPACTS);
     for (const struct replica_state *one = before->list; one < before->list + before->count;
          one++) {
-        if (one->shard == old->shard && (one->undecided || (one->has_rests && has_same_versions)))
+        if (one->shard == old->shard && one->has_rests && has_same_versions)
             return verdict_exempts(verdict, EXEMPT_RESTART_SETTLES);
     }
     return false;
@@ -338,7 +337,7 @@ static void settled_check(const struct replica_states *states, const struct repl
     for (uint32_t i = 0; i < state->object_count; i++) {
         const struct object *object = state->objects[i].object;
 
-        if (state->undecided || rest_waits(states, &object->rest))
+        if (rest_waits(states, &object->rest))
             continue;
         rests += object->rest.count > 0;
         hollow += object->count == 0;

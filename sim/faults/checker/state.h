@@ -27,7 +27,6 @@ struct replica_state {
     const struct clock *dot_log; // the dots in its dot log; NULL: empty
     uint64_t digest;             // over (key, dots); see version_digest
     uint64_t unknown;            // keys whose record is damaged
-    bool undecided; // a leader left a write open, and no other can begin: an old member is there
     bool has_rests; // some key has an extra context, possibly one that is not among `objects`
     bool counted;   // the next two are told
     uint64_t keys;  // objects with a version, as the store counts them
@@ -50,7 +49,7 @@ void states_check(const struct replica_states *states, struct verdict *verdict);
 
 // After convergence. L1: the owners of each shard serve, have equal clocks, digests and objects
 // (keys, dots, value numbers, stamps; versions with an expiry need not be everywhere), no rest but
-// of lives that go on (or where a write is undecided), no object without version, an empty dot log,
+// of lives that go on, no object without version, an empty dot log,
 // no unknown key. L2: nobody else has any dot or object. `owners` is how many owners each shard
 // must have among the states (N).
 void states_converged(const struct replica_states *states, uint32_t owners,

@@ -59,8 +59,7 @@ struct call {
     uint32_t token;   // ClientRequestToken; 0: none
     uint32_t repeats; // the number of the transaction that this one sends again; 0: none
     // The response.
-    bool is_local;   // without ConsistentRead, it reads only the replicas of its region
-    bool is_ordered; // its node knew that all members run release 0.3
+    bool is_local; // without ConsistentRead, it reads only the replicas of its region
     uint64_t began;
     uint64_t ended;
     int status;                   // 0: the process crashed

@@ -104,9 +104,7 @@ static void arrived(void *data, uint64_t number)
              call->kind->operation, (int)body.size, (const char *)body.data);
     call->began = sim_now_us(sim);
     caller->serving++;
-    server_open(&caller->servers[call->node]);
     call->is_local = caller->frontend->setup.is_local;
-    call->is_ordered = dynamo_runs_0_3(&caller->servers[call->node].records.store);
     dynamo_begin(server_open(&caller->servers[call->node]), &request, responded, sent);
     buffer_done(&body);
 }

@@ -160,9 +160,8 @@ static bool is_in_page(const struct call *call, uint32_t key)
     return key >= call->start && (!last || key <= end);
 }
 
-// The items of a partition come in the order of c. An index without a range key has no order, and
-// release 0.2 has none in a Scan.
-static void order_check(const struct call *call, struct model *model, bool is_query)
+// The items of a partition come in the order of c. An index without a range key has no order.
+static void order_check(const struct call *call, struct model *model)
 {
     const struct json *one = first_of(call->body, "Items");
     const char *hash = call->index ? "g" : "p";
@@ -171,7 +170,7 @@ static void order_check(const struct call *call, struct model *model, bool is_qu
     for (; one && one->next; one = one->next, count++) {
         bool ascends = call_attribute(one, "c") < call_attribute(one->next, "c");
 
-        if (call->index != CALL_BY_H && (is_query || call->is_ordered) &&
+        if (call->index != CALL_BY_H &&
             call_attribute(one, hash) == call_attribute(one->next, hash) &&
             ascends == call->is_reverse)
             verdict_add(model->verdict, VERDICT_DYNAMO,
@@ -209,7 +208,7 @@ static void listed_note(struct call *call, struct model *model, uint32_t key, bo
 static void listing_note(struct call *call, struct model *model, bool is_query)
 {
     table_note(call, model, read_effect(call, call->table));
-    order_check(call, model, is_query);
+    order_check(call, model);
     for (uint32_t key = 0; call->status == 200 && key < MODEL_KEYS; key++)
         listed_note(call, model, key, is_query);
 }

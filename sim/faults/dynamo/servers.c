@@ -116,14 +116,6 @@ static const struct topology *topology(struct records *records)
     return node_topology(host_node(server->frontend->setup.sim, server->node));
 }
 
-static bool runs_0_3(struct records *records)
-{
-    const struct server *server = records->data;
-
-    return !server->is_ending &&
-           node_has_keepers(host_node(server->frontend->setup.sim, server->node));
-}
-
 static bool is_local(struct records *records, struct slice bucket)
 {
     const struct server *server = records->data;
@@ -143,7 +135,6 @@ static void tick(void *data, uint64_t number)
         .is_keeper = !server->is_idle && node_keeps_group(node, slice_of_text(DYNAMO_TABLES_BUCKET),
                                                           slice_of_text(DYNAMO_TABLES_GROUP)),
         .expiry_ms = node_expiry_ms(node),
-        .has_keepers = node_has_keepers(node),
         .has_regions = node_topology(node) && node_topology(node)->regions.count};
     struct buffer provisional = {0};
 
@@ -164,7 +155,8 @@ static void tick(void *data, uint64_t number)
 
 struct dynamo *server_open(struct server *server)
 {
-    static const struct records_driver driver = {ask, NULL, wall_ms, topology, runs_0_3, is_local};
+    static const struct records_driver driver = {ask,     NULL, wall_ms, topology, .is_node = true,
+                                                 is_local};
 
     if (!server->dynamo) {
         records_init(&server->records, &driver, server);

@@ -256,7 +256,7 @@ static bool must_succeed(const struct play *play)
     const struct frontend_setup *setup = &play->frontend->setup;
 
     return play->phase == FRONTEND_ROLLING || play->phase == FRONTEND_ROLLED ||
-           (play->phase == FRONTEND_HEALTHY && setup->keeps_up && !setup->has_old_nodes);
+           (play->phase == FRONTEND_HEALTHY && setup->keeps_up);
 }
 
 // Whether the call needs only its own region, which is healthy.
@@ -412,7 +412,7 @@ static bool audit_continues(struct play *play)
 {
     const struct frontend_setup *setup = &play->frontend->setup;
 
-    if (play->tries && (!play->audit.problem[0] || setup->has_old_nodes))
+    if (play->tries && !play->audit.problem[0])
         return false;
     if (play->tries++ == AUDITS_MAX) {
         verdict_add(setup->verdict, VERDICT_DYNAMO, "%s", play->audit.problem);

@@ -39,10 +39,8 @@ struct frontend_setup {
     bool has_faults;       // false: FRONTEND_FAULTS has at most topology changes
     bool has_local_faults; // false: the only faults are partitions between regions
     bool has_moves;        // the topology changes
-    bool loses_disks;   // one node's disk may be corrupted, restored or emptied, or declared dead
-    bool skews_clocks;  // one node's wall clock may be wrong
-    bool has_old_nodes; // some nodes run release 0.1, so typed buckets are refused
-    bool has_0_2_nodes; // some start as release 0.2, which has no key locks
+    bool loses_disks;  // one node's disk may be corrupted, restored or emptied, or declared dead
+    bool skews_clocks; // one node's wall clock may be wrong
     bool has_short_queues; // commands that take turns on one key do not time out on fast machines
     bool keeps_up;         // disks and links are fast enough that a healthy node must not time out
     bool is_fast;          // the same holds while replicas move

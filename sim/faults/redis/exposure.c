@@ -33,7 +33,7 @@ static bool sees_owners(const struct node *node, uint32_t shard)
             (peer && peer->changed_us + RECENT_US > node->now_us))
             return false;
     }
-    return node_has_key_locks(node);
+    return true;
 }
 
 // The incidents that the request's node and the owners of its key show now.

@@ -273,7 +273,7 @@ void redis_optimists_start(struct redis_optimists *all)
     struct redis_run *run = all->run;
     const struct frontend_setup *setup = &run->frontend->setup;
 
-    if (!setup->has_watch || setup->has_old_nodes || setup->has_0_2_nodes || run->flushes_all)
+    if (!setup->has_watch || run->flushes_all)
         return;
     for (uint32_t i = 0; i < CLIENTS; i++) {
         struct optimist *self = &all->clients[i];

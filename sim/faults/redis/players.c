@@ -88,7 +88,7 @@ static bool must_succeed(const struct redis_player *player)
         return setup->has_short_queues;
     if (run->phase == FRONTEND_CORE)
         return player->began >= run->phase_began_us && setup->keeps_up && !setup->has_moves &&
-               !setup->has_0_2_nodes && !setup->has_old_nodes && !setup->loses_disks;
+               !setup->loses_disks;
     return setup->is_fast ? redis_is_faultless(run, player->began)
                           : redis_is_steady(run, player->began);
 }
@@ -367,8 +367,7 @@ static void add_commands(struct redis_player *player)
     if (is_multi)
         (void)redis_client_add(&player->client,
                                slice_of_text(player->mode == MODE_EXEC ? "exec" : "discard"));
-    if (is_multi && player->count > 1 && !player->run->frontend->setup.has_old_nodes &&
-        !player->run->frontend->setup.has_0_2_nodes)
+    if (is_multi && player->count > 1)
         mark_block(player);
     if (player->mode == MODE_DISCARD)
         record_discarded(player);
@@ -437,14 +436,13 @@ static void add_final(struct redis_player *player)
     }
 }
 
-// The counts of INFO are estimates if a member is missing or older than release 0.3.
+// The counts of INFO are estimates if a member is missing.
 static bool count_is_due(const struct redis_player *player)
 {
     const struct frontend_setup *setup = &player->run->frontend->setup;
 
     return player->run->phase == FRONTEND_FINAL && player->final_key >= player->run->target_count &&
-           !player->has_counted && !setup->has_0_2_nodes && !setup->loses_disks &&
-           !setup->has_old_nodes;
+           !player->has_counted && !setup->loses_disks;
 }
 
 static void count_keys(void *data, uint64_t number)

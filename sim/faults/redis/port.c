@@ -139,23 +139,11 @@ static struct slice user(void *client)
     return ((const struct redis_link *)client)->ports->user;
 }
 
-static bool is_upgraded(void *client)
+static bool has_lock_sets(void *client)
 {
     const struct redis_link *link = client;
 
-    return node_has_key_locks(host_node(sim_of(link), link->node));
-}
-
-// An emulated older node runs the current code, so it can adopt a topology that is finalized for
-// 0.5, which a real one cannot decode. Its links still carry no lock sets.
-static bool has_lock_sets(void *client)
-{
-    struct redis_link *link = client;
-    bool has_them = net_features(sim_of(link), link->node) & FEATURE_0_5 &&
-                    node_has_lock_sets(host_node(sim_of(link), link->node));
-
-    link->lacked_lock_sets |= !has_them;
-    return has_them;
+    return node_has_lock_sets(host_node(sim_of(link), link->node));
 }
 
 static void note_unisolated(void *client, const char *name, const char *why)
@@ -178,8 +166,7 @@ static const struct session_calls calls = {.ask = ask,
                                            .log_out = log_out,
                                            .user = user,
                                            .note_unisolated = note_unisolated,
-                                           .has_lock_sets = has_lock_sets,
-                                           .is_upgraded = is_upgraded};
+                                           .has_lock_sets = has_lock_sets};
 
 // ---- towards the client -------------------------------------------------------------------------
 

@@ -25,11 +25,11 @@ struct redis_link {
     // The client's end. `notify` is called when `received` grows or `is_ended` is set.
     void (*notify)(void *data);
     void *data;
-    struct buffer output;                  // all that the node has written
-    size_t received;                       // bytes of it that have arrived
-    bool ran_unisolated, lacked_lock_sets; // for some command of this connection
-    bool is_pausing;                       // the session waits for an overloaded node
-    bool is_ended; // the client has learned that the connection is closed or was refused
+    struct buffer output; // all that the node has written
+    size_t received;      // bytes of it that have arrived
+    bool ran_unisolated;  // for some command of this connection
+    bool is_pausing;      // the session waits for an overloaded node
+    bool is_ended;        // the client has learned that the connection is closed or was refused
     // The node's end.
     enum redis_link_state state;
     struct buffer input; // all that the client has written

@@ -333,7 +333,7 @@ void redis_rankers_start(struct redis_rankers *all)
     struct redis_run *run = all->run;
     const struct frontend_setup *setup = &run->frontend->setup;
 
-    if (!setup->has_sorted_sets || setup->has_old_nodes || setup->has_0_2_nodes || run->flushes_all)
+    if (!setup->has_sorted_sets || run->flushes_all)
         return;
     all->current += all->boards[all->current].count > 0;
     for (uint32_t i = 0; i < CLIENTS; i++) {

@@ -50,8 +50,7 @@ static inline bool redis_is_faultless(const struct redis_run *run, uint64_t sinc
 {
     const struct frontend_setup *setup = &run->frontend->setup;
 
-    return setup->keeps_up && !setup->has_old_nodes && !setup->has_0_2_nodes &&
-           since_us >= run->phase_began_us &&
+    return setup->keeps_up && since_us >= run->phase_began_us &&
            (run->phase == FRONTEND_HEALTHY ||
             (run->phase == FRONTEND_FAULTS && !setup->has_faults));
 }

@@ -57,8 +57,7 @@ struct tag {
     uint32_t sent;
     const char *anomaly; // the first violation of isolation
     uint64_t anomaly_us;
-    bool was_calm;     // up to then
-    bool has_old_node; // a request ran while its node had no lock sets
+    bool was_calm; // up to then
 };
 
 struct tagged_client {
@@ -160,10 +159,9 @@ static void check_reply(struct tagged_client *self, const struct redis_reply *re
         if (reply->items[i].type != TYPE_ERROR)
             continue;
         outcome = OUTCOME_UNKNOWN;
-        if (!self->link->ran_unisolated && !self->link->lacked_lock_sets)
+        if (!self->link->ran_unisolated)
             complain(self, self->number, "a block went on after one of its commands had failed");
     }
-    tag->has_old_node |= self->link->lacked_lock_sets;
     if (self->number)
         tag->writes[self->number].outcome = outcome;
     if (outcome == OUTCOME_ANSWERED && reply->count)
@@ -199,7 +197,7 @@ static void check_tag(const struct tagged_client *self)
         check_write(self, number);
         is_disturbed |= tag->writes[number].outcome == OUTCOME_UNKNOWN;
     }
-    if (tag->anomaly && !((tag->has_old_node || (is_disturbed && !tag->was_calm)) &&
+    if (tag->anomaly && !(is_disturbed && !tag->was_calm &&
                           verdict_exempts(setup->verdict, EXEMPT_REDIS_INTERLEAVED)))
         verdict_add(setup->verdict, VERDICT_REDIS, "tag {t%" PRIu32 "} at %" PRIu64 " us: %s",
                     self->tag, tag->anomaly_us, tag->anomaly);
@@ -327,7 +325,7 @@ void redis_tagged_start(struct redis_tagged *all)
     struct redis_run *run = all->run;
     const struct frontend_setup *setup = &run->frontend->setup;
 
-    if (!setup->has_tags || setup->has_old_nodes || run->flushes_all)
+    if (!setup->has_tags || run->flushes_all)
         return;
     for (uint32_t i = 0; i < CLIENTS; i++) {
         struct tagged_client *self = &all->clients[i];

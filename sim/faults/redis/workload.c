@@ -64,8 +64,6 @@ static void start_clients(void *data, uint64_t has_waited)
     if (run->phase == FRONTEND_PREPARE || run->phase == FRONTEND_STOP ||
         run->phase == FRONTEND_ROLLED)
         return;
-    if (run->phase == FRONTEND_FINAL && run->frontend->setup.has_old_nodes)
-        return; // nothing can be read
     redis_players_start(run);
     redis_renames_start(run->renames);
     redis_rankers_start(run->rankers);
@@ -155,7 +153,7 @@ static bool becomes_strict(const struct redis_run *run)
 
     if (run->is_strict)
         return run->phase == FRONTEND_PREPARE;
-    return run->phase == FRONTEND_FINAL && !setup->keeps_up && !setup->has_old_nodes;
+    return run->phase == FRONTEND_FINAL && !setup->keeps_up;
 }
 
 static void enter(void *data, enum frontend_phase phase)
@@ -191,14 +189,14 @@ static void *create(struct frontend *frontend)
     rng_init(rng, rng_mix(rng_mix(setup->seed) ^ 0x4ed15));
     run->epoch_ms = host_wall_ms(setup->sim, 0);
     // A write that only a fallback node and a lost disk have acknowledged may be lost.
-    run->is_strict = (rng_below(rng, 4) || setup->loses_disks) && !setup->has_old_nodes;
+    run->is_strict = rng_below(rng, 4) || setup->loses_disks;
     run->rules =
         (struct redis_rules){.is_sloppy = !run->is_strict, .spans_regions = setup->is_everywhere};
     run->has_locks =
         run->is_strict && !setup->loses_disks && !setup->skews_clocks && !run->rules.spans_regions;
     run->flushes = rng_below(rng, 4) == 0;
     run->flushes_all = run->flushes && rng_below(rng, 3) == 0 && !setup->is_shared;
-    run->checks_users = rng_below(rng, 5) == 0 && !setup->has_old_nodes && !setup->is_shared;
+    run->checks_users = rng_below(rng, 5) == 0 && !setup->is_shared;
     run->bulks = rng_below(rng, 4) ? 0 : 2;
     run->players = redis_players_new(run);
     run->renames = redis_renames_new(run);

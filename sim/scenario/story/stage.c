@@ -360,9 +360,9 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.founders = settings.founders ? settings.founders : settings.nodes;
     settings.seed = stage_number(stage, phrase_value(words, "seed", "1"), UINT32_MAX);
     settings.finalizes = phrase_flag(words, "finalized");
-    settings.old_nodes = last_nodes(stage, words, "old", settings.nodes);
-    settings.previous_nodes = last_nodes(stage, words, "previous", settings.nodes);
-    settings.nodes_0_4 = last_nodes(stage, words, "old_0_4", settings.nodes);
+    settings.old_nodes = last_nodes(stage, words, "old", settings.nodes) |
+                         last_nodes(stage, words, "previous", settings.nodes) |
+                         last_nodes(stage, words, "old_0_4", settings.nodes);
     settings.dot_log_bytes =
         stage_number(stage, phrase_value(words, "dot_log", "1048576"), UINT32_MAX);
     settings.siblings_max =
@@ -395,6 +395,8 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         cast_tell(stage);
     else if (stage->topology->shards == 1)
         placement_tell(stage, stage->topology->replicas);
+    if (settings.old_nodes)
+        buffer_add_format(stage->out, "old nodes emulate release 0.5, the oldest supported peer\n");
 }
 
 // ---- time ---------------------------------------------------------------------------------------

@@ -67,7 +67,7 @@ for state in clean killed; do
     directories_open
     new_values_are_there
     soon 0 cluster status --format json
-    has "\"finalized\":${FINALIZED:-false}" # for the current release
+    has '"finalized":false' # for the current release
     says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
     says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
     grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"
@@ -76,7 +76,7 @@ for state in clean killed; do
         says 0 backup "$TMPDIR/backup" # continues the release's backup
         says 0 backup verify "$TMPDIR/backup"
         programs_run "$TMPDIR/headers"
-        [ "${FINALIZED:-}" = true ] || sorted_sets_are_skipped
+        [ -n "${RELEASE:-}" ] || sorted_sets_are_skipped
     fi
     cluster_delete 1 2 3 4
 done

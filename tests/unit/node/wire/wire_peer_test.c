@@ -347,12 +347,12 @@ static void hello_features(void **state)
     (void)state;
     hello_encode(1, &hello, &bytes);
     assert_true(slice_equal(buffer_slice(&bytes), slice_of(old, sizeof old - 1)));
-    hello.features = FEATURE_LIVES | 1u << 31;
+    hello.features = FEATURE_SEALS | 1u << 31;
     hello.redis = slice_of_text("127.0.0.1:6379");
     bytes.size = 0;
     hello_encode(1, &hello, &bytes);
     assert_int_equal(hello_decode(buffer_slice(&bytes), &decoder, &id, &hello), 0);
-    assert_int_equal(hello.features, FEATURE_LIVES);
+    assert_int_equal(hello.features, FEATURE_SEALS);
     assert_true(slice_is(hello.redis, "127.0.0.1:6379"));
     buffer_done(&bytes);
 }

@@ -496,7 +496,7 @@ static void peers(void **state)
                           .epoch = 1,
                           .protocol = PEER_PROTOCOL,
                           .name = slice_of_text("n1"),
-                          .features = FEATURE_LIVES | FEATURE_CLOCKS};
+                          .features = 3};
     struct hello_answer answer = {.id = 1, .hello = hello};
     struct message message = {.kind = MESSAGE_APPLIED, .op = 77};
     struct acks acks = {0};

@@ -66,7 +66,7 @@ static void expect_middle(const int64_t *clocks, uint32_t count, uint32_t member
 
     for (uint32_t i = 1; i < count; i++)
         wall_receive(&wall, i, START_US, START_US, TRUE_MS + (uint64_t)clocks[i]);
-    wall_judge(&wall, START_US, members, 0);
+    wall_judge(&wall, START_US, members);
     time = wall_time(&wall, START_US);
     assert_int_equal(wall.known, count);
     if (members == 1 || count <= members / 2) {
@@ -128,14 +128,14 @@ static void what_was_said_counts_for_a_minute(void **state)
     wall_receive(&wall, 1, now_us, now_us, TRUE_MS);
     wall_receive(&wall, 2, now_us, now_us, TRUE_MS);
     now_us += WALL_MINUTE_US - 1;
-    wall_judge(&wall, now_us, 3, 0);
+    wall_judge(&wall, now_us, 3);
     assert_int_equal(wall.known, 3);
     now_us += 1;
-    wall_judge(&wall, now_us, 3, 0);
+    wall_judge(&wall, now_us, 3);
     assert_int_equal(wall.known, 1);
     // Nobody speaks any more: the time goes on from what was agreed, also if our clock jumps.
     assert_true(wall_own(&wall, now_us, right_ms(now_us) + 9 * HOUR_MS));
-    wall_judge(&wall, now_us, 3, 0);
+    wall_judge(&wall, now_us, 3);
     assert_int_equal(wall_time(&wall, now_us).expiry_ms, right_ms(now_us));
     // What somebody new says takes the place of what is over.
     wall_receive(&wall, 3, now_us, now_us, right_ms(now_us));
@@ -157,38 +157,10 @@ static void timestamps_follow_a_plausible_own_clock(void **state)
 
         wall_receive(&wall, 1, START_US - 300000, START_US, TRUE_MS - 100);
         wall_receive(&wall, 2, START_US - 300000, START_US, TRUE_MS - 100);
-        wall_judge(&wall, START_US, 3, 0);
+        wall_judge(&wall, START_US, 3);
         time = wall_time(&wall, START_US);
         assert_int_equal(time.stamp_ms, TRUE_MS + (uint64_t)cases[i][1]);
         assert_int_equal(time.expiry_ms, TRUE_MS - 100);
-        wall_done(&wall);
-    }
-}
-
-static void members_that_cannot_speak(void **state)
-{
-    static const struct {
-        uint32_t members, mute, heard;
-        enum wall_by at_once, after_a_minute;
-    } rows[] = {
-        {3, 2, 1, WALL_BY_SELF, WALL_BY_SELF},       {3, 1, 1, WALL_BY_NOBODY, WALL_BY_SELF},
-        {3, 1, 2, WALL_BY_MEMBERS, WALL_BY_MEMBERS}, {2, 1, 1, WALL_BY_SELF, WALL_BY_SELF},
-        {5, 3, 2, WALL_BY_SELF, WALL_BY_SELF},       {5, 2, 1, WALL_BY_NOBODY, WALL_BY_SELF},
-        {5, 1, 1, WALL_BY_NOBODY, WALL_BY_NOBODY},   {4, 2, 1, WALL_BY_SELF, WALL_BY_SELF},
-        {4, 1, 1, WALL_BY_NOBODY, WALL_BY_NOBODY},   {4, 1, 2, WALL_BY_NOBODY, WALL_BY_SELF},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct wall wall = wall_at_start(0);
-        uint64_t now_us = START_US + WALL_MINUTE_US - 1;
-
-        for (uint32_t member = 1; member < rows[i].heard; member++)
-            wall_receive(&wall, member, now_us, now_us, right_ms(now_us));
-        wall_judge(&wall, now_us, rows[i].members, rows[i].mute);
-        assert_int_equal(wall.by, rows[i].at_once);
-        wall_judge(&wall, now_us + 1, rows[i].members, rows[i].mute);
-        assert_int_equal(wall.by, rows[i].after_a_minute);
         wall_done(&wall);
     }
 }
@@ -203,15 +175,15 @@ static void clock_behind_the_disk(void **state)
     (void)state;
     wall_init(&wall, START_US, TRUE_MS);
     wall_own(&wall, now_us, 5000);
-    wall_judge(&wall, now_us, 1, 0);
+    wall_judge(&wall, now_us, 1);
     time = wall_time(&wall, now_us);
     assert_int_equal(time.expiry_ms, 0);
     assert_int_equal(time.begin_ms, TRUE_MS); // not gone as soon as the clock is right
     // The members' clocks know better than the mark; here of two the earlier one.
     wall_receive(&wall, 1, now_us, now_us, TRUE_MS - 2000);
-    wall_judge(&wall, now_us, 2, 0);
+    wall_judge(&wall, now_us, 2);
     assert_int_equal(wall_time(&wall, now_us).expiry_ms, 5000);
-    wall_judge(&wall, now_us, 1, 0);
+    wall_judge(&wall, now_us, 1);
     // The clock was set.
     assert_true(wall_own(&wall, now_us, TRUE_MS + 1));
     assert_int_equal(wall_time(&wall, now_us).expiry_ms, TRUE_MS + 1);
@@ -227,7 +199,7 @@ static void time_does_not_go_back_a_little(void **state)
     struct wall wall = wall_at_start(0);
 
     (void)state;
-    wall_judge(&wall, START_US, 1, 0);
+    wall_judge(&wall, START_US, 1);
     assert_int_equal(wall_time(&wall, START_US).now_ms, TRUE_MS);
     assert_false(wall_own(&wall, START_US, TRUE_MS - 100));
     assert_int_equal(wall_time(&wall, START_US).now_ms, TRUE_MS);
@@ -243,7 +215,7 @@ static void clocks_beyond_all_time(void **state)
     (void)state;
     wall_receive(&wall, 1, START_US, START_US, UINT64_MAX);
     wall_receive(&wall, 2, START_US, START_US, UINT64_MAX);
-    wall_judge(&wall, START_US, 3, 0);
+    wall_judge(&wall, START_US, 3);
     assert_int_equal(wall_time(&wall, START_US).now_ms, (UINT64_C(1) << 48) - 1);
     wall_done(&wall);
 }
@@ -274,7 +246,7 @@ static void play_look(struct play *play)
     struct wall_time time;
 
     if (wall_own(&play->wall, play->now_us, shown_by(play, 0)))
-        wall_judge(&play->wall, play->now_us, play->members, 0);
+        wall_judge(&play->wall, play->now_us, play->members);
     time = wall_time(&play->wall, play->now_us);
     play->agreed |= play->wall.known > play->members / 2;
     assert_true(time.expiry_ms <= right_ms(play->now_us) + 1);
@@ -306,7 +278,7 @@ static void play_once(uint64_t seed)
         if (member)
             wall_receive(&play.wall, member, play.now_us, play.now_us, shown_by(&play, member));
         if (rng_below(&play.rng, 3) == 0)
-            wall_judge(&play.wall, play.now_us, play.members, 0);
+            wall_judge(&play.wall, play.now_us, play.members);
         play_look(&play);
     }
     wall_done(&play.wall);
@@ -330,7 +302,7 @@ static void only_an_outvoted_clock_has_an_error(void **state)
         for (uint32_t member = 1; member <= 2; member++) {
             assert_int_equal(wall_error_ms(&wall, START_US, TRUE_MS + (uint64_t)off_ms), 0);
             wall_receive(&wall, member, START_US - SECOND_US / 2, START_US, TRUE_MS);
-            wall_judge(&wall, START_US, 3, 0);
+            wall_judge(&wall, START_US, 3);
         }
         assert_int_equal(wall_error_ms(&wall, later_us, right_ms(later_us) + (uint64_t)off_ms),
                          off_ms);
@@ -345,7 +317,6 @@ int main(void)
         cmocka_unit_test(every_way_up_to_five_members),
         cmocka_unit_test(what_was_said_counts_for_a_minute),
         cmocka_unit_test(timestamps_follow_a_plausible_own_clock),
-        cmocka_unit_test(members_that_cannot_speak),
         cmocka_unit_test(clock_behind_the_disk),
         cmocka_unit_test(time_does_not_go_back_a_little),
         cmocka_unit_test(clocks_beyond_all_time),

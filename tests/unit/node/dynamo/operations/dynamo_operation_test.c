@@ -288,15 +288,19 @@ static void test_time_to_live(void **state)
     dynamo_client_assert(c, "UpdateTimeToLive", body, "{'TimeToLiveSpecification':{'Enabled':true");
     dynamo_client_assert(c, "UpdateTimeToLive", body, "TimeToLive is already enabled");
     dynamo_client_assert(c, "DescribeTimeToLive", "{'TableName':'plain'}", "'ENABLED'");
-    c->memory.now_ms += 9999;
+    dynamo_client_keep(c, 4);
+    c->memory.now_ms += 5999;
     dynamo_client_assert(c, "GetItem", get, "'Item'");
     snprintf(body, sizeof body, spec, "false");
     dynamo_client_ask(c, "UpdateTimeToLive", body);
+    c->memory.now_ms -= 250; // the next tick is in the last millisecond of the item
+    dynamo_client_keep(c, 4);
     c->memory.now_ms += 5000;
     dynamo_client_assert(c, "GetItem", get, "'Item'");
     snprintf(body, sizeof body, spec, "true");
     dynamo_client_ask(c, "UpdateTimeToLive", body);
     dynamo_client_assert(c, "GetItem", get, "{}");
+    dynamo_client_keep(c, 4);
     assert_int_equal(dynamo_memory_count(&c->memory, "$table.plain"), 0);
 }
 
@@ -328,8 +332,8 @@ static void test_new_index(void **state)
         "'IndexStatus':'CREATING'");
     dynamo_client_assert(c, "Scan", "{'TableName':'plain','IndexName':'byQ'}",
                          "Cannot read from backfilling");
-    c->memory.now_ms += 2000;
     dynamo_client_assert(c, "DescribeTable", "{'TableName':'plain'}", "'IndexStatus':'CREATING'");
+    dynamo_client_keep(c, 4);
     dynamo_client_assert(c, "DescribeTable", "{'TableName':'plain'}", "'IndexStatus':'ACTIVE'");
     dynamo_client_assert(c, "Scan", "{'TableName':'plain','IndexName':'byQ'}", "'Count':1");
     dynamo_client_assert(
@@ -337,8 +341,8 @@ static void test_new_index(void **state)
         "{'TableName':'plain','GlobalSecondaryIndexUpdates':[{'Delete':{'IndexName':"
         "'byQ'}}]}",
         "'IndexStatus':'DELETING'");
-    c->memory.now_ms += 2000;
     dynamo_client_assert(c, "DescribeTable", "{'TableName':'plain'}", "'IndexStatus':'DELETING'");
+    dynamo_client_keep(c, 4);
     assert_null(strstr(dynamo_client_ask(c, "DescribeTable", "{'TableName':'plain'}"), "byQ"));
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 0);
 }

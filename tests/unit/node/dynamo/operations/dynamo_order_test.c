@@ -222,18 +222,28 @@ static void test_queries(void **state)
     arena_done(&model.arena);
 }
 
-// The global index keeps the entries that release 0.2 can write.
-static void test_queries_across_an_upgrade(void **state)
+// Hides the flag that release 0.2 did not write.
+static int create_as_release_0_2(struct dynamo_memory *memory,
+                                 const struct dynamo_question *question, void *what)
+{
+    char *flag = memmem(question->value.data, question->value.size, "SortedEntries", 13);
+
+    (void)what;
+    assert_non_null(flag);
+    *flag = '_';
+    memory->before = NULL;
+    return 0;
+}
+
+static void test_queries_of_an_index_from_release_0_2(void **state)
 {
     struct model model = {.client = *state};
 
     rng_init(&model.rng, 2);
-    model.client->memory.is_old = true;
+    model.client->memory.before = create_as_release_0_2;
     table_create(model.client);
     model_fill(&model);
-    queries_compare(&model, 40);
-    model.client->memory.is_old = false;
-    queries_compare(&model, 60);
+    queries_compare(&model, 100);
     arena_done(&model.arena);
 }
 
@@ -279,31 +289,6 @@ static void test_a_scan_keeps_partitions_in_order(void **state)
     arena_done(&model.arena);
 }
 
-static int upgrade_in_second_page(struct dynamo_memory *memory,
-                                  const struct dynamo_question *question, void *what)
-{
-    (void)what;
-    memory->is_old &= question->verb != DYNAMO_WALK || !question->behind;
-    return 0;
-}
-
-static void test_a_sweep_survives_the_change_of_order(void **state)
-{
-    struct model model = {.client = *state};
-    struct dynamo_memory *memory = &model.client->memory;
-
-    memory->is_old = true;
-    table_create(model.client);
-    for (uint32_t i = 0; i < 300; i++)
-        item_put(&model, "p", i, slice_of_text(arena_text(&model.arena, "%0900u", i)),
-                 slice_of_text("r"));
-    memory->before = upgrade_in_second_page;
-    dynamo_client_assert(model.client, "DeleteTable", "{'TableName':'tab'}", "DELETING");
-    assert_false(memory->is_old);
-    assert_int_equal(dynamo_memory_count(memory, "$table.tab"), 0);
-    arena_done(&model.arena);
-}
-
 #define TEST(name)                                                                                 \
     cmocka_unit_test_setup_teardown(name, dynamo_client_setup, dynamo_client_teardown)
 
@@ -311,10 +296,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_queries),
-        TEST(test_queries_across_an_upgrade),
+        TEST(test_queries_of_an_index_from_release_0_2),
         TEST(test_a_query_reads_what_it_returns),
         TEST(test_a_scan_keeps_partitions_in_order),
-        TEST(test_a_sweep_survives_the_change_of_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -60,15 +60,6 @@ static void run(struct dynamo_client *client, const struct step *steps, size_t c
     "{'TableName':'new','BillingMode':'PAY_PER_REQUEST','KeySchema':[" KEY(                        \
         "pk", "HASH") "],'AttributeDefinitions':[" DEFINE("pk", "S") definitions "]"
 
-// Lets indexes finish being created or deleted.
-static void settle(struct dynamo_client *client)
-{
-    for (int i = 0; i < 4; i++) {
-        client->memory.now_ms += 60000;
-        dynamo_client_ask(client, "DescribeTable", "{'TableName':'plain'}");
-    }
-}
-
 // ---- items --------------------------------------------------------------------------------------
 
 static void test_removal_creates_no_item(void **state)
@@ -185,9 +176,9 @@ static void test_index_contents(void **state)
     snprintf(oversized, sizeof oversized, PLAIN "'Item':{'pk':{'S':'c'},'q':{'S':'%02049d'}}}", 0);
     dynamo_client_assert(client, "PutItem", oversized, "{}");
     RUN(client, before);
-    settle(client);
+    dynamo_client_keep(client, 4);
     RUN(client, after);
-    settle(client);
+    dynamo_client_keep(client, 4);
     RUN(client, deleted);
 }
 

@@ -27,19 +27,6 @@ static const char create_by_q[] =
 
 // ---- tools --------------------------------------------------------------------------------------
 
-// Lets time pass on a node that is the keeper.
-static void keep(struct dynamo_client *c, int seconds)
-{
-    for (int i = 0; i < 4 * seconds; i++) {
-        c->memory.now_ms += 250;
-        dynamo_tick(c->dynamo, &(struct dynamo_duty){.now_ms = c->memory.now_ms,
-                                                     .monotonic_ms = c->memory.now_ms,
-                                                     .is_keeper = true,
-                                                     .has_keepers = true});
-        dynamo_client_drain(c);
-    }
-}
-
 static void restart(struct dynamo_client *c)
 {
     dynamo_free(c->dynamo);
@@ -255,7 +242,7 @@ static void a_slow_creator_keeps_its_index_entry(void **state)
 static void backfill(struct dynamo_client *c)
 {
     dynamo_client_assert(c, "UpdateTable", create_by_q, "CREATING");
-    keep(c, 4);
+    dynamo_client_keep(c, 4);
     dynamo_client_assert(c, "Scan", scan_by_q, "'Count':0");
 }
 
@@ -274,7 +261,7 @@ static void drop_index(struct dynamo_client *c)
                          "{'TableName':'plain','GlobalSecondaryIndexUpdates':"
                          "[{'Delete':{'IndexName':'byQ'}}]}",
                          "DELETING");
-    keep(c, 4);
+    dynamo_client_keep(c, 4);
 }
 
 static void recreate_index(struct dynamo_client *c)
@@ -371,11 +358,11 @@ static void backfill_survives_failures_and_the_death_of_its_node(void **state)
     for (int life = 0; life < 2; life++) {
         restart(c);
         set(c, &(struct trap){DYNAMO_PUT, "$index.plain.byQ", .skip = 700, .err = ERR_TIMEOUT});
-        keep(c, 4);
+        dynamo_client_keep(c, 4);
         dynamo_client_assert(c, "Scan", scan_by_q, "backfilling");
     }
     set(c, NULL);
-    keep(c, 2);
+    dynamo_client_keep(c, 2);
     dynamo_client_assert(c, "Scan", scan_by_q, "'Count':1000");
 }
 
@@ -394,7 +381,7 @@ static void backfill_does_not_revive_a_deleted_index(void **state)
     dynamo_client_ask(c, "PutItem", put_plain);
     dynamo_client_ask(c, "UpdateTable", create_by_q);
     set(c, &(struct trap){DYNAMO_PUT, "$index.plain.byQ", .meanwhile = delete_by_q});
-    keep(c, 8);
+    dynamo_client_keep(c, 8);
     dynamo_client_assert(c, "Scan", scan_by_q, "does not have the specified index");
     assert_int_equal(dynamo_memory_count(&c->memory, "$index.plain"), 0);
 }
@@ -406,7 +393,7 @@ static void a_job_leaves_no_entry_of_a_deleted_table(void **state)
     dynamo_client_ask(c, "PutItem", put_plain);
     dynamo_client_ask(c, "UpdateTable", create_by_q);
     set(c, &(struct trap){DYNAMO_PUT, "$index.plain.byQ", .meanwhile = recreate});
-    keep(c, 4);
+    dynamo_client_keep(c, 4);
     assert_null(c->memory.before);
     assert_int_equal(dynamo_memory_count(&c->memory, "$index.plain"), 0);
 }
@@ -436,7 +423,7 @@ static void the_background_check_repairs_an_index(void **state)
     uint64_t version;
 
     dynamo_client_fill(c);
-    keep(c, 2);
+    dynamo_client_keep(c, 2);
     store->ask(store, &(struct dynamo_question){.verb = DYNAMO_WALK,
                                                 .bucket = slice_of_text("$index.ranged.byO"),
                                                 .size_max = UINT32_MAX,
@@ -453,11 +440,11 @@ static void the_background_check_repairs_an_index(void **state)
     set(c, NULL);
     dynamo_client_assert(c, "Scan", scan_by_o, "'Count':10");
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 12);
-    keep(c, 62);
+    dynamo_client_keep(c, 62);
     dynamo_client_assert(c, "Scan", scan_by_o, "'Count':20");
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 21);
     version = c->memory.version;
-    keep(c, 62);
+    dynamo_client_keep(c, 62);
     assert_int_equal(c->memory.version, version); // a correct index is not written to
 }
 
@@ -465,7 +452,7 @@ static void remove_pending_entry(struct dynamo_client *c)
 {
     size_t before = dynamo_memory_count(&c->memory, "$index.");
 
-    keep(c, 2);
+    dynamo_client_keep(c, 2);
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), before - 1);
 }
 
@@ -493,7 +480,7 @@ static void the_check_leaves_no_entry_of_an_item_deleted_meanwhile(void **state)
 
     dynamo_client_assert(c, "PutItem", put_ranged, "{}");
     set(c, &(struct trap){DYNAMO_PUT, "$index.ranged.byO", .meanwhile = delete_ranged});
-    keep(c, 2);
+    dynamo_client_keep(c, 2);
     assert_null(c->memory.before);
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 0);
 }
@@ -511,7 +498,7 @@ static void backfill_leaves_no_entry_of_an_index_key_changed_meanwhile(void **st
     dynamo_client_ask(c, "PutItem", put_plain);
     dynamo_client_ask(c, "UpdateTable", create_by_q);
     set(c, &(struct trap){DYNAMO_PUT, "$index.plain.byQ", .meanwhile = change_q});
-    keep(c, 4);
+    dynamo_client_keep(c, 4);
     dynamo_client_assert(c, "Scan", scan_by_q, "'q':{'S':'y'}");
     assert_int_equal(dynamo_memory_count(&c->memory, "$index."), 1);
 }
@@ -535,7 +522,7 @@ static void the_check_keeps_the_entry_of_an_item_created_again(void **state)
 
     dynamo_client_assert(c, "PutItem", put_ranged, "{}");
     set(c, &(struct trap){DYNAMO_PUT, "$index.ranged.byO", .meanwhile = delete_and_put_late});
-    keep(c, 2);
+    dynamo_client_keep(c, 2);
     assert_null(c->memory.before);
     dynamo_client_assert(c, "Scan", scan_by_o, "'Count':1");
 }
@@ -582,7 +569,7 @@ static void a_job_expires_no_item_after_an_older_node_disables_ttl(void **state)
     dynamo_client_ask(
         c, "UpdateTimeToLive",
         "{'TableName':'plain','TimeToLiveSpecification':{'Enabled':true,'AttributeName':'until'}}");
-    keep(c, 4);
+    dynamo_client_keep(c, 4);
     dynamo_client_assert(c, "DescribeTimeToLive", "{'TableName':'plain'}", "DISABLED");
     assert_has_item(c);
 }
@@ -591,7 +578,7 @@ static uint64_t questions_in(struct dynamo_client *c, int seconds)
 {
     uint64_t before = c->memory.asked;
 
-    keep(c, seconds);
+    dynamo_client_keep(c, seconds);
     return c->memory.asked - before;
 }
 
@@ -600,7 +587,7 @@ static void the_search_for_jobs_pauses_only_between_passes_and_after_errors(void
     struct dynamo_client *c = *state;
     char body[250];
 
-    keep(c, 2); // the check of indexes now pauses for a minute
+    dynamo_client_keep(c, 2); // the check of indexes now pauses for a minute
     assert_int_equal(questions_in(c, 4), 4);
     for (int i = 0; i < 1000; i++) { // several pages
         snprintf(body, sizeof body,
@@ -631,17 +618,17 @@ static void items_outlive_a_disabled_ttl_after_its_node_dies(void **state)
     dynamo_client_assert(c, "UpdateTimeToLive", body, "'Enabled':false");
     set(c, NULL);
     restart(c);
-    keep(c, 20);
+    dynamo_client_keep(c, 20);
     assert_has_item(c);
 }
 
 static void assert_checks_after_a_minute(struct dynamo_client *c)
 {
-    keep(c, 4);
+    dynamo_client_keep(c, 4);
     set(c, &(struct trap){DYNAMO_WALK, "$table.ranged", .meanwhile = put_ranged_again});
-    keep(c, 50);
+    dynamo_client_keep(c, 50);
     assert_non_null(c->memory.before);
-    keep(c, 12);
+    dynamo_client_keep(c, 12);
     assert_null(c->memory.before);
 }
 
@@ -663,9 +650,9 @@ static void an_outage_does_not_postpone_the_next_check(void **state)
     struct dynamo_client *c = *state;
 
     set(c, &(struct trap){DYNAMO_WALK, "$table.ranged", .err = ERR_UNAVAILABLE});
-    keep(c, 100);
+    dynamo_client_keep(c, 100);
     set(c, &(struct trap){DYNAMO_RANGE, "$tables", .err = ERR_UNAVAILABLE});
-    keep(c, 100);
+    dynamo_client_keep(c, 100);
     set(c, NULL);
     assert_checks_after_a_minute(c);
 }

@@ -50,7 +50,6 @@ static void pass(struct dynamo_client *c, int seconds, bool is_keeper)
         dynamo_tick(c->dynamo, &(struct dynamo_duty){.now_ms = c->memory.now_ms,
                                                      .monotonic_ms = c->memory.now_ms,
                                                      .is_keeper = is_keeper,
-                                                     .has_keepers = true,
                                                      .is_finalized = true});
         dynamo_client_drain(c);
     }
@@ -259,9 +258,6 @@ static void invalid_requests_write_nothing(void **state)
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         write_says(c, cases[i][0], cases[i][1]);
-    c->memory.is_old = true;
-    write_says(c, move, "UnknownOperationException','message':'Transactions are off until");
-    dynamo_client_assert(c, "TransactGetItems", get_all, "Transactions are off until");
     assert_int_equal(c->memory.version, version);
 }
 

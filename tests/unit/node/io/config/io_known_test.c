@@ -86,7 +86,8 @@ static void test_bound(void **state)
 
 static void test_handshake(void **state)
 {
-    const struct hello own = {.cluster = 1, .node = 2, .actor = 3, .protocol = PEER_PROTOCOL};
+    const struct hello own = {
+        .cluster = 1, .node = 2, .actor = 3, .protocol = PEER_PROTOCOL, .features = FEATURES_ALL};
     struct buffer why = {0};
     struct hello other = own, lone = own;
 
@@ -108,6 +109,11 @@ static void test_handshake(void **state)
     other.node = 2;
     assert_int_equal(handshake_judge(&own, &other, &why), ERR_CONFLICT);
     other.node = 20;
+    other.features = 0x7eff; // release 0.5 without a cluster key
+    assert_int_equal(handshake_judge(&own, &other, &why), 0);
+    other.features = 0x3fff; // release 0.4
+    assert_int_equal(handshake_judge(&own, &other, &why), ERR_PROTOCOL);
+    other.features = FEATURES_ALL;
     other.protocol++;
     assert_int_equal(handshake_judge(&own, &other, &why), ERR_PROTOCOL);
     buffer_done(&why);

@@ -220,14 +220,6 @@ static void permissions_apply_to_each_call(void **state)
     assert_int_equal(store.asked, asked);
 }
 
-static void older_members_turn_scripts_off(void **state)
-{
-    (void)state;
-    store.has_old_member = true;
-    assert_has(eval("return 1"), "release 0.3");
-    assert_has(say("MULTI\r\nINCR k\r\nINCR k\r\nEXEC\r\n"), "*2\r\n:1\r\n:2\r\n");
-}
-
 // ---- commits ------------------------------------------------------------------------------------
 
 static const struct request *commit_of(const char *commands)
@@ -450,14 +442,14 @@ static void blocks_without_isolation_are_counted_or_refused(void **state)
                                           {"MSET c 1 d 1", "hash tag"},
                                           {"INCR {t}a\nSELECT 0\nINCR {t}b", "'select'"},
                                           {"INCR {t}a\nDBSIZE", "'dbsize'"},
-                                          {"INCR {t}a\nMGET {t}a {t}b", "release 0.5"}};
+                                          {"INCR {t}a\nMGET {t}a {t}b", "16384 shards"}};
 
     (void)state;
     say(TAGGED_BLOCK "MULTI\nINCR a\nPING\nEXEC\nMULTI\nDBSIZE\nEXEC\nMULTI\nEXEC\nMSET a 1 b 1\n");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         uint64_t generation = store.generation;
 
-        store.has_old_member = strstr(rows[i][1], "release");
+        store.lacks_lock_sets = strstr(rows[i][1], "shards");
         store.all.requires_isolation = true;
         assert_has(say("MULTI\n%s\nEXEC\n", rows[i][0]), rows[i][1]);
         assert_int_equal(store.generation, generation);
@@ -682,7 +674,6 @@ int main(void)
         TEST(a_large_script_needs_free_memory),
         TEST(the_sandbox_is_closed),
         TEST(permissions_apply_to_each_call),
-        TEST(older_members_turn_scripts_off),
         TEST(a_string_is_committed_by_one_write),
         TEST(a_script_runs_again_if_its_key_expires_before_the_commit),
         TEST(a_failed_commit_reports_its_outcome),

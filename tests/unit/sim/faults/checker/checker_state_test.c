@@ -247,10 +247,6 @@ static void what_is_left_over(void **state)
     states_converged(&world->states, NODES, &world->verdict);
     assert_int_equal(verdict_count(&world->verdict), 0); // a life that goes on may bring it
     clock_add(&world->objects[0][0].rest, (struct dot){99, 9});
-    world->list[0].undecided = true; // until older members are gone
-    states_converged(&world->states, NODES, &world->verdict);
-    assert_int_equal(verdict_count(&world->verdict), 0);
-    world->list[0].undecided = false;
     expect_diverged(world, "1 objects with a rest");
     clock_done(&world->objects[0][0].rest);
     clock_add(&world->logs[1], (struct dot){1, 1});
