@@ -15,8 +15,11 @@ struct directory {
     struct loop *loop;         // woken by the store
 };
 
-// The store, and what was found at its opening. An error: the log has said why.
+// The store, and what was found at its opening. ERR_INVALID: `why` gets a sentence.
 int directory_open(const struct directory *directory, struct store **out_store,
-                   struct store_found *out_found);
+                   struct store_found *out_found, struct buffer *why);
+
+// The same checks without opening anything. ERR_LOCKED: they pass, and a node is running there.
+int directory_check(const struct directory *directory, struct buffer *why);
 
 #endif

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Gossip soon forgets who is dead, the record of the cluster does not. So those in the ring are
-// asked for their addresses, and then each of them for the members. Two nodes with one id would
-// refuse each other: nobody may still see the one that is to be replaced.
+// The replacement finds the live nodes by gossip, and asks each for the topology and the members
+// that it still sees, because two nodes with one id would refuse each other. With access on, that
+// takes a node certificate. Without one, it relies on the gossip reports, which also list the dead
+// members of the topology, but say nothing about peer connections.
 #include "node/io/replace.h"
 
 #include "base/err.h"
@@ -18,15 +19,17 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
+#include <uv.h>
 
-enum { ASK_MS = 3000, PLACE_SIZE = SETTINGS_HOST_MAX + 16 };
+enum { ASK_MS = 3000, WAIT_S = 60, PLACE_SIZE = SETTINGS_HOST_MAX + 16 };
 
 struct search {
     const struct settings *settings;
     const char *name;
     uint64_t id;        // of the member; 0 until a node reports it
     uint32_t processes; // the highest number among the member's other processes; 0: it has none
-    bool is_noted;      // the id was known before, so gossip has all the answers
+    bool is_running;    // the member itself has answered
     bool denied;        // a member requires a login
     bool several;       // another one has the same name
     bool asked;         // at least one node has answered
@@ -34,34 +37,17 @@ struct search {
     struct buffer names;
 };
 
-// The highest number among the other processes of the member; 0: it has none.
-static uint32_t processes_of(const struct topology *topology, uint64_t id)
-{
-    int first = topology_member(topology, id);
-    uint32_t highest = 0;
-
-    for (uint32_t i = 0; first >= 0 && i < topology->member_count; i++) {
-        uint32_t number = process_number_of(&topology->members[first], &topology->members[i]);
-
-        if (number > 1 && number > highest && topology->members[i].role != ROLE_DEAD)
-            highest = number;
-    }
-    return highest;
-}
-
 void replace_note(struct known *known, const struct topology *topology, const struct member *self,
                   const struct settings *settings)
 {
     uint64_t namesake = labels_namesake(topology, self->id, self->name);
-    uint32_t processes = namesake ? processes_of(topology, namesake) : 0;
 
     if (namesake)
         log_warning("%s is already a member, with another data directory, so this node is waiting. "
                     "If that directory is lost, restart this node with --replace %.*s. Otherwise, "
                     "give this node another name",
                     self->name, processes_node_size(settings, self->name), self->name);
-    known->changed |= namesake != known->namesake || processes != known->namesake_processes;
-    known->namesake_processes = processes;
+    known->changed |= namesake != known->namesake;
     known->namesake = namesake;
     known->namesake_hash = hash_64(slice_of_text(self->name));
 }
@@ -143,8 +129,45 @@ static void node_ask(struct search *search, const struct node_meta *meta)
     if (quorate_topology(client, &result) == 0 && result->topology->epoch)
         members_look(search, result->topology, meta->name);
     search->denied |= result->err == ERR_DENIED;
+    search->is_running |=
+        (!result->err || result->err == ERR_DENIED) && process_number(search->name, meta->name);
     quorate_result_free(result);
     quorate_close(client);
+}
+
+// False for observers, and for nodes that know no cluster.
+static bool meta_of(const struct observed *row, struct node_meta *out)
+{
+    return meta_decode(slice_of(row->meta, row->meta_size), out) == 0 && out->cluster;
+}
+
+// A node that waits under the member's name owns no shards, so one that does is preferred.
+static void gossip_look(struct search *search, const struct observation *all)
+{
+    struct node_meta meta, found = {0};
+
+    for (size_t i = 0; i < all->count; i++) {
+        if (!meta_of(&all->rows[i], &meta))
+            continue;
+        buffer_add_format(&search->names, " %s", meta.name);
+        if (strcmp(meta.name, search->name) != 0 || (found.shards && !meta.shards))
+            continue;
+        search->several = found.node_id && !found.shards == !meta.shards;
+        found = meta;
+    }
+    for (size_t i = 0; found.node_id && i < all->count; i++) {
+        uint32_t number;
+
+        if (!meta_of(&all->rows[i], &meta) || strcmp(meta.host, found.host) != 0)
+            continue;
+        number = meta.shards ? process_number(search->name, meta.name) : 0;
+        if (number > search->processes)
+            search->processes = number;
+        if ((number || meta.node_id == found.node_id) && all->rows[i].state <= MEMBER_SUSPECT)
+            snprintf(search->seen_by, sizeof search->seen_by, "gossip");
+    }
+    search->id = found.node_id;
+    search->asked = true;
 }
 
 static void ring_ask(struct search *search, const struct settings *settings,
@@ -168,38 +191,44 @@ static void ring_ask(struct search *search, const struct settings *settings,
         const struct observed *row = &survey.all.rows[i];
         struct node_meta meta;
 
-        if (meta_decode(slice_of(row->meta, row->meta_size), &meta))
-            continue;
-        if (!search->is_noted && row->state == MEMBER_ALIVE)
+        if (row->state == MEMBER_ALIVE && meta_of(row, &meta))
             node_ask(search, &meta);
-        if (search->is_noted && meta.node_id == search->id && row->state <= MEMBER_SUSPECT)
-            snprintf(search->seen_by, sizeof search->seen_by, "gossip");
     }
-    search->asked |= search->is_noted && survey.answered;
+    if (!search->asked && search->denied)
+        gossip_look(search, &survey.all);
     survey_done(&survey);
 }
 
-int replace_find(const struct settings *settings, const struct guard *guard,
-                 const struct known *known, uint64_t *node, struct buffer *why)
+// A member that does not answer will soon be declared dead, so this waits for that.
+static struct search search_run(const struct settings *settings, const struct guard *guard)
 {
-    uint64_t noted = replace_noted(known, settings->replace);
-    struct search search = {.settings = settings,
-                            .name = settings->replace,
-                            .id = noted,
-                            .processes = noted ? known->namesake_processes : 0,
-                            .is_noted = noted};
+    uint64_t until_ns = uv_hrtime() + WAIT_S * UINT64_C(1000000000);
+
+    for (bool is_first = true;; is_first = false) {
+        struct search search = {.settings = settings, .name = settings->replace};
+
+        ring_ask(&search, settings, guard);
+        if (!search.seen_by[0] || search.is_running || uv_hrtime() > until_ns ||
+            search.processes > settings->processes.count)
+            return search;
+        if (is_first)
+            log_info("--replace %s: %s still sees that member: waiting up to %d s until it is dead",
+                     search.name, search.seen_by, WAIT_S);
+        buffer_done(&search.names);
+        sleep(1);
+    }
+}
+
+int replace_find(const struct settings *settings, const struct guard *guard, uint64_t *node,
+                 struct buffer *why)
+{
+    struct search search = search_run(settings, guard);
     int node_size = processes_node_size(settings, search.name), err = ERR_INVALID;
 
-    ring_ask(&search, settings, guard);
     buffer_add_format(why, "--replace %.*s: ", node_size, search.name);
-    if (!search.asked && search.denied)
-        buffer_add_format(why,
-                          "access is on, so this node must learn the topology first: start it with "
-                          "--name %.*s and without --replace, and follow the advice in its log",
-                          node_size, search.name);
-    else if (!search.asked)
+    if (!search.asked)
         buffer_add_format(why, "no member of the cluster answers: give a member's gossip address "
-                               "with --join HOST:PORT");
+                               "with --join HOST:PORT, and the same security settings");
     else if (!search.id && settings->processes.number <= 1)
         buffer_add_format(why, "the cluster has no member of that name; its members are%.*s",
                           (int)search.names.size, (const char *)search.names.data);

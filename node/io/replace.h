@@ -16,11 +16,11 @@ void replace_note(struct known *known, const struct topology *topology, const st
 // The id of the member so noted, if it has this name; otherwise 0.
 uint64_t replace_noted(const struct known *known, const char *name);
 
-// Finds the id of the member that settings->replace names, unless `known` has it, by asking the
+// Finds the id of the member that settings->replace names by asking the
 // nodes of `join`. *node is 0 for a process that the replaced node did not have. On failure `why`
 // gets a sentence: no node answers, there is no such member, one of its processes is still there,
 // or it had more processes than this node.
-int replace_find(const struct settings *settings, const struct guard *guard,
-                 const struct known *known, uint64_t *node, struct buffer *why);
+int replace_find(const struct settings *settings, const struct guard *guard, uint64_t *node,
+                 struct buffer *why);
 
 #endif

@@ -13,6 +13,7 @@
 #include "node/io/auth/exposures.h"
 #include "node/io/auth/keys.h"
 #include "node/io/config/places.h"
+#include "node/io/config/processes.h"
 #include "node/io/directory.h"
 #include "node/io/frontend/clients.h"
 #include "node/io/frontend/redis.h"
@@ -23,6 +24,7 @@
 #include "node/io/membership/ring.h"
 #include "node/io/peer/inbound.h"
 #include "node/io/peer/links.h"
+#include "node/io/preflight.h"
 #include "node/io/reload.h"
 #include "node/io/replace.h"
 #include "node/io/supervised.h"
@@ -100,7 +102,10 @@ static const struct loop_calls loop_calls = {.reply = on_reply, .send = on_send}
 static void describe_cluster(struct service *service, const struct topology *topology)
 {
     int index = topology_member(topology, service->self.id);
+    uint32_t processes = processes_needed(service->settings, topology, service->self.id);
 
+    service->known.changed |= processes != service->known.processes;
+    service->known.processes = processes;
     service->meta.cluster = service->hello.cluster = topology->cluster;
     service->meta.epoch = service->hello.epoch = topology->epoch;
     service->meta.digest = topology_digest(topology);
@@ -547,18 +552,16 @@ static int start(struct service *service)
                                   .known = &service->known,
                                   .guard = &service->guard,
                                   .loop = &service->loop};
+    const struct credentials credentials = {&service->guard, &service->admission.keys,
+                                            &service->loop.hub, &service->admin};
     struct buffer why = {0};
     int err;
 
-    if (keys_load(service->settings, &service->guard, &why) ||
-        keys_load_cluster(service->settings, &service->admission.keys, &why) ||
-        certificates_load(service->settings, &service->loop.hub, &why) ||
-        admin_read(&service->admin, service->settings, &why))
+    if (credentials_load(&credentials, service->settings, &why))
         return fail("", &why);
     known_load(&service->known, service->settings->data);
-    if (directory_open(&directory, &service->store, &service->found))
-        return EXIT_FAILURE_CODE;
-    if (open_ports(service, &why))
+    if (directory_open(&directory, &service->store, &service->found, &why) ||
+        open_ports(service, &why))
         return fail("", &why);
     seals_set_keys(&service->loop.seals, &service->admission.keys);
     certificates_start(service->loop.hub.tls, service->settings, &service->places);

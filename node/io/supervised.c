@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/io/supervised.h"
 
-#include "node/data/process.h"
 #include "node/io/config/processes.h"
 #include "node/io/loop/board.h"
 #include "node/io/supervisor.h"
@@ -43,28 +42,14 @@ int supervised_explain_port(const struct settings *settings, struct buffer *why)
 
 int supervised_verify(const struct settings *settings, const struct loop *loop)
 {
-    const struct topology *topology = node_topology(loop->turn.node);
-    bool is_first = settings->processes.number <= 1;
-    int first = topology && is_first ? topology_member(topology, loop->turn.self) : -1;
-    const struct member *last = NULL;
-    uint32_t needed = settings->processes.count;
+    uint32_t needed = processes_needed(settings, node_topology(loop->turn.node), loop->turn.self);
+    struct buffer why = {0};
+    int err = processes_verify(settings, needed, &why);
 
-    for (uint32_t i = 0; first >= 0 && i < topology->member_count; i++) {
-        const struct member *member = &topology->members[i];
-        uint32_t number = process_number_of(&topology->members[first], member);
-
-        if (number > needed && member->role != ROLE_DEAD && processes_have_data(settings, number)) {
-            needed = number;
-            last = member;
-        }
-    }
-    if (!last)
-        return 0;
-    log_alarm("processes: %s is a member and has data in %s/%" PRIu32
-              ": start with --processes %" PRIu32 "; to run fewer, first move its "
-              "replicas with: quorate cluster plan leave %s",
-              last->name, settings->data, needed, needed, last->name);
-    return ERR_INVALID;
+    if (err)
+        log_alarm("%.*s", (int)why.size, (const char *)why.data);
+    buffer_done(&why);
+    return err;
 }
 
 int supervised_ready(const struct supervised *process, const struct places *places,

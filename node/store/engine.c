@@ -50,21 +50,26 @@ struct store_settings store_settings_default(void)
 
 enum { SEGMENT_BYTES_MIN = 4 << 10 };
 
+const char *store_settings_flaw(const struct store_settings *settings)
+{
+    if (settings->segment_bytes < SEGMENT_BYTES_MIN)
+        return "segments are smaller than 4 KiB: make them larger";
+    if (settings->segment_bytes > UINT32_MAX || settings->memtable_bytes > UINT32_MAX)
+        return "segments or memtables are larger than 4 GiB: make them smaller";
+    if (settings->memtable_keys == 0 || settings->memtable_bytes == 0 || !settings->step_bytes)
+        return "the memtable is too small: raise its settings";
+    return NULL;
+}
+
 static int settings_check(const struct store_settings *settings, const struct disk *disk,
                           struct store_found *found)
 {
-    const char *what = NULL;
+    const char *what = store_settings_flaw(settings);
 
     if (settings->actor == 0)
         what = "the actor is 0: choose a random one";
-    else if (settings->segment_bytes < SEGMENT_BYTES_MIN)
-        what = "segments are smaller than 4 KiB: make them larger";
-    else if (settings->segment_bytes != disk->segment_size)
+    else if (!what && settings->segment_bytes != disk->segment_size)
         what = "the disk has segments of another size: open it with the same size";
-    else if (settings->segment_bytes > UINT32_MAX || settings->memtable_bytes > UINT32_MAX)
-        what = "segments or memtables are larger than 4 GiB: make them smaller";
-    else if (settings->memtable_keys == 0 || settings->memtable_bytes == 0 || !settings->step_bytes)
-        what = "the memtable is too small: raise its settings";
     if (!what)
         return 0;
     snprintf(found->error, sizeof found->error, "%s", what);

@@ -25,6 +25,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <malloc.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -55,6 +56,7 @@ struct opening {
     struct store_found *found;
     struct place *place;
     struct aside aside;
+    bool only_checks; // nothing may be written
 };
 
 static int fail(struct opening *opening, int err, const char *format, ...)
@@ -136,14 +138,28 @@ static uint64_t random_id(void)
 
 // ---------------------------------------------------------------- the directory
 
+// What mkdir would return.
+static int mkdir_check(const char *path)
+{
+    char parent[PATH_SIZE_MAX];
+    struct stat status;
+
+    if (lstat(path, &status) == 0)
+        errno = EEXIST;
+    if (errno != ENOENT)
+        return -1;
+    (void)snprintf(parent, sizeof parent, "%s", path);
+    return access(dirname(parent), W_OK | X_OK);
+}
+
 static int directory_open(struct opening *opening)
 {
     const char *path = opening->at->path;
-    int made = mkdir(path, 0700);
+    int made = opening->only_checks ? mkdir_check(path) : mkdir(path, 0700);
     int number = made == 0 ? 0 : errno;
 
     opening->place->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (opening->place->directory >= 0)
+    if (opening->place->directory >= 0 || (opening->only_checks && made == 0))
         return 0;
     if (number == EEXIST)
         number = errno;
@@ -244,6 +260,8 @@ static int identity_make(struct opening *opening)
         return fail(opening, ERR_DAMAGED,
                     "the identity file is missing but there is data: restore the file, or move "
                     "log/ and tree/ away to start as a new node");
+    if (opening->only_checks)
+        return 0;
     err = folder_sync(opening, ".."); // we may have just been made
     if (err)
         return err;
@@ -403,4 +421,66 @@ int engine_open_directory(const struct engine_place *place, const struct store_s
     report.copied = os_is_copied(opening.place->directory, "tree/data.mdb");
     *found = report;
     return 0;
+}
+
+// ---------------------------------------------------------------- checking
+
+static int permissions_check(struct opening *opening)
+{
+    static const char *const names[] = {".", "lock", "log/", "tree/", "tree/data.mdb"};
+    int directory = opening->place->directory;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (faccessat(directory, names[i], R_OK | W_OK, 0) != 0 && errno != ENOENT)
+            return fail(opening, os_err(errno), "%s cannot be written: %s", names[i],
+                        strerror(errno));
+    }
+    return 0;
+}
+
+static int lock_check(struct opening *opening)
+{
+    int lock = openat(opening->place->directory, "lock", O_RDONLY | O_CLOEXEC);
+    int err = 0;
+
+    if (lock < 0)
+        return 0;
+    if (flock(lock, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        err = lock_refused(opening, lock);
+    close(lock);
+    return err;
+}
+
+static int tree_check(struct opening *opening)
+{
+    char path[PATH_SIZE_MAX];
+    struct lmdb_flaw flaw;
+    int err;
+
+    if (opening->at->rebuild || opening->at->node || directory_has(opening, "aside"))
+        return 0; // the start would set it aside
+    (void)snprintf(path, sizeof path, "%.4000s/tree", opening->at->path);
+    err = tree_lmdb_check(path, &flaw);
+    if (err == ERR_DAMAGED)
+        return fail_tree(opening, &flaw);
+    return err ? fail_plain(opening, err, "tree/ cannot be opened") : 0;
+}
+
+// The lock comes before the data file, which a running node keeps changing.
+int engine_check_directory(const struct engine_place *place, const struct store_settings *settings,
+                           struct store_found *found)
+{
+    static int (*const steps[])(struct opening * opening) = {permissions_check, identity_read,
+                                                             lock_check, tree_check};
+    struct place files = {.directory = -1};
+    struct opening opening = {.at = place, .found = found, .place = &files, .only_checks = true};
+    const char *flaw = store_settings_flaw(settings);
+    int err = flaw ? fail(&opening, ERR_INVALID, "%s", flaw) : directory_open(&opening);
+
+    if (files.directory < 0)
+        return err;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps && !err; i++)
+        err = steps[i](&opening);
+    close(files.directory);
+    return err;
 }

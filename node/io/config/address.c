@@ -214,16 +214,33 @@ int address_bind_udp(const struct sockaddr *address, struct sockaddr_storage *ou
     return -1;
 }
 
+int address_probe(const struct sockaddr *address, int type)
+{
+    int fd = bind_socket(type, address);
+
+    if (fd < 0)
+        return errno;
+    close(fd);
+    return 0;
+}
+
 bool address_is_free(const struct sockaddr *address)
 {
-    int stream = bind_socket(SOCK_STREAM, address);
-    int datagram = bind_socket(SOCK_DGRAM, address);
+    return !address_probe(address, SOCK_STREAM) && !address_probe(address, SOCK_DGRAM);
+}
 
-    if (stream >= 0)
-        close(stream);
-    if (datagram >= 0)
-        close(datagram);
-    return stream >= 0 && datagram >= 0;
+// "::" includes the IPv4 addresses.
+static bool includes(const struct sockaddr *wide, const struct sockaddr *other)
+{
+    return address_is_wildcard(wide) && address_to_swim(wide).size >= address_to_swim(other).size;
+}
+
+bool address_overlaps(const struct sockaddr *a, const struct sockaddr *b)
+{
+    struct swim_address first = address_to_swim(a), second = address_to_swim(b);
+
+    return first.port == second.port &&
+           (swim_address_equal(&first, &second) || includes(a, b) || includes(b, a));
 }
 
 struct swim_address address_to_swim(const struct sockaddr *address)

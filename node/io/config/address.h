@@ -35,6 +35,12 @@ int address_of_machine(int family, struct sockaddr_storage *out);
 // A bound UDP socket on a port that TCP has free as well; port 0: any such. -1: errno tells why.
 int address_bind_udp(const struct sockaddr *address, struct sockaddr_storage *out_bound);
 
+// Binds a socket of this type and closes it again, without listening. Returns 0 or an errno value.
+int address_probe(const struct sockaddr *address, int type);
+
+// Whether listening on one of the addresses excludes listening on the other.
+bool address_overlaps(const struct sockaddr *a, const struct sockaddr *b);
+
 // True when the port is free now, for TCP and UDP.
 bool address_is_free(const struct sockaddr *address);
 

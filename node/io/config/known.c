@@ -76,8 +76,8 @@ static void read_line(struct known *known, const char *line)
         known->gossip = (uint16_t)port;
     else if (sscanf(line, "namesake %16" SCNx64 " %16" SCNx64, &id, &hash) == 2)
         known->namesake = id, known->namesake_hash = hash;
-    else if (sscanf(line, "namesake-processes %2u", &processes) == 1)
-        known->namesake_processes = processes;
+    else if (sscanf(line, "processes %2u", &processes) == 1)
+        known->processes = processes;
     else if (sscanf(line, "member %16" SCNx64 " %63s", &id, address) == 2 && id &&
              text_read_address(address, 0, host, &read) == 0 && read)
         known_set(known, id, address);
@@ -109,8 +109,8 @@ void known_write(const struct known *known, struct buffer *out)
     if (known->namesake)
         buffer_add_format(out, "namesake %016" PRIx64 " %016" PRIx64 "\n", known->namesake,
                           known->namesake_hash);
-    if (known->namesake_processes)
-        buffer_add_format(out, "namesake-processes %" PRIu32 "\n", known->namesake_processes);
+    if (known->processes)
+        buffer_add_format(out, "processes %" PRIu32 "\n", known->processes);
     for (size_t i = 0; i < known->count; i++)
         buffer_add_format(out, "member %016" PRIx64 " %s\n", known->members[i].id,
                           known->members[i].address);

@@ -30,7 +30,7 @@ struct known {
     uint16_t listen, peer, gossip; // ports; 0: none known
     // The member whose name this node has without being a member itself, and the hash of that name.
     uint64_t namesake, namesake_hash; // 0: none
-    uint32_t namesake_processes;      // of that member's node; 0: it has only one
+    uint32_t processes;               // processes_needed, for --check; 0: unknown
     struct known_member *members;
     size_t count;
     bool changed; // since it was written

@@ -128,12 +128,41 @@ void processes_save(const struct settings *settings)
                     processes->count);
 }
 
-bool processes_have_data(const struct settings *settings, uint32_t number)
+static bool has_data(const struct settings *settings, uint32_t number)
 {
     char path[PATH_MAX];
 
     snprintf(path, sizeof path, "%s/%" PRIu32 "/identity", settings->data, number);
     return access(path, F_OK) == 0;
+}
+
+uint32_t processes_needed(const struct settings *settings, const struct topology *topology,
+                          uint64_t self)
+{
+    int first = topology && settings->processes.number <= 1 ? topology_member(topology, self) : -1;
+    uint32_t needed = 0;
+
+    for (uint32_t i = 0; first >= 0 && i < topology->member_count; i++) {
+        uint32_t number = process_number_of(&topology->members[first], &topology->members[i]);
+
+        if (number > 1 && number > needed && topology->members[i].role != ROLE_DEAD &&
+            (number <= settings->processes.count || has_data(settings, number)))
+            needed = number;
+    }
+    return needed;
+}
+
+int processes_verify(const struct settings *settings, uint32_t needed, struct buffer *why)
+{
+    const char *name = settings->replace ? settings->replace : settings->name;
+
+    if (needed <= settings->processes.count || !has_data(settings, needed))
+        return 0;
+    return option_refuse(why,
+                         "processes: %s.%u is a member and has data in %s/%u: start with "
+                         "--processes %u; to run fewer, first move its replicas with: "
+                         "quorate cluster plan leave %s.%u",
+                         name, needed, settings->data, needed, needed, name, needed);
 }
 
 int processes_node_size(const struct settings *settings, const char *text)

@@ -12,8 +12,12 @@ int processes_resolve(struct settings *settings, uint32_t processors, struct buf
 // Records the number in DIR/processes, unless the node has only ever had one. A failure is logged.
 void processes_save(const struct settings *settings);
 
-// Whether DIR has the data directory of this process.
-bool processes_have_data(const struct settings *settings, uint32_t number);
+// The highest number among the further processes of the node `self` that are members, or 0.
+uint32_t processes_needed(const struct settings *settings, const struct topology *topology,
+                          uint64_t self);
+
+// ERR_INVALID: the node would start without process `needed`, whose data is in DIR.
+int processes_verify(const struct settings *settings, uint32_t needed, struct buffer *why);
 
 // Whether all processes accept Redis clients on the configured port. Cluster clients need a port
 // for each process instead.

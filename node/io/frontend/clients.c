@@ -99,6 +99,9 @@ static void start_request(struct conn *conn, const struct wire_request *wire)
     struct event event = {
         .kind = EVENT_REQUEST, .request = &wire->request, .who = login_identity(&conn->base.user)};
 
+    // For --replace. A node certificate would also obtain the topology on the peer port.
+    if (wire->request.method == METHOD_TOPOLOGY)
+        event.who.is_node = tls_is_server(conn->base.stream.tls);
     if (conn->base.stream.is_stale && method_writes(wire->request.method)) {
         if (!wire->notification)
             refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);

@@ -388,13 +388,19 @@ static const struct tree_calls lmdb_calls = {
 
 // ---------------------------------------------------------------- opening
 
+int tree_lmdb_check(const char *path, struct lmdb_flaw *flaw)
+{
+    *flaw = (struct lmdb_flaw){LMDB_NO_PLACE, "the pages do not form a tree"};
+    return lmdb_env_check(path, flaw);
+}
+
 static int env_open(struct tree_lmdb *lmdb, uint64_t map_bytes, struct lmdb_flaw *out_flaw)
 {
-    struct lmdb_flaw flaw = {LMDB_NO_PLACE, "the pages do not form a tree"};
+    struct lmdb_flaw flaw;
     int err;
 
     lmdb_copy_remove(lmdb->path);
-    err = lmdb_env_check(lmdb->path, &flaw);
+    err = tree_lmdb_check(lmdb->path, &flaw);
     if (!err)
         err = lmdb_env_open(lmdb->path, map_bytes < MAP_MIN ? MAP_MIN : map_bytes, lmdb->flags,
                             &lmdb->env);

@@ -18,4 +18,7 @@ int tree_lmdb_open(const char *path, const struct engine_place *place,
                    const struct store_settings *settings, struct lmdb_flaw *flaw,
                    struct tree **out);
 
+// The checks that tree_lmdb_open begins with. They only read.
+int tree_lmdb_check(const char *path, struct lmdb_flaw *flaw);
+
 #endif

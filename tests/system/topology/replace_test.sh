@@ -34,18 +34,9 @@ healthy() {
     says 0 verify --wait 60s
 }
 
-# replace NUMBER: starts a replacement, again and again until the others have given the old node up.
+# replace NUMBER: the replacement waits until the others have given the old node up.
 replace() {
-    local i j
-    for ((i = 0; i < 100; i++)); do
-        node_start "$1" "$program" --replace "n$1"
-        for ((j = 0; j < 100; j++)); do
-            [ -s "$TMPDIR/ports$1" ] && break 2
-            kill -0 "${node_pids[$1]}" 2>/dev/null || break
-            sleep 0.1
-        done
-        sleep 0.2
-    done
+    node_start "$1" "$program" --replace "n$1"
     node_ready "$1" || exit 1
 }
 
@@ -79,6 +70,21 @@ rm -r "$TMPDIR/n2" "$TMPDIR/n3"
 replace 2
 SOON_HAS='until n3 is back' soon 3 cluster status
 has 'permanently lost: start a new node with quorate-node --replace n3'
+replace 3
+healthy
+
+# With access on and no node certificate, one start is enough too, even once gossip has forgotten n3.
+echo secret >"$TMPDIR/password"
+"$QUORATE_BIN/quorate" user add root <"$TMPDIR/password" >/dev/null || fail 'no user'
+says 0 user grant root admin --all
+export QUORATE_USER=root QUORATE_PASSWORD_FILE=$TMPDIR/password
+soon 0 access on
+refused n3 'still sees that member: stop the member first'
+refused n4 'has no member of that name'
+node_stop 1 2 3
+rm -r "$TMPDIR/n3"
+for n in 1 2; do node_start "$n" "$program"; done
+node_ready 1 2
 replace 3
 healthy
 node_stop 1 2 3

@@ -23,14 +23,14 @@ static void test_round_trip(void **state)
     known_set(&known, 0xabc, "127.0.0.1:7402");
     assert_true(known.changed);
     assert_int_equal(known.count, 2);
-    known.namesake_processes = 64;
+    known.processes = 64;
     known_write(&known, &text);
     known_read(&again, buffer_slice(&text));
     assert_false(again.changed);
     assert_int_equal(again.listen, 7400);
     assert_int_equal(again.peer, 1);
     assert_int_equal(again.gossip, 65535);
-    assert_int_equal(again.namesake_processes, 64);
+    assert_int_equal(again.processes, 64);
     assert_int_equal(again.count, 2);
     assert_string_equal(known_find(&again, 0xabc)->address, "127.0.0.1:7402");
     assert_string_equal(known_find(&again, UINT64_MAX)->address, "[::1]:2");
