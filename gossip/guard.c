@@ -187,6 +187,8 @@ int guard_look(const struct guard *guard, bool dialled, struct slice bytes, size
     size_max -= view->start;
     if (bytes.size == 0)
         return ERR_AGAIN;
+    if (dialled && bytes.data[0] > MESSAGE_ERROR) // the answer of another kind of server
+        return ERR_PROTOCOL;
     if (bytes.data[0] != MESSAGE_ENCRYPTED)
         return wants_sealed(guard) ? ERR_PRECONDITION : 0;
     if (guard->keys.count == 0)

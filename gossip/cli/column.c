@@ -49,11 +49,13 @@ static void write_trip(uint64_t us, bool exact, struct buffer *out)
 // From here, or else as another member had it, in whole milliseconds.
 static void write_trip_of(const struct row *row, bool exact, struct buffer *out)
 {
+    bool is_current = row->rtt_ms && row->seen->state <= MEMBER_SUSPECT;
+
     if (row->teller && row->teller->rtt_us)
         write_trip(row->teller->rtt_us, exact, out);
-    else if (row->rtt_ms && exact)
+    else if (is_current && exact)
         buffer_add_format(out, "%" PRIu64 "000", row->rtt_ms);
-    else if (row->rtt_ms)
+    else if (is_current)
         buffer_add_format(out, "%" PRIu64 "ms", row->rtt_ms);
 }
 

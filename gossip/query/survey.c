@@ -157,7 +157,7 @@ static const struct {
     {ERR_CLOSED, "connection closed without an answer",
      "check that this is a gossip address; a pool with a label requires --label"},
     {ERR_PRECONDITION, "the encryption keys do not match",
-     "give the pool's keys with --key-file, or no keys if the pool is not encrypted"},
+     "give the pool's keys with --key-file or --secrets, or no keys if it is not encrypted"},
     {ERR_WRONG_CLUSTER, "the gossip pool has a different label", "give it with --label"},
     {ERR_TOO_LARGE, "the answer exceeds the size limit", "check that this is a gossip address"},
 };
@@ -165,8 +165,8 @@ static const struct {
 void survey_write_problem(const struct survey *survey, const struct teller *teller,
                           struct buffer *out)
 {
-    const char *what = "the answer is not in the memberlist protocol";
-    const char *to_do = "check that this is a gossip address, not a client address";
+    const char *what = "this is not a gossip port";
+    const char *to_do = "give a gossip address (port 7401 by default), not a client address";
 
     for (size_t i = 0; i < sizeof problems / sizeof problems[0]; i++) {
         if (problems[i].err != teller->err)

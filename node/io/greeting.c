@@ -76,7 +76,8 @@ static void say_places(const struct settings *settings, const struct places *pla
     log_info("clients at %s, other nodes at %s, gossip at %s", places->client.text,
              places->peer.text, places->gossip.text);
     if (settings->http.given) {
-        log_info("HTTP at http://%s/", places->http.text);
+        log_info("HTTP at http%s://%s/", settings->tls == TLS_REQUIRED ? "s" : "",
+                 places->http.text);
         if (!settings->client_cert && !asks_who)
             warn_if_open("HTTP", &places->http, everything);
     }
@@ -119,8 +120,10 @@ static void say_cluster(const struct settings *settings, const struct node_meta 
     else if (meta->cluster)
         log_info("cluster %016" PRIx64 ", epoch %" PRIu64 ": owns %u shard replicas", meta->cluster,
                  meta->epoch, meta->shards);
-    else if (settings->founder_count || settings->bootstrap_admin)
+    else if (settings->founder_count)
         log_info("no cluster yet: waiting for the other nodes");
+    else if (settings->bootstrap_admin)
+        log_info("no cluster yet: waiting to find one; to form a new one, set bootstrap");
     else if (settings->join_count)
         log_info("no cluster yet: when all nodes are started, run once: "
                  "quorate -e %s cluster init --nodes COUNT",

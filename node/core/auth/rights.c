@@ -115,6 +115,12 @@ static int refusal(struct node *node, const struct identity *who, const struct p
         *out_text = users_not_member;
         return ERR_NOT_SERVING;
     }
+    if (who->user.size && node->settings.bootstrap.admin.size && !node->auth->access.count) {
+        *out_text = node->topology ? "this node has not received the list of users yet: retry"
+                                   : "no cluster yet: this node is waiting for the nodes that its "
+                                     "settings bootstrap and join name; see its log";
+        return node->topology ? ERR_NOT_SERVING : ERR_NO_CLUSTER;
+    }
     if (!access_known(&node->auth->access, who))
         *out_text = nobody_text(node, who);
     else if (!is_allowed(&node->auth->access, who->user, rule, request))

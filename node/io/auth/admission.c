@@ -46,7 +46,8 @@ const char *admission_of_node(const struct admission *admission, const struct st
 static const char *client_refusal(const struct settings *settings, const struct stream *stream)
 {
     if (settings->tls == TLS_REQUIRED && !stream->tls)
-        return "this node requires TLS: give the client the CA certificate (--tls-ca FILE)";
+        return "this node requires TLS: give the client the CA certificate (--tls-ca FILE) "
+               "or the secrets (--secrets DIR)";
     if (settings->client_cert && !tls_has_certificate(stream->tls))
         return "this node requires a client certificate from its CA: create one with quorate cert "
                "client and pass it with --tls-cert FILE";

@@ -291,8 +291,17 @@ static bool is_outsider(const struct loop *loop)
     return topology && topology_member(topology, loop->turn.self) < 0;
 }
 
+static bool awaits_cluster(const struct loop *loop)
+{
+    return loop->turn.node && !node_topology(loop->turn.node) && node_asks_who(loop->turn.node);
+}
+
 int logins_refusal(const struct logins *logins, const char **out_text)
 {
+    if (awaits_cluster(logins->loop)) {
+        *out_text = "no cluster yet: this node knows no users, so the password was not checked";
+        return ERR_NOT_SERVING;
+    }
     if (is_outsider(logins->loop)) {
         *out_text = "this node is not a member of the cluster and knows no users; use a member";
         return ERR_NOT_SERVING;
@@ -342,7 +351,7 @@ enum login_state logins_ask(struct logins *logins, const struct login_question *
     if (logins->is_closed)
         return LOGIN_UNCHECKED;
     login = login_new(logins, question);
-    if (is_full(logins, login) || is_outsider(logins->loop)) {
+    if (is_full(logins, login) || is_outsider(logins->loop) || awaits_cluster(logins->loop)) {
         (void)logins_refusal(logins, &why);
         audit_login_failed(&logins->loop->audit, &source, why);
         login_free(login);

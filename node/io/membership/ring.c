@@ -299,6 +299,7 @@ static void take_join_result(struct ring *ring, const struct swim_action *action
     } else if (!ring->reported) {
         log_warning("gossip: %s does not answer (%s); retrying", address,
                     action->err == ERR_PRECONDITION ? "its gossip keys differ from this node's"
+                    : action->err == ERR_PROTOCOL   ? "this is not a gossip port"
                     : action->err == ERR_CLOSED
                         ? "it closed the connection: check that gossip-label and gossip-key match"
                         : err_text(action->err));
