@@ -8,6 +8,7 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/observe/cli_observe.h"
 #include "client/cli/security/cli_cert.h"
+#include "client/cli/security/cli_secrets.h"
 #include "client/cli/security/cli_user.h"
 #include "client/demo/demo.h"
 #include "net/secret.h"
@@ -225,6 +226,15 @@ static const struct command commands[] = {
      "  seal-only  Sign causal contexts and reject unsigned ones.\n"
      "  unseal     Stop signing causal contexts.",
      OPTIONS_USER, 1, 1, command_access, NULL},
+    {"secrets", "DIR [NODE=HOST[,HOST...]]...",
+     "Create the certificates, keys and admin of a secure cluster\v"
+     "Name each node with the addresses and host names at which it is reached:\n"
+     "  quorate secrets secrets n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n"
+     "Copy DIR/NODE to its node, for quorate-node --secrets. DIR/admin is for the --secrets of "
+     "quorate and quorate-members. Keep DIR/ca off the nodes.\n"
+     "Repeat the command to add a node or to renew its certificate. The argument admin renews the "
+     "admin's certificate. The CA, the keys and the password stay the same.",
+     OPTIONS_CERT, 1, INT_MAX, command_secrets, &secrets_table},
     {"cert", "WHAT",
      "Create TLS certificates\v"
      "WHAT is one of\n"
@@ -301,7 +311,9 @@ static const struct family {
                 {{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
                 {{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
                 {{"top", "slow"}, "Find hot keys and slow requests"},
-                {{"user", "access", "cert"}, "Users, permissions and TLS certificates"}};
+                {{"user", "access"}, "Users and permissions"},
+                {{"secrets", "cert"}, "Create the keys and certificates of a cluster"},
+                {{"bench", "demo"}, "Measure performance; try out a local cluster"}};
 enum { FAMILIES = sizeof families / sizeof *families, FAMILY = 3 };
 
 static const struct family *family_of(const struct command *command)
@@ -452,7 +464,7 @@ static int options_leading(int argc, char **argv)
 {
     static const char *const valued[] = {"-e",        "--endpoint",      "-f",         "--format",
                                          "--timeout", "--tls-ca",        "--tls-cert", "--tls-key",
-                                         "--user",    "--password-file", NULL};
+                                         "--user",    "--password-file", "--secrets",  NULL};
     int at = 0;
 
     while (at < argc && argv[at][0] == '-' && argv[at][1]) {

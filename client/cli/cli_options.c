@@ -12,10 +12,13 @@
 #include "net/secret.h"
 #include "node/data/message.h"
 #include "node/data/region.h"
+#include "node/data/secrets.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 enum { EXIT_USAGE = 2 };
 
@@ -253,6 +256,8 @@ static const struct option_row rows[] = {
     FORMAT(OPTIONS_BENCH, measured, "text, json or csv"),
     {"timeout", "TIME", "Timeout for each request (2s; 6s with --user)", option_ms, AT(timeout_ms),
      NULL, 1, TIMEOUT_MS_MAX, .commands = ASKS, .repeat = OPTION_LAST},
+    {"secrets", "DIR", "Connect with the admin directory of quorate secrets (QUORATE_SECRETS)",
+     option_text, AT(secrets), .commands = ASKS, .later = true, .repeat = OPTION_LAST},
     {"tls", NULL, "Use TLS (QUORATE_TLS=yes; implied by the next three)", option_on, AT(tls),
      .commands = ASKS, .later = true},
     {"tls-ca", "FILE", "CA certificates to trust (QUORATE_TLS_CA, else the system's)", option_text,
@@ -286,13 +291,32 @@ static void finish_file(const char **file, const char *name)
         *file = named;
 }
 
+// A node's directory has no client certificate, but still serves a user who has a password.
+static void finish_secrets(struct tls_files *files, const char *directory)
+{
+    static char ca[PATH_MAX], certificate[PATH_MAX];
+
+    if (!directory)
+        return;
+    (void)snprintf(ca, sizeof ca, "%s/" SECRETS_CA, directory);
+    (void)snprintf(certificate, sizeof certificate, "%s/" SECRETS_ADMIN_CERT, directory);
+    if (!files->ca)
+        files->ca = ca;
+    if (!files->certificate && access(certificate, F_OK) == 0)
+        files->certificate = files->key = certificate;
+}
+
+// Options override variables, and among either a single file overrides the directory.
 static void finish_tls(struct cli *cli)
 {
     const char *named = getenv("QUORATE_TLS");
 
+    finish_secrets(&cli->tls_files, cli->secrets);
     finish_file(&cli->tls_files.ca, "QUORATE_TLS_CA");
     finish_file(&cli->tls_files.certificate, "QUORATE_TLS_CERT");
     finish_file(&cli->tls_files.key, "QUORATE_TLS_KEY");
+    finish_file(&cli->secrets, "QUORATE_SECRETS");
+    finish_secrets(&cli->tls_files, cli->secrets);
     cli->tls |= cli->tls_files.ca || cli->tls_files.certificate ||
                 (named && *named && strcmp(named, "no") != 0);
 }

@@ -4,7 +4,7 @@
 
 _quorate() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
-    local common='-e --endpoint -f --format --timeout --tls --tls-ca --tls-cert --tls-key --user --region --password-file --no-color --help'
+    local common='-e --endpoint -f --format --timeout --secrets --tls --tls-ca --tls-cert --tls-key --user --region --password-file --no-color --help'
     local read='--r --pr -c --strict --bucket --explain'
     local write='--w --pw -c --strict --bucket --context --blind --explain'
     local bench='a b c d f read write mixed= --workload --keys --distribution --theta --hot-operations
@@ -17,7 +17,7 @@ _quorate() {
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $command:$word in
-        :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :user | :access | :bench | :demo | :ping) command=$word ;;
+        :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :secrets | :user | :access | :bench | :demo | :ping) command=$word ;;
         backup:list | backup:verify | backup:prune | counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
             hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:finalize | cluster:status | cluster:can-stop | cluster:plan | cluster:export | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
         esac
@@ -68,7 +68,7 @@ _quorate() {
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
-    --keep | --dir)
+    --keep | --dir | --secrets | --shared)
         mapfile -t COMPREPLY < <(compgen -d -- "$current")
         return
         ;;
@@ -86,7 +86,7 @@ _quorate() {
         ;;
     *)
         case $command:$sub in
-        :) words="get put del expire load dump backup restore keys watch counter set hash bucket cluster verify top slow compact cert user access bench demo ping $common" ;;
+        :) words="get put del expire load dump backup restore keys watch counter set hash bucket cluster verify top slow compact secrets cert user access bench demo ping $common" ;;
         get:) words="$read --latest $common" ;;
         put:) words="$write --if-absent --if-present --if --ttl --literal $common" ;;
         del:) words="$write --if $common" ;;
@@ -126,6 +126,7 @@ _quorate() {
         cluster:status) words="--moves $common" ;;
         verify:) words="--shard --wait --keys $common" ;;
         bench:) words="$bench $common" ;;
+        secrets:*) words='--days --shared --help' ;;
         cert:) words='init node client revoke --dir --days' ;;
         cert:*) words='--dir --days --help' ;;
         user:) words="list add password remove grant revoke key keys remove-key $common" ;;

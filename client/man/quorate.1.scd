@@ -41,6 +41,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *top* [*--limit* COUNT] [*--once*] [OPTION...]++
 *quorate* *slow* [*--limit* COUNT] [*--reset*] [OPTION...]++
 *quorate* *compact* [OPTION...]++
+*quorate* *secrets* [OPTION...] DIR [NODE=HOST[,HOST...]]... [*admin*]++
 *quorate* *cert* [OPTION...] *init*|*node* NAME HOST...|*client* NAME|*revoke* FILE++
 *quorate* *user* [OPTION...] *list*|*add*|*password*|*remove*|*grant*|*revoke* [NAME [RIGHTS [BUCKET]]]++
 *quorate* *user* [OPTION...] *keys*|*key* NAME|*remove-key* NAME ID++
@@ -395,6 +396,17 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	nothing has changed. If a node stops responding, the remaining endpoints
 	are skipped. Interrupting the command does not interrupt the node.
 
+*secrets* DIR [NODE=HOST[,HOST...]]... [*admin*]
+	Creates the secrets of a cluster. DIR/NODE is for the *secrets* setting of that node, and its
+	certificate names the HOSTs. DIR/admin is for *--secrets*. DIR/ca has the CA and the originals of the
+	keys and of the admin's first password; keep it off the nodes. A later run issues a new certificate
+	for each argument, and copies the originals to all directories again. *--days* is the validity
+	(default 365). The CA is valid for ten years.
+
+*secrets* *--shared*=CA-DIR DIR HOST...
+	Creates one directory for all nodes and the admin, with one certificate for all HOSTs. Existing files
+	are kept. The container image also has this command as *quorate-secrets* DIR CA-DIR HOST...
+
 *cert init*, *cert node* NAME HOST..., *cert client* NAME
 	Creates TLS certificates. *init* creates a CA, once. Distribute _ca.crt_ to all nodes and clients,
 	and protect _ca.key_, which can issue certificates. *node* writes a node's certificate and private key
@@ -417,20 +429,25 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	*--all* instead of BUCKET means all buckets, and *--prefix* TEXT limits the grant to keys with that
 	prefix. An admin of a bucket may also change its properties. An admin of all buckets may also manage
 	users and members. An empty BUCKET or TEXT is an error. The permission _backup_, with *--all*, allows
-	reading all data and users, but no write.
+	reading all data and users, but no write. A scan needs _read_ on the whole bucket, and *dump* on all
+	buckets. A write whose reply reveals a value also needs _read_. *compact*, *slow --reset* and the
+	bucket defaults need an admin of all buckets.
 
 *user key* NAME, *user keys*, *user remove-key* NAME ID
 	Manages access keys for programs. *key* creates one for a user and shows it only once: an ID and a
 	secret with which DynamoDB clients sign requests, and a bearer token for HTTP. *keys* lists the IDs.
+	A key survives a password change, and is deleted with its user.
 
 *access on*, *access off*
 	Turns authentication and permission checks on or off. Logins also work while access control is off,
-	so configure the clients' credentials before turning it on.
+	so configure the clients' credentials before turning it on. That needs an admin of all buckets,
+	and every member must be up.
 
 *access check*
 	Lists every unauthenticated port, plaintext password path, missing key, unusable certificate and
 	weak password hash, each with its fix. Exits with 7 if there is a finding, or if a member cannot be
-	checked.
+	checked. With access on, it needs an admin. In JSON, each finding has a stable name. The finding
+	peer_without_eku remains until the node restarts.
 
 *access seal*, *access seal-only*, *access unseal*
 	*seal* signs causal contexts so that clients cannot forge them, *seal-only* also rejects unsigned
@@ -466,6 +483,9 @@ what a command works on either takes every value or refuses a second one. The fo
 *--timeout*=TIME
 	The timeout for each request, such as _250ms_, _10s_ or _1m_, and at most a minute. The default is 2
 	seconds, 6 with a login, or 15 for *cluster init*.
+
+*--secrets*=DIR
+	Use TLS with the _ca.crt_ in DIR, and log in with its _admin.pem_ if it has one.
 
 *--tls*, *--tls-ca*=FILE, *--tls-cert*=FILE, *--tls-key*=FILE
 	Use TLS. A node's certificate must match the endpoint's host and be issued by *--tls-ca*, or by a CA
@@ -797,8 +817,8 @@ sets the exit code. *!* before a command means that it is expected to fail, and 
 *QUORATE_ENDPOINTS*
 	Endpoints, separated by commas, used if there is no *-e*. The default is 127.0.0.1:7400.
 
-*QUORATE_TLS_CA*, *QUORATE_TLS_CERT*, *QUORATE_TLS_KEY*, *QUORATE_TLS*=yes
-	The same as *--tls-ca*, *--tls-cert*, *--tls-key* and *--tls*.
+*QUORATE_SECRETS*, *QUORATE_TLS_CA*, *QUORATE_TLS_CERT*, *QUORATE_TLS_KEY*, *QUORATE_TLS*=yes
+	The same as *--secrets*, *--tls-ca*, *--tls-cert*, *--tls-key* and *--tls*.
 
 *QUORATE_USER*, *QUORATE_PASSWORD_FILE*, *QUORATE_PASSWORD*
 	The same as *--user* and *--password-file*. *QUORATE_PASSWORD* is the password itself.

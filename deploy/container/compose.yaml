@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Three nodes with TLS and access control on one machine. See docs/how-to/containers.md.
+# Three nodes with TLS and access control on one machine. See deploy/README.md.
 name: quorate
 
 x-container: &container
@@ -22,33 +22,26 @@ x-node: &node
 x-environment: &environment
   # Remove this line once the cluster has formed.
   QUORATE_NODE_BOOTSTRAP: n1,n2,n3
-  QUORATE_NODE_BOOTSTRAP_ADMIN: /etc/quorate/admin.login
   QUORATE_NODE_JOIN: n1,n2,n3
   QUORATE_NODE_REPLACE: ${REPLACE:-}
   QUORATE_NODE_MEMORY: 256M
-  QUORATE_NODE_TLS: required
-  QUORATE_NODE_TLS_CA: /etc/quorate/ca.crt
-  QUORATE_NODE_TLS_CRL: /etc/quorate/ca.crl
-  QUORATE_NODE_TLS_CERT: /etc/quorate/node.pem
-  QUORATE_NODE_TLS_REQUIRE_EKU: "yes"
-  QUORATE_NODE_PEER_PROOF: "yes"
-  QUORATE_NODE_CLUSTER_KEY: /etc/quorate/cluster.key
-  QUORATE_NODE_GOSSIP_KEY: /etc/quorate/gossip.key
+  QUORATE_NODE_REDIS: 0.0.0.0:6379
+  QUORATE_NODE_SECRETS: /etc/quorate
   # For: docker compose exec n1 quorate ...
   QUORATE_ENDPOINTS: n1:7400,n2:7400,n3:7400
-  QUORATE_TLS_CA: /etc/quorate/ca.crt
-  QUORATE_TLS_CERT: /etc/quorate/admin.pem
+  QUORATE_SECRETS: /etc/quorate
 
 services:
   secrets:
     <<: *container
-    entrypoint: [quorate-secrets, /etc/quorate, /var/lib/quorate, n1, n2, n3, localhost, 127.0.0.1]
+    build: {context: ../.., dockerfile: deploy/container/Containerfile}
+    entrypoint: [quorate, secrets, --shared, /var/lib/quorate, /etc/quorate, n1, n2, n3, localhost, 127.0.0.1]
     volumes: ["secrets:/etc/quorate", "ca:/var/lib/quorate"]
   n1:
     <<: *node
     environment: {<<: *environment, QUORATE_NODE_NAME: n1, QUORATE_NODE_ADVERTISE: n1}
     volumes: ["secrets:/etc/quorate:ro", "n1:/var/lib/quorate"]
-    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7402:7402"]
+    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7402:7402", "127.0.0.1:6379:6379"]
   n2:
     <<: *node
     environment: {<<: *environment, QUORATE_NODE_NAME: n2, QUORATE_NODE_ADVERTISE: n2}

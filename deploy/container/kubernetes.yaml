@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Three nodes with TLS and access control. They need the Secret "quorate" and, to form a new cluster,
-# kubernetes-bootstrap.yaml. See docs/how-to/containers.md.
+# kubernetes-bootstrap.yaml. See deploy/README.md.
 
 # Gives each pod a DNS name. A pod is ready only in a cluster, and it needs the names to form one.
 apiVersion: v1
@@ -25,6 +25,7 @@ spec:
   ports:
     - {name: client, port: 7400}
     - {name: https, port: 7402}
+    - {name: redis, port: 6379}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -44,7 +45,7 @@ spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: quorate}
   ingress:
-    - ports: [{port: 7400}, {port: 7402}]
+    - ports: [{port: 7400}, {port: 7402}, {port: 6379}]
     # The client ports of processes 2 to 8. Add one for each further process.
     - ports: [{port: 7410}, {port: 7420}, {port: 7430}, {port: 7440}, {port: 7450}, {port: 7460}, {port: 7470}]
     - from:
@@ -110,6 +111,7 @@ spec:
             - {name: QUORATE_NODE_PEER, value: "[::]:7399"}
             - {name: QUORATE_NODE_GOSSIP, value: "[::]:7401"}
             - {name: QUORATE_NODE_HTTP, value: "[::]:7402"}
+            - {name: QUORATE_NODE_REDIS, value: "[::]:6379"}
             # TLS verifies the DNS name. Nodes connect to the pod's address, because DNS can return
             # the previous one for some time after a restart.
             - name: QUORATE_NODE_ADVERTISE
@@ -123,26 +125,18 @@ spec:
                 quorate-0.quorate.$(NAMESPACE).svc
                 quorate-1.quorate.$(NAMESPACE).svc
                 quorate-2.quorate.$(NAMESPACE).svc
-            - {name: QUORATE_NODE_BOOTSTRAP_ADMIN, value: /etc/quorate/admin.login}
             - {name: QUORATE_NODE_MEMORY, value: 256M}
-            - {name: QUORATE_NODE_TLS, value: required}
-            - {name: QUORATE_NODE_TLS_CA, value: /etc/quorate/ca.crt}
-            - {name: QUORATE_NODE_TLS_CRL, value: /etc/quorate/ca.crl}
-            - {name: QUORATE_NODE_TLS_CERT, value: /etc/quorate/node.pem}
-            - {name: QUORATE_NODE_TLS_REQUIRE_EKU, value: "yes"}
-            - {name: QUORATE_NODE_PEER_PROOF, value: "yes"}
-            - {name: QUORATE_NODE_CLUSTER_KEY, value: /etc/quorate/cluster.key}
-            - {name: QUORATE_NODE_GOSSIP_KEY, value: /etc/quorate/gossip.key}
+            - {name: QUORATE_NODE_SECRETS, value: /etc/quorate}
             # For: kubectl exec quorate-0 -- quorate ...
             - {name: QUORATE_ENDPOINTS, value: "$(QUORATE_NODE_ADVERTISE):7400"}
-            - {name: QUORATE_TLS_CA, value: /etc/quorate/ca.crt}
-            - {name: QUORATE_TLS_CERT, value: /etc/quorate/admin.pem}
+            - {name: QUORATE_SECRETS, value: /etc/quorate}
           ports:
             - {name: peer, containerPort: 7399}
             - {name: client, containerPort: 7400}
             - {name: gossip, containerPort: 7401}
             - {name: gossip-udp, containerPort: 7401, protocol: UDP}
             - {name: https, containerPort: 7402}
+            - {name: redis, containerPort: 6379}
           # The ports open after the write-ahead log is replayed. /healthz needs no cluster.
           startupProbe:
             httpGet: {scheme: HTTPS, port: https, path: /healthz}

@@ -4,7 +4,10 @@
 #include "base/option.h"
 #include "base/text.h"
 #include "gossip/query/key_file.h"
+#include "node/data/secrets.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -71,6 +74,15 @@ static int add_key_file(const struct option_row *row, void *into, const char *pa
     return err ? err : add_keys(into, &keys, why);
 }
 
+static int add_secrets(const struct option_row *row, void *into, const char *directory,
+                       struct buffer *why)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/" SECRETS_GOSSIP_KEY, directory);
+    return add_key_file(row, into, path, why) ? option_refuse(why, " (%s)", path) : 0;
+}
+
 static int set_label(const struct option_row *row, void *into, const char *text, struct buffer *why)
 {
     (void)row;
@@ -107,6 +119,8 @@ static const struct option_row rows[] = {
      AT(filter.region), .later = true, .repeat = OPTION_ONCE},
     {"name", "PATTERN", "Show only members whose name matches this pattern", option_text,
      AT(filter.name), .repeat = OPTION_ONCE},
+    {"secrets", "DIR", "Use the gossip key in this directory of quorate secrets (QUORATE_SECRETS)",
+     .read = add_secrets, .later = true, .repeat = OPTION_EACH},
     {"key", "BASE64",
      "Gossip encryption key; prefer --key-file, which keeps it out of the shell history",
      .read = add_key, .repeat = OPTION_EACH},
@@ -168,7 +182,7 @@ void members_options_read(int argc, char **argv, struct options *options)
             "no address answers.",
         .tables = {{rows, options, .marks = &options->given}}};
     static char loopback[] = "127.0.0.1:7401", *local[] = {loopback};
-    const char *no_color = getenv("NO_COLOR");
+    const char *no_color = getenv("NO_COLOR"), *secrets = getenv("QUORATE_SECRETS");
     struct buffer why = {0};
 
     *options = (struct options){0};
@@ -178,6 +192,11 @@ void members_options_read(int argc, char **argv, struct options *options)
     options->count += !options->count;
     if (verify(options, &why))
         option_fail(PROGRAM, &why);
+    if (!options->guard.keys.count && secrets && *secrets &&
+        add_secrets(NULL, options, secrets, &why)) {
+        buffer_add_format(&why, ": check QUORATE_SECRETS");
+        option_fail(PROGRAM, &why);
+    }
     if (options->timeout_ms == 0)
         options->timeout_ms = options->given & GIVEN_WAIT ? WAIT_MS : TIMEOUT_MS;
     if (!isatty(STDOUT_FILENO) || (no_color && no_color[0]))

@@ -17,7 +17,7 @@ _quorate_members() {
         before=${current%"${current##*,}"}
         words='alive suspect dead left'
         ;;
-    --key-file)
+    --key-file | --secrets)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
@@ -26,7 +26,7 @@ _quorate_members() {
         ;;
     *)
         words='--all --diff --watch --interval --wait --timeout --state --region --zone --name --key
-            --key-file --label --format --no-color --help --version'
+            --key-file --secrets --label --format --no-color --help --version'
         [[ $current == -* ]] || return
         ;;
     esac

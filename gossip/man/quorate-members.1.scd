@@ -51,7 +51,7 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 |  *SHARDS*
 :< shard replicas that it owns
 |  *RTT*
-:< round-trip time from here if it was queried directly; otherwise that of the probe under ACK, in whole milliseconds
+:< round-trip time from here if it was queried directly; otherwise that of the probe under ACK, in whole milliseconds; none for a dead or stopped member
 |  *ACK*
 :< time since it last answered a direct probe from a queried member
 |  *KEYS*, *LOAD*, *BYTES*
@@ -106,6 +106,10 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 
 *--label*=TEXT
 	The label of the gossip pool.
+
+*--secrets*=DIR
+	Use the gossip key in a directory that *quorate secrets* has created. If no key is
+	given, the variable *QUORATE_SECRETS* names the directory.
 
 *--key-file*=FILE, *--key*=BASE64
 	Keys for an encrypted pool: a file in the format of quorate-node's *gossip-key*

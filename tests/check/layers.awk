@@ -84,7 +84,7 @@ BEGIN {
     public("node/dynamo/transactions", "api")
     public("client/lib", "api keys result retry turn types")
     public("client/cli/data", "")
-    public("client/cli/security", "cli_cert cli_exposure cli_user")
+    public("client/cli/security", "cli_cert cli_exposure cli_secrets cli_user")
     public("client/cli/cluster", "cli_key_merge cli_verify")
     public("client/cli/transfer", "cli_committed cli_definition cli_dump cli_load cli_order cli_restore cli_sorter")
     public("client/cli/backup", "cli_backup")

@@ -112,6 +112,17 @@ static int add_hosts(X509 *certificate, const struct certificate_wish *wish, str
     return err;
 }
 
+int certificate_check_hosts(const struct certificate_wish *wish, struct buffer *why)
+{
+    X509 *draft = X509_new();
+    int err;
+
+    check(draft);
+    err = add_hosts(draft, wish, why);
+    X509_free(draft);
+    return err;
+}
+
 // ---- PEM ----------------------------------------------------------------------------------------
 
 static void take_pem(BIO *bio, struct buffer *out)

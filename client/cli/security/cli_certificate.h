@@ -15,6 +15,9 @@ struct certificate_wish {
     uint32_t days;            // that it holds, from now on
 };
 
+// ERR_INVALID: `why` names a host that is neither a host name nor an IP address.
+int certificate_check_hosts(const struct certificate_wish *wish, struct buffer *why);
+
 // A new CA: its certificate, and its private key.
 void certificate_make_ca(const struct certificate_wish *wish, struct buffer *out_certificate,
                          struct buffer *out_key);

@@ -335,7 +335,7 @@ static int list_settings(const struct option_row *row, void *into, const char *t
 static const struct option_row start_options[] = {
     {"dev", NULL, "Run a ready single node with all APIs; its data is temporary without --data",
      option_on, OPTION_AT(struct settings, dev), .later = true},
-    {"check", NULL, "Check and print the settings, and read the keys, without starting", option_on,
+    {"check", NULL, "Check whether the node would start, print its settings and exit", option_on,
      OPTION_AT(struct settings, only_checks), .later = true},
     {"rebuild", NULL, "Move the data aside, start empty and copy the shards from other replicas",
      option_on, OPTION_AT(struct settings, rebuild), .later = true},
@@ -423,6 +423,7 @@ int command_line_read_again(const struct settings *running, struct settings *fre
         fresh->join_count = 0;
     if (!err)
         (void)option_read_line(&line, running->argc, running->argv);
+    settings_apply_secrets(fresh);
     settings_digest(fresh);
     settings_done(&given);
     return err;
@@ -456,6 +457,7 @@ void command_line_read(int argc, char **argv, struct settings *settings)
         (void)option_read_line(&line, argc, argv);
         settings_done(&given);
     }
+    settings_apply_secrets(settings);
     settings_digest(settings);
     settings->argc = argc;
     settings->argv = argv;

@@ -6,9 +6,11 @@
 #include "node/data/hash.h"
 #include "node/data/process.h"
 #include "node/data/region.h"
+#include "node/data/secrets.h"
 #include "node/io/config/log_text.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -64,6 +66,17 @@ static int set_path(const struct option_row *row, void *at, const char *text, st
     free(*path);
     *path = memory_text(text);
     return 0;
+}
+
+// The switches whose default `secrets` changes.
+enum { GIVEN_TLS = 1, GIVEN_REQUIRE_EKU = 2, GIVEN_PEER_PROOF = 4 };
+
+static int set_marked(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    struct settings *settings = (void *)((char *)at - row->at);
+
+    settings->given |= row->mark;
+    return option_word(row, at, text, why);
 }
 
 static int read_endpoint(uint16_t port, struct endpoint *out, const char *text, struct buffer *why)
@@ -247,6 +260,9 @@ const struct option_row settings_table[] = {
      set_peer, AT(peer), .repeat = OPTION_LAST},
     {"join", "HOST:PORT", "Gossip address of a node to join; repeatable", .read = add_join,
      .repeat = OPTION_EACH},
+    {"secrets", "DIR",
+     "This node's directory from quorate secrets; turns on encryption and authentication", set_path,
+     AT(secrets), .later = true, .repeat = OPTION_LAST},
     {"bootstrap", "NAMES",
      "Form a cluster of these nodes, such as n1,n2,n3, when all are present and none has one",
      .read = set_founders, .later = true, .repeat = OPTION_ONCE},
@@ -305,7 +321,8 @@ const struct option_row settings_table[] = {
      .repeat = OPTION_LAST},
     {"tls", "MODE",
      "TLS for clients, peers and HTTP: off, offered (plaintext is also accepted), required",
-     option_word, AT(tls), "off", .words = tls_words, .later = true, .repeat = OPTION_LAST},
+     set_marked, AT(tls), "off", .mark = GIVEN_TLS, .words = tls_words, .later = true,
+     .repeat = OPTION_LAST},
     {"tls-ca", "FILE", "CA certificate for verifying nodes and clients", set_path, AT(tls_ca),
      .later = true, .repeat = OPTION_LAST},
     {"tls-cert", "FILE", "Certificate of this node", set_path, AT(tls_cert), .later = true,
@@ -315,16 +332,16 @@ const struct option_row settings_table[] = {
     {"tls-crl", "FILE", "Refuse the certificates in these revocation lists", set_path, AT(tls_crl),
      .later = true, .repeat = OPTION_ONCE},
     {"tls-require-eku", "yes|no", "Refuse node certificates that have no extended key usage",
-     option_word, AT(tls_require_eku), "no", .words = switch_words, .later = true,
-     .repeat = OPTION_LAST},
+     set_marked, AT(tls_require_eku), "no", .mark = GIVEN_REQUIRE_EKU, .words = switch_words,
+     .later = true, .repeat = OPTION_LAST},
     {"client-cert", "yes|no", "Require clients to present a certificate from the CA", option_word,
      AT(client_cert), "no", .words = switch_words, .later = true, .repeat = OPTION_LAST},
     {"cluster-key", "FILE",
      "Authenticate to peers with the base64 keys in FILE; the first key signs", set_path,
      AT(cluster_key), .later = true, .repeat = OPTION_LAST},
     {"peer-proof", "yes|no", "Require peers to authenticate, by certificate or by cluster-key",
-     option_word, AT(peer_proof), "no", .words = switch_words, .later = true,
-     .repeat = OPTION_LAST},
+     set_marked, AT(peer_proof), "no", .mark = GIVEN_PEER_PROOF, .words = switch_words,
+     .later = true, .repeat = OPTION_LAST},
     {"config", "FILE", "Read settings from FILE; the command line overrides them", set_path,
      AT(config), .repeat = OPTION_ONCE},
     {"port-file", "FILE", "Write the addresses in use to FILE once ready", set_path, AT(port_file),
@@ -458,6 +475,7 @@ void settings_init(struct settings *settings)
     settings->store = store_settings_default();
     settings->store.memtable_bytes = settings->store.dot_log_bytes = 0; // they follow the memory
     option_defaults(settings_table, settings);
+    settings->given = 0;
     gethostname(settings->name, sizeof settings->name - 1);
     if (!text_is_printable(slice_of_text(settings->name)) || !settings->name[0])
         memcpy(settings->name, "node", sizeof "node");
@@ -467,6 +485,7 @@ void settings_done(struct settings *settings)
 {
     free(settings->data);
     free(settings->config);
+    free(settings->secrets);
     free(settings->bootstrap_admin);
     free(settings->port_file);
     free(settings->gossip_keys);
@@ -476,6 +495,29 @@ void settings_done(struct settings *settings)
     free(settings->tls_key);
     free(settings->tls_crl);
     memset(settings, 0, sizeof *settings);
+}
+
+static void path_default(char **path, const char *directory, const char *name)
+{
+    if (!*path)
+        check(asprintf(path, "%s/%s", directory, name) > 0);
+}
+
+// Every file is required: a node must not start with less security because one was not copied.
+void settings_apply_secrets(struct settings *settings)
+{
+    if (!settings->secrets)
+        return;
+    path_default(&settings->tls_ca, settings->secrets, SECRETS_CA);
+    path_default(&settings->tls_crl, settings->secrets, SECRETS_CRL);
+    path_default(&settings->tls_cert, settings->secrets, SECRETS_NODE_CERT);
+    path_default(&settings->gossip_keys, settings->secrets, SECRETS_GOSSIP_KEY);
+    path_default(&settings->cluster_key, settings->secrets, SECRETS_CLUSTER_KEY);
+    path_default(&settings->bootstrap_admin, settings->secrets, SECRETS_ADMIN_LOGIN);
+    if (!(settings->given & GIVEN_TLS))
+        settings->tls = TLS_REQUIRED;
+    settings->tls_require_eku |= !(settings->given & GIVEN_REQUIRE_EKU);
+    settings->peer_proof |= !(settings->given & GIVEN_PEER_PROOF);
 }
 
 const struct option_row *settings_find(const char *name)

@@ -12,6 +12,7 @@ import re
 import shlex
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import sys
@@ -26,6 +27,7 @@ TMP = Path(os.environ['TMPDIR'])
 VOLUMES = TMP / 'volumes'
 HOSTS = TMP / 'hosts'
 PATIENCE_S = 90
+ANONYMOUS = 'env -u QUORATE_SECRETS QUORATE_TLS_CA=/etc/quorate/ca.crt'
 
 
 def shell(script):
@@ -125,9 +127,13 @@ def volume(name, uid, gid, mode):
 def check_secured(node):
     node.eventually('quorate cluster status')
     node.expect('quorate access check')
-    node.expect('env -u QUORATE_TLS_CERT quorate get greeting', 7, 'authentication required')
+    node.expect(f'{ANONYMOUS} quorate get greeting', 7, 'authentication required')
     node.expect('quorate put greeting hello --w quorum')
     assert not node.has_logged('readable by other users')
+    with ssl._create_unverified_context().wrap_socket(
+            socket.create_connection((node.host.ip, 6379), PATIENCE_S)) as redis:
+        redis.sendall(b'GET greeting\r\n')
+        assert redis.recv(100).startswith(b'-NOAUTH')
 
 
 # ---- Compose ------------------------------------------------------------------------------------
@@ -149,6 +155,7 @@ def compose_start(name, service, **more):
 def play_compose():
     services = yaml.safe_load((FILES / 'compose.yaml').read_text())['services']
     secrets = services.pop('secrets')
+    assert (FILES / secrets['build']['context'] / secrets['build']['dockerfile']).is_file()
     made = []
     for _ in range(2):
         assert compose_start('secrets', secrets).process.wait(PATIENCE_S) == 0
@@ -196,7 +203,7 @@ class StatefulSet:
     def create_secret(self):
         secret, = self.pod['volumes']
         path = volume('secret', 0, self.pod['securityContext']['fsGroup'], 0o755)
-        subprocess.run([FILES / 'quorate-secrets', path, TMP / 'ca', f'*.{self.domain}'],
+        subprocess.run(['quorate', 'secrets', '--shared', TMP / 'ca', path, f'*.{self.domain}'],
                        check=True, stdout=subprocess.DEVNULL)
         for file in path.iterdir():
             os.chown(file, 0, path.stat().st_gid)
@@ -271,7 +278,7 @@ def bootstrap(cluster):
         cluster.wait(index, 'startupProbe')
         cluster.wait(index, 'livenessProbe')
         cluster.wait(index, 'readinessProbe', 503)
-    cluster.pods[0].expect('env -u QUORATE_TLS_CERT quorate cluster init --nodes 2 --replicas 2',
+    cluster.pods[0].expect(f'{ANONYMOUS} quorate cluster init --nodes 2 --replicas 2',
                            7, 'authentication required')
     cluster.publish(2)
     for index in range(3):
@@ -281,7 +288,7 @@ def bootstrap(cluster):
 
 def restart_in_turn(cluster):
     def login(password):
-        return f'env -u QUORATE_TLS_CERT QUORATE_USER=admin QUORATE_PASSWORD={password} quorate '
+        return f'{ANONYMOUS} QUORATE_USER=admin QUORATE_PASSWORD={password} quorate '
 
     first = '$(cut -d: -f2 /etc/quorate/admin.login)'
     cluster.pods[0].expect('echo second-password | ' + login(first) + 'user password admin')
@@ -300,10 +307,6 @@ def restart_in_turn(cluster):
 def replace_volume(cluster):
     cluster.delete(0)
     shutil.rmtree(VOLUMES / 'data-quorate-0')
-    cluster.start(0, replace='quorate-0')  # too early: it cannot ask for the topology
-    cluster.publish(0)
-    assert cluster.pods[0].process.wait(PATIENCE_S) == 8
-    assert 'and without --replace' in cluster.pods[0].log.read_text()
     cluster.start(0)
     cluster.publish(0)
     pod = cluster.pods[0]

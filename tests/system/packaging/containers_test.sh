@@ -41,7 +41,7 @@ else
     echo 'hosts: files' >"$root/etc/nsswitch.conf"
     mount --bind -o ro /usr "$root/usr"
     mount -t tmpfs -o mode=755 tmpfs "$root/usr/local/bin"
-    install "$QUORATE_BIN"/quorate{,-node} deploy/container/quorate-secrets "$root/usr/local/bin"
+    install "$QUORATE_BIN"/quorate{,-node} "$root/usr/local/bin"
 fi
 touch "$root/etc/hosts"
 mount --rbind /dev "$root/dev"

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+// DIR/ca has the originals of the files that the cluster shares. DIR/admin and each DIR/NODE have a
+// certificate of their own and copies of the originals, which every run brings up to date.
+//
+// The originals are created only while no certificate exists. Later, a missing one is an error,
+// because a new CA or key would cut its holders off from the running cluster.
+#include "client/cli/security/cli_secrets.h"
+
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "client/cli/security/cli_ca.h"
+#include "net/secret.h"
+#include "node/data/secrets.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#define ADMIN "admin"
+
+enum { KEY_SIZE = 32 };
+
+static struct secrets_options {
+    const char *shared;
+    uint32_t days;
+} options;
+
+#define AT(field) OPTION_AT(struct secrets_options, field)
+
+static const struct option_row rows[] = {
+    {"days", "COUNT", "Validity of the new certificates in days", option_number, AT(days), "365", 1,
+     CA_DAYS, .repeat = OPTION_LAST},
+    {"shared", "CA-DIR",
+     "For containers: fill DIR itself for all nodes and the admin, with one certificate for the "
+     "HOSTs that follow DIR. Existing files are kept, and the CA goes to CA-DIR",
+     option_text, AT(shared), .repeat = OPTION_ONCE},
+    {0},
+};
+
+const struct option_table secrets_table = {.rows = rows, .into = &options};
+
+static const struct original {
+    const char *name;
+    enum { FROM_CA, RANDOM_KEY, RANDOM_LOGIN } source;
+    bool is_for_admin;
+} originals[] = {{SECRETS_CA, FROM_CA, true},
+                 {SECRETS_CRL, FROM_CA, false},
+                 {SECRETS_ADMIN_LOGIN, RANDOM_LOGIN, true},
+                 {SECRETS_GOSSIP_KEY, RANDOM_KEY, true},
+                 {SECRETS_CLUSTER_KEY, RANDOM_KEY, false},
+                 {0}};
+
+// ---- files --------------------------------------------------------------------------------------
+
+static int refuse(int err, const char *subject, const char *text)
+{
+    complain("secrets: %s: %s", subject, text);
+    return err_exit(err);
+}
+
+static int directory_make(const char *path)
+{
+    int error = mkdir(path, 0700) ? errno : file_sync_parent(path);
+
+    return error && error != EEXIST ? refuse(ERR_IO, path, strerror(error)) : 0;
+}
+
+static int file_copy(const char *from, const char *to, const char *name)
+{
+    struct buffer bytes = {0};
+    int code = ca_file_read(ca_path(from, name).text, &bytes);
+
+    if (!code)
+        code = ca_file_write(ca_path(to, name).text, buffer_slice(&bytes), 0600);
+    secret_forget(&bytes);
+    return code;
+}
+
+static int random_write(const char *directory, const struct original *file)
+{
+    uint8_t bytes[KEY_SIZE];
+    struct buffer text = {0};
+    int code;
+
+    secret_random(bytes, sizeof bytes);
+    if (file->source == RANDOM_LOGIN) { // the password can be part of a URL
+        buffer_add_format(&text, ADMIN ":");
+        text_add_base64url(&text, slice_of(bytes, sizeof bytes));
+    } else {
+        text_add_base64(&text, slice_of(bytes, sizeof bytes));
+    }
+    buffer_add_u8(&text, '\n');
+    code = ca_file_write(ca_path(directory, file->name).text, buffer_slice(&text), 0600);
+    explicit_bzero(bytes, sizeof bytes);
+    secret_forget(&text);
+    return code;
+}
+
+// Creates those that `directory` lacks.
+static int originals_create(const char *ca, const char *directory)
+{
+    int code = directory_make(ca);
+
+    if (!code && !ca_file_exists(ca, SECRETS_CA) && !ca_file_exists(directory, SECRETS_CA))
+        code = ca_create(ca, CA_DAYS);
+    for (const struct original *file = originals; !code && file->name; file++) {
+        if (!ca_file_exists(directory, file->name))
+            code = file->source == FROM_CA ? file_copy(ca, directory, file->name)
+                                           : random_write(directory, file);
+    }
+    return code;
+}
+
+static const char *certificate_file(const struct certificate_wish *wish)
+{
+    return wish->host_count ? SECRETS_NODE_CERT : SECRETS_ADMIN_CERT;
+}
+
+static int issue(struct cli *cli, const char *ca, const char *directory,
+                 const struct certificate_wish *wish)
+{
+    struct ca_path path = ca_path(directory, certificate_file(wish));
+    bool renews = ca_file_exists(directory, certificate_file(wish));
+    int code = directory_make(directory);
+
+    if (!code)
+        code = ca_issue(ca, wish, path.text);
+    if (!code)
+        output_format(&cli->output, "%s %s, valid for %u days\n", renews ? "renewed" : "created",
+                      path.text, wish->days);
+    return code;
+}
+
+// ---- one directory for all ----------------------------------------------------------------------
+
+static int shared_run(struct cli *cli, const char *top)
+{
+    const struct certificate_wish wishes[] = {{"node", (const char *const *)cli->arguments + 1,
+                                               (size_t)cli->argument_count - 1, options.days},
+                                              {ADMIN, .days = options.days}};
+    int code = wishes[0].host_count ? ca_check_wish(&wishes[0])
+                                    : refuse(ERR_INVALID, "--shared", "give at least one HOST");
+
+    if (!code)
+        code = directory_make(top);
+    if (!code)
+        code = originals_create(options.shared, top);
+    for (size_t i = 0; !code && i < sizeof wishes / sizeof *wishes; i++) {
+        if (!ca_file_exists(top, certificate_file(&wishes[i])))
+            code = issue(cli, options.shared, top, &wishes[i]);
+    }
+    return code;
+}
+
+// ---- a directory for each -----------------------------------------------------------------------
+
+// Calls `visit` with each subdirectory that has a certificate, until it returns other than 0.
+static int holders_visit(const char *top, int (*visit)(const char *ca, const char *holder))
+{
+    DIR *list = opendir(top);
+    const struct dirent *entry;
+    int code = 0;
+
+    if (!list)
+        return errno == ENOENT ? 0 : refuse(ERR_IO, top, strerror(errno));
+    while (!code && (entry = readdir(list))) {
+        struct ca_path holder = ca_path(top, entry->d_name);
+        bool is_admin = strcmp(entry->d_name, ADMIN) == 0;
+
+        if (entry->d_name[0] != '.' &&
+            ca_file_exists(holder.text, is_admin ? SECRETS_ADMIN_CERT : SECRETS_NODE_CERT))
+            code = visit(ca_path(top, "ca").text, holder.text);
+    }
+    (void)closedir(list);
+    return code;
+}
+
+static int originals_require(const char *ca, const char *holder)
+{
+    for (const struct original *file = originals; file->name; file++) {
+        if (ca_file_exists(ca, file->name))
+            continue;
+        complain("secrets: %s is missing, but %s already belongs to a cluster; nothing was "
+                 "written; restore the file, or use another directory for a new cluster",
+                 ca_path(ca, file->name).text, holder);
+        return err_exit(ERR_PRECONDITION);
+    }
+    return 0;
+}
+
+static int originals_copy(const char *ca, const char *holder)
+{
+    bool is_node = ca_file_exists(holder, SECRETS_NODE_CERT);
+    int code = 0;
+
+    for (const struct original *file = originals; !code && file->name; file++) {
+        if (is_node || file->is_for_admin)
+            code = file_copy(ca, holder, file->name);
+    }
+    return code;
+}
+
+// Reads `admin` or NODE=HOST,HOST, and cuts the argument into these parts.
+static int wish_read(char *argument, struct arena *arena, struct certificate_wish *out)
+{
+    const char **hosts = arena_new(arena, (strlen(argument) + 1) * sizeof *hosts);
+
+    *out = (struct certificate_wish){strsep(&argument, "="), hosts, .days = options.days};
+    while (argument)
+        hosts[out->host_count++] = strsep(&argument, ",");
+    if (strcmp(out->name, ADMIN) == 0)
+        return out->host_count ? refuse(ERR_INVALID, ADMIN, "a node needs another name") : 0;
+    if (!out->host_count)
+        return refuse(ERR_INVALID, out->name, "give NODE=HOST, such as n1=10.0.0.1");
+    return ca_check_wish(out);
+}
+
+// The admin is added if it has no certificate yet.
+static int wishes_read(struct cli *cli, struct arena *arena, struct certificate_wish *out)
+{
+    bool has_admin = ca_file_exists(cli->arguments[0], ADMIN "/" SECRETS_ADMIN_CERT);
+    int count = cli->argument_count - 1, code = 0;
+
+    for (int i = 0; !code && i < count; i++) {
+        code = wish_read(cli->arguments[i + 1], arena, &out[i]);
+        has_admin |= !out[i].host_count;
+        for (int k = 0; !code && k < i; k++) {
+            if (strcmp(out[k].name, out[i].name) == 0)
+                code = refuse(ERR_INVALID, out[i].name, "give it once, as NODE=HOST,HOST");
+        }
+    }
+    if (!has_admin)
+        out[count] = (struct certificate_wish){ADMIN, .days = options.days};
+    return code;
+}
+
+// `wishes` ends with one that has no name.
+static int separate_run(struct cli *cli, const char *top, const struct certificate_wish *wishes)
+{
+    struct ca_path ca = ca_path(top, "ca");
+    bool is_new = !ca_file_exists(ca.text, SECRETS_CA);
+    int code;
+
+    if (is_new && ca_file_exists(top, SECRETS_CA))
+        return refuse(ERR_INVALID, top,
+                      "has a ca.crt itself: give the directory that contains ca/, "
+                      "or a new one");
+    code = holders_visit(top, originals_require);
+    if (!code && is_new && cli->argument_count == 1)
+        code = refuse(ERR_INVALID, top, "has no secrets yet: name the nodes, as in n1=10.0.0.1");
+    if (!code)
+        code = directory_make(top);
+    if (!code)
+        code = originals_create(ca.text, ca.text);
+    if (!code && is_new)
+        output_format(&cli->output, "created %s for a new cluster: keep it off the nodes\n",
+                      ca.text);
+    for (; !code && wishes->name; wishes++)
+        code = issue(cli, ca.text, ca_path(top, wishes->name).text, wishes);
+    if (!code)
+        code = holders_visit(top, originals_copy);
+    if (!code)
+        output_format(&cli->output, "Copy each node's directory to that node, and %s.\n",
+                      is_new ? "name it in --secrets" : "send SIGHUP if it is running");
+    return code;
+}
+
+int command_secrets(struct cli *cli)
+{
+    const char *top = cli->arguments[0];
+    struct certificate_wish *wishes;
+    struct arena arena = {0};
+    int code;
+
+    if (!*top || (strchr(top, '=') && !strchr(top, '/')))
+        return refuse(ERR_INVALID, top, "the first argument must be a directory");
+    if (options.shared)
+        return shared_run(cli, top);
+    wishes = arena_new(&arena, ((size_t)cli->argument_count + 1) * sizeof *wishes);
+    code = wishes_read(cli, &arena, wishes);
+    if (!code)
+        code = separate_run(cli, top, wishes);
+    arena_done(&arena);
+    return code;
+}
