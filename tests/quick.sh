@@ -15,6 +15,7 @@ system_tests_of() {
     tests/system/*/*) basename "$(dirname "$1")" ;;
     tests/system/* | tests/lib/*) echo kv ;;
     tests/*) ;;
+    docs/guide/deploy.md | docs/guide/secure.md) echo packaging/deploy ;;
     README.md | docs/tutorial/* | docs/how-to/*) echo packaging/manual ;;
     *.md) ;;
     node/core/admin/* | node/core/observe/* | node/observe/* | node/report/*) echo admin ;;

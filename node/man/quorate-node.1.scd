@@ -50,287 +50,374 @@ quorate cluster init --nodes 3
 # SETTINGS
 
 Give a setting as an option, *--name* _value_, or as a line of the configuration
-file, *name =* _value_. Sizes are bytes, or have a suffix: 64K, 8M, 1G. Times are
-milliseconds, or have a unit: 500ms, 10s, 5m. In the file, a value may be quoted
-and may be followed by a comment, which begins with a space and _#_ or _;_.
+file, *name =* _value_. In the file, case does not matter in a name, and an
+underscore equals a hyphen. A value may be quoted, and may be followed by a comment
+that begins with a space and _#_ or _;_. The file cannot contain *config*, nor the
+options for one start: *--rebuild*, *--replace* and *--admin*.
 
+Sizes are bytes, or have a suffix for a power of 1024: 64K, 8M, 1Gi. Times are
+milliseconds, or have a unit: 500ms, 10s, 5m. _true_ and _false_ stand for _yes_ and
+_no_. The allowed range is in brackets.
+
+Files of settings, keys and passwords may be UTF-8 or UTF-16, with or without a byte
+order mark, and with any line ending. PEM files cannot be UTF-16.
+
+; <!-- made: settings -->
 *data* _DIR_
-	The data directory. It is created if it is missing. Only one process can
-	use it at a time. Required.
+	Data directory (required).
 
 *name* _NAME_
-	The node's name in commands, logs and status output. Default: the host name.
+	Node name (default: host name).
 
 *listen* _HOST:PORT_
-	The address for clients. Default: 127.0.0.1:7400. Either part may be
-	omitted: _10.0.0.1_, _:7410_. Port 0 selects a free port, which the log and
-	*port-file* report. The node reuses its previous port if that is free.
+	Address to listen on for clients. Default: 127.0.0.1:7400.
 
 *gossip* _HOST:PORT_
-	The address for gossip, UDP and TCP. Default: 127.0.0.1:7401.
+	Address for gossip, UDP and TCP. Default: 127.0.0.1:7401.
 
 *peer* _HOST:PORT_
-	The address for other nodes, which learn it by gossip. Default: the host of
-	*listen* and port 7399, or any free port if 7399 is taken. The node tries its
-	previous port first.
+	Address to listen on for other nodes (default: host of listen; port 7399, or any if taken).
 
 *join* _HOST:PORT_
-	The gossip address of a node to join. The port defaults to 7401. May be given
-	up to 32 times; the node retries until one answers. The list may include the
-	node itself.
+	Gossip address of a node to join; repeatable.
 
-*bootstrap* _NAMES_, *bootstrap-shards* _N_ (256), *bootstrap-replicas* _N_ (3)
-	Form a cluster of the named nodes, such as _n1,n2,n3_, when all of them are
-	connected and none belongs to a cluster. Give every node the same list. Remove
-	*bootstrap* afterwards: founders that all start empty would form a second cluster.
+*secrets* _DIR_
+	This node's directory from quorate secrets; turns on encryption and authentication.
+
+*bootstrap* _NAMES_
+	Form a cluster of these nodes, such as n1,n2,n3, when all are present and none has one.
 
 *bootstrap-admin* _FILE_
-	The first line of _FILE_ is _NAME:PASSWORD_. The cluster forms with access on and
-	with this admin. The node refuses clients until it has the cluster's user list.
+	Start the new cluster with access on and with the admin whose NAME:PASSWORD is in FILE.
 
-*http* _HOST:PORT_
-	The address for HTTP: the status page, Prometheus metrics, keys at
-	_/kv/BUCKET/KEY_, and the DynamoDB API. The port defaults to 7402. Default: off.
+*bootstrap-shards* _N_
+	Number of shards of the new cluster, a power of two [1..65536]. Default: 256.
 
-*redis* _HOST:PORT_
-	The address for Redis clients. The port defaults to 6379. Default: off.
+*bootstrap-replicas* _N_
+	Replication factor of the new cluster [1..7]. Default: 3.
 
 *bootstrap-regions* _COUNTS_
-	With *bootstrap*: the replicas in each region, such as _eu=3,us=3,ap=1_.
+	Replicas in each region of the new cluster, such as eu=3,us=3,ap=1.
+
+*http* _HOST:PORT_
+	Address for HTTP: status page, metrics, keys, DynamoDB API (default: off).
+
+*redis* _HOST:PORT_
+	Address to listen on for Redis clients (default: off).
+
+*http-open* _PAGES_
+	HTTP pages that need no login while access is on: none, health, metrics (includes health). Default: health.
 
 *region* _REGION_
-	The data centre of the node. Each region has its own number of replicas of every shard.
+	Region, such as a data centre; each has its own replica count.
 
 *zone* _ZONE_
-	The replicas of a shard are placed in different zones if there are enough.
+	Zone label; replicas are spread across zones.
 
 *host* _LABEL_
-	Two replicas of a shard are never placed under the same label. Give processes
-	on one machine the same label. Default: a label unique to this node.
+	Host label; replicas of a shard never share one (default: unique to this node).
 
 *weight* _N_
-	The node's share of the shards, relative to other nodes; 0 owns none. Default: 100.
+	Relative share of the shards; 0 owns none [0..10000]. Default: 100.
 
-*processes* _N_|auto
-	Run so many processes under a supervisor, to use that many cores; *auto* means one per processor.
-	The data directory keeps the number for later starts. Default: 1.
+*processes* _N|auto_
+	Processes to run; auto: one per processor (default: as at the last start, or 1).
 
 *process-port-step* _N_
-	The distance between the client, peer and gossip ports of one process and the next. Default: 10.
+	Distance between the ports of one process and the next [1..10000]. Default: 10.
+
+*hang-timeout* _TIME_
+	With several processes, restart one that is unresponsive for this long; 0: never [0..1h]. Default: 30s.
 
 *durability* _MODE_
-	*sync*: a write is on stable storage before it is acknowledged.
-	*interval=*_MS_: a write is acknowledged once written, and is synced within _MS_
-	milliseconds. A power failure may lose the writes of that period. If the disk
-	falls further behind, writers wait for it. Default: sync.
+	sync, or interval=MS, which may lose the last MS milliseconds of writes on power failure. Default: sync.
 
 *memory* _SIZE_
-	Memory for memtables and the dot log; more speeds up random writes. It sets the
-	defaults of *memtable*, *sync-log-max* and *memory-max*. Default: an eighth of the
-	machine's memory, or of the container's or service's limit; at least 64M, at
-	most 1G.
+	Memory for memtables and the dot log; more speeds up random writes (default: 1/8 of RAM, 64M to 1G) [64K..1T].
 
 *gossip-profile* _NAME_
-	Failure detection timings: *lan*, *wan*, *local*. Default: lan.
+	Failure detection timings: lan, wan or local. Default: lan.
 
 *gossip-key* _FILE_
-	Encrypt and authenticate gossip (AES-GCM). _FILE_ holds up to 8 base64 keys of
-	16, 24 or 32 bytes, one per line; lines that begin with # are ignored. The first
-	key encrypts, and all keys decrypt. SIGHUP reloads the file.
+	Encrypt gossip with the base64 keys in FILE; the first key encrypts.
 
 *gossip-label* _TEXT_
-	Add this label to gossip. Messages with another label or none are ignored and
-	counted. The label is not a secret; it keeps gossip pools from merging by accident.
+	Ignore gossip without this label.
 
-*gossip-verify* _MODE_
-	With *gossip-key*: *both* encrypts and refuses plaintext; *outgoing* encrypts and
-	accepts plaintext; *none* also sends plaintext. Default: both.
+*tls* _MODE_
+	TLS for clients, peers and HTTP: off, offered (plaintext is also accepted), required. Default: off.
 
-*gossip-timing* _NAME=VALUE_
-	Override one timing of the profile; may be repeated. Names:
-	*stream-timeout*, *probe-interval*, *probe-timeout*, *indirect-checks*,
-	*retransmit-mult*, *suspicion-mult*, *suspicion-max-mult*, *awareness-max*,
-	*gossip-interval*, *gossip-nodes*, *gossip-dead*, *push-pull*, *reclaim*.
-	Use the same timings on all nodes.
+*tls-ca* _FILE_
+	CA certificate for verifying nodes and clients.
 
-*gossip-compress* *yes*|*no*
-	Compress outgoing gossip (LZW), as memberlist does. Compressed gossip is
-	always accepted. Default: yes.
+*tls-cert* _FILE_
+	Certificate of this node.
 
-*gossip-serf* *yes*|*no*
-	Announce the protocol versions of Serf agents, to share a gossip pool with them.
-	Set it on all nodes or none, because memberlist does not allow a pool to mix
-	these versions with others. Default: no.
-
-*tls* *off*|*offered*|*required*
-	TLS for clients, peers and HTTP. _offered_ also accepts plaintext on the same
-	ports, and connects with TLS to peers that support it. _required_ accepts and
-	opens only TLS connections. Default: off.
-
-*tls-ca* _FILE_, *tls-cert* _FILE_, *tls-key* _FILE_
-	The trusted CA, this node's certificate, and its private key if that is in a
-	separate file; all PEM. *quorate cert* creates them. SIGHUP reloads them.
+*tls-key* _FILE_
+	Private key, if it is not in the tls-cert file.
 
 *tls-crl* _FILE_
-	Refuse the certificates in these revocation lists (PEM). *quorate cert revoke* writes one.
-	SIGHUP reads the file again and closes connections whose certificate is now revoked.
+	Refuse the certificates in these revocation lists.
 
-*tls-require-eku* *yes*|*no*
-	Refuse node certificates that have no extended key usage, because a client's certificate
-	of that kind would also be accepted as a node's. Default: no.
+*tls-require-eku* _yes|no_
+	Refuse node certificates that have no extended key usage. Default: no.
 
-*client-cert* *yes*|*no*
+*client-cert* _yes|no_
 	Require clients to present a certificate from the CA. Default: no.
 
 *cluster-key* _FILE_
-	A key that all nodes share, in the format of *gossip-key*. The node uses it to
-	authenticate to its peers, to sign causal contexts (*quorate access seal*) and,
-	with *peer-proof*, to encrypt the secrets of API keys. The last two uses need it
-	even with TLS. SIGHUP reloads the file.
+	Authenticate to peers with the base64 keys in FILE; the first key signs.
 
-*peer-proof* *yes*|*no*
-	Require peers to authenticate, by certificate or by *cluster-key*. Default: no.
-
-*http-open* *none*|*health*|*metrics*
-	The HTTP pages that need no login after *quorate access on*: none, the health
-	check, or the health check and the metrics. Default: health.
+*peer-proof* _yes|no_
+	Require peers to authenticate, by certificate or by cluster-key. Default: no.
 
 *config* _FILE_
-	A configuration file. The command line overrides it. Not allowed in the file itself.
+	Read settings from FILE; the command line overrides them.
 
 *port-file* _FILE_
-	When the node is ready, it atomically writes the addresses in use to _FILE_, as
-	lines *client=*, *gossip=*, *peer=*.
+	Write the addresses in use to FILE once ready.
 
-*advertise* _HOST_[:_PORT_]
-	The address to announce when the node binds 0.0.0.0 or ::, or is behind NAT.
-	Default: the bound address, or that of the default route's interface, or the
-	first that is not loopback. _HOST_ applies to all ports. _PORT_ replaces the client port only,
-	as for a container's mapped port.
+*advertise* _HOST[:PORT]_
+	Host at which others reach this node (default: as bound); PORT is the mapped client port.
 
-*advertise-peer*, *advertise-gossip*, *advertise-redis* _HOST_[:_PORT_]
-	The same for one other port. Default: the host of *advertise* and the bound
-	port.
+*advertise-peer* _HOST[:PORT]_
+	Address at which other nodes reach the peer port.
 
-*--rebuild*, *--replace* and *--admin* are command-line options that apply to one start; see
-CORRUPT DATA, LOST MACHINES and SECURITY.
+*advertise-gossip* _HOST[:PORT]_
+	Address at which other nodes reach the gossip port.
 
-*--check* reads the settings, keys and certificates, prints the settings that differ from the
-defaults, and exits with 0, or with 2 for an error. It opens neither the data nor a port.
+*advertise-redis* _HOST[:PORT]_
+	Address at which Redis clients reach this node.
 
-Limits, and what happens when they are reached:
+*gossip-verify* _MODE_
+	With gossip-key: both (encrypt, refuse plaintext), outgoing (accept plaintext), none (also send plaintext). Default: both.
 
-*value-max* _SIZE_ (8M)
-	Larger values are refused with TOO_LARGE.
+*gossip-timing* _NAME=VALUE_
+	Override one timing of the profile, such as probe-interval=500ms; repeatable.
 
-*siblings-max* _N_ (100)
-	When a key has this many siblings, a write without a causal context is refused
-	with SIBLINGS. So is one whose value and siblings together exceed twice *value-max*.
+*gossip-compress* _yes|no_
+	Compress outgoing gossip. Default: yes.
 
-*fold-runs* _N_ (6)
-	When a shard clock lists this many retired actors, the node starts a clock
-	compaction, which removes them from shard clocks and causal contexts. Automatic
-	compaction begins once the cluster is finalized or its topology has changed. 0: never.
+*gossip-serf* _yes|no_
+	Share a gossip pool with Serf agents; set on all nodes or none. Default: no.
 
-*connections-max* _N_ (4096)
-	Further clients get OVERLOADED and are disconnected. The node lowers this limit
-	if the file descriptor limit (ulimit -n) requires it.
+*redis-flush* _yes|no_
+	Allow FLUSHDB and FLUSHALL, which delete all Redis keys. Default: no.
 
-*in-flight-max* _N_ (256)
-	The node stops reading from a connection that has this many requests in flight.
+*redis-cluster* _yes|no_
+	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots. Default: no.
 
-*operations-max* _N_ (16384), *memory-max* _SIZE_ (*memory* if given, else 1/8 of RAM, at most 256M)
-	Requests in flight on all connections, and the memory that they hold. Further
-	requests get OVERLOADED.
+*redis-isolated-only* _yes|no_
+	Refuse MULTI blocks that cannot run in isolation. Default: no.
 
-*buffers-max* _SIZE_ (1/4 of RAM, at most 256M), *output-max* _SIZE_ (32M)
-	The buffers of all client connections, and the unread responses of one
-	connection. Further requests get OVERLOADED.
+*value-max* _SIZE_
+	Maximum size of a value [1..512M]. Default: 8M.
 
-*link-queue-max* _SIZE_ (1/16 of RAM, at most 64M)
-	Messages queued for one peer. Further messages are dropped.
+*siblings-max* _N_
+	Refuse writes without a causal context once a key has this many siblings [1..10000]. Default: 100.
 
-*sync-log-max* _SIZE_ (an eighth of *memory*)
-	Memory for the dot log, which maps each write to its key (64 bytes per write)
-	until all owners have the write. An owner that misses more writes than the log
-	holds needs a full shard transfer. A fallback node whose log is full refuses
-	further writes.
+*fold-runs* _N_
+	Compact the shard clocks when one has this many retired actors; 0: never [0..4096]. Default: 6.
 
-*repair-rate* _SIZE_ (64M), *repair-keys* _N_ (50000)
-	The maximum bytes and keys per second of anti-entropy. While request latency is
-	doubled, the node halves the rate repeatedly, down to a sixteenth. The default of
-	*repair-keys* is lifted after a second without client requests; any other value
-	always applies.
+*connections-max* _N_
+	Maximum number of client connections [1..1048576]. Default: 4096.
 
-*wan-rate* _SIZE_ (32M)
-	The maximum bytes per second that anti-entropy on this node fetches from other regions.
-	Client writes are not limited.
+*in-flight-max* _N_
+	Maximum requests in flight per connection; at the limit, reading pauses [1..65536]. Default: 256.
 
-*slow-threshold* _TIME_ (100ms)
-	Requests that take at least this long are kept for *quorate slow* and SLOWLOG.
+*operations-max* _N_
+	Maximum requests in flight on the node; more get OVERLOADED [1..1048576]. Default: 16384.
 
-*log-level* _LEVEL_ (info), *log-format* _FORMAT_ (text)
-	The least level that is logged: *info*, *warning* or *alarm*. Audit lines are
-	always logged. With *json*, each line is an object with _time_, _level_ and
-	_message_.
+*memory-max* _SIZE_
+	Maximum memory for requests in flight; more get OVERLOADED (default: memory if set, else 1/8 of RAM, at most 256M) [64K..1T].
 
-*stall-timeout* _TIME_ (10s)
-	A client that does not finish a request, or does not read its responses, is
-	disconnected after this time.
+*buffers-max* _SIZE_
+	Maximum memory for all client buffers; large requests wait or get OVERLOADED (default: 1/4 of RAM, at most 256M) [64K..1T].
 
-*link-timeout* _TIME_ (5s)
-	The node reconnects to a peer that accepts no data for this long.
+*output-max* _SIZE_
+	Maximum unread responses per connection; further requests get OVERLOADED [4K..1T]. Default: 32M.
 
-*drain-timeout* _TIME_ (5s)
-	How long requests may take to finish after SIGTERM.
+*link-queue-max* _SIZE_
+	Maximum queued messages per peer; more are dropped (default: 1/16 of RAM, at most 64M) [64K..1T].
 
-*hang-timeout* _TIME_ (30s)
-	With several processes, one that is unresponsive for this long is restarted. 0: never.
+*sync-log-max* _SIZE_
+	Memory for the dot log; a replica that is further behind needs a full shard transfer (default: 1/8 of memory) [64K..64G].
 
-*resolve-timeout* _TIME_ (2m)
-	How long the node waits at startup for its own host names, in *listen*,
-	*advertise* and the like, to resolve. Names in *join* are retried without limit.
+*repair-rate* _SIZE_
+	Maximum anti-entropy bytes per second; reduced when requests slow down [64K..1T]. Default: 64M. SIGHUP reloads it.
 
-*hedge-min* _TIME_ (1ms)
-	The minimum delay before a hedged read to another replica.
+*repair-keys* _N_
+	Maximum anti-entropy keys per second; the default applies only under client load [100..1073741824]. Default: 50000. SIGHUP reloads it.
 
-*reclaim-min* _SIZE_ (8M)
-	The node compacts its data file after a load or large deletes, if that frees at least
-	this much. 0: never.
+*wan-rate* _SIZE_
+	Maximum anti-entropy bytes per second that this node fetches from other regions [64K..1T]. Default: 32M. SIGHUP reloads it.
 
-*compression* yes|no (yes), *dictionary-age* _TIME_ (30d)
-	Compress values in the data file, once the cluster is finalized. Dictionaries
-	contain parts of values, even deleted ones, and are replaced at this age,
-	which rewrites their records. With 0, no dictionaries are used.
+*slow-threshold* _TIME_
+	Keep requests that take at least this long in the slow-request log [1ms..1h]. Default: 100ms. SIGHUP reloads it.
 
-*log-segment* _SIZE_ (16M), *memtable* _SIZE_ (about an eighth of *memory*), *map-initial* _SIZE_ (1G)
-	The size of a write-ahead log segment (at least twice the largest value), the
-	memtable size that triggers a checkpoint, and the initial LMDB map size.
+*log-level* _LEVEL_
+	Least level that is logged: info, warning or alarm. Default: info. SIGHUP reloads it.
 
-*redis-flush* _yes|no_ (no)
-	Allow FLUSHDB and FLUSHALL, which delete all Redis keys.
+*log-format* _FORMAT_
+	Format of log lines: text or json. Default: text. SIGHUP reloads it.
 
-*redis-cluster* _yes|no_ (no)
-	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only the slots for
-	which this node is the master.
+*stall-timeout* _TIME_
+	Disconnect clients that stall this long while sending or reading [10ms..1h]. Default: 10s.
 
-*redis-isolated-only* _yes|no_ (no)
-	Refuse MULTI blocks that cannot run in isolation, such as those whose keys do
-	not share a hash tag.
+*link-timeout* _TIME_
+	Reconnect to a peer that accepts no data for this long [10ms..1h]. Default: 5s.
 
-*index-keys* _yes|no_ (yes)
-	With the index, the cost of *quorate keys* is proportional to the keys listed.
-	Without it, the node scans all its keys. The setting can change at any restart;
-	a missing index is built in the background.
+*drain-timeout* _TIME_
+	Time allowed for requests to finish at shutdown [0..1h]. Default: 5s.
 
-*feed-max* _SIZE_ (256M)
-	Disk space for the change log, which *quorate watch* and *quorate backup* read. A write
-	takes about 20 bytes plus its bucket and key names. A consumer that falls further behind
-	must receive its keys again. With 0, a feed can only take snapshots.
+*resolve-timeout* _TIME_
+	Time to wait at startup for this node's own host names to resolve [0..1h]. Default: 2m.
+
+*hedge-min* _TIME_
+	Minimum delay before a hedged read to another replica [0..1m]. Default: 1ms.
+
+*log-segment* _SIZE_
+	Size of a write-ahead log segment; raised to 4M or twice value-max [64K..4G]. Default: 16M.
+
+*memtable* _SIZE_
+	Memtable size that triggers a checkpoint (default: about 1/8 of memory) [64K..64G].
+
+*index-keys* _yes|no_
+	Keep a key index, so that listing a bucket does not scan all keys. Default: yes.
+
+*feed-max* _SIZE_
+	Disk space for the change log; with 0, feeds can only take snapshots [0..1T]. Default: 256M.
+
+*reclaim-min* _SIZE_
+	Compact the data file automatically only if that frees at least this much; 0: never [0..1T]. Default: 8M.
+
+*compression* _yes|no_
+	Compress values in the data file with zstd where that saves space. Default: yes.
+
+*dictionary-age* _TIME_
+	Replace compression dictionaries, which contain parts of values, at this age; 0: use none [0..3650d]. Default: 30d.
+
+*map-initial* _SIZE_
+	Initial LMDB map size; it grows automatically [64K..1T]. Default: 1G.
+
+; <!-- end: settings -->
+
+# CHECKING A CONFIGURATION
+
+*--check* takes the steps of a start that change nothing. For each process, it reads
+the secrets, resolves and tries the addresses, and inspects the data directory. It then
+prints the settings that differ from the defaults, or exits with 2.
+
+It does not read the write-ahead log, or test for free disk space and memory. While
+the node is running, it also skips the data file, and assumes that a port in use is
+the node's own.
+
+# ADDRESSES
+
+An address is _10.0.0.1:7400_ or _[::1]:7400_. The host defaults to 127.0.0.1, and the
+port to 7400 for *listen*, 7401 for *gossip* and *join*, 7399 for *peer*, 7402 for *http*
+and 6379 for *redis*. Port 0 selects a free port; for clients, peers and gossip, the
+previous one if possible. *port-file* reports the result atomically, in lines such as
+_client=HOST:PORT_.
+
+*join* takes up to 32 addresses, which may include the node's own. The node retries
+them until one answers.
+
+A node that binds 0.0.0.0 or :: announces the address of the default route's interface,
+or else the first that is not loopback. The host of *advertise* overrides that for every
+port without a setting of its own. Clients that cannot reach the announced addresses
+still work through their endpoints, with one more hop.
+
+# FORMING A CLUSTER
+
+Give all founders the same *bootstrap* settings. Those of the founder whose name sorts
+first apply. If that founder lacks *bootstrap-admin* and another has it, no cluster
+forms. Other nodes wait for *quorate cluster plan join*.
+
+While any founder keeps its disk, no restart or partition forms a second cluster.
+Remove *bootstrap* anyway, because founders that all start empty would form one.
+If a founder loses its disk while the cluster is forming, the others wait and log that.
+If no node has a topology then, empty the data directories of all founders.
+
+A node with *bootstrap-admin* or *secrets* refuses clients, including *quorate cluster init*,
+until it has the list of users. These settings can stay, and never reset the password.
+
+*zone*, *host* and *weight* take effect when a node joins. With at least as many hosts as
+replicas, no two replicas of a shard share a host, even on fallback nodes. With fewer,
+owners share hosts, and fallback nodes ignore the labels.
+
+# PROCESSES
+
+With *processes*, process 2 of node n1 is the member n1.2, keeps its data in _DIR_/2, and
+logs with the prefix [2] or the JSON field _process_. Its client, peer and gossip ports, bound
+and advertised, are higher by *process-port-step*. So is its Redis port with *redis-cluster*.
+Otherwise the HTTP and Redis ports are shared, and a request there may take one more hop.
+Administrative commands and recovery options apply to whole nodes.
+
+_auto_ respects the cgroup's CPU quota, and gives each process at least four times
+*value-max* of *memory*, if that is set. It is resolved only at the first start.
+A node runs at most 64 processes, and a cluster 1,024.
+
+The processes divide *memory*, *weight* and the defaults that follow the machine's memory.
+Every other limit applies to each. Each has its own write-ahead log, so the disk performs more
+syncs. /metrics has the series of all processes, up to a second old, with the label
+_process_. /readyz fails while any process is not serving.
+
+The process that you start is a supervisor without data. It passes on signals, and reports
+readiness once all processes serve. If one fails during startup, the node stops with its
+exit code. Later, the supervisor restarts it after 0.1 s, or up to 30 s if it keeps
+failing. Killing the supervisor kills all processes.
+
+If all nodes of a region run K processes, shard S is placed only on the processes with the
+index S mod K. Each process then replicates with one process of every other node, which keeps
+its batches large. If the numbers differ, or K exceeds the initial number of shards, any process
+can own any shard. The replicas of a shard are always on different nodes.
+
+Adding processes node by node moves more data than one plan for all. Each process votes on
+topology changes, so a plan warns while one node has half of them. To run fewer, remove the
+highest with *quorate cluster plan leave n1.4*, and then restart the node.
+
+# MEMORY
+
+The default limits follow the memory of the machine, the container or *ulimit -d*.
+With less than 512 MiB, lower *value-max*. Their sum excludes the page cache, socket
+buffers and about 4 bytes per key. Its parts, with their defaults on 512 MiB, are:
+
+- The store: *memory* (64M).
+- Requests in flight: *memory-max* (64M).
+- Client buffers: *buffers-max*, plus 25 to 100% for small requests or one large one (170M).
+- Messages to peers: one to four times *link-queue-max* (42M).
+- Incomplete messages from peers: 1/16 of RAM, up to 256M, which one message may exceed (32M).
+- The program and temporary copies: about 32M and 12 times *value-max* (128M).
+
+The metric quorate_memory_used_bytes divides the anonymous memory by purpose. Buffers count in full,
+so its total can be higher. store_spare is kept for the next memtables. _other_ includes LMDB's changed
+pages and memory that is kept for reuse. It rises in steps, and can be half of the total during a bulk load.
+
+A memtable takes up to a seventh of *memory*, and at most 2 GiB. The write-ahead log grows to four
+memtables between checkpoints, and to eight during one. A start after a crash replays all of it.
+
+The page cache should hold the hot keys and the inner pages of the data file, which are about
+1% of it. quorate_disk_waits_total counts the misses. If quorate_disk_reads_in_flight stays in the
+hundreds, the disk is saturated. Each fault in quorate_loop_major_faults_total delays all requests.
+
+# NOTES ON LIMITS
+
+- With *durability* interval=MS, writers wait if the disk falls further behind than MS.
+- A write without a causal context also gets SIBLINGS if the siblings would exceed twice *value-max*.
+- *fold-runs* applies once the cluster is finalized or its topology has changed, and *compression*
+  once it is finalized. Dictionaries can contain parts of deleted values until *dictionary-age*.
+- The node lowers *connections-max* to fit *ulimit -n*. Further clients get OVERLOADED.
+- A write takes 64 bytes of *sync-log-max* until all owners have it. A fallback node refuses
+  writes when that is full.
+- While latency is doubled, anti-entropy halves its rate repeatedly, down to a sixteenth.
+- *index-keys* can change at any restart. A missing index is built in the background.
+- A write takes about 20 bytes of *feed-max*, plus its bucket and key. A consumer that falls
+  further behind receives its keys again.
 
 # A FULL DISK
 
-A node reserves disk space of twice *memtable* and keeps up to four spare write-ahead log
+A node reserves disk space of twice *memtable*, or 32 MiB with less than 4 MiB of data. It keeps up to four spare write-ahead log
 segments. When the disk is full, the node uses them for the writes that it has accepted and
 then refuses puts. It still starts, reads and deletes. Clients are not affected while other
 owners have free space: those owners take the puts, and the node catches up when it has space.
@@ -348,8 +435,8 @@ _DIR_/lock
 
 _DIR_/identity
 	The node's id. A copy of the directory is a second node with the same id, and
-	the two refuse each other. Back up this file: placed in an empty directory, it
-	lets the node rejoin after its disk is lost.
+	the two refuse each other. In an empty directory, a copy of this file does what
+	*--replace* does, even if two members have the same name.
 
 _DIR_/log, _DIR_/tree
 	The write-ahead log and the LMDB data file. _DIR_/tree-new exists during a compaction.
@@ -397,11 +484,11 @@ quorate-node --data DIR --replace NAME --join HOST:PORT
 
 This starts a node with an empty directory in place of a member whose disk or
 machine is permanently lost. The node gets the member's identity from the other
-members, and refuses to start while any of them still sees the old node. It then
+members, and waits up to a minute until none of them sees the old node. It refuses
+to start if the old node answers, or had more *processes*. It then
 copies its shards, as after *--rebuild*. If its address has changed, the cluster
 accepts it once the old node has been dead for 30 seconds. The option has no effect
 if the directory already has an identity, unless the node's log has asked for it.
-While access is on, start the node first with *--name* _NAME_ and without *--replace*.
 
 # CLOCKS
 
@@ -415,21 +502,27 @@ After a start, nothing expires until a majority of the members have reported the
 clocks. A single-node cluster uses its own clock. If that clock is behind the newest
 write on disk, expiry is paused until the clock is corrected, for at most an hour.
 
-# GOSSIP KEYS
+# GOSSIP
 
-Create a key with *head -c 32 /dev/urandom | base64*. To rotate keys without a
-restart, complete each of these steps on all nodes, with SIGHUP, before the next:
-add the new key as the second line; move it to the first line; remove the old key.
+*gossip-label* is no secret; it keeps pools from merging by accident. Compressed
+gossip is always accepted. Use the same *gossip-timing* on all nodes:
 
-To enable encryption in a running cluster, do three rolling restarts: with
-*gossip-key* and *gossip-verify none*, then with *outgoing*, then without
-*gossip-verify*.
+- *stream-timeout*: the deadline of an exchange over TCP.
+- *probe-interval*: the time between probes. It grows while a node doubts its own health.
+- *probe-timeout*, *indirect-checks*: when other members are asked to probe, and how many.
+- *retransmit-mult*: how often an update is sent, for each decimal digit of the member count.
+- *suspicion-mult*, *suspicion-max-mult*: scale the shortest and the longest suspicion timeout.
+- *awareness-max*: the limit of Lifeguard's local health multiplier.
+- *gossip-interval*, *gossip-nodes*: how often updates are sent, and to how many members.
+- *gossip-dead*: how long dead members receive updates before they are forgotten.
+- *push-pull*: the time between full state exchanges.
+- *reclaim*: how long a member must be dead before it can return at another address with another disk.
 
 # SIGNALS
 
 SIGHUP: the node reloads its keys and certificates, if it has any, and logs the
-result. From the configuration file it reloads *log-level*, *log-format*,
-*slow-threshold*, *repair-rate*, *repair-keys* and *wan-rate*, and it names every other changed
+result. From the configuration file it reloads the settings
+that are marked above, and it names every other changed
 setting, which requires a restart. It does not reopen the log, which is standard error. Rotate the log by
 copying and truncating the file, or use the journal.
 
@@ -445,7 +538,9 @@ backtrace, and then dies of that signal.
 QUORATE\_NODE\_\*: any setting, or *--replace*, in capitals and with underscores, such as
 QUORATE_NODE_VALUE_MAX. A variable overrides the configuration file, and an option
 overrides the variable. An empty variable counts as unset. Separate the values of a
-repeatable setting with commas or spaces.
+repeatable setting with commas or spaces. Quotes, blanks and CR around a value are dropped. They stay,
+with a warning, in the path of an existing file. Quotes and blanks also stay in *name*,
+*zone*, *host* and *gossip-label*.
 
 NOTIFY_SOCKET: the socket of a service manager. The node sends READY=1 to it when it
 is ready to serve, as a systemd unit with *Type=notify* expects.
@@ -458,15 +553,68 @@ and acknowledges nothing more.
 
 # SECURITY
 
-Encryption and authentication are off by default, and all ports are bound to
-loopback. Set *tls*, *client-cert* and *gossip-key* before binding other addresses.
-Each can be enabled by rolling restarts: *tls offered* on all nodes, then *tls
-required*; *cluster-key* on all nodes, then *peer-proof yes*. At startup,
-*quorate-node* warns about each unauthenticated port that other machines can reach.
+Encryption and authentication are off by default, and all ports are bound to loopback.
+*secrets* _DIR_ changes these defaults, and each of the files must exist:
 
-*quorate access on* requires clients to authenticate and enforces their permissions. If
-the last admin's password is lost, start one node with *--admin* _FILE_. The first line of
-the file is NAME:PASSWORD, and that user becomes an admin. Delete the file afterwards.
+```
+tls = required            tls-ca = DIR/ca.crt
+tls-require-eku = yes     tls-crl = DIR/ca.crl
+peer-proof = yes          tls-cert = DIR/node.pem
+                          gossip-key = DIR/gossip.key
+                          cluster-key = DIR/cluster.key
+                          bootstrap-admin = DIR/admin.login
+```
+
+Each part can also be enabled by itself, with one rolling restart for each step:
+*tls* _offered_, then _required_; *cluster-key*, then *peer-proof*; *gossip-key* with *gossip-verify*
+_none_, then _outgoing_, then _both_. The reverse steps disable it. Authenticate peers before you
+rely on users, because an open peer port bypasses all permissions.
+
+## Keys
+
+A key file has up to 8 base64 keys of 16, 24 or 32 bytes, one per line, and may have # comments.
+The node uses the first key and accepts all. Gossip is encrypted with AES-GCM. The cluster key
+encrypts no traffic. It authenticates peers, signs causal contexts and, with *peer-proof*,
+encrypts the secrets of API keys on disk (AES-GCM), so it is useful even with TLS.
+
+## Certificates
+
+Nodes support TLS 1.2 and 1.3, with X25519, P-256 or P-384 and AES-GCM or ChaCha20. Every server
+certificate that chains to *tls-ca* identifies a node, and every common name identifies a user.
+If you use your own CA, it must therefore serve only this cluster:
+
+- Put an intermediate CA in *tls-ca* without its root, so that its siblings are refused. Node.js,
+  and Python before 3.13, need the root as well.
+- Node certificates need the extended key usages serverAuth and clientAuth; public CAs give only the
+  first. Client certificates need clientAuth alone. Set *tls-require-eku*.
+- A certificate without a common name satisfies *client-cert*, but names no user.
+- If certificates have only DNS names, set *advertise* to one of at most 57 bytes.
+- *tls-crl* is in PEM format. Nodes check neither its signature nor its expiry, and do not use OCSP.
+  A reload closes the connections of revoked certificates, and unfinished handshakes.
+
+To replace a CA, add the new CA's certificate to every _ca.crt_, issue new certificates to all
+nodes and clients, and then remove the old CA. Send SIGHUP after each step.
+
+## Logins
+
+A wrong name or password is refused after one second, even while access is off. Beyond 64 waiting
+logins from one address, or 1,024 in total, a node answers OVERLOADED. Passwords are stored as salted
+scrypt hashes (N = 2^14, r = 8, p = 5, one of OWASP's minimum settings). A node computes one at a time,
+in 16 MiB and a few tenths of a second. Logging in does not upgrade a weaker hash.
+
+Without a login, a node serves only ping and the pages of *http-open*. It also shows the topology
+to a node certificate. Wipe the disk of a node that leaves, because it keeps the list of users.
+
+If the last admin's password is lost, start one node with *--admin* _FILE_. The first line of
+the file is NAME:PASSWORD, and that user becomes an admin. Delete the file when the log says so.
+
+## Audit lines
+
+They cover changes to users, permissions, API keys, access switches, bucket properties, DynamoDB tables
+and the topology. _result_ is OK, an error code, or UNKNOWN if the client disconnected first. Refusals and
+failed logins (LOGIN_FAILED) are each limited to ten lines a second, and the next line counts the rest.
+A failed login shows the name only if that user exists, because it could be a mistyped password.
+No line contains a password, hash, API secret or stored value.
 
 # SEE ALSO
 

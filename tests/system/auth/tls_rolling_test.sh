@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A cluster that serves is switched over to TLS, one node after the other, and back, and no request of
-# a client fails: docs/how-to/secure.md says how.
+# a client fails: docs/guide/secure.md says how.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
