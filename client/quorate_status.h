@@ -100,6 +100,10 @@ struct quorate_status {
     uint64_t fallback_reads; /* reads that no owner answered, only fallback nodes */
     uint64_t compactions;    /* of the data file, completed since the node started */
     uint64_t compaction_failures;
+    uint64_t expiring_keys; /* stored keys with an expiry time, past or future */
+    uint64_t expiry_lag_ms; /* by which the removal of expired keys is behind */
+    /* "none" below 30 s; otherwise "time", "command", "disk", "scan", "renewals" or "owners" */
+    char expiry_lag_cause[16];
 };
 
 #endif

@@ -21,10 +21,10 @@
 #include "node/core/kv/forward.h"
 #include "node/core/kv/lease.h"
 #include "node/core/kv/lock.h"
-#include "node/core/kv/reap.h"
 #include "node/core/kv/replica.h"
 #include "node/core/kv/retract.h"
 #include "node/core/kv/shutdown.h"
+#include "node/core/kv/sweeper.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
 #include "node/core/quorum/pool.h"
@@ -56,10 +56,6 @@
 #include "node/core/types/typed.h"
 
 #include <stdlib.h>
-
-// Per upkeep: 1280 records a second are looked at for expiry, and up to 8 times as many while much
-// is found.
-enum { SWEEP_ITEMS = 256, SWEEP_ROUNDS = 8 };
 
 void node_settings_init(struct node_settings *settings)
 {
@@ -325,19 +321,6 @@ static void link_changed(struct node *node, const struct event *event)
     peer_link(node, event);
 }
 
-static void sweep(struct node *node)
-{
-    uint64_t expiry_ms = locks_expiry_ms(node);
-    uint32_t dropped = SWEEP_ITEMS;
-
-    horizons_advance(node);
-    for (int round = 0; round < SWEEP_ROUNDS && dropped >= SWEEP_ITEMS / 4; round++) {
-        dropped = store_sweep(node->store, expiry_ms, SWEEP_ITEMS);
-        dropped += reap_start(node);
-        repair_spend(node, 0, dropped);
-    }
-}
-
 static void upkeep(struct node *node)
 {
     if (node->now_us < node->next_upkeep_us)
@@ -372,8 +355,8 @@ static void upkeep(struct node *node)
     quotas_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
-    if (node->expiry_ms && repair_allows(node))
-        sweep(node);
+    horizons_advance(node);
+    sweeper_upkeep(node);
 }
 
 // A running node takes a step at least once in UPKEEP_US.
@@ -434,6 +417,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         upkeep(node);
         repair_tick(node);
         census_tick(node);
+        sweeper_tick(node);
         break;
     }
     if (node->owners_changed)
@@ -466,6 +450,8 @@ uint64_t node_deadline(const struct node *node)
         due = repair_deadline(node);
     if (census_deadline(node) < due)
         due = census_deadline(node);
+    if (sweeper_deadline(node) < due)
+        due = sweeper_deadline(node);
     if (gate_deadline(node) < due)
         due = gate_deadline(node);
     return first && first->key < due ? first->key : due;

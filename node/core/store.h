@@ -547,9 +547,8 @@ struct store_job {
 
 struct store_job store_job(const struct store *store, enum store_job_kind kind);
 
-// Drops versions whose expiry has passed. Looks at no more than items_max records, going round the
-// shards in which something expires; returns how many versions went. Called now and then; costs
-// nothing when nothing has an expiry.
+// Continues the sweep's round through the shards, or starts one, and removes versions that have
+// expired. Examines at most items_max records. Returns how many versions it has removed.
 uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max);
 
 // Redis records are kept for this long after their deadline. If the first owner's time lags, it
@@ -562,13 +561,45 @@ struct store_lapsed {
     struct key key;       // the first such record of its group
     uint32_t records;     // of the group from there on; 0: it has unneeded resets (counter.h)
     uint64_t deadline_ms; // of that record
+    size_t bytes;         // of their values
     struct store_lapsed *next;
 };
 const struct store_lapsed *store_lapsed(const struct store *store);
 
-// The sweep keeps the shard's renewable records (renewal.h) that expire after the horizon. Returns
-// whether it may be keeping some that have expired by wall_ms.
-bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms, uint64_t wall_ms);
+// What the removal of an expired record waits for.
+enum expiry_kind {
+    EXPIRY_PLAIN,     // nothing
+    EXPIRY_RENEWABLE, // the shard's horizon (repair/horizon.c)
+    EXPIRY_REAPED,    // a delete (kv/reap.c)
+    EXPIRY_RESET,     // likewise, but it is the unneeded reset of a counter (types/resets.c)
+    EXPIRY_KINDS
+};
+
+// Whether the shard may have such records that have expired by wall_ms.
+bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_kind kind,
+                       uint64_t wall_ms);
+
+// For such records of the shard, the sweep takes the time to be at most limit_ms. It may still
+// report a lapsed record that it passes on its way.
+void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
+                       uint64_t limit_ms);
+
+enum sweep_state {
+    SWEEP_IDLE, // between rounds
+    SWEEP_RUNNING,
+    SWEEP_WAITING // for uncached pages, or for room in the log or the memtable
+};
+
+struct sweep_status {
+    enum sweep_state state;
+    bool is_crowded;                 // writers need the room in the memtable
+    uint64_t writes;                 // of records that may expire, since the start
+    uint64_t examined;               // records, since the start
+    uint64_t surveyed;               // those of them that were examined to learn their deadlines
+    uint64_t swept_ms[EXPIRY_KINDS]; // the last complete round left no earlier deadline
+};
+
+const struct sweep_status *store_sweep_status(const struct store *store);
 
 // Asks for a compaction of the tree: beside reads and writes all of it is copied into a file
 // without holes, which takes the place of the old one. A checkpoint comes first. Does nothing while
@@ -584,6 +615,7 @@ bool store_compaction_take(struct store *store, struct compaction *out);
 struct store_totals {
     uint64_t actor; // of this life
     uint64_t keys;
+    uint64_t expiring;     // keys with a deadline
     uint64_t bytes;        // of buckets, keys, values
     uint64_t disk_bytes;   // log segments and tree file
     uint64_t log_bytes;    // not yet checkpointed

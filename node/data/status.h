@@ -93,7 +93,10 @@
     X(disk_stalls, TOTAL, "", NONE, "times that the disk has become hung or very slow")            \
     X(fallback_reads, TOTAL, "", NONE, "reads that no owner answered, only fallback nodes")        \
     X(compactions, TOTAL, "", NONE, "completed compactions of the data file")                      \
-    X(compaction_failures, TOTAL, "", NONE, "failed compactions of the data file")
+    X(compaction_failures, TOTAL, "", NONE, "failed compactions of the data file")                 \
+    X(expiring_keys, U64, "", NODE, "stored keys with an expiry time, past or future")             \
+    X(expiry_lag_ms, U64, "ms", NODE, "by which the removal of expired keys is behind")            \
+    X(expiry_lag_cause, WORD, "", NODE, "cause of an expiry lag of 30 seconds or more, or none")
 
 enum { STATUS_PING = 6 };
 

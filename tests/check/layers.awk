@@ -63,7 +63,7 @@ BEGIN {
     # that define state, with the folders that may include them.
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
     public("node/data/planner", "balance chain labels next regional sample step")
-    public("node/data/expiry", "lifetime renewal")
+    public("node/data/expiry", "backlog lifetime renewal")
     public("node/data/feed", "cursor feed feed_ask feed_text")
     public("node/store", "engine")
     public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version")

@@ -11,6 +11,7 @@
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/cli/security/cli_exposure.h"
+#include "node/data/expiry/backlog.h"
 #include "node/data/planner/sample.h"
 #include "node/report/cluster_json.h"
 
@@ -265,6 +266,29 @@ static const char *disk_note(const struct cluster_report *report,
                                        : NULL;
 }
 
+static const char *expiry_note(const struct cluster_report *report,
+                               const struct cluster_member *member)
+{
+    for (int cause = BACKLOG_NONE + 1; cause < BACKLOG_CAUSES; cause++) {
+        if (slice_is(member->status.expiry_lag_cause, backlog_causes[cause].word))
+            return arena_text(report->arena, "expired keys remain on disk: %s",
+                              backlog_causes[cause].text);
+    }
+    return NULL;
+}
+
+static void expiry_figures(const struct cluster_member *const *group, uint32_t count,
+                           struct buffer *out)
+{
+    uint64_t lag_ms = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (group[i]->status.expiry_lag_ms > lag_ms)
+            lag_ms = group[i]->status.expiry_lag_ms;
+    }
+    buffer_add_format(out, " (%" PRIu64 " s behind)", lag_ms / 1000);
+}
+
 static const char *clock_note(const struct cluster_report *report,
                               const struct cluster_member *member)
 {
@@ -389,6 +413,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     notes_text(report, (struct note_kind){"gossip", gossip_note, NULL}, output);
     notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
     notes_text(report, (struct note_kind){"disk", disk_note, NULL}, output);
+    notes_text(report, (struct note_kind){"expiry", expiry_note, expiry_figures}, output);
     notes_text(report, (struct note_kind){"repair", repair_note, repair_figures}, output);
     notes_text(report, (struct note_kind){"stalled", stalled_note, NULL}, output);
     if (report->backlog) {

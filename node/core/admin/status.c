@@ -52,6 +52,7 @@ static void status_store(struct node *node, struct status *status)
     store_totals(node->store, &totals);
     status->actor = totals.actor;
     status->keys = totals.keys;
+    status->expiring_keys = totals.expiring;
     status->bytes = totals.bytes;
     status->disk_bytes = totals.disk_bytes;
     status->log_bytes = totals.log_bytes;

@@ -16,13 +16,18 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
 #include "node/core/types/api.h"
 
 enum {
     OVERDUE_MS =
-        60000,     // then any owner acts: the first may have swept a member before finalization
+        60000,       // then any owner acts: the first may have swept a member before finalization
+    CHECK_MS = 4000, // after which the other owners look whether the first has deleted a record
+    // The reads of a batch may cost this much: one for each record, and for each COST_BYTES.
+    BATCH_COST = 4096,
+    COST_BYTES = 2048,
     LOAD_SHARE = 4 // the reads may use this part of the node's operations and memory
 };
 
@@ -97,15 +102,42 @@ static bool has_corrupt_owner(const struct node *node, uint32_t shard)
     return any;
 }
 
+static bool owners_are_ready(const struct node *node, uint32_t shard)
+{
+    return node_serves(node, shard) && owners_reachable(node, shard) == replicas_count(node) &&
+           !has_corrupt_owner(node, shard);
+}
+
+// Keeps the sweep from examining the same records again and again while they cannot be deleted.
+static uint64_t sweep_limit(const struct node *node, uint32_t shard)
+{
+    if (shard >= node->topology->shards || node->expiry_ms < CHECK_MS ||
+        !owners_are_ready(node, shard))
+        return 0;
+    return node->expiry_ms - (first_owner_is_another(node, shard, RANKS_ALL) ? CHECK_MS : 0);
+}
+
+void reap_upkeep(struct node *node)
+{
+    node->kv->reap_cost = 0; // one slow read must not hold up the next batch
+    if (!cluster_finalized(node, RELEASE_0_4))
+        return;
+    for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
+        for (enum expiry_kind kind = EXPIRY_REAPED; kind <= EXPIRY_RESET; kind++) {
+            if (store_has_expired(node->store, shard, kind, node->expiry_ms))
+                store_limit_sweep(node->store, shard, kind, sweep_limit(node, shard));
+        }
+    }
+}
+
 static bool may_reap(const struct node *node, const struct store_lapsed *lapsed)
 {
     uint32_t shard = lapsed->key.shard;
 
-    return node->kv->reaping.count <= node->settings.operations_max / LOAD_SHARE &&
+    return node->kv->reap_cost < BATCH_COST &&
+           node->kv->reaping.count <= node->settings.operations_max / LOAD_SHARE &&
            node->memory <= node->settings.memory_max / LOAD_SHARE &&
-           !table_find(&node->kv->reaping, lapsed->key.high) && node_serves(node, shard) &&
-           owners_reachable(node, shard) == replicas_count(node) &&
-           !has_corrupt_owner(node, shard) &&
+           !table_find(&node->kv->reaping, lapsed->key.high) && owners_are_ready(node, shard) &&
            (lapsed->deadline_ms + OVERDUE_MS < node->expiry_ms ||
             !first_owner_is_another(node, shard, RANKS_ALL));
 }
@@ -114,6 +146,9 @@ uint32_t reap_start(struct node *node)
 {
     uint32_t records = 0;
 
+    // A read follows the earlier deletes on each link, so the slowest owner sets the pace.
+    if (!node->kv->reaping.count)
+        node->kv->reap_cost = 0;
     for (const struct store_lapsed *at = store_lapsed(node->store); at; at = at->next) {
         struct range range = {.items_max = at->records + 1, .lists_gone = true};
         struct key before = {.low = at->key.low, .high = at->key.high - 1};
@@ -134,6 +169,7 @@ uint32_t reap_start(struct node *node)
                                                   .range = &range},
                            &id);
         records += at->records;
+        node->kv->reap_cost += at->records + at->bytes / COST_BYTES;
     }
     return records;
 }

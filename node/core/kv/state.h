@@ -5,6 +5,17 @@
 
 #include "node/core/runtime/machine.h"
 
+struct sweeper {
+    uint64_t stepped_us, pause_us;
+    uint64_t credit;     // records that writes have paid for, and the sweep has not yet examined
+    uint64_t writes;     // of sweep_status, that have been credited
+    uint64_t requests;   // that the node had served at the last upkeep
+    bool is_idle;        // it had served hardly any since the upkeep before
+    bool is_productive;  // the last step was worth its cost
+    uint64_t on_time_us; // when the lag was last normal
+    uint64_t warned_us;
+};
+
 struct kv_state {
     struct table buckets;      // hash of name -> struct bucket
     struct bucket *defaults;   // the cluster's; NULL: not asked for yet
@@ -24,6 +35,9 @@ struct kv_state {
     bool serves_locks;        // it has coordinated a request in a lockable bucket
     struct made_ring *made;   // retract.c; NULL until the first forwarded put
     struct abandoned_list *abandoned; // abandoned.c; NULL until the first one
+
+    struct sweeper sweeper;
+    uint64_t reap_cost; // of the current batch of reads (reap.c)
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.
     const struct op_form *forward_form;

@@ -85,7 +85,8 @@ void horizons_advance(struct node *node)
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
         bool serves;
 
-        if (!store_limit_sweep(node->store, shard, 0, node->expiry_ms) || !own)
+        store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, 0);
+        if (!own || !store_has_expired(node->store, shard, EXPIRY_RENEWABLE, node->expiry_ms))
             continue;
         serves = node_serves(node, shard);
         if (!serves || own->horizon.reached_ms > node->expiry_ms) // or the time was set back
@@ -94,6 +95,6 @@ void horizons_advance(struct node *node)
             horizon_begin(node, own);
         if (own->horizon.next_ms)
             horizon_continue(node, own);
-        (void)store_limit_sweep(node->store, shard, own->horizon.reached_ms, node->expiry_ms);
+        store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, own->horizon.reached_ms);
     }
 }

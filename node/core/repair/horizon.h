@@ -5,7 +5,7 @@
 
 #include "node/core/runtime/machine.h"
 
-// Advances the horizons and passes them to the store. Call it before each sweep.
+// Advances the horizons and passes them to the store. Call it before each round of the sweep.
 void horizons_advance(struct node *node);
 
 #endif

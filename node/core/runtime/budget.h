@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How much background work (sync, fill, compare, expiry) may be done: a bucket of tokens, in bytes
+// How much background work (sync, fill, compare) may be done: a bucket of tokens, in bytes
 // and in keys, whose rate gives way to foreground requests: additive increase, multiplicative
 // decrease (Chiu and Jain, "Analysis of the Increase and Decrease Algorithms for Congestion
 // Avoidance in Computer Networks", 1989), steered by the foreground's p99.

@@ -291,11 +291,18 @@ bool checkpoint_is_behind(const struct store *store)
            store->checkpointer->reclaim.is_unsaved;
 }
 
+// A full memtable waits for a running sweep, so that its expired keys never reach the data file.
+static bool memtable_is_due(const struct store *store)
+{
+    return checkpoint_presses(store) &&
+           (store_sweep_status(store)->state != SWEEP_RUNNING || checkpoint_is_overdue(store));
+}
+
 bool checkpoint_due(const struct store *store)
 {
     if (store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store))
         return false;
-    return checkpoint_presses(store) || feed_log_presses(store) ||
+    return memtable_is_due(store) || feed_log_presses(store) ||
            (store->checkpoint.requested && checkpoint_is_behind(store)) ||
            store->now_ms >= room_due_ms(store);
 }

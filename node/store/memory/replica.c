@@ -6,7 +6,6 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/err.h"
-#include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 
 #include <stdlib.h>
@@ -17,6 +16,7 @@ void replica_done(struct replica *replica)
     clock_done(&replica->floor);
     for (uint32_t i = 0; i < replica->fill_count; i++)
         clock_done(&replica->fills[i].start);
+    timetable_done(&replica->timetable);
     free(replica->fills);
     replica->fills = NULL;
     replica->fill_count = 0;
@@ -248,6 +248,7 @@ static struct replica replica_copy(const struct replica *from)
 
 void replica_double(struct replica *replica, const struct key_range halves[2], struct replica *out)
 {
+    timetable_done(&replica->timetable);
     replica->uncounted |= replica->keys || replica->rests || replica->expiring;
     replica->changes += 1;
     replica->changed = true;
@@ -280,18 +281,6 @@ static bool object_expires(const struct object *object)
     return false;
 }
 
-void replica_expect(struct replica *replica, const struct object *object)
-{
-    for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t expires_ms = version_deadline(object, &object->versions[i]) & ~EXPIRES_LIFETIME;
-
-        if (expires_ms && expires_ms < replica->due_ms)
-            replica->due_ms = expires_ms;
-        if (expires_ms && expires_ms < replica->seen_due_ms)
-            replica->seen_due_ms = expires_ms;
-    }
-}
-
 void replica_account(struct replica *replica, const struct key *key, const struct object *old,
                      const struct object *next)
 {
@@ -304,7 +293,6 @@ void replica_account(struct replica *replica, const struct key *key, const struc
     replica->digest ^=
         object_digest(key->low, key->high, old) ^ object_digest(key->low, key->high, next);
     replica->changed = true;
-    replica_expect(replica, next);
 }
 
 void replica_account_rest(struct replica *replica, bool old, bool next)

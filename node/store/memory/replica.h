@@ -8,6 +8,7 @@
 #include "node/data/object.h"
 #include "node/store/common/keys.h"
 #include "node/store/memory/dot_log.h"
+#include "node/store/memory/timetable.h"
 
 // A fill that counts: what its keys have seen from the cursor on backwards.
 struct fill {
@@ -26,11 +27,9 @@ struct replica {
     uint64_t changes;   // grows with the clock
     uint64_t keys;
     uint64_t bytes;
-    uint64_t expiring;    // objects with a version that expires
-    uint64_t due_ms;      // none of them before this; 0: not known
-    uint64_t seen_due_ms; // the same of those that the present round of the sweep saw
-    uint64_t horizon_ms;  // see store_limit_sweep; 0: no limit
-    bool has_renewable;   // the sweep has met an expired record to which the horizon applies
+    uint64_t expiring; // objects with a version that expires
+    struct timetable timetable;
+    uint64_t sweep_limit_ms[EXPIRY_KINDS]; // see store_limit_sweep; 0: no limit
     uint64_t digest;
     uint64_t dots;
     uint64_t rests;    // records stored with a rest, be it one that the clock has caught up with
@@ -62,9 +61,6 @@ void replica_account(struct replica *replica, const struct key *key, const struc
 
 // The same for whether its record, as stored, has a rest.
 void replica_account_rest(struct replica *replica, bool old, bool next);
-
-// The sweep shall look at the object when the first of its versions expires.
-void replica_expect(struct replica *replica, const struct object *object);
 
 // Bytes of its values.
 uint64_t object_bytes(const struct object *object);

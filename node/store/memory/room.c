@@ -135,6 +135,12 @@ bool checkpoint_presses(const struct store *store)
            log_end(&store->log) - store->covered >= log_max(store);
 }
 
+bool checkpoint_is_overdue(const struct store *store)
+{
+    return is_filled(store, SPREAD_WHOLE + SPREAD_WHOLE / 16) ||
+           log_end(&store->log) - store->covered >= log_max(store);
+}
+
 uint32_t room_filled(const struct store *store, uint64_t position)
 {
     uint64_t bytes = memtable_bytes(store->active) * SPREAD_WHOLE / store->settings.memtable_bytes;

@@ -73,6 +73,9 @@ int room_admit_put(const struct store *store, struct slice bucket);
 // True when what holds up checkpoints must end now.
 bool checkpoint_presses(const struct store *store);
 
+// Whether the memtable has also used up the margin in which the expiry sweep may finish its round.
+bool checkpoint_is_overdue(const struct store *store);
+
 // How near the next checkpoint is, in thousandths, when the last one has the log up to there.
 uint32_t room_filled(const struct store *store, uint64_t position);
 

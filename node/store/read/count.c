@@ -67,7 +67,7 @@ void shard_recount(struct store *store, uint32_t shard)
 
     while (!replica->unlisted && record_count(store, &left, &counted) == 0)
         continue;
-    replica->due_ms = 0;
+    replica->timetable.survey_ms = 0;
     if (!replica->unlisted && store->damaged == damaged)
         counts_adopt(replica, &counted);
 }

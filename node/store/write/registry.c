@@ -227,6 +227,8 @@ void erase_apply(struct store *store, uint32_t shard)
     key_set_remove_range(&store->writes->provisional, &range);
     absence_forget(store, &range);
     tallies_forget(&store->writes->tallies, &range);
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) // a running sweep must not lose its limits
+        blank.sweep_limit_ms[kind] = replica->sweep_limit_ms[kind] ? 1 : 0;
     replica_done(replica);
     *replica = blank;
     memtable_void(store->active, &range);

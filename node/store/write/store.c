@@ -305,10 +305,13 @@ void store_totals(const struct store *store, struct store_totals *out)
         totals.memory_bytes += memtable_bytes(store->frozen);
     for (uint32_t shard = 0; shard < store->shards; shard++) {
         totals.keys += store->replicas[shard].keys;
+        totals.expiring += store->replicas[shard].expiring;
         totals.bytes += store->replicas[shard].bytes;
         totals.unknown += store->replicas[shard].unlisted;
     }
     if (totals.keys >> 63 || totals.bytes >> 63) // estimates, as in store_shard
         totals.keys = totals.bytes = 0;
+    if (totals.expiring > totals.keys)
+        totals.expiring = totals.keys;
     *out = totals;
 }

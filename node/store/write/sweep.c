@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What expires is found by a cursor that goes round over all keys, some of them each time.
+// A round passes through the shards, and examines the runs of keys that their timetables
+// (memory/timetable.h) show as due. It surveys a whole shard if the timetable is missing or has too
+// few cells, and now and then to find records that corruption had hidden.
 #include "node/store/write/sweep.h"
 
 #include "base/err.h"
@@ -13,7 +15,19 @@
 #include "node/store/write/registry.h"
 #include "node/store/write/write_state.h"
 
-enum { RECHECK_MS = 60000, MISSES_MAX = 25, LAPSED_BYTES_MAX = 2 << 20 };
+enum {
+    RECHECK_MS = 60000,     // of what could not be read; also the least time between surveys
+    SURVEY_MS_PER_KEY = 10, // the time between surveys grows with the store
+    SURVEY_ITEMS = 4096,    // a round that has surveyed this many postpones periodic surveys
+    CELL_KEYS_MIN = 2,
+    CELLS_SHARE = 8,      // the cells of one kind may take this part of a memtable's size
+    CELLS_PER_ITEM = 256, // searching them costs as much as examining a record
+    FETCH_MS_MAX = 5000,
+    FETCH_RUNS = 64,
+    FETCH_RUN_ITEMS = 16,
+    LAPSED_BYTES_MAX = 2 << 20,
+    LAPSED_RECORDS_MAX = 256
+};
 
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
@@ -48,35 +62,42 @@ static uint64_t time_before(uint64_t wall_ms, uint64_t delay_ms)
     return wall_ms > delay_ms ? wall_ms - delay_ms : 0;
 }
 
-static uint64_t sweep_time(struct store *store, const struct store_item *item, uint64_t wall_ms)
+// The latest deadline that the sweep may act on.
+static uint64_t due_time(const struct replica *replica, enum expiry_kind kind, uint64_t wall_ms)
 {
-    struct replica *replica = replica_of(store, item->tree_key);
+    uint64_t limit_ms = replica->sweep_limit_ms[kind];
 
-    if (!bucket_class_of(item->bucket)->is_lockable)
-        return wall_ms;
-    replica->has_renewable |= item_is_due(item, wall_ms);
-    if (replica->horizon_ms && replica->horizon_ms < wall_ms)
-        wall_ms = replica->horizon_ms;
-    return time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
+    return time_before(limit_ms && limit_ms < wall_ms ? limit_ms : wall_ms,
+                       kind == EXPIRY_PLAIN ? 0 : STORE_LOCKABLE_DELAY_MS);
 }
 
-bool store_limit_sweep(struct store *store, uint32_t shard, uint64_t horizon_ms, uint64_t wall_ms)
+bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_kind kind,
+                       uint64_t wall_ms)
 {
-    struct replica *replica = &store->replicas[shard];
+    const struct replica *replica = &store->replicas[shard];
 
-    replica->horizon_ms = horizon_ms ? horizon_ms : 1;
-    return replica->has_renewable && replica->expiring && replica->due_ms <= wall_ms;
+    return replica->expiring && !deadline_outlasts(replica->timetable.earliest_ms[kind], wall_ms);
 }
 
-static uint32_t sweep_item(struct store *store, const struct store_item *item, uint64_t wall_ms)
+void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
+                       uint64_t limit_ms)
 {
-    struct log_record record = {
-        .type = LOG_EXPIRE, .key = key_of_tree(item->tree_key, store->shards), .wall_ms = wall_ms};
-    uint64_t position;
+    store->replicas[shard].sweep_limit_ms[kind] = limit_ms ? limit_ms : 1;
+}
 
-    if (!item_is_due(item, wall_ms) || record_append(store, &record, &position))
-        return 0;
-    return expire_apply(store, item->tree_key, wall_ms, position);
+static struct key key_of_item(const struct store *store, const struct store_item *item)
+{
+    struct key key = key_of_tree(item->tree_key, store->shards);
+
+    key.bucket = item->bucket;
+    key.key = item->key;
+    return key;
+}
+
+static void revisit(struct store *store, const uint8_t *tree_key, enum expiry_kind kind,
+                    uint64_t deadline_ms)
+{
+    timetable_add(&replica_of(store, tree_key)->timetable, tree_key, kind, deadline_ms);
 }
 
 // ---- sets and hashes ----------------------------------------------------------------------------
@@ -98,24 +119,36 @@ static uint64_t member_deadline(const struct lifetime *lifetime, const struct ob
     return last_ms;
 }
 
-static bool group_has_members(struct store *store, const struct store_item *item)
+// An expiry register is unused once its group has no members. Otherwise the sweep returns to it
+// when the first member expires, even if that member is deleted before this run reaches it.
+static bool register_is_unused(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
     const struct store_scan scan = {key_tree_shard(item->tree_key, store->shards), NULL,
                                     STORE_GLANCE_ITEMS, SIZE_MAX};
+    struct lifetime lifetime = lifetime_decode(&store->arena, &item->object);
     struct store_page page;
 
     if (store_scan_group(store, &scan, item->tree_key, &store->arena, &page) || page.broken ||
-        page.has_corrupt)
-        return true;
-    for (uint32_t i = 0; i < page.count; i++)
-        page.more |= record_is_member(page.items[i].bucket, page.items[i].key);
-    return page.more;
+        page.has_corrupt) {
+        revisit(store, item->tree_key, EXPIRY_REAPED, wall_ms + RECHECK_MS);
+        return false;
+    }
+    for (const struct store_item *at = page.items; at < page.items + page.count; at++) {
+        if (!record_is_member(at->bucket, at->key))
+            continue;
+        // A deleted member remains until its extra context has been stripped.
+        revisit(store, item->tree_key, EXPIRY_REAPED,
+                at->object.count ? member_deadline(&lifetime, &at->object) : wall_ms);
+        return false;
+    }
+    return !page.more;
 }
 
 static void lapsed_note(struct write_state *state, struct store_lapsed record, size_t bytes,
                         bool is_due)
 {
     bool continues = record.records && state->lapsed && state->lapsed->records &&
+                     state->lapsed->records < LAPSED_RECORDS_MAX &&
                      state->lapsed->key.low == record.key.low;
 
     if (state->lapsed_bytes > LAPSED_BYTES_MAX || !(continues || is_due))
@@ -129,28 +162,25 @@ static void lapsed_note(struct write_state *state, struct store_lapsed record, s
         *state->lapsed = record;
     }
     state->lapsed->records += continues;
+    state->lapsed->bytes += bytes;
 }
 
-// A reset that a wrong clock has dated far ahead is due as well. The shard stays due until the
+// A reset that a wrong clock has dated far ahead is due as well. The key stays due until the
 // delete, because the reports that one attempt requests would be outdated after RECHECK_MS.
 static void resets_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
-    struct replica *replica = replica_of(store, item->tree_key);
-    struct store_lapsed record = {.key = key_of_tree(item->tree_key, store->shards)};
+    struct store_lapsed record = {.key = key_of_item(store, item)};
+    uint64_t due_ms = time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
 
-    record.key.bucket = item->bucket;
-    record.key.key = item->key;
     for (uint32_t i = 0; i < item->object.count; i++) {
         const struct version *version = &item->object.versions[i];
         uint64_t stamp_ms = version->stamp >> STAMP_LOGICAL_BITS;
-        uint64_t due_ms =
-            stamp_ms < wall_ms + RECHECK_MS ? stamp_ms + STORE_LOCKABLE_DELAY_MS : wall_ms;
+        uint64_t deadline_ms = stamp_ms < wall_ms + RECHECK_MS ? stamp_ms : due_ms;
 
         if (!version_is_reset(version) || reset_is_needed(&item->object, version))
             continue;
-        if (due_ms < replica->seen_due_ms)
-            replica->seen_due_ms = due_ms;
-        if (due_ms > wall_ms)
+        revisit(store, item->tree_key, EXPIRY_RESET, deadline_ms);
+        if (deadline_ms > due_ms)
             continue;
         record.deadline_ms = stamp_ms;
         lapsed_note(store->writes, record, item->key.size + sizeof record, true);
@@ -162,24 +192,24 @@ static void resets_check(struct store *store, const struct store_item *item, uin
 static bool lapsed_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
     struct replica *replica = replica_of(store, item->tree_key);
-    struct store_lapsed record = {.key = key_of_tree(item->tree_key, store->shards), .records = 1};
+    struct store_lapsed record = {.key = key_of_item(store, item), .records = 1};
     uint64_t due_ms = time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
     struct lifetime lifetime;
 
-    record.key.bucket = item->bucket;
-    record.key.key = item->key;
     resets_check(store, item, wall_ms);
     if (record_is_lifetime(item->bucket, item->key)) {
-        record.deadline_ms = item->object.count && !group_has_members(store, item) ? due_ms : 0;
+        record.deadline_ms =
+            item->object.count && register_is_unused(store, item, wall_ms) ? due_ms : 0;
     } else if (!record_is_member(item->bucket, item->key)) {
         return false;
     } else if (lifetime_load(store, &record.key, &store->arena, &lifetime) == 0) {
-        if (!replica->horizon_ms && !lifetime.count) // the cluster is not finalized
-            return false;
+        if (!replica->sweep_limit_ms[EXPIRY_RENEWABLE] && !lifetime.count)
+            return false; // the cluster is not finalized
         record.deadline_ms = member_deadline(&lifetime, &item->object);
+    } else {
+        revisit(store, item->tree_key, EXPIRY_REAPED, wall_ms + RECHECK_MS);
     }
-    if (record.deadline_ms && record.deadline_ms < replica->seen_due_ms)
-        replica->seen_due_ms = record.deadline_ms;
+    revisit(store, item->tree_key, EXPIRY_REAPED, record.deadline_ms);
     lapsed_note(store->writes, record, object_bytes(&item->object),
                 !deadline_outlasts(record.deadline_ms, due_ms));
     return true;
@@ -190,127 +220,258 @@ const struct store_lapsed *store_lapsed(const struct store *store)
     return store->writes->lapsed;
 }
 
-// ---- the cursor ---------------------------------------------------------------------------------
+// ---- runs ---------------------------------------------------------------------------------------
 
-// Puts the cursor on the next shard in the order of tree keys. False behind the last one.
-static bool sweep_pass(struct store *store)
+// One call of store_sweep.
+struct step {
+    uint64_t wall_ms;
+    int64_t items; // that it may still examine
+    uint32_t dropped;
+};
+
+// Removes the record's expired versions, and schedules the others. Fails if the log has no room.
+static int item_sweep(struct store *store, struct step *step, const struct store_item *item)
 {
-    key_shard_last(key_tree_shard(store->writes->sweep_at, store->shards), store->shards,
-                   store->writes->sweep_at);
-    return key_up(store->writes->sweep_at);
-}
+    struct replica *replica = replica_of(store, item->tree_key);
+    bool is_renewable = bucket_class_of(item->bucket)->is_lockable;
+    struct key key = key_of_item(store, item);
+    struct log_record record = {
+        .type = LOG_EXPIRE,
+        .key = key_of_tree(item->tree_key, store->shards),
+        .wall_ms =
+            due_time(replica, is_renewable ? EXPIRY_RENEWABLE : EXPIRY_PLAIN, step->wall_ms)};
+    uint32_t dropped = 0;
 
-// shard_seen postpones a shard by at most RECHECK_MS. A much later due time means that the wall
-// clock has since been set back. A wall_ms of 0 means that the time is unknown.
-static bool shard_is_due(const struct replica *replica, uint64_t wall_ms)
-{
-    return replica->expiring &&
-           (replica->due_ms <= wall_ms || (wall_ms && replica->due_ms - wall_ms > 2 * RECHECK_MS));
-}
+    if (item_is_due(item, record.wall_ms)) {
+        uint64_t position;
+        int err = record_append(store, &record, &position);
 
-// Moves the cursor on until it stands in a shard in which something may be due. False at the end
-// of a round.
-static bool sweep_seek(struct store *store, uint64_t wall_ms)
-{
-    const struct replica *replica = replica_of(store, store->writes->sweep_at);
-
-    while (!shard_is_due(replica, wall_ms)) {
-        if (!sweep_pass(store))
-            return false;
-        replica = replica_of(store, store->writes->sweep_at);
-    }
-    return true;
-}
-
-// The whole shard was seen: it is left alone until the first of its versions expires, but not for
-// longer than RECHECK_MS, since what could not be read may be back.
-static void shard_seen(struct replica *replica, uint64_t wall_ms)
-{
-    uint64_t recheck_ms = wall_ms < UINT64_MAX - RECHECK_MS ? wall_ms + RECHECK_MS : UINT64_MAX;
-
-    replica->due_ms = replica->seen_due_ms < recheck_ms ? replica->seen_due_ms : recheck_ms;
-    replica->seen_due_ms = UINT64_MAX;
-}
-
-// One key; false when there is none left in this round, or none can be read.
-static bool sweep_step(struct store *store, uint64_t wall_ms, uint32_t *dropped)
-{
-    while (sweep_seek(store, wall_ms)) {
-        struct replica *replica = replica_of(store, store->writes->sweep_at);
-        struct key_range left =
-            shard_range(key_tree_shard(store->writes->sweep_at, store->shards), store->shards);
-        struct store_item item;
-        struct walk_item walk;
-        int err;
-
-        memcpy(left.first, store->writes->sweep_at, TREE_KEY_SIZE);
-        err = walk_step(store, &left, &walk);
-        if (err == ERR_NOT_FOUND) {
-            shard_seen(replica, wall_ms);
-            if (!sweep_pass(store))
-                return false;
-            continue;
-        }
         if (err)
-            return false;
-        memcpy(store->writes->sweep_at, left.first, TREE_KEY_SIZE);
-        arena_reset(&store->arena);
-        if (!walk.damaged && walk.found.body.size &&
-            object_read(store, walk.tree_key, &walk.found, &store->arena, &item) == 0 &&
-            !lapsed_check(store, &item, wall_ms)) {
-            uint32_t gone = sweep_item(store, &item, sweep_time(store, &item, wall_ms));
-
-            *dropped += gone;
-            if (!gone)
-                replica_expect(replica, &item.object);
-        }
-        return true;
+            return err;
+        dropped = expire_apply(store, item->tree_key, record.wall_ms, position);
     }
-    return false;
+    if (!dropped)
+        (void)timetable_add_object(&replica->timetable, &key, &item->object);
+    step->dropped += dropped;
+    return 0;
 }
 
-// Whether the next records can be read at once. Otherwise they are fetched for the next call.
-// *checked is the shard for which this is known already.
-static bool sweep_is_cached(struct store *store, uint64_t wall_ms, uint32_t items_max,
-                            uint32_t *checked)
+static int record_sweep(struct store *store, struct step *step, struct walk_item *walk)
 {
-    const uint8_t *at = store->writes->sweep_at;
-    struct key_range left;
+    struct store_item item;
 
-    if (!store_cache(store)->is_partial)
-        return true;
-    if (!sweep_seek(store, wall_ms)) // the round has ended, and the cursor is at its start
+    if (!walk->damaged && !walk->found.body.size)
+        return 0;
+    arena_reset(&store->arena);
+    if (walk->damaged || object_read(store, walk->tree_key, &walk->found, &store->arena, &item)) {
+        revisit(store, walk->tree_key, EXPIRY_PLAIN, step->wall_ms + RECHECK_MS);
+        return 0;
+    }
+    return lapsed_check(store, &item, step->wall_ms) ? 0 : item_sweep(store, step, &item);
+}
+
+static void due_times(const struct replica *replica, uint64_t wall_ms, uint64_t out[EXPIRY_KINDS])
+{
+    for (enum expiry_kind kind = 0; kind < EXPIRY_KINDS; kind++)
+        out[kind] = due_time(replica, kind, wall_ms);
+}
+
+// Takes the next due run out of what is left of the shard. Doubling or erasing the shard discards
+// its timetable, and leaves it to the next round.
+static bool run_find(struct store *store, const struct step *step, struct key_range *left,
+                     struct key_range *out)
+{
+    const struct replica *replica = &store->replicas[store->writes->sweep.shard];
+    uint64_t due_ms[EXPIRY_KINDS];
+
+    due_times(replica, step->wall_ms, due_ms);
+    if (range_is_empty(left) || !replica->timetable.survey_ms ||
+        !timetable_next(&replica->timetable, left->first, due_ms, out))
         return false;
-    if (key_tree_shard(at, store->shards) == *checked)
-        return true;
-    *checked = key_tree_shard(at, store->shards);
-    left = shard_range(*checked, store->shards);
-    memcpy(left.first, at, TREE_KEY_SIZE);
-    // A small cache can evict the pages before each next call, which must not stop the sweep.
-    if (!range_is_cached(store, &left, items_max) && ++store->writes->sweep_misses < MISSES_MAX)
-        return false;
-    store->writes->sweep_misses = 0;
+    range_pass(left, out->last);
     return true;
 }
 
-// Goes round: behind the last key it begins again with the first.
+// Loads the pages of the shard's next runs too, so that the disk reads them in parallel.
+static void runs_fetch(struct store *store, const struct step *step)
+{
+    struct key_range left = store->writes->sweep.left, run;
+
+    for (int i = 0; i < FETCH_RUNS && run_find(store, step, &left, &run); i++)
+        (void)range_is_cached(store, &run, FETCH_RUN_ITEMS);
+}
+
+static void range_clear(struct key_range *range)
+{
+    *range = (struct key_range){.first = {1}};
+}
+
+// Examines the run until it ends or the step is used up. Returns false if it has to wait.
+static bool run_continue(struct store *store, struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+    uint64_t *survey_ms = &store->replicas[sweep->shard].timetable.survey_ms;
+
+    // A small cache can evict the pages before each next step, which must not stop the sweep.
+    if (store->now_ms < sweep->moved_ms + FETCH_MS_MAX &&
+        !range_is_cached(store, &sweep->run, (uint32_t)step->items)) {
+        runs_fetch(store, step);
+        return false;
+    }
+    while (step->items > 0 && !range_is_empty(&sweep->run)) {
+        struct key_range left = sweep->run;
+        struct walk_item walk;
+        int err = walk_step(store, &left, &walk);
+
+        if (err && err != ERR_NOT_FOUND && *survey_ms > step->wall_ms + RECHECK_MS)
+            *survey_ms = step->wall_ms + RECHECK_MS;
+        if (err)
+            range_clear(&left);
+        else if (record_sweep(store, step, &walk))
+            return false;
+        sweep->run = left;
+        sweep->status.examined += !err;
+        sweep->status.surveyed += !err && sweep->is_survey;
+        step->items -= 1;
+    }
+    return true;
+}
+
+// ---- rounds -------------------------------------------------------------------------------------
+
+static uint64_t survey_period_ms(const struct sweep_round *sweep)
+{
+    uint64_t period_ms = sweep->keys * SURVEY_MS_PER_KEY;
+
+    return period_ms > RECHECK_MS ? period_ms : RECHECK_MS;
+}
+
+// The logarithm of the number of cells that the shard should have.
+static uint8_t cell_bits(const struct store *store, const struct replica *replica)
+{
+    uint64_t cells_max = store->settings.memtable_bytes / CELLS_SHARE / sizeof(uint64_t) + 1;
+    uint64_t cells = replica->keys / (CELL_KEYS_MIN + store->writes->sweep.keys / cells_max);
+
+    return (uint8_t)(63 - __builtin_clzll((cells < cells_max ? cells : cells_max) | 1));
+}
+
+static void timetable_restart(struct store *store, struct replica *replica, uint64_t wall_ms)
+{
+    timetable_reset(&replica->timetable, store->shards, cell_bits(store, replica));
+    replica->timetable.survey_ms = wall_ms + survey_period_ms(&store->writes->sweep);
+}
+
+// A survey that lies far ahead means that the store has shrunk or the clock was set back.
+static bool survey_is_due(const struct sweep_round *sweep, uint64_t survey_ms, uint64_t wall_ms)
+{
+    if (survey_ms && sweep->status.surveyed - sweep->surveyed >= SURVEY_ITEMS)
+        return false;
+    return survey_ms <= wall_ms || survey_ms - wall_ms > 2 * survey_period_ms(sweep);
+}
+
+// Decides what to examine of the shard that the round has reached. Returns false for nothing.
+static bool shard_enter(struct store *store, struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+    struct replica *replica = &store->replicas[sweep->shard];
+    uint64_t due_ms[EXPIRY_KINDS];
+    bool is_due;
+
+    if (!replica->expiring) {
+        timetable_restart(store, replica, step->wall_ms);
+        timetable_refresh(&replica->timetable);
+        return false;
+    }
+    due_times(replica, step->wall_ms, due_ms);
+    is_due = timetable_is_due(&replica->timetable, due_ms);
+    sweep->is_survey = survey_is_due(sweep, replica->timetable.survey_ms, step->wall_ms) ||
+                       (is_due && cell_bits(store, replica) > replica->timetable.bits);
+    if (!sweep->is_survey && !is_due)
+        return false;
+    sweep->run = sweep->left = shard_range(sweep->shard, store->shards);
+    range_clear(sweep->is_survey ? &sweep->left : &sweep->run);
+    if (sweep->is_survey)
+        timetable_restart(store, replica, step->wall_ms);
+    step->items -= (INT64_C(1) << replica->timetable.bits) / CELLS_PER_ITEM;
+    return true;
+}
+
+static void shard_leave(struct store *store)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+    const uint64_t *earliest_ms = store->replicas[sweep->shard++].timetable.earliest_ms;
+
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+        if (!deadline_outlasts(earliest_ms[kind], sweep->swept_ms[kind]))
+            sweep->swept_ms[kind] = earliest_ms[kind];
+    }
+}
+
+// Moves on to the next shard that needs work, or ends the round.
+static void round_seek(struct store *store, struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+
+    while (sweep->shard < store->shards && !shard_enter(store, step))
+        shard_leave(store);
+    if (sweep->shard < store->shards)
+        return;
+    sweep->status.state = SWEEP_IDLE;
+    memcpy(sweep->status.swept_ms, sweep->swept_ms, sizeof sweep->swept_ms);
+}
+
+static void round_begin(struct store *store, struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+
+    *sweep = (struct sweep_round){
+        .status = sweep->status, .surveyed = sweep->status.surveyed, .moved_ms = store->now_ms};
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++)
+        sweep->swept_ms[kind] = step->wall_ms;
+    for (uint32_t shard = 0; shard < store->shards; shard++)
+        sweep->keys += store->replicas[shard].keys;
+    round_seek(store, step);
+}
+
+static void round_advance(struct store *store, struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+    struct timetable *timetable = &store->replicas[sweep->shard].timetable;
+
+    if (!range_is_empty(&sweep->run)) {
+        if (!run_continue(store, step))
+            sweep->status.state = SWEEP_WAITING;
+    } else if (run_find(store, step, &sweep->left, &sweep->run)) {
+        timetable_clear(timetable, &sweep->run);
+    } else {
+        timetable_refresh(timetable);
+        shard_leave(store);
+        round_seek(store, step);
+    }
+}
+
 uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max)
 {
-    uint32_t checked = UINT32_MAX;
-    uint32_t dropped = 0;
-    uint32_t left = store->shards ? items_max : 0;
+    struct sweep_round *sweep = &store->writes->sweep;
+    struct step step = {.wall_ms = wall_ms, .items = items_max};
+    bool begins = sweep->status.state == SWEEP_IDLE;
 
     store->writes->lapsed = NULL;
     store->writes->lapsed_bytes = 0;
     arena_reset(&store->writes->lapsed_arena);
-    for (; left && sweep_is_cached(store, wall_ms, left, &checked); left--) {
-        if (!sweep_step(store, wall_ms, &dropped)) {
-            memset(store->writes->sweep_at, 0, TREE_KEY_SIZE);
-            break;
-        }
-    }
-    if (store->shards && !left)
-        (void)sweep_is_cached(store, wall_ms, items_max, &(uint32_t){UINT32_MAX});
+    sweep->status.state = SWEEP_RUNNING;
+    if (begins)
+        round_begin(store, &step);
+    while (sweep->status.state == SWEEP_RUNNING && step.items > 0)
+        round_advance(store, &step);
+    if (step.items < items_max)
+        sweep->moved_ms = store->now_ms;
+    sweep->status.is_crowded = !room_is_spare(store);
     arena_reset(&store->arena);
-    return dropped;
+    return step.dropped;
+}
+
+const struct sweep_status *store_sweep_status(const struct store *store)
+{
+    return &store->writes->sweep.status;
 }

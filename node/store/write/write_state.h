@@ -6,6 +6,18 @@
 #include "node/store/common/key_set.h"
 #include "node/store/write/tallies.h"
 
+struct sweep_round {
+    struct sweep_status status;
+    uint32_t shard;
+    struct key_range run;            // the keys that the sweep is examining
+    struct key_range left;           // of the shard, after the run
+    bool is_survey;                  // the run is a whole shard
+    uint64_t keys;                   // of the store, when the round began
+    uint64_t surveyed;               // status.surveyed at that time
+    uint64_t swept_ms[EXPIRY_KINDS]; // of the shards that it has passed
+    uint64_t moved_ms;               // when it was last not waiting
+};
+
 struct write_state {
     struct tallies tallies;
     uint32_t borders;       // of shards, at which no block of sums goes on; see split.h
@@ -14,8 +26,7 @@ struct write_state {
     uint8_t strip_at[TREE_KEY_SIZE];
     bool strip_under_way;
     bool rests_empty; // TREE_RESTS was seen empty, and no checkpoint since
-    uint8_t sweep_at[TREE_KEY_SIZE];
-    uint32_t sweep_misses;       // consecutive calls that found the next records uncached
+    struct sweep_round sweep;
     struct store_lapsed *lapsed; // newest first
     size_t lapsed_bytes;         // of their values
     struct arena lapsed_arena;

@@ -39,6 +39,7 @@ static const struct status full = {
     .repair_state = WORD("pulling"),
     .durability = WORD("sync"),
     .clock_by = WORD("members"),
+    .expiry_lag_cause = WORD("none"),
     .clock_ahead_ms = 5,
 };
 

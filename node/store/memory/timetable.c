@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// An empty cell holds 0, which is the deadline "never" here as in a version.
+#include "node/store/memory/timetable.h"
+
+#include "base/check.h"
+#include "node/data/counter.h"
+#include "node/data/expiry/lifetime.h"
+#include "node/data/expiry/renewal.h"
+
+#include <stdlib.h>
+
+static size_t cell_count(const struct timetable *timetable)
+{
+    return (size_t)1 << timetable->bits;
+}
+
+static size_t cell_of(const struct timetable *timetable, const uint8_t *tree_key)
+{
+    if (!timetable->bits)
+        return 0;
+    return (bytes_u64_big(tree_key) >> (64 - timetable->prefix_bits)) & (cell_count(timetable) - 1);
+}
+
+static void bound_lower(uint64_t *bound_ms, uint64_t deadline_ms)
+{
+    if (deadline_ms && deadline_outlasts(*bound_ms, deadline_ms))
+        *bound_ms = deadline_ms;
+}
+
+void timetable_done(struct timetable *timetable)
+{
+    timetable_reset(timetable, 1, 0);
+    *timetable = (struct timetable){0};
+}
+
+void timetable_reset(struct timetable *timetable, uint32_t shards, uint8_t bits)
+{
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+        free(timetable->cells[kind]);
+        timetable->cells[kind] = NULL;
+    }
+    timetable->bits = bits;
+    timetable->prefix_bits = (uint8_t)(__builtin_ctz(shards) + bits);
+    check(timetable->prefix_bits < 64);
+}
+
+void timetable_add(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_SIZE],
+                   enum expiry_kind kind, uint64_t deadline_ms)
+{
+    if (!deadline_ms)
+        return;
+    if (!timetable->cells[kind])
+        timetable->cells[kind] = memory_new(cell_count(timetable) * sizeof(uint64_t));
+    bound_lower(&timetable->cells[kind][cell_of(timetable, tree_key)], deadline_ms);
+    bound_lower(&timetable->earliest_ms[kind], deadline_ms);
+}
+
+static enum expiry_kind kind_of(const struct key *key)
+{
+    if (!bucket_class_of(key->bucket)->is_lockable)
+        return EXPIRY_PLAIN;
+    return record_is_member(key->bucket, key->key) || record_is_lifetime(key->bucket, key->key)
+               ? EXPIRY_REAPED
+               : EXPIRY_RENEWABLE;
+}
+
+bool timetable_add_object(struct timetable *timetable, const struct key *key,
+                          const struct object *object)
+{
+    enum expiry_kind kind = kind_of(key);
+    uint8_t tree_key[TREE_KEY_SIZE];
+    bool may_expire = false;
+
+    if (!object->count)
+        return false;
+    key_tree(key, tree_key);
+    for (uint32_t i = 0; i < object->count; i++) {
+        uint64_t deadline_ms = version_deadline(object, &object->versions[i]);
+
+        timetable_add(timetable, tree_key,
+                      version_is_reset(&object->versions[i]) ? EXPIRY_RESET : kind,
+                      deadline_ms & ~EXPIRES_LIFETIME);
+        may_expire |= deadline_ms != 0;
+    }
+    return may_expire || kind == EXPIRY_REAPED;
+}
+
+bool timetable_is_due(const struct timetable *timetable, const uint64_t due_ms[EXPIRY_KINDS])
+{
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+        if (!deadline_outlasts(timetable->earliest_ms[kind], due_ms[kind]))
+            return true;
+    }
+    return false;
+}
+
+static inline bool cell_is_due(const struct timetable *timetable, size_t cell,
+                               const uint64_t *due_ms)
+{
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+        if (timetable->cells[kind] &&
+            !deadline_outlasts(timetable->cells[kind][cell], due_ms[kind]))
+            return true;
+    }
+    return false;
+}
+
+bool timetable_next(const struct timetable *timetable, const uint8_t from[TREE_KEY_SIZE],
+                    const uint64_t due_ms[EXPIRY_KINDS], struct key_range *out)
+{
+    uint64_t within = UINT64_MAX >> timetable->prefix_bits, start = bytes_u64_big(from) & ~within;
+    size_t origin = cell_of(timetable, from), first = origin, last;
+
+    while (first < cell_count(timetable) && !cell_is_due(timetable, first, due_ms))
+        first += 1;
+    if (first == cell_count(timetable))
+        return false;
+    last = first;
+    while (last + 1 < cell_count(timetable) && cell_is_due(timetable, last + 1, due_ms))
+        last += 1;
+    memset(out->first, 0, TREE_KEY_SIZE);
+    memset(out->last, 0xff, TREE_KEY_SIZE);
+    bytes_put_u64_big(out->first, start + (first - origin) * (within + 1));
+    bytes_put_u64_big(out->last, start + (last - origin) * (within + 1) + within);
+    return true;
+}
+
+void timetable_clear(struct timetable *timetable, const struct key_range *run)
+{
+    size_t first = cell_of(timetable, run->first), last = cell_of(timetable, run->last);
+
+    check(first <= last);
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+        if (timetable->cells[kind])
+            memset(timetable->cells[kind] + first, 0, (last - first + 1) * sizeof(uint64_t));
+    }
+}
+
+void timetable_refresh(struct timetable *timetable)
+{
+    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+        uint64_t earliest_ms = 0;
+
+        for (size_t cell = 0; timetable->cells[kind] && cell < cell_count(timetable); cell++)
+            bound_lower(&earliest_ms, timetable->cells[kind][cell]);
+        timetable->earliest_ms[kind] = earliest_ms;
+    }
+}

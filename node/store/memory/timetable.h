@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tells the expiry sweep which keys of a shard to examine. The shard's key range is divided into
+// equal cells of a few keys, and each cell has a lower bound for the deadlines of its records:
+//
+//     cells   | never | 12:05 | never | 12:01 | 12:00 | never |
+//     at 12:01, the sweep reads only  ^^^^^^^^^^^^^^^^^
+//
+// Writes only lower a bound, and the sweep computes it again from the records that it keeps. Unlike
+// a queue of keys, the timetable has a fixed size, however often keys are renewed. It is only a
+// hint, and is not stored: a survey, which reads the whole shard, rebuilds it.
+#ifndef NODE_STORE_MEMORY_TIMETABLE_H
+#define NODE_STORE_MEMORY_TIMETABLE_H
+
+#include "node/core/store.h"
+#include "node/store/common/keys.h"
+
+// A zeroed timetable has one cell, and needs a survey.
+struct timetable {
+    uint64_t *cells[EXPIRY_KINDS];      // NULL: the shard has no such record
+    uint64_t earliest_ms[EXPIRY_KINDS]; // at most the lowest bound; 0: there is none
+    uint64_t survey_ms;                 // when the next survey is due; 0: at once
+    uint8_t bits;                       // there are 2^bits cells
+    uint8_t prefix_bits;                // that the keys of one cell have in common
+};
+
+// Leaves it zeroed.
+void timetable_done(struct timetable *timetable);
+
+// Replaces the cells with 2^bits empty ones.
+void timetable_reset(struct timetable *timetable, uint32_t shards, uint8_t bits);
+
+void timetable_add(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_SIZE],
+                   enum expiry_kind kind, uint64_t deadline_ms);
+
+// Adds the deadlines of a record. Returns whether the sweep may have to remove it.
+bool timetable_add_object(struct timetable *timetable, const struct key *key,
+                          const struct object *object);
+
+// Whether any cell may be due, which means that a bound is at most the `due_ms` of its kind.
+bool timetable_is_due(const struct timetable *timetable, const uint64_t due_ms[EXPIRY_KINDS]);
+
+// Finds the next run of adjacent due cells, from the cell of a key on. Returns false if there is
+// none.
+bool timetable_next(const struct timetable *timetable, const uint8_t from[TREE_KEY_SIZE],
+                    const uint64_t due_ms[EXPIRY_KINDS], struct key_range *out);
+
+// Empties the cells of such a run.
+void timetable_clear(struct timetable *timetable, const struct key_range *run);
+
+// Makes `earliest_ms` exact. It reads every cell.
+void timetable_refresh(struct timetable *timetable);
+
+#endif

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pace of expiry in a cluster, in virtual time, and what a node reports when it falls behind.
+#include "node/data/status.h"
+#include "sim/cluster/world/host.h"
+#include "tests/lib/typed.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { SECOND_US = 1000000, TTL_MS = 2000, HOUR_MS = 3600000 };
+
+enum shape { NATIVE, STRINGS, HASHES, ONE_HASH };
+
+static struct world *world;
+
+static void cluster_begin(uint32_t nodes)
+{
+    world = world_new(&(struct world_settings){
+        .nodes = nodes, .seed = 1, .delay_us_max = 200, .finalizes = true});
+    assert_int_equal(world_init(world, 8, nodes), 0);
+    world_run(world, 3 * SECOND_US);
+}
+
+static int end(void **state)
+{
+    (void)state;
+    world_free(world);
+    return 0;
+}
+
+static const struct status *status_of(uint32_t node)
+{
+    struct request request;
+
+    request_init(&request, METHOD_STATUS);
+    return query(world, node, &request).reply->status;
+}
+
+static const struct sweep_status *sweep_of(uint32_t node)
+{
+    return store_sweep_status(world_node(world, node)->turn.store);
+}
+
+static void put_many(enum shape shape, int count, uint32_t ttl_ms)
+{
+    static int number;
+
+    for (int i = 0; i < count; i++) {
+        struct request put;
+        char name[16];
+
+        (void)snprintf(name, sizeof name, "h%d", number++);
+        if (shape == NATIVE)
+            put = query_put(name, "v");
+        else
+            put = typed_put(shape == ONE_HASH ? "one" : name, shape == STRINGS ? "" : name, "v");
+        put.write.ttl_ms = ttl_ms;
+        assert_int_equal(query(world, 0, &put).err, 0);
+    }
+}
+
+static void node_lose(uint32_t node)
+{
+    world_crash(world, node);
+    world_tell_members(world, node);
+}
+
+static void cause_expect(const char *cause)
+{
+    struct slice word = status_of(0)->expiry_lag_cause;
+
+    if (!slice_is(word, cause))
+        fail_msg("the cause is %.*s, not %s", (int)word.size, (const char *)word.data, cause);
+}
+
+static void writes_pay_for_the_sweep(void **state)
+{
+    enum { EXPIRED = 6000, WRITES = 1000 };
+
+    (void)state;
+    cluster_begin(1);
+    put_many(NATIVE, EXPIRED, TTL_MS);
+    while (!sweep_of(0)->examined)
+        world_run(world, 1000);
+    assert_in_range(status_of(0)->keys, EXPIRED - 1000, EXPIRED);
+    put_many(NATIVE, WRITES, HOUR_MS);
+    world_run(world, 3000);
+    assert_int_equal(status_of(0)->keys, WRITES);
+}
+
+static void every_kind_of_key_is_removed_promptly(void **state)
+{
+    (void)state;
+    cluster_begin(3);
+    for (enum shape shape = NATIVE; shape <= ONE_HASH; shape++)
+        put_many(shape, 300, TTL_MS);
+    assert_int_equal(status_of(0)->expiring_keys, 1200);
+    world_run(world, 6 * SECOND_US);
+    for (uint32_t node = 0; node < 3; node++)
+        assert_int_equal(status_of(node)->keys, 0);
+}
+
+static void only_hashes_wait_for_a_lost_owner(void **state)
+{
+    uint64_t examined;
+
+    (void)state;
+    cluster_begin(3);
+    node_lose(2);
+    for (enum shape shape = NATIVE; shape <= HASHES; shape++)
+        put_many(shape, 50, TTL_MS);
+    world_run(world, 8 * SECOND_US);
+    assert_int_equal(status_of(0)->keys, 50);
+    cause_expect("none");
+    examined = sweep_of(0)->examined;
+    world_run(world, 30 * SECOND_US);
+    assert_int_equal(sweep_of(0)->examined, examined);
+    assert_in_range(status_of(0)->expiry_lag_ms, 35000, 37000);
+    cause_expect("owners");
+    world_restart(world, 2);
+    world_run(world, 10 * SECOND_US);
+    assert_int_equal(status_of(0)->keys, 0);
+    cause_expect("none");
+}
+
+static void strings_wait_for_possible_renewals(void **state)
+{
+    (void)state;
+    cluster_begin(3);
+    world_set_mute(world, MESSAGE_OFFER, true);
+    put_many(NATIVE, 50, TTL_MS);
+    put_many(STRINGS, 50, TTL_MS);
+    world_run(world, 35 * SECOND_US);
+    assert_int_equal(status_of(0)->keys, 50);
+    cause_expect("renewals");
+}
+
+static void nothing_is_removed_without_the_time(void **state)
+{
+    (void)state;
+    cluster_begin(3);
+    put_many(NATIVE, 50, TTL_MS);
+    for (uint32_t node = 0; node < 3; node++)
+        node_lose(node);
+    world_restart(world, 0);
+    world_run(world, 35 * SECOND_US);
+    assert_int_equal(status_of(0)->keys, 50);
+    cause_expect("time");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(writes_pay_for_the_sweep, end),
+        cmocka_unit_test_teardown(every_kind_of_key_is_removed_promptly, end),
+        cmocka_unit_test_teardown(only_hashes_wait_for_a_lost_owner, end),
+        cmocka_unit_test_teardown(strings_wait_for_possible_renewals, end),
+        cmocka_unit_test_teardown(nothing_is_removed_without_the_time, end),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+// The cost of the expiry sweep, counted in examined records, and what interrupts it.
+#include "node/store/read/lookup.h"
+#include "tests/lib/store_kit.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { PERMANENT = 3000, SESSIONS = 40, NOW_MS = 1000, DEADLINE_MS = 5000 };
+
+static struct kit kit;
+
+static int begin(void **state)
+{
+    (void)state;
+    kit_init(&kit, 1 << 20);
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    kit_done(&kit);
+    return 0;
+}
+
+static void put_many(int first, int count, uint64_t expires_ms)
+{
+    for (int i = first; i < first + count; i++) {
+        char name[16];
+
+        (void)kit_key_number(i, name);
+        assert_int_equal(kit_put_expiring(&kit, name, "v", expires_ms), 0);
+    }
+}
+
+static uint64_t keys_stored(void)
+{
+    struct store_totals totals;
+
+    store_totals(kit.store, &totals);
+    return totals.keys;
+}
+
+// Returns the number of examined records.
+static uint64_t round_finish(uint64_t wall_ms)
+{
+    const struct sweep_status *status = store_sweep_status(kit.store);
+    uint64_t before = status->examined;
+
+    do {
+        (void)store_sweep(kit.store, wall_ms, 7);
+        kit_turn(&kit);
+    } while (status->state != SWEEP_IDLE);
+    return status->examined - before;
+}
+
+static void sessions_beside_permanent_keys(void)
+{
+    put_many(SESSIONS, PERMANENT, 0);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    assert_int_equal(round_finish(NOW_MS), 0);
+    put_many(0, SESSIONS, DEADLINE_MS);
+}
+
+static void work_follows_the_keys_that_expire(void **state)
+{
+    (void)state;
+    sessions_beside_permanent_keys();
+    put_many(0, SESSIONS / 2, 2 * DEADLINE_MS);
+    assert_int_equal(round_finish(DEADLINE_MS - 1), 0);
+    assert_in_range(round_finish(DEADLINE_MS), SESSIONS / 2, 6 * SESSIONS);
+    assert_int_equal(keys_stored(), PERMANENT + SESSIONS / 2);
+    assert_int_equal(round_finish(2 * DEADLINE_MS - 1), 0);
+    assert_in_range(round_finish(2 * DEADLINE_MS), SESSIONS / 2, 3 * SESSIONS);
+    assert_int_equal(keys_stored(), PERMANENT);
+}
+
+static void a_restart_costs_one_survey(void **state)
+{
+    (void)state;
+    sessions_beside_permanent_keys();
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    kit_crash(&kit, DISK_CRASH_LOSE);
+    assert_int_equal(kit_open(&kit), 0);
+    assert_int_equal(round_finish(NOW_MS), PERMANENT + SESSIONS);
+    assert_in_range(round_finish(DEADLINE_MS), SESSIONS, 6 * SESSIONS);
+    assert_int_equal(keys_stored(), PERMANENT);
+}
+
+static void a_shard_that_has_grown_gets_more_cells(void **state)
+{
+    (void)state;
+    (void)round_finish(NOW_MS);
+    put_many(0, SESSIONS / 2, DEADLINE_MS);
+    put_many(SESSIONS / 2, SESSIONS / 2, 2 * DEADLINE_MS);
+    put_many(SESSIONS, PERMANENT, 0);
+    (void)round_finish(DEADLINE_MS);
+    assert_in_range(round_finish(2 * DEADLINE_MS), SESSIONS / 2, 3 * SESSIONS);
+    assert_int_equal(keys_stored(), PERMANENT);
+}
+
+static void doubling_in_a_round_loses_no_deadline(void **state)
+{
+    uint64_t position;
+
+    (void)state;
+    sessions_beside_permanent_keys();
+    (void)store_sweep(kit.store, DEADLINE_MS, 10);
+    assert_int_equal(store_set_shards(kit.store, 2 * KIT_SHARDS, &position), 0);
+    (void)round_finish(DEADLINE_MS);
+    (void)round_finish(DEADLINE_MS);
+    for (int i = 0; i < SESSIONS; i++) {
+        char name[16];
+
+        (void)kit_key_number(i, name);
+        assert_string_equal(kit_get(&kit, name), "");
+    }
+}
+
+// A round spans many turns, in which a fallback node can erase a replica and start a new one.
+static void an_erased_replica_stays_limited(void **state)
+{
+    uint64_t position;
+
+    (void)state;
+    put_many(0, SESSIONS, DEADLINE_MS);
+    store_limit_sweep(kit.store, 0, EXPIRY_PLAIN, DEADLINE_MS);
+    assert_int_equal(store_erase(kit.store, 0, &position), 0);
+    put_many(0, SESSIONS, DEADLINE_MS);
+    (void)round_finish(DEADLINE_MS);
+    assert_true(store_has_expired(kit.store, 0, EXPIRY_PLAIN, DEADLINE_MS));
+    assert_false(store_has_expired(kit.store, 1, EXPIRY_PLAIN, DEADLINE_MS));
+}
+
+static void memtable_fill_in_a_round(void)
+{
+    kit.store->settings.memtable_keys = 10 * SESSIONS;
+    put_many(0, 10 * SESSIONS, DEADLINE_MS);
+    (void)store_sweep(kit.store, DEADLINE_MS, 1);
+    kit_turn(&kit);
+}
+
+static void a_checkpoint_omits_expired_keys(void **state)
+{
+    (void)state;
+    memtable_fill_in_a_round();
+    (void)round_finish(DEADLINE_MS);
+    for (int i = 0; i < 10; i++)
+        kit_turn(&kit);
+    assert_int_equal(kit.store->checkpoints, 1);
+    for (int i = 0; i < 10 * SESSIONS; i++) {
+        uint8_t tree_key[TREE_KEY_SIZE];
+        struct key key = kit_key_number(i, (char[16]){0});
+
+        key_tree(&key, tree_key);
+        assert_false(tree_has(kit.store, tree_key));
+    }
+}
+
+static void a_checkpoint_waits_only_within_a_margin(void **state)
+{
+    (void)state;
+    memtable_fill_in_a_round();
+    assert_null(kit.store->frozen);
+    put_many(10 * SESSIONS, SESSIONS, 0);
+    kit_turn(&kit);
+    assert_non_null(kit.store->frozen);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(work_follows_the_keys_that_expire),       TEST(a_restart_costs_one_survey),
+        TEST(a_shard_that_has_grown_gets_more_cells),  TEST(doubling_in_a_round_loses_no_deadline),
+        TEST(an_erased_replica_stays_limited),         TEST(a_checkpoint_omits_expired_keys),
+        TEST(a_checkpoint_waits_only_within_a_margin),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
