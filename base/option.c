@@ -357,16 +357,22 @@ static void take(const struct option_row *row, const struct option_table *table,
         *table->marks |= row->mark;
 }
 
-static void refuse_repeated(const struct option_row *row, const char *first, const char *second,
+static void report_repeated(const struct option_row *row, const char *first, const char *second,
                             struct argp_state *state)
 {
-    struct buffer why = {0};
+    const struct reading *reading = state->input;
+    struct buffer both = {0};
 
-    buffer_add_format(&why, "--%s can be given only once, but got '", row->name);
-    text_add_shown(&why, slice_of_text(first));
-    buffer_add_format(&why, "' and '");
-    text_add_shown(&why, slice_of_text(second));
-    argp_error(state, "%.*s'", (int)why.size, (const char *)why.data);
+    text_add_shown(&both, slice_of_text(first));
+    buffer_add_format(&both, "' and '");
+    text_add_shown(&both, slice_of_text(second));
+    if (row->repeat == OPTION_ONCE)
+        argp_error(state, "--%s can be given only once, but got '%.*s'", row->name, (int)both.size,
+                   (const char *)both.data);
+    if (row->repeat == OPTION_WARN && !reading->line->is_reread)
+        (void)fprintf(stderr, "%s: --%s takes one value, but got '%.*s': the last one is used\n",
+                      state->name, row->name, (int)both.size, (const char *)both.data);
+    buffer_done(&both);
 }
 
 static error_t take_key(int key, char *text, struct argp_state *state)
@@ -377,10 +383,10 @@ static error_t take_key(int key, char *text, struct argp_state *state)
 
     for (int i = 0; (row = row_at(reading->line, i, &table)) != NULL; i++) {
         if (row->name && key_of(row, i) == key) {
-            say_begun(row, text, state);
-            if (row->repeat == OPTION_ONCE && reading->given[i] &&
-                strcmp(reading->given[i], text) != 0)
-                refuse_repeated(row, reading->given[i], text, state);
+            if (!reading->line->is_reread)
+                say_begun(row, text, state);
+            if (reading->given[i] && strcmp(reading->given[i], text) != 0)
+                report_repeated(row, reading->given[i], text, state);
             reading->given[i] = text;
             take(row, table, text, state);
             return 0;

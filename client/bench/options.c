@@ -70,7 +70,7 @@ static int add_pids(const struct option_row *row, void *into, const char *text, 
 static const struct option_row rows[] = {
     {.text = "Workload:"},
     {"workload", "WORKLOAD", "Same as the argument after bench", option_text, AT(workload),
-     .repeat = OPTION_ONCE},
+     .repeat = OPTION_WARN},
     {"keys", "COUNT", "Number of keys", option_number, AT(keys), "100000", 1, WORKLOAD_KEYS_MAX,
      .repeat = OPTION_LAST},
     {"distribution", "NAME",

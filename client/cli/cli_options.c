@@ -113,6 +113,7 @@ static int read_token(const struct option_row *row, void *into, const char *text
     struct cli *cli = into;
 
     (void)row;
+    cli->context.size = 0;
     if (text_read_base64(slice_of_text(text), &cli->context) || cli->context.size == 0)
         return option_refuse(why,
                              "not a valid causal context: use the one that get prints for the key");
@@ -195,13 +196,15 @@ static const struct option_row rows[] = {
      AT(properties.strict), .words = answers, .mark = QUORATE_BUCKET_STRICT, .commands = BUCKET,
      .repeat = OPTION_LAST},
     {"bucket", "NAME", "Bucket of the key (default; with bench: bench)", option_text, AT(bucket),
-     .letter = 'b', .commands = READS | WRITES | OPTIONS_NAME | OPTIONS_EXPIRE | OPTIONS_KEYS,
-     .repeat = OPTION_ONCE},
+     .letter = 'b', .commands = READS | WRITES | OPTIONS_EXPIRE | OPTIONS_KEYS,
+     .repeat = OPTION_WARN},
+    {"bucket", "NAME", "Dump only this bucket", option_text, AT(bucket), .letter = 'b',
+     .commands = OPTIONS_NAME, .repeat = OPTION_ONCE},
     {"bucket", "NAME", "Typed bucket, named $redis.NAME ($redis.0)", option_text, AT(bucket),
-     .letter = 'b', .commands = OPTIONS_FIELDS | OPTIONS_FIELD_WRITE, .repeat = OPTION_ONCE},
+     .letter = 'b', .commands = OPTIONS_FIELDS | OPTIONS_FIELD_WRITE, .repeat = OPTION_WARN},
     {"context", "TOKEN",
      "Causal context from a get; the write replaces the values that get returned",
-     .read = read_token, .mark = CLI_SET_CONTEXT, .commands = OPTIONS_WRITE, .repeat = OPTION_ONCE},
+     .read = read_token, .mark = CLI_SET_CONTEXT, .commands = OPTIONS_WRITE, .repeat = OPTION_WARN},
     {"if-absent", NULL, "Write only if the key has no value", .read = read_nothing,
      .mark = CLI_IF_ABSENT, .commands = OPTIONS_VALUE, .later = true},
     {"if-present", NULL, "Write only if the key has a value", .read = read_nothing,
@@ -210,7 +213,7 @@ static const struct option_row rows[] = {
      "Compare-and-set: write only if the key is unchanged since the get that returned this "
      "causal context",
      .read = read_token, .mark = CLI_IF_UNCHANGED, .commands = OPTIONS_WRITE, .later = true,
-     .repeat = OPTION_ONCE},
+     .repeat = OPTION_WARN},
     {"latest", NULL, "Read from the shard's leader, to see every acknowledged conditional write",
      option_on, AT(latest), .commands = OPTIONS_READ, .later = true},
     {"blind", "HOW", "Without --context: siblings (keep the existing values) or overwrite",

@@ -467,8 +467,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 # OPTIONS
 
 An option may be abbreviated to any unique prefix. This prints a warning on standard error, and scripts
-should use full names. If a setting such as *--timeout* is repeated, the last value wins. An option that selects
-what a command works on either takes every value or refuses a second one. The following options apply to all commands and may come before or after the command.
+should use full names. If a setting such as *--timeout* is repeated, the last value wins. So it does,
+with a warning, for an option that selects one thing, such as *--bucket* of *get*. A second value is refused
+where dropping one would omit data, as with *--bucket* of *dump* and *restore*. The following options apply to all commands and may come before or after the command.
 
 *-e*, *--endpoint*=HOST:PORT
 	A node to connect to. Repeat the option or separate several nodes with commas. Any node forwards

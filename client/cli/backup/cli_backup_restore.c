@@ -35,7 +35,7 @@ static struct restore_options {
 
 static const struct option_row rows[] = {
     {"at", "TIME", "Restore nothing written after this time, or this long ago, such as 10m",
-     backup_time_read, AT(at_ms), .repeat = OPTION_ONCE},
+     backup_time_read, AT(at_ms), .repeat = OPTION_WARN},
     {"atomic", NULL, "Use the newest point that has only whole DynamoDB transactions", option_on,
      AT(atomic), .later = true},
     BACKUP_KEY_OPTION(struct restore_options),
@@ -44,7 +44,7 @@ static const struct option_row rows[] = {
     {"prefix", "TEXT", "Restore only the keys of one bucket that begin with TEXT", option_text,
      AT(prefix), .repeat = OPTION_ONCE},
     {"to", "NAME", "Restore the bucket or table under this name", option_text, AT(to),
-     .repeat = OPTION_ONCE},
+     .repeat = OPTION_WARN},
     {"table", "NAME", "Restore only this DynamoDB table, with its indexes", option_text, AT(table),
      .repeat = OPTION_ONCE},
     {"overwrite", NULL, "Replace the values of keys that exist", option_on, AT(overwrite)},
@@ -52,7 +52,7 @@ static const struct option_row rows[] = {
      AT(dry_run)},
     {"continue-on-error", NULL, "Count failed records and continue", option_on, AT(go_on)},
     {"cluster-key", "FILE", "The cluster-key of the old cluster, which decrypts its API keys",
-     option_key_file, AT(keyring), .repeat = OPTION_ONCE},
+     option_key_file, AT(keyring), .repeat = OPTION_WARN},
     {0},
 };
 

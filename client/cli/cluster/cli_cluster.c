@@ -46,7 +46,7 @@ static const struct option_row init_rows[] = {
     {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
      .read = read_replicas, .min = 1, .max = REPLICAS_MAX, .repeat = OPTION_LAST},
     {"admin", "NAME", "Create this user with full permissions, for when access control is on",
-     option_text, AT(admin), .later = true, .repeat = OPTION_ONCE},
+     option_text, AT(admin), .later = true, .repeat = OPTION_WARN},
     {"if-absent", NULL, "Succeed if the node already belongs to a cluster", option_on,
      AT(if_absent), .later = true},
     {0},

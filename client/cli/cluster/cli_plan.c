@@ -45,7 +45,7 @@ static const struct option_row plan_rows[] = {
     {"wait", NULL, "commit, show: wait until rebalancing ends", option_on,
      OPTION_AT(struct plan_options, wait)},
     {"plan", "ID", "commit: refuse any plan but the one whose preview printed this ID", option_text,
-     OPTION_AT(struct plan_options, id), .later = true, .repeat = OPTION_ONCE},
+     OPTION_AT(struct plan_options, id), .later = true, .repeat = OPTION_WARN},
     {"dry-run", NULL, "Preview a step without staging it", option_on,
      OPTION_AT(struct plan_options, dry_run), .later = true},
     {0},

@@ -38,7 +38,7 @@ static const struct option_row rows[] = {
     {"bucket", "NAME", "Bucket to watch (default)", option_text, AT(bucket), .letter = 'b',
      .repeat = OPTION_ONCE},
     {"cursor", "FILE", "Continue from FILE if it exists, and keep it up to date", option_text,
-     AT(cursor_file), .repeat = OPTION_ONCE},
+     AT(cursor_file), .repeat = OPTION_WARN},
     {"from", "now|snapshot", "Where a new feed starts; snapshot sends the existing keys first",
      option_word, AT(feed.snapshot), "now", .words = feed_start_names, .repeat = OPTION_LAST},
     {"resync", NULL, "After a gap, send the affected keys again instead of failing", option_on,

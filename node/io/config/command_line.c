@@ -340,9 +340,9 @@ static const struct option_row start_options[] = {
     {"rebuild", NULL, "Move the data aside, start empty and copy the shards from other replicas",
      option_on, OPTION_AT(struct settings, rebuild), .later = true},
     {"replace", "NAME", "Start with an empty directory and replace this permanently lost member",
-     option_text, OPTION_AT(struct settings, replace), .later = true, .repeat = OPTION_ONCE},
+     option_text, OPTION_AT(struct settings, replace), .later = true, .repeat = OPTION_WARN},
     {"admin", "FILE", "Recover admin access: make the user whose NAME:PASSWORD is in FILE an admin",
-     option_text, OPTION_AT(struct settings, admin), .later = true, .repeat = OPTION_ONCE},
+     option_text, OPTION_AT(struct settings, admin), .later = true, .repeat = OPTION_WARN},
     {"settings", NULL, "List all settings and their defaults", .read = list_settings},
     {0},
 };
@@ -393,6 +393,7 @@ static struct option_line line_into(struct settings *settings)
     return (struct option_line){
         .program = PROGRAM,
         .version = PROGRAM,
+        .is_reread = true,
         .text = "Run one node of a quorate cluster. To form a cluster: quorate cluster init",
         .tables = {{.rows = settings_table, .into = settings},
                    {.rows = start_options, .into = settings}}};
@@ -431,12 +432,14 @@ int command_line_read_again(const struct settings *running, struct settings *fre
 
 void command_line_read(int argc, char **argv, struct settings *settings)
 {
-    const struct option_line line = line_into(settings);
+    struct option_line line = line_into(settings);
     struct settings given;
     struct buffer why = {0};
 
     refuse_unknown(argc, argv);
+    line.is_reread = false;
     (void)option_read_line(&line, argc, argv);
+    line.is_reread = true;
     if (settings->dev || settings->config || environment_has_settings()) {
         const char *config = getenv(PREFIX "CONFIG"), *dev = getenv(PREFIX "DEV");
 

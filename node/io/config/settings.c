@@ -343,7 +343,7 @@ const struct option_row settings_table[] = {
      set_marked, AT(peer_proof), "no", .mark = GIVEN_PEER_PROOF, .words = switch_words,
      .later = true, .repeat = OPTION_LAST},
     {"config", "FILE", "Read settings from FILE; the command line overrides them", set_path,
-     AT(config), .repeat = OPTION_ONCE},
+     AT(config), .repeat = OPTION_WARN},
     {"port-file", "FILE", "Write the addresses in use to FILE once ready", set_path, AT(port_file),
      .repeat = OPTION_LAST},
     {"advertise", "HOST[:PORT]",

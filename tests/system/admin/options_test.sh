@@ -3,7 +3,7 @@
 #
 # Options as people type them. What began an option of a released version, and no other, goes on
 # standing for it, and its whole name is said; formats that a command does not have are refused, and
-# so is --port. No value of a repeated option is dropped unless the option is a setting. No node is
+# so is --port. A repeated option drops no value silently unless it is a setting. No node is
 # asked anything.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
@@ -113,12 +113,27 @@ once bucket orders users quorate restore saved
 once table orders users quorate restore saved
 once from-redis 127.0.0.1:7001 127.0.0.1:7002 quorate load
 once before 7d 1d quorate backup prune saved
-once prefix a b quorate user grant ann read
 once zone z1 z2 quorate-members
-once config a.conf b.conf quorate-node
-once scheme static ring quorate-sim placement
-once seeds 1..2 5..6 quorate-sim check
 run 2 quorate dump -b orders --bucket users --help
+
+# last OPTION FIRST SECOND COMMAND...: the command runs, and warns once.
+last() {
+    run 0 "${@:4}" "--$1" "$2" "--$1=$3"
+    [ "$(grep -cF -- "--$1 takes one value, but got '$2' and '$3'" <<<"$out")" = 1 ] ||
+        fail "not one warning about --$1: $out"
+}
+
+for command in get put del keys load 'counter add'; do
+    # shellcheck disable=SC2086
+    run 0 quorate $command -b a -b b --help
+    has "--bucket takes one value, but got 'a' and 'b': the last one is used"
+done
+echo 'name = from-second' >"${TMPDIR:?}/second.conf"
+last config missing.conf "$TMPDIR/second.conf" quorate-node --check --data "$TMPDIR/unused"
+has from-second
+last scheme static jump quorate-sim placement balance --keys 100 --theta 0 -n 3 --format csv
+[[ $out == *jump,* && $out != *static,* ]] || fail "the last scheme is not the only one: $out"
+run 0 quorate-sim check -s 1..2 -s 5..6 --faults kill --faults pause --help
 run 0 quorate-sim placement balance -s static --keys 100 --theta 0 -n 3 -n 7 --format json --format csv
 has ',7,'
 
