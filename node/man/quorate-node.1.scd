@@ -439,7 +439,7 @@ _DIR_/identity
 	*--replace* does, even if two members have the same name.
 
 _DIR_/log, _DIR_/tree
-	The write-ahead log and the LMDB data file. _DIR_/tree-new exists during a compaction.
+	The write-ahead log and the LMDB data file. _DIR_/tree/data.mdb-new exists during a compaction.
 
 _DIR_/ring
 	The node's ports and its gossip peers, for the next start. Safe to delete.

@@ -96,7 +96,7 @@ void store_abandon(struct store *store);
 //     DIR/identity  the node's id, made once; survives an emptied store
 //     DIR/log/      segments, spare segments, the reserve (ballast)
 //     DIR/tree/     LMDB
-//     DIR/tree-new/ a copy of it, while that is made
+//     DIR/tree/data.mdb-new/ a copy of it, while that is made
 //     DIR/index/    runs of the index of names; may go at any time
 //     DIR/feed/     the change log; may go at any time
 //     DIR/aside-.../ what was set aside, see aside.h

@@ -66,7 +66,7 @@ evict() {
     find "$cluster_dir" -type f -exec dd if={} iflag=nocache count=0 status=none \;
 }
 
-is_copying() { compgen -G "$cluster_dir/*/tree-new" >/dev/null; }
+is_copying() { compgen -G "$cluster_dir/*/tree/data.mdb-new" >/dev/null; }
 
 # Waits up to a minute for an automatic compaction to begin.
 copy_await() {

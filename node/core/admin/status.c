@@ -10,6 +10,7 @@
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/repair/api.h"
+#include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -23,6 +24,8 @@
 #include "node/core/topology/api.h"
 #include "node/data/counter.h"
 #include "node/data/standing.h"
+
+#include <inttypes.h>
 
 static const struct op_form scan_form; // at the end of this file
 
@@ -139,6 +142,24 @@ void status_request(struct node *node, const struct origin *origin, const struct
 }
 
 // The store does it between turns: whoever asked comes back to see how it stands.
+void compaction_upkeep(struct node *node)
+{
+    struct compaction ended;
+
+    if (!store_compaction_take(node->store, &ended))
+        return;
+    if (ended.err) {
+        node->counts.compaction_failures += 1;
+        node_log(node, LOG_WARNING, "compaction of the data file failed: %.*s",
+                 (int)ended.text.size, (const char *)ended.text.data);
+    } else {
+        node->counts.compactions += 1;
+        node_log(node, LOG_INFO,
+                 "compacted the data file from %" PRIu64 " to %" PRIu64 " KiB in %" PRIu64 " ms",
+                 ended.bytes_before >> 10, ended.bytes_after >> 10, ended.elapsed_ms);
+    }
+}
+
 void compact_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct reply *reply = reply_new(node, METHOD_COMPACT);
@@ -148,6 +169,7 @@ void compact_request(struct node *node, const struct origin *origin, const struc
                     "this node is shutting down: start it, then try again");
         return;
     }
+    compaction_upkeep(node);
     if (request->compact.start)
         store_compact(node->store);
     store_compaction(node->store, &reply->compaction);

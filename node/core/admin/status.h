@@ -7,6 +7,7 @@
 
 void status_request(struct node *node, const struct origin *origin, const struct request *request);
 void compact_request(struct node *node, const struct origin *origin, const struct request *request);
+void compaction_upkeep(struct node *node); // logs and counts a compaction that has ended
 void topology_request(struct node *node, const struct origin *origin,
                       const struct request *request);
 void scan_request(struct node *node, const struct origin *origin, const struct request *request);

@@ -77,6 +77,7 @@ struct compact {
     uint64_t live;     // bytes in use when the copy began
     uint64_t asked_ms;
     struct compaction reported;
+    struct compaction ended;  // for store_compaction_take; idle: there is nothing to take
     uint64_t spare_bytes;     // see tree.copy_spare_bytes
     uint64_t written, copied; // the tree's counters when it was requested
     uint64_t forced;          // the cost of the checkpoints that it has waited for

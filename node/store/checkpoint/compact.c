@@ -53,6 +53,13 @@ void store_compaction(const struct store *store, struct compaction *out)
         out->elapsed_ms = store->now_ms - store->checkpointer->compact.asked_ms;
 }
 
+bool store_compaction_take(struct store *store, struct compaction *out)
+{
+    *out = store->checkpointer->compact.ended;
+    store->checkpointer->compact.ended.state = COMPACTION_IDLE;
+    return out->state != COMPACTION_IDLE;
+}
+
 // What is reported of a copy that failed; the last one of all other errors.
 static const struct failure {
     int err;
@@ -66,7 +73,9 @@ static const struct failure {
      "the data file is corrupt and cannot be copied: stop the node and start it once with "
      "--rebuild to copy its shards from other replicas"},
     {ERR_READ_ONLY,
-     "cannot create the copy in the data directory: give the node's user write permission there"},
+     "cannot create the copy beside the data file: give the node's user write permission there"},
+    {ERR_PRECONDITION,
+     "the data file is a mount point and cannot be replaced: mount its directory instead"},
     {ERR_IO, "reading the data file or writing its copy failed: check the disk"},
 };
 
@@ -90,14 +99,15 @@ static void end(struct store *store, int err)
     compact->reported.elapsed_ms = store->now_ms - compact->asked_ms;
     if (compact->is_automatic && err != ERR_SHUTDOWN) // the next start may repeat it
         budget_charge(store, compact);
-    if (!err)
-        return;
-    store->checkpointer->reclaim.retry_at_ms =
-        store->now_ms + RETRY_MS + RETRY_TIMES * compact->reported.elapsed_ms;
-    while (failure->err != ERR_IO && failure->err != err)
-        failure += 1;
-    compact->reported.err = failure->err;
-    compact->reported.text = slice_of_text(failure->text);
+    if (err) {
+        store->checkpointer->reclaim.retry_at_ms =
+            store->now_ms + RETRY_MS + RETRY_TIMES * compact->reported.elapsed_ms;
+        while (failure->err != ERR_IO && failure->err != err)
+            failure += 1;
+        compact->reported.err = failure->err;
+        compact->reported.text = slice_of_text(failure->text);
+    }
+    compact->ended = compact->reported;
 }
 
 // ---------------------------------------------------------------- the job

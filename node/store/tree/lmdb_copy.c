@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,7 +27,17 @@ static int path_of(const char *path, const char *name, char out[PATH_MAX])
     return snprintf(out, PATH_MAX, "%s%s", path, name) < PATH_MAX ? 0 : ERR_TOO_LARGE;
 }
 
-void lmdb_copy_remove(const char *path)
+// The data file or its directory may be a link to another volume, and the directory a mount point.
+static int file_resolve(const char *directory, char out[PATH_MAX])
+{
+    char name[PATH_MAX];
+
+    if (path_of(directory, "/data.mdb", name))
+        return ERR_TOO_LARGE;
+    return realpath(name, out) ? 0 : os_err(errno);
+}
+
+static void remove_beside(const char *path)
 {
     static const char *const files[] = {"-new/data.mdb", "-new/lock.mdb", "-new/data.mdb-lock"};
     char name[PATH_MAX];
@@ -39,14 +50,29 @@ void lmdb_copy_remove(const char *path)
         (void)rmdir(name);
 }
 
-static int file_place(const char *path)
+void lmdb_copy_remove(const char *path)
 {
-    char from[PATH_MAX];
-    char to[PATH_MAX];
+    char file[PATH_MAX];
 
-    if (path_of(path, "-new/data.mdb", from) || path_of(path, "/data.mdb", to))
+    if (file_resolve(path, file) == 0)
+        remove_beside(file);
+    remove_beside(path); // where releases before 0.6 made their copies
+}
+
+// Also opens the directory that must then be synced.
+static int file_place(const char *path, int *out_directory)
+{
+    char from[PATH_MAX], to[PATH_MAX], parent[PATH_MAX];
+    int err = file_resolve(path, to);
+
+    if (err)
+        return err;
+    if (path_of(to, "-new/data.mdb", from) || path_of(to, "-new/..", parent))
         return ERR_TOO_LARGE;
-    return rename(from, to) == 0 ? 0 : os_err(errno);
+    *out_directory = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (*out_directory >= 0 && rename(from, to) == 0)
+        return 0;
+    return errno == EBUSY || errno == EXDEV ? ERR_PRECONDITION : os_err(errno);
 }
 
 void lmdb_copy_discard(struct lmdb_copy *copy, int err)
@@ -236,11 +262,13 @@ void lmdb_copy_commit(struct lmdb_copy *copy, uint64_t bytes)
 static int copy_open(struct lmdb_copy *copy)
 {
     uint64_t tables[TREE_TABLES];
-    char path[PATH_MAX];
+    char file[PATH_MAX], path[PATH_MAX];
     int err = room_check(copy, lmdb_env_tables(copy->from, tables));
 
     if (!err)
-        err = path_of(copy->path, "-new", path);
+        err = file_resolve(copy->path, file);
+    if (!err)
+        err = path_of(file, "-new", path);
     if (err)
         return err;
     lmdb_copy_remove(copy->path);
@@ -284,11 +312,11 @@ static int copy_finish(struct lmdb_copy *copy)
 
 int lmdb_copy_place(struct lmdb_copy *copy, struct lmdb_env *out)
 {
-    int directory = open(copy->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int err = directory < 0 ? os_err(errno) : copy_finish(copy);
+    int directory = -1;
+    int err = copy_finish(copy);
 
     if (!err)
-        err = file_place(copy->path);
+        err = file_place(copy->path, &directory);
     if (err) {
         lmdb_copy_discard(copy, err);
     } else {

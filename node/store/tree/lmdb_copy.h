@@ -4,9 +4,10 @@
 //     tables and keys, in order:  | copied; changes are mirrored | not yet copied |
 //                                                                ^ cursor
 //
-// The copy grows in PATH-new/data.mdb and is then renamed to PATH/data.mdb, so a crash leaves one
-// complete file. A failure of the copy only discards it; the next step reports the error.
-// Everything here runs on the tree's thread.
+// The copy grows in FILE-new/data.mdb, where FILE is the real path of the data file, and is then
+// renamed to FILE. It thus stays on that volume, and a crash leaves one complete file. A failure of
+// the copy only discards it; the next step reports the error. Everything here runs on the tree's
+// thread.
 #ifndef NODE_STORE_TREE_LMDB_COPY_H
 #define NODE_STORE_TREE_LMDB_COPY_H
 
@@ -55,7 +56,7 @@ int lmdb_copy_place(struct lmdb_copy *copy, struct lmdb_env *out);
 // Deletes the copy, if there is one, for this reason.
 void lmdb_copy_discard(struct lmdb_copy *copy, int err);
 
-// Removes what there is of a copy beside the directory.
+// Removes what there is of a copy of this directory's data file.
 void lmdb_copy_remove(const char *path);
 
 #endif

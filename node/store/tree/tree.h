@@ -134,7 +134,7 @@ struct tree_calls {
     // Transactions may run between the steps. ERR_AGAIN: more steps are needed. 0: the copy has
     // atomically replaced the file, and reads use the old one until `adopt`, which must follow.
     // After any other result the copy is gone and the file is unchanged: ERR_SHUTDOWN (cancelled),
-    // ERR_DISK_FULL, ERR_READ_ONLY, ERR_DAMAGED, ERR_IO.
+    // ERR_DISK_FULL, ERR_READ_ONLY, ERR_PRECONDITION (a mount point), ERR_DAMAGED, ERR_IO.
     int (*compact)(struct tree *tree, bool is_first);
 
     // Bytes on disk.

@@ -112,11 +112,11 @@ for mib in 0 4; do
     saturate
     "$quorate" compact >/dev/null 2>&1 &
     compacting=$!
-    while [ "$(size_of killed/tree-new)" -le $((mib << 20)) ] && kill -0 "$compacting" 2>/dev/null; do :; done
+    while [ "$(size_of killed/tree/data.mdb-new)" -le $((mib << 20)) ] && kill -0 "$compacting" 2>/dev/null; do :; done
     kill -KILL "$node" "$compacting" "$bench" 2>/dev/null
     wait "$node" "$compacting" "$bench" 2>/dev/null
     node_start killed --memtable 256K
-    [ -e killed/tree-new ] && fail 'half a copy is left'
+    [ -e killed/tree/data.mdb-new ] && fail 'half a copy is left'
     all_are first
 done
 saturate
@@ -151,4 +151,28 @@ grep -q 'failed' bench && fail "writes failed meanwhile: $(cat bench)"
 all_are first
 kill "$node"
 wait "$node" || fail "the node ends with $?: $(tail -n 3 node.log)"
+grep -q 'compacted the data file from' node.log || fail 'the automatic compaction is not logged'
+
+# ---- the data file or its directory is a link to another file system ----------------------------
+
+volume=$(mktemp -d -p /dev/shm || mktemp -d)
+for moved in tree tree/data.mdb; do
+    data=linked-${moved#*/}
+    node_start "$data"
+    says 0 cluster init --nodes 1 --replicas 1
+    load first
+    kill "$node"
+    wait "$node"
+    mv "$data/$moved" "$volume/$data" && ln -s "$volume/$data" "$data/$moved"
+    node_start "$data"
+    says 0 compact
+    [ -L "$data/$moved" ] || fail "the compaction has replaced the link $moved"
+    touch "$(realpath "$data/tree/data.mdb")-new" # in the place of the copy's directory
+    "$quorate" compact >/dev/null 2>&1 && fail 'a compaction succeeds without its copy'
+    grep -q 'compaction of the data file failed: ' node.log || fail 'the failure is not logged'
+    all_are first
+    kill "$node"
+    wait "$node"
+done
+rm -r "$volume"
 [ "$failures" -eq 0 ] || exit 1

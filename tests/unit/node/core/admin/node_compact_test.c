@@ -3,6 +3,7 @@
 // how it stands to whoever asks.
 #include "base/err.h"
 #include "node/store/tree/tree_memory.h"
+#include "node/data/status.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
@@ -55,6 +56,8 @@ static void a_failure_is_told(void **state)
     struct world *world =
         world_new(&(struct world_settings){.nodes = 1, .seed = 2, .delay_us_max = 1000});
     struct compaction compaction;
+    const struct status *status;
+    struct request request;
 
     (void)state;
     assert_int_equal(ask(world, 0, true).state, COMPACTION_RUNNING); // there is no cluster yet
@@ -67,6 +70,10 @@ static void a_failure_is_told(void **state)
     assert_int_equal(compaction.state, COMPACTION_FAILED);
     assert_int_equal(compaction.err, ERR_IO);
     assert_true(compaction.text.size > 0);
+    request_init(&request, METHOD_STATUS);
+    status = query(world, 0, &request).reply->status;
+    assert_int_equal(status->compactions, 1);
+    assert_int_equal(status->compaction_failures, 1);
     world_free(world);
 }
 

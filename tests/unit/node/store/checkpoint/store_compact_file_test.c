@@ -65,7 +65,7 @@ static bool is_within(int fd, const char *part, bool at_end)
 
 static ssize_t counted(int fd, long size)
 {
-    if (size > 0 && is_within(fd, "/tree-new/data", false))
+    if (size > 0 && is_within(fd, "/tree/data.mdb-new/data", false))
         copy_written += (uint64_t)size;
     else if (size > 0 && is_within(fd, "/data.mdb", false))
         tree_written += (uint64_t)size;
@@ -75,21 +75,21 @@ static ssize_t counted(int fd, long size)
 // In the place of the C library's, for LMDB too.
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset)
 {
-    if (is_within(fd, "/tree-new/data", false) && fails('w'))
+    if (is_within(fd, "/tree/data.mdb-new/data", false) && fails('w'))
         return -1;
     return counted(fd, syscall(SYS_pwrite64, fd, data, size, offset));
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int count)
 {
-    if (is_within(fd, "/tree-new/data", false) && fails('w'))
+    if (is_within(fd, "/tree/data.mdb-new/data", false) && fails('w'))
         return -1;
     return counted(fd, syscall(SYS_writev, fd, parts, count));
 }
 
 int fdatasync(int fd)
 {
-    if (is_within(fd, "/tree-new/data", false) && fails('s'))
+    if (is_within(fd, "/tree/data.mdb-new/data", false) && fails('s'))
         return -1;
     return 0; // nobody pulls the plug here
 }
@@ -103,14 +103,14 @@ int fsync(int fd)
 
 int rename(const char *from, const char *to)
 {
-    if (strstr(from, "/tree-new/") && fails(strstr(from, "data.mdb") ? 'r' : 'l'))
+    if (strstr(from, "/tree/data.mdb-new/") && fails(strstr(from, "data.mdb") ? 'r' : 'l'))
         return -1;
     return (int)syscall(SYS_rename, from, to);
 }
 
 int mkdir(const char *path, mode_t mode)
 {
-    if (strstr(path, "/tree-new") && fails('d'))
+    if (strstr(path, "/tree/data.mdb-new") && fails('d'))
         return -1;
     return (int)syscall(SYS_mkdir, path, mode);
 }
@@ -337,7 +337,7 @@ static void test_a_smaller_file_has_the_same(void **state)
     tree_dump(&site, &after);
     assert_true(before.size > KEYS * 100);
     assert_true(slice_equal(buffer_slice(&before), buffer_slice(&after)));
-    assert_false(is_there(&site, "tree-new"));
+    assert_false(is_there(&site, "tree/data.mdb-new"));
     // The copy is on stable storage before it gets its place, and that is before anything else.
     assert_string_equal(calls + call_count - 3, "srf");
 
@@ -386,7 +386,7 @@ static int crash_at_each_call(struct compaction (*run)(struct site *site))
         code = die_at(&site, n, run);
         assert_true(code == 9 || n > 10);
         site_open(&site);
-        assert_false(is_there(&site, "tree-new"));
+        assert_false(is_there(&site, "tree/data.mdb-new"));
         all_check(&site, "second");
         assert_int_equal(store_close(site.store), 0);
     }
@@ -430,7 +430,7 @@ static void calls_fail(int number)
             site_open(&site);
         }
         all_check(&site, "second");
-        assert_false(is_there(&site, "tree-new"));
+        assert_false(is_there(&site, "tree/data.mdb-new"));
     }
     site_done(&site);
 }
@@ -474,7 +474,7 @@ static void test_packing_leaves_free_space(void **state)
     room += room_taken;
     assert_int_equal(pack(&site).err, ERR_DISK_FULL);
     room_taken = 0;
-    assert_false(is_there(&site, "tree-new"));
+    assert_false(is_there(&site, "tree/data.mdb-new"));
     assert_int_equal(compact(&site).state, COMPACTION_DONE); // an operator may use that space
     all_check(&site, "second");
     site_done(&site);
