@@ -30,12 +30,14 @@ static const char *variable_or(const char *name, const char *fallback)
     return value && *value ? value : fallback;
 }
 
-// rclone takes credentials from an AWS profile, but ignores the profile's region.
+// rclone takes credentials from an AWS profile, but ignores the profile's region. As in botocore, a
+// line that is indented more than the setting above it is a part of that setting.
 static void profile_region_translate(void)
 {
     const char *profile = variable_or("AWS_PROFILE", "default");
     struct buffer text = {0}, why = {0};
-    char path[PATH_MAX], value[256];
+    char path[PATH_MAX], name[16], value[256];
+    size_t setting_indent = SIZE_MAX;
     bool is_selected = false;
     char *rest = NULL;
 
@@ -44,11 +46,17 @@ static void profile_region_translate(void)
         rest = (char *)text.data;
     while (rest) {
         const char *line = strsep(&rest, "\n");
+        size_t indent = strspn(line, " \t");
 
+        if (strchr("#;\r", line[indent]) || indent > setting_indent) // also an empty line
+            continue;
+        setting_indent = line[indent] == '[' ? SIZE_MAX : indent;
         if (sscanf(line, " [ profile %255[^]]", value) == 1 ||
             sscanf(line, " [%255[^]]", value) == 1)
             is_selected = slice_is(text_trim(slice_of_text(value)), profile);
-        else if (is_selected && sscanf(line, "region = %255[^ \t#;]", value) == 1)
+        else if (is_selected &&
+                 sscanf(line, " %15[^ \t=:] %*1[=:] %255[^ \t\r#;]", name, value) == 2 &&
+                 strcasecmp(name, "region") == 0)
             (void)setenv("RCLONE_S3_REGION", value, false);
     }
     buffer_done(&text);
