@@ -47,8 +47,10 @@ has 'needs a number'
 longest=$(printf %02030d 0)
 redis_says "$ours" "ZADD k 1 $longest" 1
 redis_says "$ours" "ZRANK k $longest" 0
-for command in "ZADD k 1 a 1 x$longest" 'RENAME k kk'; do
-    [[ $(at "$ours" <<<"$command") == *TOO_LARGE* ]] || fail "${command:0:12} accepts too long a name"
+redis_says "$ours" "HSET H 12345678$longest v" 1
+for command in "ZADD k 1 a 1 x$longest" 'RENAME k kk' "HSET H 123456789$longest v"; do
+    [[ $(at "$ours" <<<"$command") == *TOO_LARGE*'2039 together'*'2031 in a sorted set'* ]] ||
+        fail "${command:0:12} accepts too long a name"
 done
 [ "$(at "$ours" --csv ZREVRANK scan a WITHSCORE)" = '0,"3"' ] || fail 'WITHSCORE is wrong'
 
