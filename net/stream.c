@@ -6,12 +6,13 @@
 #include "base/check.h"
 #include "net/pressure.h"
 #include "net/stream_private.h"
+#include "net/uptime.h"
 
 #include <stdlib.h>
 
 void hub_init(struct hub *hub, uv_loop_t *uv, size_t read_size)
 {
-    *hub = (struct hub){.uv = uv, .now_ms = uv_hrtime() / 1000000, .read_size = read_size};
+    *hub = (struct hub){.uv = uv, .now_ms = uptime_us() / 1000, .read_size = read_size};
     hub->memory = memory_new(read_size);
     TAILQ_INIT(&hub->all);
     TAILQ_INIT(&hub->touched);

@@ -3,6 +3,8 @@
 // Input that waits because its connection is throttled is not marked, however long it waits.
 #include "net/stream_private.h"
 
+#include "net/uptime.h"
+
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
@@ -26,7 +28,7 @@ bool hub_notice_pause(struct hub *hub)
 
     if (!hub->pause_ms)
         return false;
-    hub->running_ms = uv_hrtime() / 1000000;
+    hub->running_ms = uptime_us() / 1000;
     if (!before_ms || hub->running_ms - before_ms < hub->pause_ms)
         return false;
     hub->woke_ms = hub->running_ms;

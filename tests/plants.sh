@@ -76,6 +76,10 @@ think-us=300000,fighters=0,counting=0
         ;;
     hang-*) echo "hang=1,old=0,nodes=3,replicas=3,w=2,shards=16,fighters=4,fought=5,speed-up=1,\
 moves-ms=0,fold-ms=0,seconds=3,rot=0,rollback=0,empty=0,hide=0" ;;
+    suspend-*)
+        echo suspend=10,ttl=50,nodes=3,replicas=3,moves-ms=0,fold-ms=0,seconds=15,think-us=50000,\
+fault-ms=3600000,fighters=0,counting=0
+        ;;
     hosts-*) echo moves-ms=0,fold-ms=0,nodes=6,replicas=3,sloppy=100 ;;
     erase-memory-only) echo "$moving,memtable-keys=4" ;;
     moves-owners-feed) echo "$moving,replicas=2,dot-log-kib=1,keys=300,sloppy=100" ;;

@@ -3,6 +3,7 @@
 #include "node/core/admin/census.h"
 #include "node/core/admin/plan.h"
 #include "node/core/admin/quota.h"
+#include "node/core/admin/status.h"
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users.h"
 #include "node/core/conditional/acceptor.h"
@@ -296,6 +297,7 @@ static void message_arrived(struct node *node, uint64_t from, const struct messa
 {
     if (!users_accept(node, from, message))
         return;
+    clocks_compare(node, from, message->sent_ms);
     peer_received(node, from);
     coordinator_heard(node, from, message->kind);
     if (!gate_is_on(node) || !gate_holds_message(node, from, message))
@@ -353,6 +355,7 @@ static void upkeep(struct node *node)
     shutdown_upkeep(node);
     shares_upkeep(node);
     quotas_upkeep(node);
+    compaction_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
     horizons_advance(node);
@@ -376,8 +379,8 @@ const struct actions *node_step(struct node *node, const struct event *event)
     node->actions.count = 0;
     node->detached.origin.kind = ORIGIN_NONE;
     time_advance(node, event->now_us);
-    origin.since_us = node->now_us;
     clocks_step(node, event);
+    origin.since_us = node->now_us;
     switch (event->kind) {
     case EVENT_REQUEST:
         request_asked(node, &origin, event);

@@ -253,7 +253,7 @@ static void on_drain(uv_timer_t *timer)
 {
     struct service *service = timer->data;
     struct loop *loop = &service->loop;
-    uint64_t now_ms = uv_hrtime() / 1000000;
+    uint64_t now_ms = loop_now_us() / 1000;
     bool late = now_ms >= service->drain_until_ms;
     uint32_t left = node_in_flight(loop->turn.node);
 
@@ -273,7 +273,7 @@ static void on_drain(uv_timer_t *timer)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct service *service = handle->data;
-    uint64_t now_ms = uv_hrtime() / 1000000;
+    uint64_t now_ms = loop_now_us() / 1000;
 
     if (service->draining && !supervised_must_hurry(&service->process))
         return;

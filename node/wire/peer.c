@@ -51,6 +51,8 @@
 #include "node/wire/shape.h"
 #include "node/wire/value.h"
 
+#include <assert.h>
+
 // ---- roles --------------------------------------------------------------------------------------
 
 // The role in which a replica is asked about a key. It is a u8 of these bits, followed by their
@@ -266,6 +268,10 @@ static void write_body(const struct message *message, struct buffer *out)
 // Places behind the name, and the bytes in front of it.
 enum { HEAD_SUM = 2, HEAD_BODY = 11, HEAD_SIZE = 15, HEAD_NAME = 3, WORD_MAX = 31 };
 
+// With this flag in the kind, the sender's time follows it.
+enum { HAS_TIME = 0x80 };
+static_assert((int)MESSAGE_KIND_COUNT <= HAS_TIME, "the flag is not part of any kind");
+
 void peer_message_encode(const struct message *message, struct buffer *out)
 {
     static const uint8_t head[HEAD_SIZE] = {0x92, 0xcf, [10] = 0xc6};
@@ -278,7 +284,9 @@ void peer_message_encode(const struct message *message, struct buffer *out)
     buffer_add_u8(out, (uint8_t)(0xa0 | name.size));
     buffer_add_slice(out, name);
     buffer_add(out, head, sizeof head);
-    buffer_add_u8(out, (uint8_t)message->kind);
+    buffer_add_u8(out, (uint8_t)(message->kind | (message->sent_ms ? HAS_TIME : 0)));
+    if (message->sent_ms)
+        buffer_add_varint(out, message->sent_ms);
     buffer_add_varint(out, message->op);
     buffer_add_u8(out, (uint8_t)-message->err);
     write_body(message, out);
@@ -507,6 +515,18 @@ static int read_body(struct reader *reader, struct wire_decoder *decoder, struct
     return 0;
 }
 
+// Returns the kind, which may be unknown.
+static uint8_t read_kind_and_time(struct reader *reader, struct message *out)
+{
+    uint8_t kind = reader_u8(reader);
+
+    if (kind & HAS_TIME) {
+        out->sent_ms = reader_varint(reader);
+        reader->failed |= !out->sent_ms;
+    }
+    return kind & (HAS_TIME - 1);
+}
+
 // The name of a message is said twice; that of a newer build is not known.
 static int read_kind(struct slice name, uint8_t said, enum message_kind *out)
 {
@@ -581,7 +601,7 @@ int peer_message_decode(struct slice frame, struct wire_decoder *decoder, struct
         return ERR_DAMAGED;
     reader = reader_of(body);
     *out = (struct message){0};
-    err = read_kind(head.name, reader_u8(&reader), &out->kind);
+    err = read_kind(head.name, read_kind_and_time(&reader, out), &out->kind);
     if (err)
         return err;
     out->op = reader_varint(&reader);
@@ -599,7 +619,7 @@ bool peer_message_key(struct slice frame, struct key *out)
     if (read_head(frame, &head) || head.body_size != frame.size - head.size)
         return false;
     reader = reader_of(slice_of(frame.data + head.size, head.body_size));
-    message.kind = (enum message_kind)reader_u8(&reader);
+    message.kind = (enum message_kind)read_kind_and_time(&reader, &message);
     if (message.kind != MESSAGE_APPLY && message.kind != MESSAGE_READ)
         return false;
     (void)reader_varint(&reader); // op

@@ -246,6 +246,7 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
         apply_message(saying, out);
     if (kind == MESSAGE_APPLY_ALL || kind == MESSAGE_DIFF)
         out->payload = key_bytes(saying, KEY_SIZE_MAX);
+    out->sent_ms = coin(saying) ? number(saying) : 0;
     if (kind == MESSAGE_CLOCK)
         out->clock_ms = number(saying);
     if (kind == MESSAGE_OBJECT) {

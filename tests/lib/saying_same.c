@@ -270,6 +270,7 @@ void saying_same_message(const struct message *a, const struct message *b)
 {
     SAME(kind);
     SAME(op);
+    SAME(sent_ms);
     SAME(err);
     SAME(ballot);
     if (!message_has(a, BODY_OBJECT) && !message_has(a, BODY_ACKS))

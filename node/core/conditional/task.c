@@ -8,6 +8,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/time/api.h"
 #include "node/data/advice.h"
 
 #include <inttypes.h>
@@ -83,6 +84,8 @@ struct task *task_new(struct node *node, const struct op_form *form, const struc
 
 // ---- held replies -------------------------------------------------------------------------------
 
+static void failure_send(struct node *node, struct task *task, int err, const char *text);
+
 // The struct is followed by the data that it points to: text, context and versions.
 void task_hold(struct node *node, struct task *task, const struct reply *reply)
 {
@@ -110,7 +113,10 @@ void task_reply_held(struct node *node, struct task *task)
     reply->kv.token = reader_slice(&reader, reply->kv.token.size);
     check(object_decode(&reader, &node->arena, &shown) == 0);
     reply->kv.versions = shown.versions;
-    task_reply(node, task, reply);
+    if (task->dot.counter && deadline_is_suspect(node, &task->poll.op.origin, reply->kv.expires_ms))
+        failure_send(node, task, ERR_TIMEOUT, clocks_suspect_text);
+    else
+        task_reply(node, task, reply);
 }
 
 void task_reset(struct task *task)

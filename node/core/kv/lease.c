@@ -14,7 +14,8 @@
 //
 // The end of a lease is stated on the coordinator's monotonic clock, of which each clock_get brings
 // a reading. That clock has advanced at least as far as ours since the reading arrived, less the
-// drift. Wall clocks and message delays play no part.
+// drift. Wall clocks and message delays play no part. A suspend breaks that rule, so a coordinator
+// that notices one honours no lease of a peer until that peer has a new reading.
 #include "node/core/kv/lease.h"
 
 #include "node/core/runtime/operation.h"
@@ -212,10 +213,14 @@ void long_message_heard(struct node *node, uint64_t from)
         node_send(node, from, &(struct message){.kind = MESSAGE_CLOCK, .op = UINT64_MAX / 2});
 }
 
-bool lease_admit(struct node *node, const struct origin *origin, const struct request *request)
+bool lease_admit(struct node *node, struct origin *origin, const struct request *request)
 {
-    bool has_ended = lease_has_ended(node, origin);
+    const struct peer *peer = node->resumed_us ? peer_find(node, origin->peer) : NULL;
+    bool has_ended;
 
+    if (origin->lease_end_us && peer && peer->has_old_reading)
+        origin->lease_end_us = node->resumed_us;
+    has_ended = lease_has_ended(node, origin);
     // The sender's reading of this node's clock may be old, or may have been delayed.
     if (origin->lease_end_us && origin->lease_end_us < node->now_us + LEASE_US / 2)
         clocks_ask(node, origin->peer, has_ended ? node->now_us : 0);

@@ -51,7 +51,7 @@ void forward_prolonged(struct node *node, uint64_t from, uint64_t id);
 void long_message_heard(struct node *node, uint64_t from);
 
 // A request has been forwarded to this node. Returns false if it was refused for its lease.
-bool lease_admit(struct node *node, const struct origin *origin, const struct request *request);
+bool lease_admit(struct node *node, struct origin *origin, const struct request *request);
 
 // Takes the payload of MESSAGE_EXTEND.
 void leases_extended(struct node *node, uint64_t from, struct slice payload);

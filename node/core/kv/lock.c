@@ -259,7 +259,7 @@ static void time_share(struct node *node, struct claim *claim, const struct requ
     }
     if (!claim->time.expiry_ms)
         claim->time.expiry_ms = time->expiry_ms;
-    if (!claim->time.begin_ms)
+    if (!claim->time.begin_ms || claim->op.started_us < node->resumed_us)
         claim->time.begin_ms = time->begin_ms;
     *time = claim->time;
 }

@@ -659,6 +659,10 @@ static void put_settle(struct node *node, struct op *op)
 
     switch (poll_verdict(node, &put->poll)) {
     case QUORUM_MET:
+        if (deadline_is_suspect(node, &op->origin, put->expires_ms)) {
+            put_fail(node, put, ERR_TIMEOUT, clocks_suspect_text);
+            break;
+        }
         if (may_be_hidden(node, &put->poll))
             retract_note_doubtful(node, put);
         put_reply(node, put);

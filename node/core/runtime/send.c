@@ -104,10 +104,9 @@ static bool is_awaited(const struct node *node, enum message_kind kind)
     return message_rows[kind].is_answer || kind == MESSAGE_LED;
 }
 
-static bool is_unsent(const struct node *node, uint64_t to, const struct message *message)
+static bool is_unsent(const struct node *node, uint64_t to, const struct peer *peer,
+                      const struct message *message)
 {
-    const struct peer *peer = peer_find(node, to);
-
     if ((peer && peer->linked) || !is_awaited(node, message->kind) || to == node->settings.self.id)
         return false;
     // A node outside the cluster forwards requests and reads bucket properties.
@@ -128,14 +127,16 @@ static void unsent_append(struct node *node, struct unsent *unsent)
 
 void node_send(struct node *node, uint64_t to, const struct message *message)
 {
+    const struct peer *peer = peer_find(node, to);
     struct unsent *unsent;
     struct action *action;
 
     unsent_expire(node);
-    if (!is_unsent(node, to, message)) {
+    if (!is_unsent(node, to, peer, message)) {
         action = node_act(node, ACTION_SEND);
         action->to = to;
         action->message = *message;
+        action->message.sent_ms = peer && peer->features & FEATURE_0_6 ? node->agreed_ms : 0;
         return;
     }
     unsent = memory_new(sizeof *unsent);

@@ -8,11 +8,15 @@
 // ---- clocks.c -----------------------------------------------------------------------------------
 
 // A node that has just started knows no clock but its own, and that may be wrong: a write waits a
-// moment for the others' before it is stamped. True while that makes sense.
+// moment for the others' before it is stamped. So it does after a suspend. True while that makes
+// sense.
 bool clocks_wait(const struct node *node);
 
-// The same for a read: whether one of these versions has expired if this node's clock is right.
+// The same for a read: whether one of these versions may have expired without the node's knowledge.
 bool clocks_doubt(const struct node *node, const struct version *versions, uint32_t count);
+
+// The error text for a write of which deadline_is_suspect holds.
+extern const char clocks_suspect_text[];
 
 // Asks the members for their clocks now, and more often until the wait is over.
 void clocks_hurry(struct node *node);

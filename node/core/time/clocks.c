@@ -4,6 +4,10 @@
 // the asker's clock: one that took long (it waited in a cut link, or this process stood still)
 // would tell a time that is over, and is dropped. The exchange also measures the round-trip time.
 //
+// A node whose clocks have stood still cannot tell by itself. Every message therefore states its
+// sender's cluster time, so the node finds out before it acts on anything that was sent meanwhile.
+// It then ends the leases of its requests, as a pause would have, and asks the members again.
+//
 // The newest time by which something was stamped here is written to the disk now and then: a node
 // that starts with a clock behind it, and has nobody to ask, lets nothing expire.
 #include "node/core/time/clocks.h"
@@ -35,6 +39,9 @@ enum {
 };
 
 static const char mark_name[] = "clock";
+
+const char clocks_suspect_text[] = "the coordinator was suspended or its clock has jumped: the "
+                                   "write may take effect, but may expire early";
 
 // ---- the disk's mark ----------------------------------------------------------------------------
 
@@ -150,14 +157,16 @@ static void ask_due(struct node *node)
 
 bool clocks_wait(const struct node *node)
 {
-    return node->time->wall.by == WALL_BY_NOBODY && node->now_us < node->time->clocks_patience_us;
+    return node->time->wall.is_in_doubt ||
+           (node->time->wall.by == WALL_BY_NOBODY && node->now_us < node->time->clocks_patience_us);
 }
 
 bool clocks_doubt(const struct node *node, const struct version *versions, uint32_t count)
 {
     for (uint32_t i = 0; clocks_wait(node) && i < count; i++) {
         if (versions[i].expires_ms &&
-            (versions[i].expires_ms <= node->wall_ms || version_is_renewal(&versions[i])))
+            (node->time->wall.is_in_doubt || versions[i].expires_ms <= node->wall_ms ||
+             version_is_renewal(&versions[i])))
             return true;
     }
     return false;
@@ -211,8 +220,9 @@ void clocks_answered(struct node *node, uint64_t from, const struct message *mes
     if (peer && message->op <= node->now_us && message->op > peer->clock_heard_us) {
         peer->clock_heard_us = message->op;
         node->time->clock_heard = true;
+        peer->has_old_reading &= message->op < node->resumed_us;
     }
-    if (late || !peer || !member_is(node, from))
+    if (late || message->op < node->resumed_us || !peer || !member_is(node, from))
         return;
     speed_measure(&peer->speed, node->now_us, node->now_us - message->op);
     if (speed_is_known(&peer->speed))
@@ -242,6 +252,7 @@ static void take_time(struct node *node)
     node->stamp_us = time.stamp_ms * 1000 + node->time->clock_part_us;
     node->expiry_ms = time.expiry_ms;
     node->begin_ms = time.begin_ms;
+    node->agreed_ms = node->time->wall.by == WALL_BY_MEMBERS ? time.now_ms : 0;
     // As long as nobody can say that our clock is wrong, it may have fallen back: what was stamped
     // by now has been. A new time to live that began before that would be over at once.
     if (node->time->wall.by == WALL_BY_NOBODY && node->begin_ms < node->stamp >> STAMP_LOGICAL_BITS)
@@ -274,18 +285,73 @@ static bool region_has_reported(const struct node *node)
     return 2 * heard > members && 2 * own <= heard;
 }
 
+// The first majority is not enough: it may consist of processes that were suspended together.
+static bool all_have_reported(const struct node *node)
+{
+    uint32_t members = node->topology ? members_count(node) : 0, heard = 0;
+
+    for (uint32_t i = 0; i < members; i++) {
+        uint64_t id = member_at(node, i);
+
+        if ((int)i == node->self || wall_has_heard(&node->time->wall, id, node->now_us))
+            heard += 1;
+        else if (node_reachable(node, id))
+            return false;
+    }
+    return 2 * heard > members;
+}
+
+static void doubt_end(struct node *node)
+{
+    struct wall *wall = &node->time->wall;
+
+    if (wall->is_in_doubt &&
+        (node->now_us - node->resumed_us >= WAIT_US || all_have_reported(node)))
+        wall_settle(wall);
+}
+
 void clocks_judge(struct node *node)
 {
     const struct topology *topology = node->topology;
 
+    doubt_end(node);
     wall_judge(&node->time->wall, node->now_us, topology ? topology->member_count : 0);
     if (topology && node->time->wall.by == WALL_BY_NOBODY && region_has_reported(node))
         wall_accept(&node->time->wall, node->now_us);
     take_time(node);
 }
 
+static void doubt_begin(struct node *node)
+{
+    struct peer *peer;
+
+    node->resumed_us = ++node->now_us; // earlier steps can have the same reading of the clock
+    wall_doubt(&node->time->wall, node->now_us);
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));)
+        peer->has_old_reading = true;
+    node->time->clocks_parked = false;
+    clocks_hurry(node);
+}
+
+void clocks_compare(struct node *node, uint64_t from, uint64_t sent_ms)
+{
+    if (sent_ms <= node->begin_ms || !wall_is_behind(&node->time->wall, node->now_us, sent_ms) ||
+        !member_is(node, from))
+        return;
+    if (wall_claim(&node->time->wall, node->now_us, sent_ms)) {
+        node_log(node, LOG_WARNING,
+                 "the cluster time of %s is ahead of this node's, after a suspend or a clock step; "
+                 "writes wait until the members have reported their clocks",
+                 node_name_of(node, from));
+        doubt_begin(node);
+    }
+    take_time(node);
+}
+
 void clocks_step(struct node *node, const struct event *event)
 {
+    if (wall_own_leaps(&node->time->wall, node->now_us, event->wall_ms))
+        doubt_begin(node);
     node->time->clock_ms = event->wall_ms;
     node->time->clock_part_us = event->wall_part_us;
     if (wall_own(&node->time->wall, node->now_us, event->wall_ms)) {
@@ -304,7 +370,7 @@ static void log_off(struct node *node)
     uint64_t far_ms = (uint64_t)llabs(off_ms);
     bool still = node->time->clock_far; // since the last look: theirs have not jumped as well
 
-    node->time->clock_far = far_ms > OFF_MS;
+    node->time->clock_far = far_ms > OFF_MS && !node->time->wall.is_in_doubt;
     if (!node->time->clock_off && node->time->clock_far && still) {
         node->time->clock_off = true;
         node_log(node, LOG_ALARM,
@@ -341,6 +407,7 @@ void clocks_upkeep(struct node *node)
     node->time->clocks_due_us = node->now_us + (node->time->clocks_parked ? ASK_SOON_US : LOOK_US);
     ask_due(node);
     clocks_judge(node);
+    wake(node);
     log_off(node);
     log_expiry(node);
     mark_write(node);

@@ -7,6 +7,7 @@
 
 enum {
     JUMP_MS = 100,    // less is what events and clocks differ by in their course
+    SUSPEND_MS = 250, // a shorter suspend is not noticed
     SMOOTH_MS = 1000, // so much the time stands still rather than go back
     ROUNDING_MS = 2,  // by which two readings of the same time can differ
 };
@@ -41,9 +42,9 @@ bool wall_own(struct wall *wall, uint64_t now_us, uint64_t clock_ms)
     return llabs(wall->own_ms - before_ms) > JUMP_MS;
 }
 
-static bool is_fresh(const struct wall_said *said, uint64_t now_us)
+static bool is_fresh(const struct wall *wall, const struct wall_said *said, uint64_t now_us)
 {
-    return now_us - said->at_us < WALL_MINUTE_US;
+    return said->at_us >= wall->doubted_us && now_us - said->at_us < WALL_MINUTE_US;
 }
 
 static struct wall_said *said_find(const struct wall *wall, uint64_t member)
@@ -60,8 +61,9 @@ void wall_receive(struct wall *wall, uint64_t member, uint64_t asked_us, uint64_
 {
     struct wall_said *said = said_find(wall, member);
 
+    check(asked_us >= wall->doubted_us);
     for (uint32_t i = 0; i < wall->said_count && !said; i++) {
-        if (!is_fresh(&wall->said[i], now_us))
+        if (!is_fresh(wall, &wall->said[i], now_us))
             said = &wall->said[i];
     }
     if (!said) {
@@ -87,7 +89,7 @@ static uint32_t known_count(const struct wall *wall, uint64_t now_us)
     uint32_t count = 1;
 
     for (uint32_t i = 0; i < wall->said_count; i++)
-        count += is_fresh(&wall->said[i], now_us);
+        count += is_fresh(wall, &wall->said[i], now_us);
     return count;
 }
 
@@ -97,7 +99,7 @@ static void clocks_sort(const struct wall *wall, uint64_t now_us, bool adds_lag,
 
     clocks[count++] = wall->own_ms;
     for (uint32_t i = 0; i < wall->said_count; i++) {
-        if (is_fresh(&wall->said[i], now_us))
+        if (is_fresh(wall, &wall->said[i], now_us))
             clocks[count++] = wall->said[i].ahead_ms + (adds_lag ? wall->said[i].lag_ms : 0);
     }
     check(count == wall->known);
@@ -121,6 +123,8 @@ void wall_judge(struct wall *wall, uint64_t now_us, uint32_t members)
     uint32_t majority = members / 2 + 1;
 
     wall->known = known_count(wall, now_us);
+    if (wall->is_in_doubt)
+        return;
     if (members <= 1) {
         wall->by = WALL_BY_SELF;
     } else if (wall->known >= majority) {
@@ -135,13 +139,54 @@ bool wall_has_heard(const struct wall *wall, uint64_t member, uint64_t now_us)
 {
     const struct wall_said *said = said_find(wall, member);
 
-    return said && is_fresh(said, now_us);
+    return said && is_fresh(wall, said, now_us);
 }
 
 void wall_accept(struct wall *wall, uint64_t now_us)
 {
     wall->by = WALL_BY_MEMBERS;
     find_middle(wall, now_us);
+}
+
+// ---- suspends -----------------------------------------------------------------------------------
+
+bool wall_is_behind(const struct wall *wall, uint64_t now_us, uint64_t time_ms)
+{
+    int64_t least_ms = ahead_of(now_us, time_ms) - SUSPEND_MS;
+
+    return least_ms > wall->late_ms && least_ms > wall->bound_ms && wall->by == WALL_BY_MEMBERS;
+}
+
+bool wall_own_leaps(const struct wall *wall, uint64_t now_us, uint64_t clock_ms)
+{
+    return ahead_of(now_us, clock_ms) - SUSPEND_MS > wall->own_ms &&
+           wall_is_behind(wall, now_us, clock_ms);
+}
+
+// Members that hear different clocks can disagree for good, which must not keep stopping writes.
+bool wall_claim(struct wall *wall, uint64_t now_us, uint64_t time_ms)
+{
+    check(wall_is_behind(wall, now_us, time_ms));
+    wall->late_ms = ahead_of(now_us, time_ms);
+    if (wall->is_in_doubt ||
+        (now_us < wall->claimed_until_us && wall->late_ms - SUSPEND_MS <= wall->claimed_ms))
+        return false;
+    wall->claimed_ms = wall->late_ms;
+    wall->claimed_until_us = now_us + WALL_MINUTE_US;
+    return true;
+}
+
+void wall_doubt(struct wall *wall, uint64_t now_us)
+{
+    check(wall->by == WALL_BY_MEMBERS);
+    wall->is_in_doubt = true;
+    wall->doubted_us = now_us;
+    wall->known = 1;
+}
+
+void wall_settle(struct wall *wall)
+{
+    wall->is_in_doubt = false;
 }
 
 // ---- the time -----------------------------------------------------------------------------------

@@ -15,6 +15,10 @@
 // timestamps follow this node's own clock whenever the lag can explain its distance to the median,
 // and the median otherwise.
 //
+// A suspend can stop the monotonic clock, which leaves every difference too small. Either our wall
+// clock then jumps ahead of the time, or a member's message states a later one. Neither is proof,
+// so neither makes anything expire. The time is in doubt until the members have reported again.
+//
 // Nothing expires before a majority of the members has spoken, or one of this node's region
 // (clocks.c). When a majority falls silent later, the time goes on from what was agreed.
 //
@@ -49,13 +53,17 @@ struct wall {
     uint32_t said_count;
     uint32_t known; // members that count at present, this node included
     enum wall_by by;
-    int64_t own_ms;    // our wall clock less our monotonic clock
-    int64_t early_ms;  // the two in the middle, likewise
-    int64_t late_ms;   //
-    int64_t bound_ms;  // early_ms if every report had its greatest lag
-    uint64_t since_us; // when this life began
-    uint64_t mark_ms;  // a time that has been: lives before stamped by it; 0: none known
-    uint64_t last_ms;  // the time last given out
+    int64_t own_ms;      // our wall clock less our monotonic clock
+    int64_t early_ms;    // the two in the middle, likewise
+    int64_t late_ms;     //
+    int64_t bound_ms;    // early_ms if every report had its greatest lag
+    bool is_in_doubt;    // the three above are kept until wall_settle
+    uint64_t doubted_us; // reports that were requested before this do not count
+    int64_t claimed_ms;  // the member's time that last raised a doubt, less our monotonic clock
+    uint64_t claimed_until_us; // until when the same claim raises no other
+    uint64_t since_us;         // when this life began
+    uint64_t mark_ms;          // a time that has been: lives before stamped by it; 0: none known
+    uint64_t last_ms;          // the time last given out
 };
 
 // `mark_ms`: as the disk has it, 0: it has none.
@@ -64,6 +72,20 @@ void wall_done(struct wall *wall);
 
 // Our own wall clock at this moment. True when it has jumped: judge again.
 bool wall_own(struct wall *wall, uint64_t now_us, uint64_t clock_ms);
+
+// Before wall_own: whether this reading is a sign of a suspend.
+bool wall_own_leaps(const struct wall *wall, uint64_t now_us, uint64_t clock_ms);
+
+// Whether a time is further ahead of ours than the lag of the reports explains.
+bool wall_is_behind(const struct wall *wall, uint64_t now_us, uint64_t time_ms);
+
+// A member has stated such a time. New times to live begin no earlier, until a majority of the
+// clocks is known again. Returns whether this is a new sign of a suspend.
+bool wall_claim(struct wall *wall, uint64_t now_us, uint64_t time_ms);
+
+// Discards all reports. Those that follow take effect together, in wall_judge after wall_settle.
+void wall_doubt(struct wall *wall, uint64_t now_us);
+void wall_settle(struct wall *wall);
 
 // What the clock of another member showed at some moment since `asked_us`.
 void wall_receive(struct wall *wall, uint64_t member, uint64_t asked_us, uint64_t now_us,

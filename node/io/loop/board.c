@@ -3,8 +3,9 @@
 // current text, and starts again if the version has changed meanwhile.
 #include "node/io/loop/board.h"
 
+#include "net/uptime.h"
+
 #include <sys/mman.h>
-#include <uv.h>
 
 enum { SILENCE_MS_MAX = 5000 };
 
@@ -23,7 +24,7 @@ bool board_is_serving(const struct board_slot *slot)
 {
     uint64_t alive_ms = slot->alive_ms;
 
-    return alive_ms && uv_hrtime() / 1000000 < alive_ms + SILENCE_MS_MAX;
+    return alive_ms && uptime_us() / 1000 < alive_ms + SILENCE_MS_MAX;
 }
 
 void board_write(struct board_slot *slot, struct slice text)

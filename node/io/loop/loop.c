@@ -215,7 +215,7 @@ static void end_turn(struct loop *loop)
 {
     int err;
 
-    loop->hub.now_ms = uv_hrtime() / 1000000;
+    loop->hub.now_ms = loop_now_us() / 1000;
     loop->hub.is_late = true;
     if (!loop->hub.dirty || !loop->turn.node)
         return;
@@ -295,7 +295,7 @@ static void on_sweep(uv_timer_t *timer)
                     "sockets meanwhile",
                     (double)loop->hub.paused_ms / 1000);
     loop->hub.paused_ms = 0;
-    loop->hub.now_ms = uv_hrtime() / 1000000;
+    loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
     if (loop->on_sweep)

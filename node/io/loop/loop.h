@@ -12,6 +12,7 @@
 #define NODE_IO_LOOP_LOOP_H
 
 #include "net/stream.h"
+#include "net/uptime.h"
 #include "node/io/config/log_text.h"
 #include "node/io/loop/audit.h"
 #include "node/io/loop/memory.h"
@@ -103,7 +104,7 @@ uint64_t loop_wall_ms(void);
 
 static inline uint64_t loop_now_us(void)
 {
-    return uv_hrtime() / 1000;
+    return uptime_us();
 }
 
 #endif

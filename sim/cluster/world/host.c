@@ -28,6 +28,22 @@ uint64_t sim_wall_ms(const struct sim *sim)
     return WALL_MS + sim->now_us / 1000;
 }
 
+uint64_t host_monotonic_us(const struct sim *sim, uint32_t node)
+{
+    return sim->now_us - sim->hosts[node].lost_us;
+}
+
+bool host_is_waking(const struct sim *sim, uint32_t node)
+{
+    enum { REFRESH_US = 60000000 }; // by when new reports have corrected an unnoticed suspend
+    const struct node *machine = host_node(sim, node);
+    uint64_t woke_us = sim->hosts[node].woke_us;
+
+    if (machine && machine->resumed_us < woke_us)
+        return machine->now_us < woke_us + REFRESH_US;
+    return machine && machine->resumed_us && clocks_wait(machine);
+}
+
 bool host_time_is_unsure(const struct sim *sim, uint32_t node)
 {
     enum { ERROR_MS = 100 };
@@ -38,9 +54,10 @@ bool host_time_is_unsure(const struct sim *sim, uint32_t node)
     if (!machine)
         return false;
     clocks_status(machine, &status);
-    if (slice_is(status.clock_by, "members") && status.clocks_known >= 3)
+    if (slice_is(status.clock_by, "members") && status.clocks_known >= 3 &&
+        !host_is_waking(sim, node))
         return false;
-    true_ms = WALL_MS + machine->now_us / 1000;
+    true_ms = WALL_MS + (machine->now_us + sim->hosts[node].lost_us) / 1000;
     return machine->expiry_ms + ERROR_MS < true_ms || machine->begin_ms > true_ms + ERROR_MS;
 }
 
@@ -93,7 +110,7 @@ static void now(void *data, struct event *event)
 {
     const struct host *host = data;
 
-    event->now_us = host->sim->now_us;
+    event->now_us = host_monotonic_us(host->sim, host->index);
     event->wall_ms = host_wall_ms(host->sim, host->index);
     event->wall_part_us = (uint32_t)(host->sim->now_us % 1000);
 }
@@ -152,7 +169,7 @@ static void arm_tree(struct sim *sim, struct host *host)
 
 static void arm_tick(struct sim *sim, struct host *host)
 {
-    uint64_t due_us = turn_deadline(&host->turn);
+    uint64_t due_us = turn_deadline(&host->turn) + host->lost_us;
 
     if (due_us <= sim->now_us)
         due_us = sim->now_us + HOST_LINGER_US;
@@ -202,7 +219,7 @@ enum { AUDIT_TURNS = 32 }; // between two audits of an idle node, on average
 void host_turn_end(struct sim *sim, struct host *host)
 {
     do {
-        if (turn_end(&host->turn, sim->now_us / 1000) == ERR_IO) {
+        if (turn_end(&host->turn, host_monotonic_us(sim, host->index) / 1000) == ERR_IO) {
             stop_itself(sim, host);
             return;
         }
@@ -247,7 +264,7 @@ void host_tick(struct sim *sim, struct host *host)
     struct event event = {.kind = EVENT_TICK};
 
     heap_remove(&sim->ticks, &host->tick);
-    if (node_deadline(host->turn.node) <= sim->now_us)
+    if (node_deadline(host->turn.node) <= host_monotonic_us(sim, host->index))
         turn_step(&host->turn, &event);
     host_turn_end(sim, host);
 }
@@ -415,7 +432,8 @@ static int open_node(struct sim *sim, struct host *host)
         settings.hedge_us_min = sim->settings.hedge_us_min;
     if (sim->settings.calls.configure_node)
         sim->settings.calls.configure_node(sim->settings.data, &settings);
-    err = node_new(&settings, host->turn.store, sim->now_us, &host->turn.node);
+    err = node_new(&settings, host->turn.store, host_monotonic_us(sim, host->index),
+                   &host->turn.node);
     if (err) {
         snprintf(host->why, sizeof host->why, "the machine: %s", err_text(err));
         host->turn.node = NULL;
@@ -457,6 +475,7 @@ int host_start(struct sim *sim, uint32_t node)
     turn_begin(&host->turn);
     host->checkpoints = 0;
     host->set_back = false;
+    host->woke_us = 0;
     host->disk_busy = host->tree_busy = false;
     sim->counts.starts += 1;
     host_turn_end(sim, host);
@@ -540,7 +559,7 @@ void host_terminate(struct sim *sim, uint32_t node)
     sim_call(sim, sim->now_us + DRAIN_POLL_US, drain_poll, host, host->life);
 }
 
-void host_pause(struct sim *sim, uint32_t node)
+void host_suspend(struct sim *sim, uint32_t node, enum host_clocks stopped)
 {
     struct host *host = &sim->hosts[node];
 
@@ -549,9 +568,29 @@ void host_pause(struct sim *sim, uint32_t node)
     sim_mark(sim, 'p', node, 0);
     sim_tell(sim, (int)node, "the process stands still");
     host->state = HOST_PAUSED;
+    host->stopped = stopped;
+    host->paused_us = sim->now_us;
     heap_remove(&sim->ticks, &host->tick);
     net_host_paused(sim, node);
     rumor_refresh(sim);
+}
+
+void host_pause(struct sim *sim, uint32_t node)
+{
+    host_suspend(sim, node, CLOCKS_NONE);
+}
+
+static void clocks_resume(struct sim *sim, struct host *host)
+{
+    uint64_t lost_ms = (sim->now_us - host->paused_us) / 1000;
+
+    host->lost_us += lost_ms * 1000;
+    host->woke_us = host_monotonic_us(sim, host->index);
+    if (host->stopped == CLOCKS_BOTH)
+        host->wall_skew_ms -= (int64_t)lost_ms;
+    sim_tell(sim, (int)host->index, "%s lost %" PRIu64 " ms",
+             host->stopped == CLOCKS_BOTH ? "both clocks have" : "the monotonic clock has",
+             lost_ms);
 }
 
 void host_resume(struct sim *sim, uint32_t node)
@@ -563,6 +602,8 @@ void host_resume(struct sim *sim, uint32_t node)
         return;
     sim_mark(sim, 'p', node, 1);
     sim_tell(sim, (int)node, "the process goes on");
+    if (host->stopped)
+        clocks_resume(sim, host);
     host->state = HOST_UP;
     while ((parked = happenings_take(&host->parked)))
         happening_add(sim, parked, sim->now_us);

@@ -41,6 +41,15 @@ void host_terminate(struct sim *sim, uint32_t node);
 void host_pause(struct sim *sim, uint32_t node);
 void host_resume(struct sim *sim, uint32_t node);
 
+// A pause in which clocks stop too, as in a suspended virtual machine. They stay behind afterwards.
+enum host_clocks { CLOCKS_NONE, CLOCKS_MONOTONIC, CLOCKS_BOTH };
+void host_suspend(struct sim *sim, uint32_t node, enum host_clocks stopped);
+
+uint64_t host_monotonic_us(const struct sim *sim, uint32_t node);
+
+// Whether the node has yet to notice a suspend, or waits for the members' clocks because of one.
+bool host_is_waking(const struct sim *sim, uint32_t node);
+
 // A process that is down will start as the current release.
 void host_upgrade(struct sim *sim, uint32_t node);
 

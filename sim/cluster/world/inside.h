@@ -117,13 +117,17 @@ struct host {
     uint64_t drain_end_us; // after host_terminate; otherwise 0
     uint64_t stalled_until_us;
     enum hang hang;
-    uint32_t disk_slow;     // factor; 0 and 1: none
-    uint32_t slow;          // the same, of messages and requests that it handles
-    uint64_t busy_until_us; // with what has come before
-    uint64_t handled;       // messages and requests
-    int64_t wall_skew_ms;   // of the wall clock when it was set,
-    uint64_t wall_since_us; // which was then,
-    int32_t wall_drift;     // and has gained so many thousandths since
+    uint32_t disk_slow;       // factor; 0 and 1: none
+    uint32_t slow;            // the same, of messages and requests that it handles
+    uint64_t busy_until_us;   // with what has come before
+    uint64_t handled;         // messages and requests
+    enum host_clocks stopped; // by the current pause
+    uint64_t paused_us;       // when that began
+    uint64_t lost_us;         // for which the monotonic clock has stood still
+    uint64_t woke_us;         // its reading when it last did; 0: not in this process
+    int64_t wall_skew_ms;     // of the wall clock when it was set,
+    uint64_t wall_since_us;   // which was then,
+    int32_t wall_drift;       // and has gained so many thousandths since
     uint64_t checkpoints;
     bool set_back; // its node has said so
     uint64_t topology_digest;

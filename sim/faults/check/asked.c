@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sim/cluster/world/host.h"
+#include "sim/faults/check/deadlines.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -210,7 +211,7 @@ void asked_record(struct users *users, struct asked *asked, const struct reply *
 
 // ---- what stores tell ---------------------------------------------------------------------------
 
-static void take_put(struct users *users, const struct delta *delta)
+static void take_put(struct users *users, uint32_t node, const struct delta *delta)
 {
     uint64_t value = users_value_number(delta->versions[0].value);
     struct dot dot = delta->versions[0].dot;
@@ -220,6 +221,7 @@ static void take_put(struct users *users, const struct delta *delta)
     if (value == 0 || value > users->values.count)
         return;
     at = &users->values.list[value];
+    deadlines_stored(users, node, at, delta->versions[0].expires_ms);
     if (at->asked && !at->asked->context_told) {
         at->asked->op.dot = dot;
         clock_copy(&at->asked->context, &delta->context);
@@ -279,7 +281,7 @@ void users_applied(struct users *users, uint32_t node, const struct key *key,
         !is_first(users, node, number, (struct dot){run->actor, run->first}))
         return;
     if (delta->count == 1 && clock_contains(&delta->dots, delta->versions[0].dot))
-        take_put(users, delta);
+        take_put(users, node, delta);
     else if (is_client_delete(delta))
         take_delete(users, number, delta, false);
     else if (delta->count == 0 && clock_size(&delta->context) == 2) // its own dot and one other

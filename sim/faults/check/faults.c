@@ -411,6 +411,46 @@ static void begin_clock(struct faults *faults, const struct fault *fault)
         host_drift_wall(faults->sim, faults->liar, drift);
 }
 
+// Only one wall clock may be wrong, so it keeps running when all machines are suspended.
+static bool suspends_all(const struct fault *fault)
+{
+    return fault->draw % 4 == 0;
+}
+
+static void begin_suspend(struct faults *faults, const struct fault *fault)
+{
+    enum host_clocks stopped = fault->draw % 4 < 2 ? CLOCKS_MONOTONIC : CLOCKS_BOTH;
+
+    incidents_add(faults->setup.verdict->incidents,
+                  INCIDENT_CLOCK_WRONG | (clock_is_outvoted(faults) ? 0 : INCIDENT_CLOCK_TRUSTED),
+                  ALL_SLOTS, sim_now_us(faults->sim));
+    for (uint32_t node = 0; node < faults->nodes; node++) {
+        if (node == faults->liar || suspends_all(fault))
+            host_suspend(faults->sim, node, stopped);
+    }
+}
+
+static void wall_correct(void *data, uint64_t node)
+{
+    struct sim *sim = data;
+
+    if (host_wall_ms(sim, (uint32_t)node) != sim_wall_ms(sim))
+        host_set_wall(sim, (uint32_t)node, 0);
+}
+
+static void end_suspend(struct faults *faults, const struct fault *fault)
+{
+    enum { NTP_US_MAX = 5 * SECOND_US };
+    struct sim *sim = faults->sim;
+
+    for (uint32_t node = 0; node < faults->nodes; node++) {
+        if (node == faults->liar || suspends_all(fault))
+            host_resume(sim, node);
+    }
+    sim_call(sim, sim_now_us(sim) + (fault->draw >> 8) % NTP_US_MAX, wall_correct, sim,
+             faults->liar);
+}
+
 // ---- happening ----------------------------------------------------------------------------------
 
 static void begin_process(struct faults *faults, const struct fault *fault, uint32_t node)
@@ -488,6 +528,8 @@ static void begin(struct faults *faults, struct fault *fault)
     if (fault->kind <= FAULT_PAUSE || fault->kind == FAULT_RESTART ||
         fault->kind == FAULT_LONG_PAUSE) {
         begin_process(faults, fault, node);
+    } else if (fault->kind == FAULT_SUSPEND) {
+        begin_suspend(faults, fault);
     } else if (fault->kind == FAULT_LATE) {
         packets_hold(faults, fault, node);
     } else if (fault->kind <= FAULT_RING || fault->kind == FAULT_WAN_CUT ||
@@ -519,6 +561,8 @@ static void end(struct faults *faults, struct fault *fault)
 
     if (fault->kind == FAULT_PAUSE || fault->kind == FAULT_LONG_PAUSE)
         host_resume(sim, node);
+    else if (fault->kind == FAULT_SUSPEND)
+        end_suspend(faults, fault);
     else if (fault->kind == FAULT_SLOW_LINK && node != other)
         net_slow(sim, node, other, 1);
     else if (fault->kind == FAULT_CLIENTS)
@@ -585,6 +629,7 @@ void faults_end(struct faults *faults)
     net_heal(sim);
     for (uint32_t node = 0; node < faults->nodes; node++) {
         host_resume(sim, node);
+        wall_correct(sim, node);
         host_fail_disk(sim, node, 0, false);
         host_slow_disk(sim, node, 1);
         host_stall_disk(sim, node, sim_now_us(sim));

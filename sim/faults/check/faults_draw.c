@@ -133,4 +133,5 @@ void faults_draw(struct faults *faults)
     rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x4a96));
     if (at[KNOB_FAULT_HANG] && faults->count < FAULTS_MAX)
         hang_draw(faults, &rng);
+    long_faults_draw(faults, FAULT_SUSPEND, LONG_PAUSE_US_MAX / 4 * 3);
 }

@@ -52,7 +52,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                        has_faults_besides(knobs, KNOB_FAULT_WAN_CUT),
                                    .has_moves = at[KNOB_MOVES_MS],
                                    .loses_disks = knobs_destroy(knobs),
-                                   .skews_clocks = at[KNOB_FAULT_CLOCK],
+                                   .skews_clocks = at[KNOB_FAULT_CLOCK] || at[KNOB_FAULT_SUSPEND],
                                    .has_short_queues = has_short_queues(knobs),
                                    .keeps_up = machines_keep_up(knobs) && has_short_queues(knobs),
                                    .is_local = at[KNOB_LOCAL_DEFAULT],

@@ -130,6 +130,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     rng_init(&rng, rng_mix(seed) ^ name);
     if (knob == KNOB_FAULT_HANG) // it leaves less room for other faults
         return rng_below(&rng, 4) == 0;
+    if (knob == KNOB_FAULT_SUSPEND) // it turns off the checks that need right clocks
+        return rng_below(&rng, 8) ? 0 : 1 + rng_below(&rng, 3);
     if (rows[knob].fault)
         return rng_below(&rng, 2) ? 1 + rng_below(&rng, 3) : 0;
     switch (knob) {
@@ -388,10 +390,10 @@ static void suit_redis(struct knobs *knobs, uint64_t seed)
 }
 
 // Timestamps order the writes of these clients.
-static const struct fixed for_retriers[] = {{KNOB_FAULT_CLOCK, 0},    {KNOB_FAULT_ROT, 0},
-                                            {KNOB_FAULT_ROLLBACK, 0}, {KNOB_FAULT_EMPTY, 0},
-                                            {KNOB_FAULT_HIDE, 0},     {KNOB_FAULT_REGION_LOST, 0},
-                                            {KNOB_BURY, 0},           {KNOB_QUOTAS, 0}};
+static const struct fixed for_retriers[] = {
+    {KNOB_FAULT_CLOCK, 0},       {KNOB_FAULT_SUSPEND, 0}, {KNOB_FAULT_ROT, 0},
+    {KNOB_FAULT_ROLLBACK, 0},    {KNOB_FAULT_EMPTY, 0},   {KNOB_FAULT_HIDE, 0},
+    {KNOB_FAULT_REGION_LOST, 0}, {KNOB_BURY, 0},          {KNOB_QUOTAS, 0}};
 
 static void suit_retriers(struct knobs *knobs)
 {
@@ -424,7 +426,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_THIN_KIB,         KNOB_BALANCE,    KNOB_REDIS_WATCH,
                                       KNOB_COMPRESS_MS,      KNOB_FINALIZED,  KNOB_RETRIERS,
                                       KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE, KNOB_FAULT_HANG,
-                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS};
+                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS, KNOB_FAULT_SUSPEND};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
@@ -477,6 +479,8 @@ enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set
     knobs->origin = origin;
     for (int knob = 0; knob < KNOBS; knob++)
         at[knob] = draw_one((enum knob)knob, origin);
+    if (at[KNOB_FAULT_SUSPEND] && (!set->is[KNOB_MIX] || set->to[KNOB_MIX]))
+        at[KNOB_TTL] = 30;
     fill_up(knobs, origin);
     shorten(knobs);
     clients_choose(knobs, origin, set);

@@ -35,7 +35,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
     out->calm_us = 1000 * (4 * at[KNOB_FAULT_LENGTH_MS] + 2 * at[KNOB_BREAK_MS] +
                            2 * at[KNOB_TIMEOUT_MS] + 2000) +
                    4 * at[KNOB_TAIL_US];
-    if (at[KNOB_FAULT_LONG_PAUSE] || at[KNOB_FAULT_LATE])
+    if (at[KNOB_FAULT_LONG_PAUSE] || at[KNOB_FAULT_LATE] || at[KNOB_FAULT_SUSPEND])
         out->calm_us += 2 * LONG_PAUSE_US_MAX;
     out->repair_bytes_per_s = at[KNOB_REPAIR_KIB] << 10;
     out->repair_keys_per_s = at[KNOB_REPAIR_KEYS];

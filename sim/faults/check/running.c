@@ -7,6 +7,7 @@
 #include "node/data/group.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
+#include "sim/faults/check/deadlines.h"
 #include "sim/faults/check/liveness.h"
 #include "sim/faults/check/machines.h"
 
@@ -95,6 +96,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
                         acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict));
     see_acknowledged(run, ticket, &told);
     see_led(run, ticket, reply);
+    deadlines_reply(run->users, ticket, reply, &run->verdict);
     if (told.level && reply->err && !reply_tells_present(reply))
         liveness_see_failure(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),
                              &told.key, reply);
@@ -324,6 +326,7 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
 
     if (!run->moves.newest)
         return;
+    deadlines_message(run->users, to, message);
     recorder_message(&run->recorder, from, to, message);
     early_message(&run->early, run->sim, from, message, &run->verdict);
     see_key(run, from, to, message);

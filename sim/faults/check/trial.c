@@ -6,6 +6,7 @@
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/check/bootstrap.h"
+#include "sim/faults/check/deadlines.h"
 #include "sim/faults/check/liveness.h"
 #include "sim/faults/check/machines.h"
 #include "sim/faults/check/running.h"
@@ -22,9 +23,8 @@ enum {
     SECOND_US = 1000000,
     ROUND_US = 3000000,
     CONVERGE_ROUNDS = 100,
-    ASKED_TIMES = 4,           // see rounds_max
-    EXPIRY_EARLY_US = 2000000, // what is told of a clock may be a second old
-    EXPIRY_LATE_US = 60000000  // a request may wait in a stopped node
+    ASKED_TIMES = 4,          // see rounds_max
+    EXPIRY_LATE_US = 60000000 // a request may wait in a stopped node
 };
 
 enum {

@@ -29,6 +29,8 @@ struct asked {
     enum condition condition;
     bool latest;
     uint64_t ttl_ms;
+    uint64_t short_us;    // by which the stored TTL is too short (deadlines.h)
+    uint32_t coordinator; // that has stored it, if so
     uint32_t tries;
     struct buffer token;
     struct history_op op;
@@ -95,6 +97,7 @@ struct users {
     uint32_t keys;  // the last ones are fought for
     uint64_t nodes; // mask of those to use
     uint64_t lives[SIM_NODES_MAX];
+    uint64_t unwitnessed_us[SIM_NODES_MAX]; // when each node could last not check its time
     bool stopped;
     // Operations that begin now must succeed (L4): they are made so that nothing but a fault of the
     // store can refuse them.

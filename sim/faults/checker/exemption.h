@@ -19,6 +19,8 @@
       "a Redis read misses a write after a disk was restored, or a whole quorum was lost")         \
     X(EARLY_EXPIRY, "early-expiry", DESIGN,                                                        \
       "a value expires early after a wrong clock that no majority could correct")                  \
+    X(TTL_UNWITNESSED, "ttl-unwitnessed", DESIGN,                                                  \
+      "a TTL is short because no replica of the put could correct its coordinator's time")         \
     X(LATE_EXPIRY, "late-expiry", DESIGN,                                                          \
       "a value outlives its expiry because a node could not outvote a wrong clock")                \
     X(STAMP_INVERTED, "stamp-inverted", DESIGN,                                                    \

@@ -131,7 +131,7 @@ static void tick(void *data, uint64_t number)
     struct node *node = host_node(sim, server->node);
     struct dynamo_duty duty = {
         .now_ms = host_wall_ms(sim, server->node),
-        .monotonic_ms = sim_now_us(sim) / 1000,
+        .monotonic_ms = host_monotonic_us(sim, server->node) / 1000,
         .is_keeper = !server->is_idle && node_keeps_group(node, slice_of_text(DYNAMO_TABLES_BUCKET),
                                                           slice_of_text(DYNAMO_TABLES_GROUP)),
         .expiry_ms = node_expiry_ms(node),

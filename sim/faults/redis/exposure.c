@@ -50,9 +50,11 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
                           topology_rank(topology, shard,
                                         topology_member(topology, host_member(sim, i)->id)) < 0))
             continue;
-        if (!sees_owners(node, shard) || net_has_reordered(sim, i, request->began_us))
+        if (!sees_owners(node, shard) || net_has_reordered(sim, i, request->began_us) ||
+            (node->resumed_us && node->resumed_us + RECENT_US > node->now_us))
             kinds |= INCIDENT_DISTURBED;
-        if (is_off(sim, host_wall_ms(sim, i)))
+        if (is_off(sim, host_wall_ms(sim, i)) ||
+            (host_monotonic_us(sim, i) < sim_now_us(sim) && host_time_is_unsure(sim, i)))
             kinds |= INCIDENT_CLOCK_USED;
         if (host_time_is_unsure(sim, i))
             kinds |= INCIDENT_TIME_UNSURE;

@@ -309,7 +309,8 @@ bool redis_ports_resume(struct redis_ports *ports, uint32_t node)
     if (topology)
         sessions_learn(all, topology, host_member(sim, node)->id);
     all->now_ms = host_wall_ms(sim, node);
-    all->ahead_ms = clocks_error_ms(host_node(sim, node), sim_now_us(sim), all->now_ms);
+    all->ahead_ms =
+        clocks_error_ms(host_node(sim, node), host_monotonic_us(sim, node), all->now_ms);
     all->expiry_ms = node_expiry_ms(host_node(sim, node));
     for (struct redis_link *link = ports->served[node]; link; link = link->next)
         any |= serve(link);

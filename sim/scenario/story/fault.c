@@ -166,9 +166,21 @@ void scene_start(struct stage *stage, struct phrase *words)
     stage_tell_events(stage, false);
 }
 
+// pause n2 clocks=both
 void scene_pause(struct stage *stage, struct phrase *words)
 {
-    host_pause(stage->sim, stage_node(stage, phrase_next(words)));
+    static const char *const names[] = {
+        [CLOCKS_NONE] = "none", [CLOCKS_MONOTONIC] = "monotonic", [CLOCKS_BOTH] = "both"};
+    uint32_t node = stage_node(stage, phrase_next(words));
+    const char *name = phrase_value(words, "clocks", "none");
+
+    for (enum host_clocks stopped = CLOCKS_NONE; stopped <= CLOCKS_BOTH; stopped++) {
+        if (strcmp(name, names[stopped]) == 0) {
+            host_suspend(stage->sim, node, stopped);
+            return;
+        }
+    }
+    stage_wrong(stage, "clocks= takes none, monotonic or both");
 }
 
 void scene_resume(struct stage *stage, struct phrase *words)
