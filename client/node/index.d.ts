@@ -220,6 +220,11 @@ export interface Entry {
     readonly r: number;
     /** Whether all of those replicas held the same values. */
     readonly unanimous: boolean;
+    /**
+     * No owner of the key answered, so the key may exist although it was not found. With `pr: 1`,
+     * such a read throws UNAVAILABLE instead.
+     */
+    readonly fallbackOnly: boolean;
     readonly explain?: Explanation;
 }
 

@@ -129,6 +129,7 @@ class Entry {
         this.replies = result.replies;
         this.r = result.r;
         this.unanimous = result.unanimous;
+        this.fallbackOnly = result.fallback_only === true;
         if (result.explain)
             this.explain = result.explain;
         Object.defineProperty(this, 'merge', { value: merge });

@@ -55,6 +55,7 @@ static const struct field get_fields[] = {
     RESULT(U32, kv, replies),
     RESULT(U32, kv, r),
     RESULT(BOOL, kv, unanimous),
+    FIELD(TRUE, reply, fallback_only),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
@@ -111,6 +112,7 @@ static const struct field group_fields[] = {
     FIELD_ITEMS("items", LIST, reply, scan.items, scan.item_count, &scan_items, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
+    FIELD(TRUE, reply, fallback_only),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("count", MAYBE, reply, scan.count, scan.has_count, &counts, 0),
 };

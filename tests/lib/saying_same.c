@@ -199,6 +199,7 @@ void saying_same_reply(const struct reply *a, const struct reply *b)
         SAME(kv.r);
         SAME(kv.w);
         SAME(kv.unanimous);
+        SAME(fallback_only);
         SAME(kv.expires_ms);
         SAME(kv.has_explain);
         if (a->kv.has_explain)

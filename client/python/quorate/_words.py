@@ -131,9 +131,13 @@ class Entry:
     replies    how many replicas answered, of the `r` that were required
     unanimous  whether all of those replicas held the same values
     explain    with explain=True, how the request was executed
+
+    `fallback_only` is true if no owner of the key answered. The key may then exist although it was
+    not found. With pr=1, such a read raises UNAVAILABLE instead.
     """
 
-    __slots__ = ("versions", "context", "replies", "r", "unanimous", "explain", "_merge")
+    __slots__ = ("versions", "context", "replies", "r", "unanimous", "fallback_only", "explain",
+                 "_merge")
 
     def __init__(self, reply: dict[str, Any], merge: Merge | None) -> None:
         self.versions: list[dict[str, Any]] = reply["values"]
@@ -141,6 +145,7 @@ class Entry:
         self.replies: int = reply["replies"]
         self.r: int = reply["r"]
         self.unanimous: bool = reply["unanimous"]
+        self.fallback_only: bool = reply.get("fallback_only", False)
         self.explain: dict[str, Any] | None = reply.get("explain")
         self._merge = merge
 

@@ -122,6 +122,12 @@ static bool items_may_have_expired(const struct node *node, const struct reply *
     return false;
 }
 
+static void mark_fallback_only(struct node *node, const struct poll *poll, struct reply *reply)
+{
+    reply->fallback_only = quorum_owner_count(&poll->quorum) == 0;
+    node->counts.fallback_reads += reply->fallback_only;
+}
+
 static void group_reply(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
@@ -143,6 +149,7 @@ static void group_reply(struct node *node, struct get *get)
         range_merge(node, poll, node->expiry_ms, reply);
     if ((poll->counts || items_may_have_expired(node, reply)) && time_await(node, get))
         return;
+    mark_fallback_only(node, poll, reply);
     reply_outcome(node, &poll->op, reply);
     poll_end(node, poll);
 }
@@ -177,6 +184,7 @@ static void get_reply(struct node *node, struct get *get)
         reply_versions(node, reply, &poll->key, &dated, poll->properties.conflict);
         trace_winner(poll, reply, &merged);
         reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged.rest);
+        mark_fallback_only(node, poll, reply);
         reply_explain(node, poll, reply);
         histogram_add(&node->get_us, op_age_us(node, &poll->op));
         reply_outcome(node, &poll->op, reply);

@@ -191,6 +191,10 @@ void asked_record(struct users *users, struct asked *asked, const struct reply *
         op->token = &token;
     }
     op->told = reply && reply_tells_present(reply);
+    op->fallback_only = reply && reply->fallback_only;
+    // A read without that mark claims that an owner answered, so it is checked as if it had pr=1.
+    if (asked->method == METHOD_GET && reply && !reply->err && !op->fallback_only && !op->owners)
+        op->owners = 1;
     op->is_late = reply && reply->err == ERR_TIMEOUT && links_are_in_order(users);
     if (asked->method != METHOD_GET &&
         (asked->token.size || asked->overwrites || asked->condition) &&

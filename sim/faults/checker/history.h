@@ -84,6 +84,7 @@ struct history_op {
     const struct history_sibling *siblings; // get: what was shown, in any order
     uint32_t sibling_count;
     bool latest_only; // get: of several values one is shown (a bucket in which the last write wins)
+    bool fallback_only; // get: the reply says that no owner answered
 
     // The recorder's own knowledge: enough nodes were up and reachable from `began` until the
     // deadline, no fault was on: it must succeed (L4).

@@ -107,6 +107,9 @@ void judge_shown(struct book *book, uint32_t read)
     const char *where;
     uint32_t *places;
 
+    if (it->fallback_only && (it->strict || it->owners || it->latest))
+        verdict_add(book->verdict, VERDICT_QUORUM, "%s needs an owner, but says that none answered",
+                    book_text(book, read));
     if (!it->sibling_count)
         return;
     places = arena_alloc(&book->texts, it->sibling_count * sizeof *places);
