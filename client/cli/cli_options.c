@@ -216,6 +216,8 @@ static const struct option_row rows[] = {
      .repeat = OPTION_WARN},
     {"latest", NULL, "Read from the shard's leader, to see every acknowledged conditional write",
      option_on, AT(latest), .commands = OPTIONS_READ, .later = true},
+    {"collapse", NULL, "Show siblings as one value if they are all equal, as after a repeated put",
+     option_on, AT(collapse), .commands = OPTIONS_READ, .later = true},
     {"blind", "HOW", "Without --context: siblings (keep the existing values) or overwrite",
      option_word, AT(put.blind), .words = blinds, .mark = CLI_SET_BLIND, .commands = WRITES,
      .repeat = OPTION_LAST},

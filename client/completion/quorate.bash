@@ -87,7 +87,7 @@ _quorate() {
     *)
         case $command:$sub in
         :) words="get put del expire load dump backup restore keys watch counter set hash bucket cluster verify top slow compact secrets cert user access bench demo ping $common" ;;
-        get:) words="$read --latest $common" ;;
+        get:) words="$read --latest --collapse $common" ;;
         put:) words="$write --if-absent --if-present --if --ttl --literal $common" ;;
         del:) words="$write --if $common" ;;
         expire:) words="--ttl --r --w --pw -c --strict --bucket --explain $common" ;;

@@ -69,6 +69,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	If the first missing key exists in the typed bucket _$redis.0_ (with *--bucket* NAME: _$redis.NAME_),
 	standard error gives the command that reads it.
 
+	If only fallback nodes answer, a key may exist although it is not found. *get* then warns on standard
+	error, and its JSON has _fallback_only_. With *--pr* 1, it fails instead.
+
 	*--latest* reads each key in turn from its shard's leader, and so reflects every conditional write
 	that was acknowledged before the read.
 
@@ -534,6 +537,10 @@ The output shows the number that it resolved to.
 
 *--latest*
 	Makes *get* reflect every conditional write that was acknowledged before it.
+
+*--collapse*
+	Makes *get* show siblings as one value if they are all equal, as after a repeated *put*. The causal
+	context still covers all of them.
 
 *--blind*=HOW
 	What a write without a causal context does. _siblings_ keeps the existing values beside the new one, and

@@ -81,6 +81,23 @@ static void typed_hint(const struct cli *cli, struct quorate_client *client, con
     buffer_done(&bucket);
 }
 
+// If all siblings have the same bytes, leaves only the one that expires last.
+static void siblings_collapse(struct quorate_result *result)
+{
+    const struct quorate_value *kept = result->values;
+
+    for (size_t i = 1; i < result->value_count; i++) {
+        const struct quorate_value *other = &result->values[i];
+
+        if (!slice_equal(slice_of_bytes(kept->value), slice_of_bytes(other->value)))
+            return;
+        if (kept->expires_ms && (!other->expires_ms || other->expires_ms > kept->expires_ms))
+            kept = other;
+    }
+    result->values = kept;
+    result->value_count = result->value_count > 0;
+}
+
 int command_get(struct cli *cli)
 {
     size_t count = (size_t)cli->argument_count;
@@ -104,6 +121,8 @@ int command_get(struct cli *cli)
         shown.key = keys[i];
         shown.level = cli->get.r;
         shown.several = count > 1;
+        if (cli->collapse)
+            siblings_collapse(results[i]);
         if (!missing && !results[i]->err && !results[i]->found)
             missing = cli->arguments[i];
         code = code_add(code, shown_end(cli, &shown, results[i]));

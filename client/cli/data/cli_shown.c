@@ -87,6 +87,8 @@ static void json_get(struct buffer *out, const struct shown *shown,
     json_number(out, "replies", result->replies);
     json_number(out, "r", result->r);
     json_bool(out, "unanimous", result->unanimous);
+    if (result->fallback_only)
+        json_bool(out, "fallback_only", true);
     if (result->explain)
         json_explain(out, result->explain);
 }
@@ -451,6 +453,19 @@ static void present_show(struct cli *cli, const struct shown *shown,
     (void)result_show(cli, &present, result);
 }
 
+void warn_if_fallback_only(struct quorate_key key, const struct quorate_result *result)
+{
+    struct buffer name = {0};
+
+    if (!result->fallback_only)
+        return;
+    text_add_shown(&name, slice_of(key.key.data, key.key.size));
+    complain("warning: no owner of %.*s answered, only fallback nodes, so stored values may be "
+             "missing from the result: see quorate cluster status",
+             (int)name.size, name.size ? (const char *)name.data : "");
+    buffer_done(&name);
+}
+
 int shown_end(struct cli *cli, const struct shown *shown, struct quorate_result *result)
 {
     bool present = result->err == ERR_PRECONDITION && result->context.size;
@@ -464,6 +479,7 @@ int shown_end(struct cli *cli, const struct shown *shown, struct quorate_result 
             present_show(cli, shown, result);
     } else {
         code = result_show(cli, shown, result);
+        warn_if_fallback_only(shown->key, result);
         if (shown->finds && !result->found)
             code = err_exit(ERR_NOT_FOUND);
     }

@@ -25,4 +25,7 @@ extern const struct shown shown_get, shown_write, shown_expire;
 // told with --explain, too.
 int shown_end(struct cli *cli, const struct shown *shown, struct quorate_result *result);
 
+// Warns on standard error if a read reached no owner of the key.
+void warn_if_fallback_only(struct quorate_key key, const struct quorate_result *result);
+
 #endif

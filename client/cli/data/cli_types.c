@@ -6,6 +6,7 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
+#include "client/cli/data/cli_shown.h"
 #include "node/data/typed.h"
 
 #include <inttypes.h>
@@ -249,6 +250,7 @@ static int parts_show(struct cli *cli, enum group_kind kind)
         code = kind == GROUP_SET ? quorate_set_members(client, key, &options, &page)
                                  : quorate_hash_fields(client, key, &options, &page);
         code = code ? complain_result(page) : 0;
+        warn_if_fallback_only(key, page);
         for (size_t i = 0; i < page->field_count; i++)
             part_show(cli, kind, &page->fields[i]);
         any |= page->field_count > 0;
@@ -287,6 +289,7 @@ int command_set_has(struct cli *cli)
     } else {
         output_format(&cli->output, "%s\n", result->found ? "yes" : "no");
     }
+    warn_if_fallback_only(key_of(cli), result);
     code = code || result->found ? code : err_exit(ERR_NOT_FOUND);
     quorate_result_free(result);
     quorate_close(client);
@@ -314,6 +317,7 @@ static int field_show(struct cli *cli, struct quorate_client *client, const char
                                           .value = result->values->value,
                                           .expires_ms = result->values->expires_ms});
     }
+    warn_if_fallback_only(key_of(cli), result);
     quorate_result_free(result);
     return code;
 }
