@@ -44,6 +44,7 @@ cd "$TMPDIR" || exit 1
 version=$("$QUORATE_BIN/quorate" --version | sed 's/^quorate //; s/+.*//')
 ls "dist/quorate-$version-"*.whl "dist/quorate-$version.tar.gz" >/dev/null || ends 'the archives'
 "${pip[@]}" --target wheel "dist/quorate-$version-"*.whl >log 2>&1 || ends 'from the wheel'
+cmp "$(find wheel -name LICENSE)" "$tests/../../../LICENSE" || ends 'the licence in the wheel'
 [ "$(PYTHONPATH=wheel "$python" -c 'import quorate; print(quorate.__version__)')" = "$version" ] ||
     ends '__version__'
 "${pip[@]}" "git+file://$repository#subdirectory=client/python" >log 2>&1 ||
