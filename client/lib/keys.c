@@ -13,9 +13,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/api.h"
-#include "client/lib/listed.h"
 #include "client/lib/operation.h"
-#include "node/data/hash.h"
+#include "node/data/listed.h"
 
 #include <stdlib.h>
 
@@ -52,47 +51,17 @@ struct keys {
 
 static void source_ask(struct source *source, struct slice after);
 
-static void lacking_take(struct source *source, const struct reply *reply)
-{
-    uint32_t shards = source->keys->topology->shards;
-    struct teller *teller = source->teller;
-
-    if (reply->keys.lacking_count > 0 && !teller->lacks)
-        teller->lacks = memory_new(shards * sizeof *teller->lacks);
-    for (uint32_t i = 0; i < reply->keys.lacking_count; i++) {
-        if (reply->keys.lacking[i] < shards)
-            teller->lacks[reply->keys.lacking[i]] = true;
-    }
-}
-
-static uint64_t held_sum(const struct held_key *held)
-{
-    return held->dot_count ? hash_64(slice_of(held->dots, held->dot_count * sizeof *held->dots))
-                           : 0;
-}
-
 static void source_told(void *data, const struct quorate_result *result)
 {
     struct source *source = data;
     const struct reply *reply = &source->box.keys;
-    struct listed *names = &source->teller->names;
 
     source->keys->waiting -= 1;
-    if (result->err)
-        return;
-    source->stale = reply->keys.epoch != source->keys->topology->epoch;
-    if (source->stale)
-        return;
-    lacking_take(source, reply);
-    for (uint32_t i = 0; i < reply->keys.count; i++)
-        listed_add(names, reply->keys.items[i].key, held_sum(&reply->keys.items[i]));
-    if (reply->more && !(reply->keys.ordered && names->count > 0)) {
+    source->stale = !result->err && reply->keys.epoch != source->keys->topology->epoch;
+    if (result->err || source->stale)
+        teller_done(source->teller);
+    else if (!teller_take(source->teller, source->keys->topology, reply))
         source_ask(source, reply->after);
-        return;
-    }
-    listed_end(names);
-    names->cut |= reply->more;
-    source->teller->told = true;
 }
 
 static void source_ask(struct source *source, struct slice after)
@@ -155,20 +124,10 @@ static void sources_new(struct keys *keys)
     }
 }
 
-// What is asked of each: keys are spread evenly, so that a part of the page is enough.
-static void items_choose(struct keys *keys)
-{
-    uint64_t share = (uint64_t)keys->items_max * keys->topology->replicas;
-
-    share = share * 5 / 4 / keys->topology->member_count + 16;
-    keys->request.list.items_max = share < PAGE ? (uint32_t)share : PAGE;
-}
-
 static void sources_free(struct keys *keys)
 {
     for (uint32_t i = 0; keys->topology && i < keys->topology->member_count; i++) {
-        listed_done(&keys->tellers[i].names);
-        free(keys->tellers[i].lacks);
+        teller_done(&keys->tellers[i]);
         result_box_done(&keys->sources[i].box);
     }
     free(keys->sources);
@@ -258,7 +217,7 @@ static int keys_round(struct keys *keys)
         return ERR_INVALID;
     }
     keys->wanted = (uint32_t)wanted;
-    items_choose(keys);
+    keys->request.list.items_max = teller_share(keys->topology, keys->items_max);
     sources_ask(keys, true);
     if (tellers_short(keys->topology, keys->tellers, keys->wanted) == 0)
         return 0;

@@ -422,6 +422,11 @@ bool http_is_cross_site_write(const struct http_request *request)
            !(scheme_skip(&origin) && http_names(request->headers[HEADER_HOST], origin));
 }
 
+bool http_is_below(struct slice path, const char *folder)
+{
+    return path.size >= strlen(folder) && memcmp(path.data, folder, strlen(folder)) == 0;
+}
+
 int http_hex_digit(uint8_t c)
 {
     if (c >= '0' && c <= '9')

@@ -162,6 +162,9 @@ bool http_host_is_local(struct slice host);
 // Whether a browser sends the request for a page of another origin, with a method that may write.
 bool http_is_cross_site_write(const struct http_request *request);
 
+// Whether the path begins with `folder`, which ends with a slash.
+bool http_is_below(struct slice path, const char *folder);
+
 // The value of a hexadecimal digit, or -1.
 int http_hex_digit(uint8_t c);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/http/kv.h"
 
+#include "base/check.h"
 #include "base/err.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -13,19 +14,29 @@
 
 // ---- parameters ---------------------------------------------------------------------------------
 
-enum { GETS = 1, PUTS = 2, DELETES = 4, ADDS = 8, WRITES = PUTS | DELETES, ALL = 15 };
+enum { GETS = 1, PUTS = 2, DELETES = 4, ADDS = 8, LISTS = 16 };
+enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS };
+
+// What the parameters are read into.
+struct reading {
+    struct request request;
+    bool collapse;
+    int method;
+    struct arena *arena;
+    const char **why;
+};
 
 struct param {
     const char *name;
     int methods;
-    int (*read)(const struct param *param, const char *text, struct request *out);
+    int (*read)(const char *text, void *out); // NULL: any bytes, stored as a slice
     const char *wants;
-    size_t place; // of a level
+    size_t place; // in struct reading
 };
 
-static int read_level(const struct param *param, const char *text, struct request *out)
+static int read_level(const char *text, void *out)
 {
-    return level_read(slice_of_text(text), (int *)(void *)((char *)out + param->place));
+    return level_read(slice_of_text(text), out);
 }
 
 int kv_read_time(const char *text, uint64_t max_ms, uint64_t *out_ms)
@@ -40,63 +51,83 @@ int kv_read_time(const char *text, uint64_t max_ms, uint64_t *out_ms)
     return 0;
 }
 
-static int read_ttl(const struct param *param, const char *text, struct request *out)
+static int read_ttl(const char *text, void *out)
 {
-    (void)param;
-    return kv_read_time(text, TTL_MS_MAX, &out->write.ttl_ms);
+    return kv_read_time(text, TTL_MS_MAX, out);
 }
 
-static int read_timeout(const struct param *param, const char *text, struct request *out)
+static int read_expiry(const char *text, void *out)
+{
+    struct request *request = out;
+
+    request->set |= PUT_SET_EXPIRES;
+    return text_read_u64(text, 0, 2 * TTL_MS_MAX, &request->write.expires_ms);
+}
+
+static int read_timeout(const char *text, void *out)
 {
     uint64_t ms;
 
-    (void)param;
     if (kv_read_time(text, TIMEOUT_MS_MAX, &ms))
         return ERR_INVALID;
-    out->timeout_ms = (uint32_t)ms;
+    *(uint32_t *)out = (uint32_t)ms;
     return 0;
 }
 
-static int read_strict(const struct param *param, const char *text, struct request *out)
+static int read_limit(const char *text, void *out)
 {
-    (void)param;
-    out->strict = strcmp(text, "true") == 0;
-    return out->strict || strcmp(text, "false") == 0 ? 0 : ERR_INVALID;
+    uint64_t limit;
+
+    if (text_read_u64(text, 1, SCAN_ITEMS_MAX, &limit))
+        return ERR_INVALID;
+    *(uint32_t *)out = (uint32_t)limit;
+    return 0;
 }
 
-static int read_latest(const struct param *param, const char *text, struct request *out)
+static int read_flag(const char *text, void *out)
 {
-    (void)param;
-    out->latest = strcmp(text, "true") == 0;
-    return out->latest || strcmp(text, "false") == 0 ? 0 : ERR_INVALID;
+    bool *flag = out;
+
+    *flag = strcmp(text, "true") == 0;
+    return *flag || strcmp(text, "false") == 0 ? 0 : ERR_INVALID;
 }
 
-static int read_blind(const struct param *param, const char *text, struct request *out)
+static int read_blind(const char *text, void *out)
 {
-    (void)param;
-    out->write.blind = strcmp(text, "siblings") == 0 ? BLIND_SIBLINGS : BLIND_OVERWRITE;
-    return out->write.blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
+    enum blind *blind = out;
+
+    *blind = strcmp(text, "siblings") == 0 ? BLIND_SIBLINGS : BLIND_OVERWRITE;
+    return *blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
 }
 
-static int read_add(const struct param *param, const char *text, struct request *out)
+static int read_add(const char *text, void *out)
 {
-    (void)param;
-    return typed_integer(slice_of_text(text), &out->write.amount) ? 0 : ERR_INVALID;
+    return typed_integer(slice_of_text(text), out) ? 0 : ERR_INVALID;
 }
 
 static const char level_wants[] = "one, quorum, all, local, each or a number of replicas";
+static const char key_wants[] = "at most 2048 bytes, percent-encoded";
+
+#define AT(member) offsetof(struct reading, member)
 
 static const struct param params[] = {
-    {"r", GETS, read_level, level_wants, offsetof(struct request, r)},
-    {"pr", GETS, read_level, level_wants, offsetof(struct request, pr)},
-    {"add", ADDS, read_add, "an integer, such as 5 or -5", 0},
-    {"w", WRITES | ADDS, read_level, level_wants, offsetof(struct request, w)},
-    {"pw", WRITES | ADDS, read_level, level_wants, offsetof(struct request, pw)},
-    {"latest", GETS, read_latest, "true or false", 0},
-    {"ttl", PUTS, read_ttl, "a duration with a unit, such as 30m, 12h or 7d", 0},
-    {"blind", WRITES, read_blind, "siblings or overwrite", 0},
-    {"strict", ALL, read_strict, "true or false", 0},
-    {"timeout", ALL, read_timeout, "a duration with a unit, up to 60s, such as 500ms", 0},
+    {"r", GETS | LISTS, read_level, level_wants, AT(request.r)},
+    {"pr", GETS, read_level, level_wants, AT(request.pr)},
+    {"add", ADDS, read_add, "an integer, such as 5 or -5", AT(request.write.amount)},
+    {"w", WRITES | ADDS, read_level, level_wants, AT(request.w)},
+    {"pw", WRITES | ADDS, read_level, level_wants, AT(request.pw)},
+    {"latest", GETS, read_flag, "true or false", AT(request.latest)},
+    {"collapse", GETS, read_flag, "true or false", AT(collapse)},
+    {"ttl", PUTS, read_ttl, "a duration with a unit, such as 30m, 12h or 7d",
+     AT(request.write.ttl_ms)},
+    {"expires_ms", PUTS, read_expiry, "milliseconds since 1970, or 0 for never", AT(request)},
+    {"blind", WRITES, read_blind, "siblings or overwrite", AT(request.write.blind)},
+    {"prefix", LISTS, NULL, key_wants, AT(request.list.prefix)},
+    {"after", LISTS, NULL, key_wants, AT(request.list.behind)},
+    {"limit", LISTS, read_limit, "a number from 1 to 1024", AT(request.list.items_max)},
+    {"strict", KEYED, read_flag, "true or false", AT(request.strict)},
+    {"timeout", KEYED | LISTS, read_timeout, "a duration with a unit, up to 60s, such as 500ms",
+     AT(request.timeout_ms)},
     {0},
 };
 
@@ -111,16 +142,16 @@ static const char *params_known(int methods, struct arena *arena)
     return list;
 }
 
-static const char *decoded(struct slice encoded, struct arena *arena)
+int kv_decode(struct slice encoded, bool plus, struct arena *arena, struct slice *out)
 {
     struct buffer plain = {0};
-    const char *text = NULL;
+    int err = http_decode(encoded, plus, &plain);
 
-    buffer_reserve(&plain, encoded.size + 1);
-    if (http_decode(encoded, true, &plain) == 0 && !memchr(plain.data, 0, plain.size))
-        text = arena_text(arena, "%.*s", (int)plain.size, (char *)plain.data);
+    buffer_add_u8(&plain, 0);
+    if (err == 0)
+        *out = slice_of(arena_copy(arena, buffer_slice(&plain)).data, plain.size - 1);
     buffer_done(&plain);
-    return text;
+    return err;
 }
 
 // Text that somebody sent, as a part of a sentence.
@@ -135,26 +166,32 @@ static const char *shown(struct slice bytes, struct arena *arena)
     return copy;
 }
 
-// What a request is made from, and where it goes.
-struct reading {
-    int method;
-    struct arena *arena;
-    struct request *out;
-    const char **why;
-};
+static int value_read(struct reading *reading, const struct param *param, struct slice value)
+{
+    void *place = (char *)reading + param->place;
 
-static int param_read(const struct reading *reading, struct slice name, struct slice value)
+    if (kv_decode(value, true, reading->arena, &value))
+        return ERR_INVALID;
+    if (!param->read) {
+        *(struct slice *)place = value;
+        return value.size > KEY_SIZE_MAX ? ERR_INVALID : 0;
+    }
+    if (memchr(value.data, 0, value.size))
+        return ERR_INVALID;
+    return param->read((const char *)value.data, place);
+}
+
+static int param_read(struct reading *reading, struct slice name, struct slice value)
 {
     const struct param *param = params;
     struct arena *arena = reading->arena;
-    const char *text = decoded(value, arena);
 
     while (param->name && !(slice_is(name, param->name) && (param->methods & reading->method)))
         param++;
     if (!param->name)
         *reading->why = arena_text(arena, "unknown parameter %s: the parameters are %s",
                                    shown(name, arena), params_known(reading->method, arena));
-    else if (!text || param->read(param, text, reading->out))
+    else if (value_read(reading, param, value))
         *reading->why =
             arena_text(arena, "%s=%s: give %s", param->name, shown(value, arena), param->wants);
     else
@@ -162,7 +199,7 @@ static int param_read(const struct reading *reading, struct slice name, struct s
     return HTTP_STATUS_BAD_REQUEST;
 }
 
-static int query_read(const struct reading *reading, struct slice query)
+static int query_read(struct reading *reading, struct slice query)
 {
     struct slice one, name;
     int status = 0;
@@ -171,13 +208,38 @@ static int query_read(const struct reading *reading, struct slice query)
         if (http_part(&one, '=', &name))
             status = param_read(reading, name, one);
     }
+    if (status == 0 && reading->request.set & PUT_SET_EXPIRES && reading->request.write.ttl_ms) {
+        *reading->why = "give only one of ttl and expires_ms";
+        return HTTP_STATUS_BAD_REQUEST;
+    }
     return status;
 }
 
 // ---- requests -----------------------------------------------------------------------------------
 
-static int method_of(const struct http_request *http, struct request *out)
+enum route { ROUTE_KV, ROUTE_COUNTERS, ROUTE_KEYS, ROUTE_NONE };
+static const char *const route_paths[] = {KV_PATH, "/counters/", "/keys/"};
+
+static enum route route_of(struct slice path)
 {
+    enum route route = ROUTE_KV;
+
+    while (route < ROUTE_NONE && !http_is_below(path, route_paths[route]))
+        route++;
+    return route;
+}
+
+bool kv_serves(struct slice path)
+{
+    return route_of(path) != ROUTE_NONE;
+}
+
+static int method_of(const struct http_request *http, enum route route, struct request *out)
+{
+    if (route == ROUTE_KEYS) {
+        request_init(out, METHOD_KEYS);
+        return http->method == HTTP_GET || http->method == HTTP_HEAD ? LISTS : 0;
+    }
     switch (http->method) {
     case HTTP_GET:
     case HTTP_HEAD:
@@ -199,29 +261,30 @@ static int method_of(const struct http_request *http, struct request *out)
     }
 }
 
-static int name_read(struct slice encoded, struct arena *arena, struct slice *out)
-{
-    struct buffer plain = {0};
-    int err = http_decode(encoded, false, &plain);
-
-    if (err == 0)
-        *out = arena_copy(arena, buffer_slice(&plain));
-    buffer_done(&plain);
-    return err;
-}
-
 // The bucket ends at the first slash; a key may have some.
-static int key_read(struct slice path, struct arena *arena, struct request *out,
-                    const char **out_why)
+static int path_read(struct reading *reading, enum route route, struct slice path)
 {
-    struct slice rest = slice_of(path.data + sizeof KV_PATH - 1, path.size - (sizeof KV_PATH - 1));
-    struct slice bucket = {0};
+    size_t skip = strlen(route_paths[route]);
+    struct slice rest = slice_of(path.data + skip, path.size - skip), bucket = {0};
+    struct request *out = &reading->request;
+    struct arena *arena = reading->arena;
 
     http_part(&rest, '/', &bucket);
-    if (name_read(bucket, arena, &out->bucket) || name_read(rest, arena, &out->key))
-        *out_why = "a percent sign must be followed by two hex digits; write a literal one as %25";
-    else if (out->bucket.size == 0 || out->key.size == 0)
-        *out_why = "give " KV_PATH "BUCKET/KEY";
+    if (route == ROUTE_COUNTERS && bucket.size)
+        bucket = slice_of_text(
+            arena_text(arena, "$redis.%.*s", (int)bucket.size, (const char *)bucket.data));
+    if (kv_decode(bucket, false, arena, &out->bucket) || kv_decode(rest, false, arena, &out->key))
+        *reading->why =
+            "a percent sign must be followed by two hex digits; write a literal one as %25";
+    else if (route != ROUTE_KEYS && (out->bucket.size == 0 || out->key.size == 0))
+        *reading->why = arena_text(arena, "give %sBUCKET/KEY", route_paths[route]);
+    else if (route == ROUTE_KEYS && (out->bucket.size == 0 || out->key.size))
+        *reading->why = "give /keys/BUCKET, and a key prefix as ?prefix=TEXT";
+    else if (route == ROUTE_KEYS && out->bucket.size > BUCKET_SIZE_MAX)
+        *reading->why = "the bucket name has more than 255 bytes";
+    else if (route == ROUTE_KEYS && out->bucket.data[0] == BUCKET_SYSTEM_PREFIX)
+        *reading->why =
+            "only plain buckets can be listed here: use quorate keys for a typed bucket";
     else
         return 0;
     return HTTP_STATUS_BAD_REQUEST;
@@ -236,8 +299,7 @@ static int typed_read(struct arena *arena, struct request *out, const char **out
     if (!bucket_is_redis(out->bucket) && out->method != METHOD_ADD)
         return 0;
     if (!bucket_is_redis(out->bucket)) {
-        *out_why = "POST increments a counter, which requires a bucket named $redis.NAME; other "
-                   "keys support GET, "
+        *out_why = "POST increments a counter at /counters/BUCKET/KEY; other keys support GET, "
                    "HEAD, PUT and DELETE";
         return HTTP_STATUS_METHOD_NOT_ALLOWED;
     }
@@ -328,39 +390,52 @@ static int restrictions_check(const struct http_request *http, const char **out_
 
 const char *kv_methods(const struct request *request)
 {
+    if (request->method == METHOD_KEYS)
+        return "GET, HEAD";
     return bucket_is_redis(request->bucket) ? "GET, HEAD, PUT, POST, DELETE"
                                             : "GET, HEAD, PUT, DELETE";
 }
 
-int kv_request(const struct http_request *http, struct arena *arena, struct request *out,
-               const char **out_why)
+static int request_read(struct reading *reading, const struct http_request *http, enum route route)
 {
-    struct reading reading = {method_of(http, out), arena, out, out_why};
-    int status = key_read(http->path, arena, out, out_why);
+    struct request *out = &reading->request;
+    bool writes = reading->method & (WRITES | ADDS);
+    int status = path_read(reading, route, http->path);
 
-    if (!reading.method) {
-        *out_why = arena_text(arena, "this key supports %s", kv_methods(out));
+    if (!reading->method) {
+        *reading->why = arena_text(reading->arena, "this path supports %s", kv_methods(out));
         return HTTP_STATUS_METHOD_NOT_ALLOWED;
     }
-    if (status == 0 && reading.method != GETS)
-        status = restrictions_check(http, out_why);
+    if (status == 0 && writes)
+        status = restrictions_check(http, reading->why);
     if (status == 0)
-        status = query_read(&reading, http->query);
-    if (status == 0 && reading.method != GETS)
-        status = context_read(http->headers[HEADER_CONTEXT], arena, out, out_why);
-    if (status == 0 && reading.method != GETS)
-        status = condition_read(http, arena, out, out_why);
-    out->write.value = http->method == HTTP_PUT ? http->body : (struct slice){0};
-    return status ? status : typed_read(arena, out, out_why);
+        status = query_read(reading, http->query);
+    if (status == 0 && writes)
+        status = context_read(http->headers[HEADER_CONTEXT], reading->arena, out, reading->why);
+    if (status == 0 && writes)
+        status = condition_read(http, reading->arena, out, reading->why);
+    if (reading->method == PUTS)
+        out->write.value = http->body;
+    return status ? status : typed_read(reading->arena, out, reading->why);
 }
 
-unsigned kv_form(const struct http_request *http, const struct request *request)
+int kv_request(const struct http_request *http, struct arena *arena, struct request *out,
+               unsigned *out_form, const char **out_why)
 {
     static const char json[] = "application/json";
     struct slice accept = http->headers[HEADER_ACCEPT];
     bool wants_json = accept.size && memmem(accept.data, accept.size, json, sizeof json - 1);
+    struct reading reading = {.arena = arena, .why = out_why};
+    enum route route = route_of(http->path);
+    int status;
 
-    return (wants_json ? KV_JSON : 0) | (bucket_is_redis(request->bucket) ? KV_TYPED : 0);
+    check(route != ROUTE_NONE);
+    reading.method = method_of(http, route, &reading.request);
+    status = request_read(&reading, http, route);
+    *out = reading.request;
+    *out_form = (wants_json ? KV_JSON : 0) | (bucket_is_redis(out->bucket) ? KV_TYPED : 0) |
+                (reading.collapse ? KV_COLLAPSE : 0);
+    return status;
 }
 
 // ---- responses ----------------------------------------------------------------------------------
@@ -409,6 +484,9 @@ static void add_json(const struct reply *reply, struct buffer *out)
     versions_json(reply->kv.versions, reply->kv.version_count, reply->kv.token, out);
     json_number(out, "replies", reply->kv.replies);
     json_number(out, "r", reply->kv.r);
+    json_bool(out, "unanimous", reply->kv.unanimous);
+    if (reply->fallback_only)
+        json_bool(out, "fallback_only", true);
     json_close(out, '}');
     buffer_add_u8(out, '\n');
 }
@@ -426,6 +504,9 @@ static void get_response(const struct reply *reply, bool json, struct buffer *bo
     } else if (reply->kv.version_count) {
         out->type = "application/octet-stream";
         out->body = reply->kv.versions[0].value;
+    } else if (reply->fallback_only) {
+        out->body =
+            slice_of_text("NOT_FOUND no owner of the key answered, so it may still exist\n");
     } else {
         out->body = slice_of_text("NOT_FOUND there is no value\n");
     }
@@ -439,14 +520,28 @@ static void add_response(const struct reply *reply, struct buffer *body, struct 
     out->body = buffer_slice(body);
 }
 
+static void add_headers(const struct reply *reply, struct buffer *out)
+{
+    const struct kv_result *kv = reply_kv(reply);
+
+    if (reply->fallback_only)
+        buffer_add_format(out, "Quorate-Fallback-Only: true\r\n");
+    if (!kv->token.size)
+        return;
+    buffer_add_format(out, "Quorate-Context: ");
+    text_add_base64url(out, kv->token);
+    buffer_add_format(out, "\r\n");
+    if (!reply->err && (reply->method == METHOD_PUT || kv->version_count)) {
+        buffer_add_format(out, "ETag: \"");
+        text_add_base64url(out, kv->token);
+        buffer_add_format(out, "\"\r\n");
+    }
+}
+
 static void reply_response(const struct reply *reply, bool json, struct buffer *headers,
                            struct buffer *body, struct http_response *out)
 {
-    if (reply_kv(reply)->token.size) {
-        buffer_add_format(headers, "Quorate-Context: ");
-        text_add_base64url(headers, reply->kv.token);
-        buffer_add_format(headers, "\r\n");
-    }
+    add_headers(reply, headers);
     if (reply->err) {
         buffer_add_format(body, "%s %.*s\n", err_code(reply->err), (int)reply->text.size,
                           reply->text.size ? (const char *)reply->text.data : "");
@@ -466,6 +561,23 @@ static void reply_response(const struct reply *reply, bool json, struct buffer *
     out->headers = buffer_slice(headers);
 }
 
+// If all siblings have the same bytes, leaves only the one that expires last.
+static void siblings_collapse(struct kv_result *kv)
+{
+    struct version *kept = kv->versions;
+
+    for (uint32_t i = 1; i < kv->version_count; i++) {
+        struct version *other = &kv->versions[i];
+
+        if (!slice_equal(kept->value, other->value))
+            return;
+        if (kept->expires_ms && (!other->expires_ms || other->expires_ms > kept->expires_ms))
+            kept = other;
+    }
+    kv->versions = kept;
+    kv->version_count = kv->version_count > 0;
+}
+
 void kv_response(const struct reply *reply, unsigned form, struct buffer *headers,
                  struct buffer *body, struct http_response *out)
 {
@@ -474,6 +586,8 @@ void kv_response(const struct reply *reply, unsigned form, struct buffer *header
 
     if (form & KV_TYPED)
         typed_text_reply(&shown, &arena);
+    if (form & KV_COLLAPSE)
+        siblings_collapse(&shown.kv);
     reply_response(&shown, form & KV_JSON, headers, body, out);
     if (form & KV_TYPED && out->body.data != body->data) { // what is shown may end with the arena
         buffer_add_slice(body, out->body);

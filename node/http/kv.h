@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys over HTTP: GET, PUT and DELETE of /kv/BUCKET/KEY, for curl and for programs in any language;
-// and POST, which adds to a number in a bucket of types.
+// Keys over HTTP, for curl and for programs in any language.
+//
+//     /kv/BUCKET/KEY          GET, PUT and DELETE; in a typed bucket, POST adds to a counter
+//     /counters/BUCKET/KEY    the same as /kv/$redis.BUCKET/KEY
+//     /keys/BUCKET            GET lists keys (listing.h)
 #ifndef NODE_HTTP_KV_H
 #define NODE_HTTP_KV_H
 
@@ -10,24 +13,30 @@
 
 #define KV_PATH "/kv/"
 
-// The machine's request for one below KV_PATH; all that it points to is in the arena or borrowed
-// from `http`. Otherwise the status to refuse with, and *out_why is a sentence in the arena.
+// What the response depends on, beside the reply.
+enum {
+    KV_JSON = 1,    // a GET is to be answered in JSON whatever there is
+    KV_TYPED = 2,   // the bucket is one of types
+    KV_COLLAPSE = 4 // siblings count as one value if they are all equal
+};
+
+// Whether the path is one of the above.
+bool kv_serves(struct slice path);
+
+// Translates a request for such a path. All that *out points to is in the arena or borrowed from
+// `http`. Returns 0, or the status to refuse with, and then *out_why is a sentence in the arena.
 int kv_request(const struct http_request *http, struct arena *arena, struct request *out,
-               const char **out_why);
+               unsigned *out_form, const char **out_why);
 
 // The value of Allow, after kv_request has refused a method.
 const char *kv_methods(const struct request *request);
 
-// What the response depends on, beside the reply.
-enum {
-    KV_JSON = 1, // a GET is to be answered in JSON whatever there is
-    KV_TYPED = 2 // the bucket is one of types
-};
-unsigned kv_form(const struct http_request *http, const struct request *request);
-
 // The response to its reply. `body` and `headers` are buffers for what has to be written.
 void kv_response(const struct reply *reply, unsigned form, struct buffer *headers,
                  struct buffer *body, struct http_response *out);
+
+// http_decode into the arena. The copy is followed by a NUL.
+int kv_decode(struct slice encoded, bool plus, struct arena *arena, struct slice *out);
 
 // Reads a duration of 1 to max_ms. It needs a unit, because a number alone would be taken for
 // seconds by some and for milliseconds by others. ERR_INVALID.

@@ -53,18 +53,6 @@ static void ids_find(const struct watch_ids *ids, uint64_t id, struct arena *are
 
 // ---- requests -----------------------------------------------------------------------------------
 
-// The copy is followed by a NUL.
-static int decode(struct slice encoded, bool plus, struct arena *arena, struct slice *out)
-{
-    struct buffer plain = {0};
-    int err = http_decode(encoded, plus, &plain);
-
-    buffer_add_u8(&plain, 0);
-    *out = slice_of(arena_copy(arena, buffer_slice(&plain)).data, plain.size - 1);
-    buffer_done(&plain);
-    return err;
-}
-
 // Returns NULL, or what is wrong.
 static const char *param_read(struct slice name, struct slice value, struct request *out)
 {
@@ -108,13 +96,13 @@ static const char *target_read(const struct http_request *http, struct arena *ar
 
     if (!bucket.size || memchr(bucket.data, '/', bucket.size))
         return "give " WATCH_PATH "BUCKET, and a key prefix as ?prefix=TEXT";
-    if (decode(bucket, false, arena, &out->bucket))
+    if (kv_decode(bucket, false, arena, &out->bucket))
         return bad_escape;
     if (out->bucket.size > BUCKET_SIZE_MAX)
         return "the bucket name has more than 255 bytes";
     while (!why && http_part(&query, '&', &param)) {
         if (http_part(&param, '=', &name))
-            why = decode(param, true, arena, &param) ? bad_escape : param_read(name, param, out);
+            why = kv_decode(param, true, arena, &param) ? bad_escape : param_read(name, param, out);
     }
     return why;
 }

@@ -15,14 +15,14 @@ static void key_ask(const struct http_request *http)
     static struct arena arena;
     struct request request;
     const char *why = NULL;
+    unsigned form;
 
-    if (http->path.size < sizeof KV_PATH - 1 ||
-        memcmp(http->path.data, KV_PATH, sizeof KV_PATH - 1) != 0)
+    if (!kv_serves(http->path))
         return;
-    if (kv_request(http, &arena, &request, &why))
+    if (kv_request(http, &arena, &request, &form, &why))
         check(why && why[0]);
     else
-        check(request.bucket.size && request.key.size);
+        check(request.bucket.size && (request.key.size || request.method == METHOD_KEYS));
     arena_reset(&arena);
 }
 

@@ -121,6 +121,7 @@ static void http_run(struct fronts *fronts, struct slice text)
     struct http_request http;
     struct http_scan scan;
     struct request request;
+    unsigned form;
     const char *why = "";
     size_t size = 0, taken;
 
@@ -133,11 +134,11 @@ static void http_run(struct fronts *fronts, struct slice text)
     http_scan_init(&scan, VALUE_MAX);
     while (http_scan_more(&scan, arrived(fronts, &size), &http, &taken) != 0)
         ;
-    response.status = kv_request(&http, &fronts->arena, &request, &why);
+    response.status = kv_request(&http, &fronts->arena, &request, &form, &why);
     response.body = slice_of_text(why);
     if (response.status == 0)
-        kv_response(reply_await(fronts, world_request(fronts->world, 0, &request)),
-                    kv_form(&http, &request), &headers, &body, &response);
+        kv_response(reply_await(fronts, world_request(fronts->world, 0, &request)), form, &headers,
+                    &body, &response);
     http_respond(&response, &fronts->response);
     http_scan_done(&scan);
     buffer_done(&headers);

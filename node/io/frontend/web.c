@@ -158,9 +158,14 @@ static bool find_user(struct web_conn *conn, const struct http_request *request)
 static void answer(void *holder, struct ticket *ticket, const struct reply *reply)
 {
     struct web_conn *conn = holder;
+    uint32_t id = ticket->request_id;
 
     tickets_remove(conn->base.port->tickets, &conn->base.tickets, ticket);
-    if (!conn->base.stream.closing)
+    if (conn->base.stream.closing)
+        return;
+    if (conn->keys)
+        web_keys_take(conn, id, reply);
+    else
         conn->finish(conn, reply);
 }
 
@@ -305,6 +310,7 @@ static void conn_done(struct port_conn *base)
 
     web_tables_forget(conn);
     web_watch_forget(conn);
+    web_keys_forget(conn);
     survey_forget(&conn->reader);
     set_busy(conn, true); // takes it out of `resting`
     http_scan_done(&conn->scan);

@@ -73,6 +73,7 @@ struct web_conn {
     bool sees_buckets;       // in /metrics
     struct web_call *call;   // of the DynamoDB API; NULL: none
     struct web_watch *watch; // the stream of events; NULL: none
+    struct web_keys *keys;   // the listing in progress; NULL: none
     size_t call_bytes;       // that its next call needs; 0: not estimated yet
     uint64_t call_since_ms;  // when that call began to wait for memory
     struct survey_reader reader;
@@ -118,6 +119,13 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *request)
 
 // Its connection closes: the call goes on, and nobody hears of it.
 void web_tables_forget(struct web_conn *conn);
+
+// ---- key listings -------------------------------------------------------------------------------
+
+// Serves a METHOD_KEYS from kv_request. Until it responds, web_keys_take receives all replies.
+void web_keys_serve(struct web_conn *conn, const struct request *request);
+void web_keys_take(struct web_conn *conn, uint32_t id, const struct reply *reply);
+void web_keys_forget(struct web_conn *conn);
 
 // ---- the change feed ----------------------------------------------------------------------------
 

@@ -47,9 +47,8 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
 {
     struct request request;
     const char *why = "";
-    int status = kv_request(http, &conn->web->arena, &request, &why);
+    int status = kv_request(http, &conn->web->arena, &request, &conn->kv_form, &why);
 
-    conn->kv_form = kv_form(http, &request);
     if (status == HTTP_STATUS_METHOD_NOT_ALLOWED)
         method_refuse(conn, kv_methods(&request), ERR_INVALID, why);
     else if (status)
@@ -57,6 +56,8 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
     else if (conn->base.stream.is_stale && method_writes(request.method))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    STALE_REQUEST_TEXT);
+    else if (request.method == METHOD_KEYS)
+        web_keys_serve(conn, &request);
     else
         web_ask(conn, &request, kv_finish);
 }
@@ -426,11 +427,6 @@ static void page_open(struct web_conn *conn, const struct http_request *http)
                "no such page: keys are at " KV_PATH "BUCKET/KEY");
 }
 
-static bool is_below(struct slice path, const char *folder)
-{
-    return path.size >= strlen(folder) && memcmp(path.data, folder, strlen(folder)) == 0;
-}
-
 static void watch_open(struct web_conn *conn, const struct http_request *http)
 {
     if (http->method == HTTP_GET || http->method == HTTP_POST)
@@ -443,9 +439,9 @@ void web_serve(struct web_conn *conn, const struct http_request *request)
 {
     if (request->method == HTTP_POST && slice_is(request->path, "/"))
         web_tables_serve(conn, request);
-    else if (is_below(request->path, KV_PATH))
+    else if (kv_serves(request->path))
         kv_open(conn, request);
-    else if (is_below(request->path, WATCH_PATH))
+    else if (http_is_below(request->path, WATCH_PATH))
         watch_open(conn, request);
     else
         page_open(conn, request);

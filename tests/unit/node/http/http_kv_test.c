@@ -13,6 +13,9 @@
 
 #include <cmocka.h>
 
+static const char tagged[] = "Quorate-Context: YWJj\r\nETag: \"YWJj\"\r\n";
+static unsigned last_form;
+
 static void assert_slice(struct slice is, const char *wanted)
 {
     if (!slice_is(is, wanted))
@@ -27,7 +30,7 @@ static int ask(llhttp_method_t method, const char *path, const char *query, stru
                                 .query = slice_of_text(query),
                                 .body = slice_of_text("body")};
     const char *why = NULL;
-    int status = kv_request(&http, arena, out, &why);
+    int status = kv_request(&http, arena, out, &last_form, &why);
 
     assert_true((status == 0) == (why == NULL));
     return status;
@@ -86,6 +89,19 @@ static void test_refused(void **state)
         {HTTP_DELETE, "/kv/a/b", "ttl=1h", 400},
         {HTTP_PUT, "/kv/a/b", "timeout=61s", 400},
         {HTTP_GET, "/kv/a/b", "strict=yes", 400},
+        {HTTP_PUT, "/kv/a/b", "ttl=1h&expires_ms=5", 400},
+        {HTTP_PUT, "/kv/a/b", "expires_ms=-1", 400},
+        {HTTP_PUT, "/kv/a/b", "collapse=true", 400},
+        {HTTP_GET, "/kv/a/b", "prefix=a", 400},
+        {HTTP_POST, "/counters//b", "", 400},
+        {HTTP_POST, "/counters/a", "", 400},
+        {HTTP_DELETE, "/keys/a", "", 405},
+        {HTTP_GET, "/keys/", "", 400},
+        {HTTP_GET, "/keys/a/b", "", 400},
+        {HTTP_GET, "/keys/$redis.0", "", 400},
+        {HTTP_GET, "/keys/a", "limit=0", 400},
+        {HTTP_GET, "/keys/a", "limit=1025", 400},
+        {HTTP_GET, "/keys/a", "after=%z", 400},
     };
     struct arena arena = {0};
     struct request request;
@@ -107,17 +123,18 @@ static void test_headers(void **state)
 
     (void)state;
     http.headers[HEADER_CONTEXT] = slice_of_text("YWJj");
-    assert_int_equal(kv_request(&http, &arena, &request, &why), 0);
+    assert_int_equal(kv_request(&http, &arena, &request, &last_form, &why), 0);
     assert_true(request.write.has_token);
     assert_slice(request.write.token, "abc");
     http.headers[HEADER_CONTEXT] = slice_of_text("!");
-    assert_int_equal(kv_request(&http, &arena, &request, &why), 400);
+    assert_int_equal(kv_request(&http, &arena, &request, &last_form, &why), 400);
     http.headers[HEADER_CONTEXT] = (struct slice){0};
     http.headers[HEADER_IF_UNMODIFIED_SINCE] = slice_of_text("today");
-    assert_int_equal(kv_request(&http, &arena, &request, &why), 501);
-    assert_int_equal(kv_form(&http, &request), 0);
+    assert_int_equal(kv_request(&http, &arena, &request, &last_form, &why), 501);
+    assert_int_equal(last_form, 0);
     http.headers[HEADER_ACCEPT] = slice_of_text("text/plain, application/json;q=0.9");
-    assert_int_equal(kv_form(&http, &request), KV_JSON);
+    (void)kv_request(&http, &arena, &request, &last_form, &why);
+    assert_int_equal(last_form, KV_JSON);
     arena_done(&arena);
 }
 
@@ -151,7 +168,7 @@ static void test_conditions(void **state)
         http.headers[HEADER_IF_MATCH] = slice_of_text(rows[i].match);
         http.headers[HEADER_IF_NONE_MATCH] = slice_of_text(rows[i].none);
         http.headers[HEADER_CONTEXT] = slice_of_text(rows[i].context);
-        if (kv_request(&http, &arena, &request, &why) != rows[i].status)
+        if (kv_request(&http, &arena, &request, &last_form, &why) != rows[i].status)
             fail_msg("row %zu: %s", i, why ? why : "taken");
         if (rows[i].status)
             continue;
@@ -193,21 +210,22 @@ static void test_responses(void **state)
                           .kv.r = 2};
 
     (void)state;
-    assert_response(&reply, 0, 200, "Quorate-Context: YWJj\r\n", "x");
+    assert_response(&reply, 0, 200, tagged, "x");
     reply.kv.version_count = 2;
-    assert_response(&reply, 0, 300, "Quorate-Context: YWJj\r\n",
+    assert_response(&reply, 0, 300, tagged,
                     "{\"found\":true,\"values\":[{\"value\":\"x\",\"encoding\":\"utf8\","
                     "\"stamp_ms\":7,\"dot\":\"0000000000000001:2\",\"expires_ms\":null},"
                     "{\"value\":\"/w==\",\"encoding\":\"base64\",\"stamp_ms\":8,"
                     "\"dot\":\"0000000000000003:4\",\"expires_ms\":9}],\"context\":\"YWJj\","
-                    "\"replies\":2,\"r\":2}\n");
+                    "\"replies\":2,\"r\":2,\"unanimous\":false}\n");
     reply.kv.version_count = 0;
     reply.kv.token = (struct slice){0};
     assert_response(&reply, 0, 404, "", "NOT_FOUND there is no value\n");
     assert_response(&reply, KV_JSON, 404, "",
-                    "{\"found\":false,\"values\":[],\"context\":null,\"replies\":2,\"r\":2}\n");
+                    "{\"found\":false,\"values\":[],\"context\":null,\"replies\":2,\"r\":2,"
+                    "\"unanimous\":false}\n");
     reply = (struct reply){.method = METHOD_PUT, .kv.token = slice_of_text("abc")};
-    assert_response(&reply, KV_JSON, 204, "Quorate-Context: YWJj\r\n", "");
+    assert_response(&reply, KV_JSON, 204, tagged, "");
     reply = (struct reply){
         .method = METHOD_PUT, .err = ERR_UNAVAILABLE, .text = slice_of_text("put k: 1 of 2")};
     assert_response(&reply, 0, 503, "Retry-After: 1\r\n", "UNAVAILABLE put k: 1 of 2\n");
@@ -219,6 +237,21 @@ static void test_responses(void **state)
                            .kv.token = slice_of_text("abc")};
     assert_response(&reply, 0, 412, "Quorate-Context: YWJj\r\n",
                     "PRECONDITION put k: there is a value\n");
+}
+
+static void test_equal_siblings(void **state)
+{
+    struct version versions[] = {{.expires_ms = 5, .value = slice_of_text("x")},
+                                 {.expires_ms = 9, .value = slice_of_text("x")},
+                                 {.expires_ms = 7, .value = slice_of_text("x")}};
+    struct reply reply = {.method = METHOD_GET, .kv.versions = versions, .kv.version_count = 3};
+
+    (void)state;
+    assert_response(&reply, KV_COLLAPSE, 200, "", "x");
+    assert_response(&reply, KV_COLLAPSE | KV_JSON, 200, "",
+                    "{\"found\":true,\"values\":[{\"value\":\"x\",\"encoding\":\"utf8\","
+                    "\"stamp_ms\":0,\"dot\":\"0000000000000000:0\",\"expires_ms\":9}],"
+                    "\"context\":null,\"replies\":0,\"r\":0,\"unanimous\":false}\n");
 }
 
 // In a bucket of types a key is that of a record, and its value a text behind a byte 0.
@@ -240,6 +273,8 @@ static void test_typed_requests(void **state)
     assert_int_equal(ask(HTTP_POST, "/kv/$redis.0/hits", "", &arena, &request), 0);
     assert_int_equal(request.write.amount, 1);
     assert_int_equal(ask(HTTP_POST, "/kv/$redis.0/hits", "add=1.5", &arena, &request), 400);
+    assert_int_equal(ask(HTTP_POST, "/counters/a%20b/hits", "", &arena, &request), 0);
+    assert_slice(request.bucket, "$redis.a b");
     assert_int_equal(ask(HTTP_POST, "/kv/users/hits", "", &arena, &request), 405);
     arena_done(&arena);
 }
@@ -271,10 +306,10 @@ static void test_typed_responses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_requests),       cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_headers),        cmocka_unit_test(test_conditions),
-        cmocka_unit_test(test_responses),      cmocka_unit_test(test_typed_requests),
-        cmocka_unit_test(test_typed_responses)};
+        cmocka_unit_test(test_requests),        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_headers),         cmocka_unit_test(test_conditions),
+        cmocka_unit_test(test_responses),       cmocka_unit_test(test_typed_requests),
+        cmocka_unit_test(test_typed_responses), cmocka_unit_test(test_equal_siblings)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/lib/listed.h"
+#include "node/data/listed.h"
 
 #include "base/check.h"
+#include "node/data/hash.h"
 #include "node/data/key.h"
 
 #include <stdlib.h>
@@ -62,6 +63,46 @@ void listed_done(struct listed *names)
     buffer_done(&names->bytes);
     free(names->items);
     *names = (struct listed){.most = names->most};
+}
+
+uint32_t teller_share(const struct topology *topology, uint32_t items_max)
+{
+    uint64_t share = (uint64_t)items_max * topology->replicas * 5 / 4 / topology->member_count + 16;
+
+    return share < SCAN_ITEMS_MAX ? (uint32_t)share : SCAN_ITEMS_MAX;
+}
+
+static uint64_t held_sum(const struct held_key *held)
+{
+    return held->dot_count ? hash_64(slice_of(held->dots, held->dot_count * sizeof *held->dots))
+                           : 0;
+}
+
+bool teller_take(struct teller *teller, const struct topology *topology, const struct reply *reply)
+{
+    struct listed *names = &teller->names;
+
+    if (reply->keys.lacking_count > 0 && !teller->lacks)
+        teller->lacks = memory_new(topology->shards * sizeof *teller->lacks);
+    for (uint32_t i = 0; i < reply->keys.lacking_count; i++) {
+        if (reply->keys.lacking[i] < topology->shards)
+            teller->lacks[reply->keys.lacking[i]] = true;
+    }
+    for (uint32_t i = 0; i < reply->keys.count; i++)
+        listed_add(names, reply->keys.items[i].key, held_sum(&reply->keys.items[i]));
+    if (reply->more && !(reply->keys.ordered && names->count > 0))
+        return false;
+    listed_end(names);
+    names->cut |= reply->more;
+    teller->told = true;
+    return true;
+}
+
+void teller_done(struct teller *teller)
+{
+    listed_done(&teller->names);
+    free(teller->lacks);
+    *teller = (struct teller){.names = teller->names};
 }
 
 // ---- all of them --------------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keys that several nodes tell, put together.
-#include "client/lib/listed.h"
 #include "node/data/key.h"
+#include "node/data/listed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

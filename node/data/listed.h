@@ -3,11 +3,11 @@
 // for each whether all owners agree that it is there. Pure.
 //
 //     listed_add, ... listed_end  (each node)  ─▶ tellers_short ─▶ roll_next, roll_next, ...
-#ifndef CLIENT_LIB_LISTED_H
-#define CLIENT_LIB_LISTED_H
+#ifndef NODE_DATA_LISTED_H
+#define NODE_DATA_LISTED_H
 
 #include "base/buffer.h"
-#include "node/data/topology.h"
+#include "node/data/message.h"
 
 struct listed_name {
     size_t at; // in the names' bytes
@@ -40,6 +40,17 @@ struct teller {
     bool told;
     bool *lacks; // heap; by shard: it cannot tell all. NULL: it can
 };
+
+// How many keys to request from each member for a page of `items_max`. Keys are spread evenly, so a
+// part of the page is enough.
+uint32_t teller_share(const struct topology *topology, uint32_t items_max);
+
+// Adds a successful reply to METHOD_KEYS. Returns false if the member must be asked again, with
+// the reply's cursor.
+bool teller_take(struct teller *teller, const struct topology *topology, const struct reply *reply);
+
+// Discards the member's answers. The teller then counts as a member that has not answered.
+void teller_done(struct teller *teller);
 
 // How many shards have fewer than `wanted` owners that have told all of theirs.
 uint32_t tellers_short(const struct topology *topology, const struct teller *tellers,
