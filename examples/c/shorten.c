@@ -81,12 +81,17 @@ static void shorten(struct quorate_client *client, int to, const char *url)
 
 static void lead(struct quorate_client *client, int to, const char *name)
 {
+    const struct quorate_get_options owners = {.strict = true};
     struct quorate_result *result;
     struct quorate_bytes value;
     char header[REQUEST_SIZE + 16];
     int err;
 
     (void)quorate_get(client, quorate_key("urls", name), NULL, &result);
+    if (!result->err && !result->found) { // only a quorum of owners can tell that it is missing
+        quorate_result_free(result);
+        (void)quorate_get(client, quorate_key("urls", name), &owners, &result);
+    }
     err = quorate_result_value(result, &value);
     if (!err)
         snprintf(header, sizeof header, "Location: %.*s\r\n", (int)value.size,

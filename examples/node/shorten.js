@@ -14,7 +14,7 @@ const SIZE_MAX = 8192;
 const TRIES = 3;
 
 const [port, endpoints] = process.argv.slice(2);
-const urls = new Client(endpoints).bucket('urls', { blind: 'overwrite' });
+const urls = new Client(endpoints).bucket('urls', { blind: 'overwrite', pw: 'quorum' });
 
 // 64 random bits: nobody else takes the same name. So a write whose outcome is unknown may be
 // repeated, too.
@@ -30,6 +30,12 @@ async function shorten(url) {
     }
     await urls.put(name, url);
     return name;
+}
+
+// Any replica may supply a link, but only a quorum of owners can tell that it is missing.
+async function find(name) {
+    const entry = await urls.get(name);
+    return entry.found ? entry : urls.get(name, { pr: 'quorum' });
 }
 
 async function bodyOf(request) {
@@ -50,7 +56,7 @@ async function serve(request) {
         return [201, {}, `/${await shorten(url)}\n`];
     }
     const name = request.url.slice(1);
-    const entry = name ? await urls.get(name) : { found: false };
+    const entry = name ? await find(name) : { found: false };
     return entry.found ? [302, { Location: entry.text }, ''] : [404, {}, 'no such name\n'];
 }
 

@@ -31,7 +31,7 @@ class Shortener(BaseHTTPRequestHandler):
         for tries_left in reversed(range(TRIES)):
             try:
                 # If the outcome is unknown, writing it again under the same name does no harm.
-                self.urls.put(name, url, blind="overwrite")
+                self.urls.put(name, url, blind="overwrite", pw="quorum")
                 self.answer(201, f"/{name}\n")
                 return
             except quorate.Error as error:
@@ -39,8 +39,10 @@ class Shortener(BaseHTTPRequestHandler):
                     self.answer(503, f"{error}\n")
 
     def do_GET(self) -> None:
+        name = self.path[1:] or "-"
         try:
-            url = self.urls.get(self.path[1:] or "-").text
+            # Only a quorum of owners can tell that a link is missing.
+            url = self.urls.get(name).text or self.urls.get(name, pr="quorum").text
         except quorate.Error as error:
             self.answer(503, f"{error}\n")
             return
