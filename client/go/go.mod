@@ -1,0 +1,3 @@
+module quorate.example/quorate.git/client/go
+
+go 1.19
