@@ -1,5 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON of `quorate cluster status` and of /cluster.json (docs/reference/http.md).
+// The JSON of `quorate cluster status` and of /cluster.json, which lacks only `staged`.
+//
+//     node                    the name of the node that responds
+//     cluster, epoch, digest  its topology; epoch 0 means that there is no cluster yet
+//     shards, replicas        the shard count and the replication factor
+//     degraded                whether any member is unhealthy
+//     short, short_shards     the shards without a quorum of live owners, and their number
+//     members                 `reachable`, and then the status counters; `trouble`, which is empty
+//                             or names a problem; `catching_up` while it fetches missed writes
+//     regions                 if there are any: name, replicas, members, members_up, links (to,
+//                             round_trip_us, lag), loss_stops_quorum, loss_stops_topology, and the
+//                             sentences `text` and `loss`. Each member then has a `region`.
+//     moves                   by `kind`: "copy" while `to` receives the replicas of `from`, "word"
+//                             while it awaits handoff watermarks, "more" or "less" for a new
+//                             replication factor, and "leave" while `from` leaves. `waits_for`
+//                             names a member that is down and delays the move.
+//     owners                  by shard, as indexes into `members`
+//     heirs                   the shard and member of each pending replica
+//
+// /cluster.json?known=DIGEST omits the last two while the topology has that digest.
 #ifndef NODE_REPORT_CLUSTER_JSON_H
 #define NODE_REPORT_CLUSTER_JSON_H
 

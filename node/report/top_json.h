@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// docs/reference/cli.md and docs/reference/http.md describe these objects. Each is one line.
+// The load of the cluster as JSON. Each object is one line.
+//
+// /top.json is `quorate top --format json` without `shard_rates`. Like the busiest keys on the
+// status page, it needs read permission for all buckets.
+//
+// /history.json has up to 60 `points`, the newest first and `step_ms` apart. Each has
+// requests_per_s, repair_owed (the counter repair_backlog), get_p99_us and put_p99_us. A node keeps
+// its points in memory, so they are missing while it is down and after it restarts.
 #ifndef NODE_REPORT_TOP_JSON_H
 #define NODE_REPORT_TOP_JSON_H
 

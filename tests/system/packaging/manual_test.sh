@@ -126,7 +126,7 @@ printf '#!/bin/sh\nexec "%s" --memory 32M --log-segment 256K "$@"\n' "${QUORATE_
     >"$TMPDIR/bin/quorate-node"
 chmod +x "$TMPDIR/bin/quorate-node"
 pages=("$@")
-[ $# -gt 0 ] || pages=(README.md docs/tutorial/*.md docs/how-to/*.md)
+[ $# -gt 0 ] || pages=(README.md docs/guide/*.md docs/tutorial/*.md docs/how-to/*.md)
 pids=()
 for page in "${pages[@]}"; do
     timeout --signal KILL 240 "${isolate[@]}" "$self" --isolated "$page" &
