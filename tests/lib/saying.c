@@ -228,7 +228,7 @@ static void get_or_put(struct saying *saying, struct reply *out)
         out->kv.replies = below(saying, 8);
         out->kv.r = below(saying, 8);
         out->kv.unanimous = coin(saying);
-        out->fallback_only = coin(saying);
+        out->fallback_only = below(saying, 8) == 0;
     } else {
         if (coin(saying))
             out->kv.dot = (struct dot){number(saying) | 1, number(saying) | 1};
