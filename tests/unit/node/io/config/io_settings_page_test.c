@@ -108,10 +108,12 @@ static void writes_an_example_that_a_node_reads(void **state)
 
     (void)state;
     buffer_add_format(
-        &made, "# SPDX-License-Identifier: Apache-2.0\n#\n"
-               "# Settings for quorate-node --config FILE; see quorate-node(1). A line that begins "
-               "with ;\n"
-               "# shows the default, or the kind of value in capitals. Remove the ; to set it.\n");
+        &made,
+        "# SPDX-License-Identifier: %s\n#\n"
+        "# Settings for quorate-node --config FILE; see quorate-node(1). A line that begins "
+        "with ;\n"
+        "# shows the default, or the kind of value in capitals. Remove the ; to set it.\n",
+        "Apache-2.0");
     add_examples(&made, true);
     buffer_add_format(&made, "\n# --- Advanced settings ---\n");
     add_examples(&made, false);
