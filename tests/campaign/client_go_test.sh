@@ -12,8 +12,9 @@ need go git curl
 # shellcheck source=tests/lib/five_nodes.sh
 . tests/lib/five_nodes.sh
 
-# Every step uses -race, so that the standard library is compiled only once.
-export GOFLAGS='-race -modcacherw -buildvcs=false' GOMODCACHE=$TMPDIR/modules GOTOOLCHAIN=local \
+# Every step uses the same flags, so that the standard library is compiled once, without optimization.
+flags=(-race '-gcflags=all=-N -l -dwarf=false')
+export GOFLAGS='-modcacherw -buildvcs=false' GOMODCACHE=$TMPDIR/modules GOTOOLCHAIN=local \
     GOPROXY=off GOPRIVATE=quorate.example GONOPROXY=quorate.example GOSUMDB=off GORACE=halt_on_error=1
 
 # Follows the client's README, with a repository of the working tree's files.
@@ -35,7 +36,7 @@ build_outside() (
     cd ../app
     go mod init shorten
     go get quorate.example/quorate.git/client/go
-    go build -o .. ./...
+    go build "${flags[@]}" -o .. ./...
 )
 
 # Appends "NAME URL" to the file links for each acknowledged link, until the file stop exists.
@@ -56,7 +57,8 @@ await_more_links() {
     done
 }
 
-(cd client/go && go vet && go test -c -o "$TMPDIR/client.test") && (cd examples/go && go vet) || exit 1
+(cd client/go && go vet "${flags[@]}" && go test "${flags[@]}" -vet=off -c -o "$TMPDIR/client.test") &&
+    (cd examples/go && go vet "${flags[@]}") || exit 1
 
 (cd "$TMPDIR" && "$QUORATE_BIN/quorate" cert init && "$QUORATE_BIN/quorate" cert node n 127.0.0.1) || exit 1
 five_settings=(--tls offered --tls-ca "$TMPDIR/ca.crt" --tls-cert "$TMPDIR/n.pem")
