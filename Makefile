@@ -179,7 +179,7 @@ plants: deps ## check that the simulator finds the planted bugs, within SEEDS=10
 	$(Q)$(MAKE) CFG=plant cfg-simulator
 	$(Q)tests/plants.sh $(T)
 
-install: ## install programs, library, headers and manual pages; PREFIX=/usr/local, DESTDIR=
+install: ## install programs, library, headers and manual pages; PREFIX=/usr/local, LIBDIR=, DESTDIR=, LTO=yes
 	$(Q)$(MAKE) all
 	$(Q)$(MAKE) CFG=release cfg-install
 

@@ -10,7 +10,7 @@
  * If several clients make the same conditional write concurrently, one wins, and no other is told
  * that it succeeded. This guarantee applies only to keys that are written and deleted exclusively
  * through these calls, because a plain put or delete bypasses the check. See
- * docs/how-to/conditional-writes.md.
+ * docs/guide/applications.md.
  *
  * A majority of the key's owners must be reachable, or the call fails at once with
  * QUORATE_UNAVAILABLE. If the condition is not met, the call fails with QUORATE_PRECONDITION and

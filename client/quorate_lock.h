@@ -15,6 +15,10 @@
  * a fencing token that is lower than one it has seen. Clients judge expiry by their wall clocks.
  * Do not write or delete a lock's key in any other way.
  *
+ * The stored value is "FENCE UNTIL", where UNTIL is the end of the lease in Unix milliseconds, or 0
+ * after a release. A contender recognizes its own write by a random expiry time after the year
+ * 2248. Background renewal runs after each third of the TTL.
+ *
  * The calls block, and set *out like the blocking calls of quorate.h.
  */
 #ifndef QUORATE_LOCK_H

@@ -20,8 +20,8 @@
  *
  * A key and its member or field may have at most 2039 bytes together, and either may be empty.
  * Members and fields are replicated individually, so concurrent writes to different ones all
- * survive, and an add wins over a concurrent removal. See docs/tutorial/concepts.md and
- * docs/reference/guarantees.md.
+ * survive, and an add wins over a concurrent removal. See docs/guide/concepts.md and
+ * docs/guide/guarantees.md.
  *
  * The options are those of a put or a get; `context` and `blind` are ignored. A node of a release
  * without typed buckets rejects these calls and changes nothing.

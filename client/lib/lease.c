@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lease locks. docs/reference/clients.md describes the stored format, which all clients share.
+// Lease locks. client/quorate_lock.h describes the stored format, which all clients share.
 //
 // Acquiring, renewing and releasing are each a compare-and-set that can be repeated after an
 // unknown outcome. A holder recognises its lock by the fence. Two contenders can write identical

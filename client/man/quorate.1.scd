@@ -141,6 +141,10 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	databases above 15 are counted as _unsupported_ and cause exit code 2, unless *--partial* is given.
 	So does a source that is incomplete, or that evicts or moves keys during the copy.
 
+	An ACL user needs _+@read +info +select_, and _+cluster|nodes_ in a cluster. For TLS, use a tunnel, with
+	*--partial* for each master of a cluster. For an RDB file, start a Redis server on it. A key that has
+	another type in quorate is left unchanged, with exit code 2.
+
 *load --table* NAME FILE
 	Puts the items of an Amazon DynamoDB export into an existing table, as _PutItem_ would. FILE is the
 	directory of a full export in the format DYNAMODB_JSON, or one of its data files, which may be
@@ -617,6 +621,43 @@ Tables
 Except with *--table*, compressed files, UTF-16 and other encodings are refused, with a command that converts them. Redis RDB
 files and other binary files are refused too.
 
+# BACKUPS
+
+Contents
+	A backup has the newest 128 siblings of a key, and the total of a counter. Restored values get new
+	timestamps and contexts. No point is added during a full copy, which fails if *feed-max* cannot hold
+	the writes meanwhile. Unless API secrets are encrypted, only an admin can back them up.
+
+Verification
+	A corrupt file spoils the points from there to the next full copy. Files that are missing at the end
+	cannot be detected, so check the newest point's time. *--against-cluster* counts keys as _equal_,
+	_changed_ since the point, _different_ (exit code 8; run *backup --full*) or _undecided_ (exit code 7;
+	back up and verify again).
+
+Times
+	Times come from the nodes' clocks, so subtract their skew from *--at*. Retention periods are in UTC,
+	and weeks begin on Monday.
+
+S3
+	*AWS_ENDPOINT_URL_S3* selects another server, and rclone's own variables set other options. S3 has no lock,
+	so run one *backup* and one *prune* for a prefix, and repeat an interrupted *prune*. Use an
+	*--interval* of at least a minute. Files in Glacier must be retrieved first. EKS Pod Identity needs
+	a newer rclone than Debian 12 has, such as 1.73.
+
+Encryption
+	The key file has up to eight keys, one per line, of which the first encrypts. To change the key, add a
+	first line, run *backup --full*, and remove the old line once its files are pruned. File names,
+	sizes and the data in *TMPDIR* are not encrypted.
+
+Existing data
+	A restore keeps existing bucket properties and passwords, and lowers levels that the target cannot
+	meet. It keeps an existing set or hash whole, or with *--overwrite* removes its newer members.
+	It leaves a key of another type alone. A table keeps its current definition, which must not change
+	during the restore. A table that was created again needs *--to*.
+
+Incomplete restores
+	*cluster status* reports one until it succeeds. To accept it, run *bucket set '$table.$restore' --reset*.
+
 # BENCHMARKING
 
 *quorate bench* writes and reads the keys _user000000000000_ and up in the bucket _bench_ (*--bucket*). It
@@ -728,11 +769,29 @@ A key that is not UTF-8 is given in base64, which _key_encoding_ indicates.
 *top*
 	_window_ms_, _requests_, _reads_per_s_, _writes_per_s_, the lists _keys_, _shards_, _buckets_, _clients_
 	and _members_, _advice_, _advice_text_, and _shard_rates_ (reads and writes per second of every shard).
+	Keys have _bucket_, _key_, _shard_ and _owners_, and clients have _api_, _host_ and _user_, each with
+	the two rates. Members have _name_, _received_per_s_, _owned_per_s_ and _error_. The advice is idle, balanced, key,
+	balance, double or uneven. Totals and shards are exact, and other rates can be slightly low.
 
 *slow*
 	One object per request: _node_, _id_, _at_ms_, _method_, _bucket_, _key_, _error_, _api_, _host_, _port_,
 	_user_, _forwarded_by_, _total_us_, _cause_, _coordinator_, _queue_us_, _disk_us_, _replica_,
-	_replica_us_, _replica_answered_.
+	_replica_us_, _replica_answered_. Each node keeps 128 entries, and omits reads that its own replica
+	answers at once.
+
+*watch*
+	_event_, and for a key _bucket_, _key_ and _hash_ (0 to 65535). A put adds _values_, _context_ and perhaps
+	_later_. Typed buckets add _type_ (string, hash, set or zset) and _field_. A reset or sweep has the inclusive
+	range _first_ to _last_, and a reset has a _reason_. A reset can repeat, or end in several sweeps. A mark
+	has _time_ms_, and a cursor has _cursor_ in URL-safe base64.
+
+*dump*
+	The fields under *FILES*; a sorted set has _zset_, _member_ and the score as _value_. _dump_begin_ has
+	_version_, _cluster_ and _users_omitted_, and _dump_end_ has _lines_ and _complete_. Lines may be sorted and dumps
+	concatenated. A failed dump can leave an empty file, which loads without an error.
+
+*backup*
+	_point_, _time_, _time_ms_, _complete_ms_, _records_, _bytes_, _atomic_.
 
 *compact*
 	One object per node: _address_, _state_ (done or failed), _error_ (a code, or empty), _message_,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lease locks. docs/reference/clients.md describes the stored format, which all clients share.
+// Lease locks. client/quorate_lock.h describes the stored format, which all clients share.
 'use strict';
 
 const { randomInt } = require('crypto');

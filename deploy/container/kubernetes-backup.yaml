@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A daily encrypted backup of the cluster of kubernetes.yaml to S3. It needs the Secrets
-# "quorate-backup" and "quorate-backup-key". See docs/how-to/back-up.md.
+# "quorate-backup" and "quorate-backup-key". Put BACKUP_LOCATION, QUORATE_USER, QUORATE_PASSWORD and the
+# AWS variables into backup.env, and alert on kube_cronjob_status_last_successful_time.
+#
+#   kubectl create secret generic quorate-backup --from-env-file backup.env
+#   kubectl create secret generic quorate-backup-key --from-file backup.key
 apiVersion: batch/v1
 kind: CronJob
 metadata:

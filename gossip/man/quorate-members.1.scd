@@ -115,6 +115,25 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 	Keys for an encrypted pool: a file in the format of quorate-node's *gossip-key*
 	setting, or a single key.
 
+# JSON
+
+The summary
+	_healthy_; the addresses _asked_ and _answered_; the numbers of members _count_, _alive_, _suspect_,
+	_dead_, _left_, _observers_, _disputed_ and _absent_ (owners that are down); _short_shards_ (without a
+	majority); _epoch_min_, _epoch_max_, and _digests_differ_ (two topologies have one epoch).
+
+_tellers_
+	Each queried _address_, with _name_, _rtt_us_, and _error_ or _answer_us_.
+
+_members_
+	_id_, _address_, _state_, _incarnation_, _disputed_, _observer_, _accusers_ and, if known, _age_ms_,
+	_rtt_us_, _ack_age_ms_, _ack_rtt_ms_ and _tags_. A quorate node adds _name_, _zone_, _host_,
+	_client_address_, _peer_address_, _build_, _cluster_, _digest_, _epoch_, _shards_, _weight_ and perhaps
+	_region_, _lag_ and _disk_stalled_. If queried directly, it adds _keys_, _bytes_, _repair_debt_ and _in_flight_.
+
+_differences_
+	With *--diff*: _id_, _member_, _cell_ and _values_, each with a _value_ or null, and its _tellers_.
+
 # EXIT STATUS
 
 |[ 0

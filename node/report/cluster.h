@@ -20,7 +20,7 @@ struct cluster_member {
     // cluster_report_evaluate fills in the rest.
     struct reach reach;
     bool is_catching_up; // it serves requests, but lacks more than the writes in flight
-    const char *trouble; // "": healthy. docs/how-to/monitor.md lists the words.
+    const char *trouble; // "": healthy. docs/guide/monitor.md lists the words.
 };
 
 struct cluster_report {

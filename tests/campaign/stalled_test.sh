@@ -29,7 +29,7 @@ corrupt() {
 
 # alerts_are LIST: evaluates the rule on the metrics of n3.
 alerts_are() {
-    awk '/^```yaml rules/ { on = 1; next } /^```/ { on = 0 } on' docs/how-to/monitor.md >"$TMPDIR/rules.yml"
+    cp deploy/alerts.yml "$TMPDIR/rules.yml"
     exec 3<>"/dev/tcp/${http%:*}/${http#*:}"
     printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
     cat >"$TMPDIR/alerts.yml" <<END

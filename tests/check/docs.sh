@@ -2,11 +2,31 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Pages for people (*.md): links lead somewhere, files that are named exist, no sentence has more than
-# 45 words.
+# 45 words. The manual stays within its budgets, so a new limit adds a row to limits.md, not a paragraph
+# to a guide.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 . tests/check/files.sh
 
+status=0
+
+# budget WORDS NAME FILE...
+budget() {
+    words=$(shift 2 && cat "$@" | wc -w)
+    [ "$words" -le "$1" ] && return
+    echo "$2: $words words ($1 at most)"
+    status=1
+}
+
+for guide in docs/guide/*.md; do
+    case ${guide##*/} in
+    guarantees.md) budget 700 "$guide" "$guide" ;;
+    deploy.md | redis.md | secure.md | simulate.md) budget 1600 "$guide" "$guide" ;;
+    *) budget 1000 "$guide" "$guide" ;;
+    esac
+done
+budget 22000 docs/guide docs/guide/*.md
+budget 55000 docs docs/*.md docs/*/*.md
+
 pages=$(all_files | grep '\.md$')
-[ -n "$pages" ] || exit 0
-all_files | awk -f tests/check/docs.awk - $pages
+all_files | awk -f tests/check/docs.awk - $pages && exit $status

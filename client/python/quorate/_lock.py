@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lease locks. docs/reference/clients.md describes the stored format, which all clients share."""
+"""Lease locks. client/quorate_lock.h describes the stored format, which all clients share."""
 from __future__ import annotations
 
 import asyncio

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A live cluster as `quorate cluster export` describes it (docs/how-to/plan-capacity.md).
+// A live cluster as `quorate cluster export` describes it (docs/guide/change.md).
 #ifndef SIM_STUDY_FORECAST_EXPORT_H
 #define SIM_STUDY_FORECAST_EXPORT_H
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Prometheus' own checker takes what a node answers at /metrics, and the rules of
-# docs/how-to/monitor.md; what clients did is counted once.
+# deploy/alerts.yml; what clients did is counted once.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 need promtool
 # shellcheck source=tests/lib/cluster.sh
 . tests/lib/cluster.sh
-rules=$PWD/docs/how-to/monitor.md
+rules=$PWD/deploy/alerts.yml
 cd "${TMPDIR:?}" || exit 1
 failures=0
 fail() {
@@ -51,8 +51,7 @@ scrape 0
 awk '/^quorate_memory_used_bytes/ { used += $2 } /^RssAnon/ { rss = $2 * 1024 }
     END { exit !(used > 0.75 * rss && used < 1.25 * rss) }' 0.txt "/proc/${pids[0]}/status" ||
     fail "the purposes do not add up to RssAnon: $(grep -h 'memory_used\|RssAnon' 0.txt "/proc/${pids[0]}/status")"
-awk '/^```yaml rules/ { on = 1; next } /^```/ { on = 0 } on' "$rules" >rules.yml
-promtool check rules rules.yml >rules.log 2>&1 || fail "the rules of the page: $(cat rules.log)"
-grep -q 'rules found' rules.log || fail "no rules in the page: $(cat rules.log)"
+promtool check rules "$rules" >rules.log 2>&1 || fail "the alerting rules: $(cat rules.log)"
+grep -q 'rules found' rules.log || fail "no alerting rules: $(cat rules.log)"
 cluster_end || fail 'a node did not end well'
 [ "$failures" -eq 0 ] || exit 1

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs the commands of the README, the tutorial and the how-to guides. Each page gets its own shell,
+# Runs the commands of the README and the guides. Each page gets its own shell,
 # directory, network namespace and process namespace, so it can use fixed ports.
 #
 # In a ```console block, a line that starts with "$ " is a command. It must exit with 0, or with N if it
@@ -126,7 +126,7 @@ printf '#!/bin/sh\nexec "%s" --memory 32M --log-segment 256K "$@"\n' "${QUORATE_
     >"$TMPDIR/bin/quorate-node"
 chmod +x "$TMPDIR/bin/quorate-node"
 pages=("$@")
-[ $# -gt 0 ] || pages=(README.md docs/guide/*.md docs/tutorial/*.md docs/how-to/*.md)
+[ $# -gt 0 ] || pages=(README.md docs/guide/*.md)
 pids=()
 for page in "${pages[@]}"; do
     timeout --signal KILL 240 "${isolate[@]}" "$self" --isolated "$page" &
