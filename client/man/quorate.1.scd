@@ -135,6 +135,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	The items of DynamoDB tables in a dump are loaded last. If the dump comes from a pipe, they wait in a
 	temporary file in *TMPDIR*.
 
+	A file of 4 MiB or more is first sorted in *TMPDIR*, so it loads faster than a pipe. *load* and *restore*
+	accept siblings of up to 16 times *value-max* for a key, and by default allow another second for each MiB.
+
 *load --from-redis* [USER@]HOST:PORT
 	Copies the strings, hashes, sets and sorted sets of a Redis server or of all masters of its cluster, with their expiry times. Database _n_
 	goes to the bucket _$redis.n_. The password is taken from *REDISCLI_AUTH*. Keys of other types and
@@ -143,7 +146,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 
 	An ACL user needs _+@read +info +select_, and _+cluster|nodes_ in a cluster. For TLS, use a tunnel, with
 	*--partial* for each master of a cluster. For an RDB file, start a Redis server on it. A key that has
-	another type in quorate is left unchanged, with exit code 2.
+	another type in quorate is left unchanged, with exit code 2. HyperLogLogs and expiry times of single
+	fields are unsupported too. A key or value that is too large stops the copy, unless *--continue-on-error*
+	is given. *--if-absent* keeps even a partly copied key.
 
 *load --table* NAME FILE
 	Puts the items of an Amazon DynamoDB export into an existing table, as _PutItem_ would. FILE is the
@@ -244,6 +249,10 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	delivered. *--once* exits when the feed has caught up with the time at which the command started, and
 	does not wait out unreachable nodes.
 
+	N can be at most the cluster's initial number of shards. A cursor must fit into *value-max* plus 64 KiB,
+	and each key must cross the links between nodes within the timeout. Without *--timeout*, *watch* and
+	*backup* repeat a request that timed out with a limit of 20 seconds.
+
 *counter add* KEY [AMOUNT], *counter get* KEY..., *counter del* KEY...
 	Replicated counters (CRDTs), which accept concurrent increments, even on both sides of a partition.
 	*add* adds AMOUNT, which defaults to 1 and may be negative, and prints the total. A key without a
@@ -272,17 +281,28 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	own properties. The first change to a bucket copies the defaults, and later changes to the defaults
 	do not affect it. *show* reports which applies as _source_.
 
-	*--reset* returns a bucket to the cluster defaults, or the defaults to those of a new cluster.
+	*--reset* returns a bucket to the cluster defaults, or the defaults to those of a new cluster. Typed buckets
+	ignore *--conflict*.
+
+	The rate quota counts requests for keys, Redis commands, and DynamoDB items or pages. It slows *load* and
+	*bucket drop*, but not backups, shard scans, listings, feeds or reads of DynamoDB indexes. A Redis block
+	is refused as a whole, and a refused WATCH makes its EXEC fail.
+
+	The size quota counts what *bucket list* shows, and expired values that are still stored. A full bucket
+	accepts a put only if it has a condition or context and replaces a value at least as large. A full
+	Redis database refuses blocks with scripts, and writes of several keys or fields.
 
 *bucket list* [PREFIX]
 	Lists the buckets that have keys, with the number of keys and the size of one replica of their keys
 	and values. The nodes count in the background. If they have not finished after *--wait* (2s), the
-	numbers are estimates and are marked with _~_. Requires read permission for all buckets.
+	numbers are estimates and are marked with _~_. So they are while a member is down or has corrupt
+	records. Estimates can omit small buckets. A hash or set counts as one key. Requires read permission for all buckets.
 
 *bucket drop* BUCKET
 	Deletes all keys of a bucket, and keeps its properties and grants. It asks for the bucket's name as
 	confirmation, unless *--yes* is given. The command is not atomic: keys that are written meanwhile may
-	remain. If it is interrupted or fails, repeat it to continue.
+	remain. If it is interrupted or fails, repeat it to continue. It needs read and write permission.
+	Delete a DynamoDB table with _DeleteTable_ instead.
 
 *cluster init*
 	Forms a cluster, once, from the nodes in the gossip pool. There must be exactly *--nodes* of them.
@@ -321,7 +341,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	_moves_, with *--moves*, shows the replicas that are moving: their source and destination, what they
 	are waiting for, and what to do if they are stuck.
 
-	_staged_ lists the steps of a plan that has not been committed.
+	_staged_ lists the steps of a plan that has not been committed. In JSON, it is null if the plan cannot be read.
 
 *cluster finalize*
 	Completes an upgrade, and enables the features whose data the previous release cannot read. Every member must be
@@ -359,7 +379,11 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	the command does not stop rebalancing, and *show --wait* resumes waiting. *--plan* refuses any other
 	plan. Without it, a commit on a terminal asks before it lowers the replication factor.++
 *abort*: discard the staged steps. If nothing is staged, cancel the unfinished moves, except those from a
-	dead owner.
+	dead owner. If those belong to a *copies* step, nothing is cancelled.
+
+	*balance* is refused while a member is down, steps are staged or replicas are moving. It never undoes a
+	*move*. *replace* works only within a region, and *label --region* only on a member that owns nothing.
+	A member whose region has no replicas still votes.
 
 *verify* [*--shard*=NUMBER] [*--wait*=TIME] [*--keys*=COUNT]
 	Queries every member and reports the shards whose replicas differ. For each replica it shows the
@@ -395,7 +419,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	deletes. Each endpoint in turn compacts its data file while it keeps serving, and the command
 	prints the size before and after and the duration.
 
-	Compaction needs free space for a second copy of the data. It is optional, because new writes reuse
+	Compaction needs free space for a second copy of the data, a log segment and 32 MiB. An automatic
+	one after a load needs four memtables and 128 MiB beside the copy. Compaction is optional, because new writes reuse
 	the space that deletes freed. Later writes grow the file again by about the size of a checkpoint:
 	some 100 MiB by default, and less for a small file.
 
@@ -509,7 +534,8 @@ where dropping one would omit data, as with *--bucket* of *dump* and *restore*. 
 
 The following options apply to keys. LEVEL is a number of replicas, _one_, _quorum_ (a majority), _all_,
 _local_ (a majority in one region; see *--region*) or, for writes, _each_ (a majority in every region).
-The output shows the number that it resolved to.
+The output shows the number that it resolved to. With _local_, *--pr* and *--pw* count the region's owners.
+In a cluster without regions, _local_ means _quorum_.
 
 *--r*=LEVEL, *--w*=LEVEL
 	The replicas that must answer a read, and the replicas that must have a write on stable storage
@@ -619,7 +645,8 @@ Tables
 	with *--key* and *--value*.
 
 Except with *--table*, compressed files, UTF-16 and other encodings are refused, with a command that converts them. Redis RDB
-files and other binary files are refused too.
+files and other binary files are refused too. Files of passwords, keys and cursors may be UTF-8 or UTF-16, with
+any line ending.
 
 # BACKUPS
 
@@ -627,33 +654,46 @@ Contents
 	A backup has the newest 128 siblings of a key, and the total of a counter. Restored values get new
 	timestamps and contexts. No point is added during a full copy, which fails if *feed-max* cannot hold
 	the writes meanwhile. Unless API secrets are encrypted, only an admin can back them up.
+	A backup has no topology or transaction tokens. *--follow* adds a point only every minute while nothing
+	changes, waits out an unavailable cluster, and adds a last point on SIGTERM. A point that is listed with
+	_tables changing_ can have part of a transaction, and indexes that lag.
 
 Verification
 	A corrupt file spoils the points from there to the next full copy. Files that are missing at the end
 	cannot be detected, so check the newest point's time. *--against-cluster* counts keys as _equal_,
 	_changed_ since the point, _different_ (exit code 8; run *backup --full*) or _undecided_ (exit code 7;
-	back up and verify again).
+	back up and verify again). Users are not compared.
 
 Times
 	Times come from the nodes' clocks, so subtract their skew from *--at*. Retention periods are in UTC,
-	and weeks begin on Monday.
+	and weeks begin on Monday. As ages, _mo_ is 31 days and _y_ 366.
+
+Pruning
+	*prune* needs no cluster, and can run during a backup. It removes files only after it has read back the
+	next kept point, and never while the newest full copy or its changes are corrupt. Like *restore*, it needs
+	*TMPDIR* space for the uncompressed point plus 40 bytes per record, and 50 MiB of memory plus 0.05% of that.
 
 S3
 	*AWS_ENDPOINT_URL_S3* selects another server, and rclone's own variables set other options. S3 has no lock,
 	so run one *backup* and one *prune* for a prefix, and repeat an interrupted *prune*. Use an
-	*--interval* of at least a minute. Files in Glacier must be retrieved first. EKS Pod Identity needs
+	*--interval* of at least a minute, because each run reads the end of every file since the last full copy.
+	An AWS profile or the machine's role also gives credentials, and server-side encryption needs no setting.
+	If no file can be read, *backup* requires *--full*. Files in Glacier must be retrieved first. EKS Pod Identity needs
 	a newer rclone than Debian 12 has, such as 1.73.
 
 Encryption
 	The key file has up to eight keys, one per line, of which the first encrypts. To change the key, add a
 	first line, run *backup --full*, and remove the old line once its files are pruned. File names,
-	sizes and the data in *TMPDIR* are not encrypted.
+	sizes and the data in *TMPDIR* are not encrypted. A backup is encrypted entirely or not at all, and a
+	wrong or missing key gives exit code 7.
 
 Existing data
 	A restore keeps existing bucket properties and passwords, and lowers levels that the target cannot
 	meet. It keeps an existing set or hash whole, or with *--overwrite* removes its newer members.
 	It leaves a key of another type alone. A table keeps its current definition, which must not change
-	during the restore. A table that was created again needs *--to*.
+	during the restore. A table that was created again needs *--to*. A restore of one bucket sets its
+	properties only if it is empty. A user who has another password in the target gets no grants or keys.
+	Expired values are skipped.
 
 Incomplete restores
 	*cluster status* reports one until it succeeds. To accept it, run *bucket set '$table.$restore' --reset*.
@@ -739,7 +779,8 @@ far and exits with 130. If a node goes down, the errors are counted by code and 
 
 # JSON
 
-A key that is not UTF-8 is given in base64, which _key_encoding_ indicates.
+A key that is not UTF-8 is given in base64, which _key_encoding_ indicates. So do _bucket_encoding_ and
+_field_encoding_ for buckets and fields.
 
 *get*
 	_bucket_, _key_, _found_, _values_ (each with _value_, _encoding_ utf8 or base64, _stamp_ms_, _dot_,
@@ -772,18 +813,22 @@ A key that is not UTF-8 is given in base64, which _key_encoding_ indicates.
 	Keys have _bucket_, _key_, _shard_ and _owners_, and clients have _api_, _host_ and _user_, each with
 	the two rates. Members have _name_, _received_per_s_, _owned_per_s_ and _error_. The advice is idle, balanced, key,
 	balance, double or uneven. Totals and shards are exact, and other rates can be slightly low.
+	A Redis or DynamoDB call counts once for each of its requests to the store, towards its key or partition
+	key. Requests that are refused for lack of permission or capacity do not count.
 
 *slow*
 	One object per request: _node_, _id_, _at_ms_, _method_, _bucket_, _key_, _error_, _api_, _host_, _port_,
 	_user_, _forwarded_by_, _total_us_, _cause_, _coordinator_, _queue_us_, _disk_us_, _replica_,
 	_replica_us_, _replica_answered_. Each node keeps 128 entries, and omits reads that its own replica
-	answers at once.
+	answers at once. After 32 entries in a second, it adds only requests that took twice as long as their slowest.
 
 *watch*
 	_event_, and for a key _bucket_, _key_ and _hash_ (0 to 65535). A put adds _values_, _context_ and perhaps
 	_later_. Typed buckets add _type_ (string, hash, set or zset) and _field_. A reset or sweep has the inclusive
 	range _first_ to _last_, and a reset has a _reason_. A reset can repeat, or end in several sweeps. A mark
-	has _time_ms_, and a cursor has _cursor_ in URL-safe base64.
+	has _time_ms_, and a cursor has _cursor_ in URL-safe base64. In a last-write-wins bucket, a put has only
+	the winner. A counter's value is its total, and that of a sorted set's member is its score. A Redis EXPIRE
+	sends all members again, and expired members later get a delete.
 
 *dump*
 	The fields under *FILES*; a sorted set has _zset_, _member_ and the score as _value_. _dump_begin_ has
@@ -844,8 +889,9 @@ The prompt accepts every *quorate* command without the program name, and these d
 	Wait until the nodes have detected the changes, so that each is connected to exactly the nodes that it
 	can reach.
 
-*\\load* *on*|*off*
-	Run 50 reads and 50 writes per second in the background, and report when their outcome changes.
+*\\load* *on*|*hot*|*off*
+	Run 50 reads and 50 writes per second in the background, and report when their outcome changes. *hot*
+	runs a load with hot keys instead, for trying *top* and *cluster plan balance*.
 
 *\\on* NODE|*any*
 	Send further key requests to this node.

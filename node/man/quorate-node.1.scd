@@ -531,7 +531,8 @@ requests in flight, announces its departure by gossip and closes the store. Afte
 second signal it stops waiting for requests.
 
 SIGSEGV, SIGBUS, SIGILL, SIGFPE and SIGABRT: the node logs the signal and a
-backtrace, and then dies of that signal.
+backtrace, and then dies of that signal. With the same build and its debug information,
+*addr2line -f -i -e quorate-node* _OFFSET_ resolves a frame.
 
 # ENVIRONMENT
 
@@ -593,7 +594,8 @@ If you use your own CA, it must therefore serve only this cluster:
   A reload closes the connections of revoked certificates, and unfinished handshakes.
 
 To replace a CA, add the new CA's certificate to every _ca.crt_, issue new certificates to all
-nodes and clients, and then remove the old CA. Send SIGHUP after each step.
+nodes and clients, and then remove the old CA. Send SIGHUP after each step. If a reloaded certificate
+fails a check that the old one passes, the node keeps the old one.
 
 ## Logins
 

@@ -60,7 +60,7 @@ static void renewal_note(struct renewer *self, const struct redis_reply *reply)
     self->latest_us = now_us + self->ttl_us + MARGIN_US;
 }
 
-// A node that has just started can show an expired value (docs/guide/guarantees.md).
+// A node that has just started can show an expired value (docs/reference/limits.md).
 static bool all_know_time(const struct sim *sim)
 {
     for (uint32_t node = 0; node < sim_nodes(sim); node++) {

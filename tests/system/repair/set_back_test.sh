@@ -32,7 +32,7 @@ node_ready 1
 "$quorate" verify --wait 30s >/dev/null || fail 'n1 is not back'
 node_stop 3
 records new | "$quorate" load --blind overwrite - >/dev/null 2>&1 || fail 'the second load'
-# Of the last seconds before a disk is lost nobody may know (docs/guide/guarantees.md). Nothing
+# Of the last seconds before a disk is lost nobody may know (docs/guide/backup.md). Nothing
 # shows who does.
 sleep 5
 
