@@ -221,7 +221,9 @@ static void phase_message(struct node *node, uint64_t from, const struct message
 
 static void apply_message(struct node *node, uint64_t from, const struct message *message)
 {
-    if (replica_apply(node, from, message) == ERR_OVERLOADED)
+    if (message->kind == MESSAGE_APPLY_ALL)
+        replica_apply_all(node, from, message);
+    else if (replica_apply(node, from, message) == ERR_OVERLOADED)
         gate_keep_write(node, from, message);
 }
 
@@ -229,11 +231,13 @@ static void message_step(struct node *node, uint64_t from, const struct message 
 {
     switch (message->kind) {
     case MESSAGE_APPLY:
+    case MESSAGE_APPLY_ALL:
         apply_message(node, from, message);
         break;
     case MESSAGE_READ:
     case MESSAGE_RANGE:
     case MESSAGE_TALLY:
+    case MESSAGE_DIFF:
     case MESSAGE_CONFIRM:
         replica_read(node, from, message);
         break;

@@ -33,6 +33,7 @@
 #include "node/core/topology/cluster_init.h"
 #include "node/core/types/api.h"
 #include "node/core/types/typed.h"
+#include "node/data/program.h"
 
 #include <inttypes.h>
 
@@ -94,7 +95,7 @@ static int data_refusal(struct node *node, const struct request *request, const 
         return ERR_NO_CLUSTER;
     }
     if (request_write(request)->value.size > node->settings.value_size_max &&
-        !request->lock.is_set) {
+        !request->lock.is_set && !request->write.is_program) {
         *out_text = arena_text(&node->arena, "a value of %zu bytes is over the limit of %zu bytes",
                                request->write.value.size, node->settings.value_size_max);
         return ERR_TOO_LARGE;
@@ -199,6 +200,27 @@ static bool is_kept_out(struct node *node, const struct origin *origin,
     return queue != NULL;
 }
 
+// Returns false if the program has been declined, or waits for its database's properties.
+static bool program_admit(struct node *node, const struct origin *origin,
+                          const struct request *request, uint32_t shard)
+{
+    struct bucket_properties properties;
+    uint64_t waits_for;
+    int err;
+
+    if (origin->peer)
+        return true;
+    err = bucket_lookup(node, request->bucket, &properties, &waits_for);
+    if (err == ERR_AGAIN)
+        park_request(node, origin, request, waits_for);
+    else if (leader_suits(node, request, shard,
+                          err ? bucket_last_known(node, request->bucket) : &properties))
+        return true;
+    else
+        reply_send(node, origin, reply_new(node, request->method));
+    return false;
+}
+
 static void data_request(struct node *node, const struct origin *origin,
                          const struct request *request)
 {
@@ -224,7 +246,8 @@ static void data_request(struct node *node, const struct origin *origin,
         request = leader_include(node, request, key.shard);
     if (err)
         reply_error(node, origin, request->method, err, text);
-    else if (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard))
+    else if ((request_is_program(request) && !program_admit(node, origin, request, key.shard)) ||
+             (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard)))
         return;
     else if (!coordinates(node, origin, request, &key))
         forward_start(node, origin, request, &key);

@@ -235,9 +235,10 @@ bool sum_is_own(const struct typed_adder *adder, const struct version *version)
 {
     struct typed_sum sum;
 
-    if (era_actor_is_of(version->dot.actor, adder->actor))
-        return version->dot.counter >= adder->from;
-    return adder->settled && !typed_read_sum(version->value, &sum) && sum.node == adder->node;
+    if (typed_read_sum(version->value, &sum) || sum.node != adder->node)
+        return false;
+    return era_actor_is_of(version->dot.actor, adder->actor) ? version->dot.counter >= adder->from
+                                                             : adder->settled;
 }
 
 // A series belongs to one actor, so that counters order its sums. Any other fold starts a new one.

@@ -2,6 +2,7 @@
 #include "node/data/term.h"
 
 #include "base/err.h"
+#include "node/data/group.h"
 #include "node/data/key.h"
 
 int term_compare(struct term a, struct term b)
@@ -52,6 +53,11 @@ int written_decode(struct slice bytes, struct arena *arena, struct written *out)
     struct reader reader = reader_of(bytes);
 
     return written_next(&reader, arena, out) && reader_finished(&reader) ? 0 : ERR_PROTOCOL;
+}
+
+bool open_write_may_have(const struct open_write *write, uint64_t low)
+{
+    return write->low % SLOTS == low % SLOTS;
 }
 
 void open_write_encode(const struct open_write *write, struct buffer *out)

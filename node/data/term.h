@@ -26,8 +26,11 @@ enum {
 struct open_write {
     uint64_t number;    // in its term, from 1
     uint64_t low;       // half of the key's hash: says in which shard it is, however many there are
-    struct slice bytes; // struct written
+    struct slice bytes; // a commit; see written_next
 };
+
+// Whether the commit can include a record with this low half of its hash.
+bool open_write_may_have(const struct open_write *write, uint64_t low);
 
 // What a write is made of.
 struct written {

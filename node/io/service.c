@@ -513,6 +513,7 @@ static int start_machine(struct service *service)
     wanted.hedge_us_min = settings->hedge_min_ms * 1000;
     wanted.features = service->hello.features;
     wanted.update = dynamo_update;
+    wanted.execute = redis_execute;
     wanted.finalizes = true;
     wanted.probes_disk = true;
     wanted.build = version_text();

@@ -253,6 +253,21 @@ uint32_t key_list_find(struct key_list list, struct slice key)
     return found ? (uint32_t)(found - list.keys) : list.count;
 }
 
+struct slice key_list_hashes(struct task *task, struct key_list list)
+{
+    uint8_t *hashes = arena_alloc(&task->arena, list.count * sizeof(uint64_t));
+
+    for (uint32_t i = 0; i < list.count; i++) {
+        struct request request;
+        struct key key;
+
+        task_request(task, METHOD_GET, list.keys[i], &request);
+        check(key_make(task->session->all->seed, 1, request.bucket, request.key, &key) == 0);
+        bytes_put_u64(hashes + i * sizeof key.low, key.low);
+    }
+    return slice_of(hashes, list.count * sizeof(uint64_t));
+}
+
 static bool is_permitted(struct task *task, enum method method, struct slice key)
 {
     struct request request;
@@ -383,22 +398,14 @@ void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode,
     static const struct round round = {
         .make = set_make, .take = set_take, .end = set_end, .wants_errors = true};
     struct sessions *all = task->session->all;
-    uint8_t *hashes = arena_alloc(&task->arena, list.count * sizeof(uint64_t));
+    struct slice hashes = key_list_hashes(task, list);
 
     check(list.count && !task->set && !task->lock.mode);
-    for (uint32_t i = 0; i < list.count; i++) {
-        struct request request;
-        struct key key;
-
-        task_request(task, METHOD_GET, list.keys[i], &request);
-        check(key_make(all->seed, 1, request.bucket, request.key, &key) == 0);
-        bytes_put_u64(hashes + i * sizeof key.low, key.low);
-    }
     task->set = memory_new(sizeof *task->set + list.keys->size);
     *task->set = (struct lock_set){
         .lock = {.id = id_new(all), .mode = (uint8_t)mode, .is_bare = true, .is_set = true},
         .scope = task->scope,
-        .hashes = slice_of(hashes, list.count * sizeof(uint64_t)),
+        .hashes = hashes,
         .is_required = is_required || all->requires_isolation,
         .key_size = list.keys->size};
     memcpy(task->set->key, list.keys->data, list.keys->size);

@@ -43,6 +43,9 @@ struct key_list key_list_make(struct task *task, struct buffer *keys);
 // Returns the key's index, or list.count if the list lacks it.
 uint32_t key_list_find(struct key_list list, struct slice key);
 
+// The low halves of the keys' hashes as u64, in the task's arena.
+struct slice key_list_hashes(struct task *task, struct key_list list);
+
 // Drops the keys that are too long, and those that the client may neither read nor write.
 void key_list_authorize(struct task *task, struct key_list *list);
 

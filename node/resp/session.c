@@ -203,7 +203,9 @@ static void run(struct session *session, const struct command *command, const st
     session->is_walking = true; // a reply to another command may come from within
     if (session->block)
         block_enter(task);
-    if ((!session->watch || !watched_read_start(task)) && (filter->only || !lock_set_start(task)))
+    if ((!session->watch || !watched_read_start(task)) &&
+        (!(command->flags & (COMMAND_ADDS | COMMAND_DERIVES)) || !submit_command(task)) &&
+        (filter->only || !lock_set_start(task)))
         command->start(task);
     task_make(task);
     if (!task->is_done && (command->flags & COMMAND_KEEPS || task->made < task->parts))
@@ -605,6 +607,7 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
     all->has_regions = topology->regions.count;
     all->has_renewals = topology->finalized;
     all->has_sorted_sets = topology->finalized >= 5;
+    all->has_programs = topology->finalized >= 6;
     all->seed = topology->seed;
     all->self = self;
 }

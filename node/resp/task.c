@@ -377,7 +377,7 @@ static void take_error(struct task *task, uint32_t part, const struct reply *rep
         task_fail(task, reply->err, reply->text);
 }
 
-static void acks_note(struct session *session, uint32_t acks)
+void acks_note(struct session *session, uint32_t acks)
 {
     if (acks && (!session->acks_min || acks < session->acks_min))
         session->acks_min = acks;

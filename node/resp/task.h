@@ -123,6 +123,9 @@ static inline bool task_is_due(const struct task *task)
     return !task->is_done && (task->made < task->parts || task->open == 0);
 }
 
+// For WAIT: this many replicas have acknowledged a write.
+void acks_note(struct session *session, uint32_t acks);
+
 // Copies the arguments, unless it has done so already, so that they stay valid until the end.
 void task_keep_args(struct task *task);
 

@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/bucket_class.h"
+#include "node/data/program.h"
 #include "node/wire/client.h"
 #include "node/wire/envelope.h"
 #include "node/wire/rpc.h"
@@ -128,6 +130,35 @@ static struct premise premise_read(struct reader *reader, uint8_t *out_flags)
     return premise;
 }
 
+// In a cluster that is finalized for 0.6, a program follows the lease. Its frame has no value.
+//
+//      u8 0xc1, u8 PROGRAM, varint size, program
+enum { PROGRAM = 8 }; // has no lock mode
+
+static struct slice program_read(struct reader *reader)
+{
+    struct slice bytes;
+
+    if (reader_left(reader) < 2 || reader->at[0] != MARK || reader->at[1] != PROGRAM)
+        return (struct slice){0};
+    (void)reader_slice(reader, 2);
+    bytes = reader_slice(reader, reader_varint(reader));
+    reader->failed |= program_decode(bytes, &(struct program){0}) != 0;
+    return bytes;
+}
+
+// Returns false if the request cannot carry a program.
+static bool program_attach(struct slice program, struct request *request)
+{
+    if ((request->method != METHOD_GET && request->method != METHOD_PUT) ||
+        !request_is_led(request) || request->lock.is_bare ||
+        !bucket_class_of(request->bucket)->has_kinds)
+        return false;
+    request->write.value = program;
+    request->write.is_program = true;
+    return true;
+}
+
 static uint64_t lease_read(struct reader *reader)
 {
     struct reader lease = *reader;
@@ -143,14 +174,24 @@ static uint64_t lease_read(struct reader *reader)
 
 void forward_encode(const struct message *message, struct buffer *out)
 {
+    const struct request *request = message->request;
+    struct request bare;
+
     if (message->lease_end_us)
         lease_write(message->lease_end_us, out);
-    if (message->request->premise.id || message->request->lock.is_urgent ||
-        message->request->lock.discards)
-        premise_write(message->request, out);
-    if (message->request->lock.mode || follows_flag(message->request))
-        prefix_write(message->request, out);
-    request_encode(0, message->request, out);
+    if (request_is_program(request)) {
+        buffer_add_u8(out, MARK);
+        buffer_add_u8(out, PROGRAM);
+        write_sized(request->write.value, out);
+        bare = *request;
+        bare.write.value.size = 0;
+        request = &bare;
+    }
+    if (request->premise.id || request->lock.is_urgent || request->lock.discards)
+        premise_write(request, out);
+    if (request->lock.mode || follows_flag(request))
+        prefix_write(request, out);
+    request_encode(0, request, out);
 }
 
 // The prefix is read twice: first to find the frame, then into the request that the frame holds.
@@ -158,6 +199,7 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
 {
     struct wire_request *read = arena_new(&decoder->arena, sizeof *read);
     uint64_t lease_end_us = lease_read(reader);
+    struct slice program = program_read(reader);
     uint8_t lock_flags = 0;
     struct premise premise = premise_read(reader, &lock_flags);
     struct reader prefix = *reader;
@@ -182,6 +224,8 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
     read->request.lock.is_urgent = lock_flags & URGENT;
     read->request.lock.discards = lock_flags & DISCARDS;
     if (out->request->lock.is_set && out->request->method != METHOD_GET)
+        return ERR_PROTOCOL;
+    if (program.size && !program_attach(program, &read->request))
         return ERR_PROTOCOL;
     return follows == follows_flag(out->request) ? 0 : ERR_PROTOCOL;
 }

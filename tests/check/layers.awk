@@ -28,7 +28,7 @@ BEGIN {
     rule("sim/common", "base node/data")
     rule("sim/study", "base node/data sim/common")
     rule("sim/cluster", "base gossip node/data node/wire node/core node/store node/turn node/dynamo " \
-         "client sim/common sim/study")
+         "node/resp client sim/common sim/study")
     rule("sim/scenario", "base gossip node/data node/wire node/core node/store node/http " \
          "sim/common sim/study sim/cluster")
     rule("sim/faults", "base node/data node/core node/store node/resp node/dynamo sim/cluster " \
@@ -39,7 +39,7 @@ BEGIN {
     # Subsystems, lowest first: each may include those before it. The files directly in the folder
     # come last, except for its interface headers, which every subsystem may include.
     subsystems("node/data", ". expiry sorted planner feed", "feed/feed expiry/lifetime expiry/renewal")
-    subsystems("node/core", "runtime quorum time auth shard topology types conditional repair " \
+    subsystems("node/core", "runtime quorum time auth shard topology types overlay conditional repair " \
                "observe kv feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
@@ -53,7 +53,7 @@ BEGIN {
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
-    split("time auth topology types conditional repair observe kv feed admin fetch", with_api, " ")
+    split("time auth topology types overlay conditional repair observe kv feed admin fetch", with_api, " ")
     for (i in with_api)
         public("node/core/" with_api[i], "api")
     # The dispatcher also calls the event handlers that the other headers declare.

@@ -350,6 +350,7 @@ static void redis_init(struct fronts *fronts)
                                          .may_flush = true,
                                          .has_renewals = true,
                                          .has_sorted_sets = true,
+                                         .has_programs = true,
                                          .self = world_node(fronts->world, 0)->member.id,
                                          .shards = SHARDS,
                                          .seed = records_topology(&fronts->records)->seed};
@@ -376,6 +377,11 @@ struct fronts *fronts_new(void)
     fronts->dynamo = dynamo_new(&fronts->records.store);
     redis_init(fronts);
     return fronts;
+}
+
+void fronts_use_programs(struct fronts *fronts, bool is_on)
+{
+    fronts->sessions.has_programs = is_on;
 }
 
 void fronts_delay_redis(struct fronts *fronts, uint64_t us)

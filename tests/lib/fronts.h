@@ -21,6 +21,9 @@ void fronts_free(struct fronts *fronts);
 // That of the native protocol is "OK" or an error code, followed by the encoded reply.
 struct slice fronts_run(struct fronts *fronts, struct slice request);
 
+// Whether Redis scripts, blocks and pops run at the leader, as they do by default.
+void fronts_use_programs(struct fronts *fronts, bool is_on);
+
 // From now on, this much time passes before the Redis front end gets each reply of the store.
 void fronts_delay_redis(struct fronts *fronts, uint64_t us);
 

@@ -319,7 +319,7 @@ static void ask(void *client, uint32_t id, const struct request *request)
     struct typed_store *store = client;
 
     store->asked++;
-    if (store->holds && !request->lock.is_bare)
+    if (request->lock.is_bare ? store->holds_locks : store->holds)
         hold(store, id, request);
     else
         answer(store, id, request);

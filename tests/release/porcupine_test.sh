@@ -85,6 +85,8 @@ roll KILL "$old"
 roll KILL "$new"
 net_wait 'finalization' 60 net_in 1 "$new/quorate" -e 10.77.0.1:7400 cluster finalize
 progresses
+touch "$TMPDIR/finalized" # from now on, scripts, watched blocks and pops are linearizable too
+apis+=(programs)
 roll KILL "$new"
 for n in 1 2 3; do
     echo "pausing and then partitioning node $n"

@@ -5,6 +5,13 @@
 
 #include "node/core/runtime/machine.h"
 
+// ---- rights.c -----------------------------------------------------------------------------------
+
+// 0, or ERR_DENIED with a sentence in the step's arena: never while access is off.
+// ERR_NOT_SERVING on a node that is not a member.
+int rights_refusal(struct node *node, const struct identity *who, const struct request *request,
+                   const char **out_text);
+
 // ---- users.c ------------------------------------------------------------------------------------
 
 // Before this node adopts `next`: sends the list to the members that it adds.

@@ -3,12 +3,8 @@
 #ifndef NODE_CORE_AUTH_RIGHTS_H
 #define NODE_CORE_AUTH_RIGHTS_H
 
+#include "node/core/auth/api.h"
 #include "node/core/runtime/machine.h"
-
-// 0, or ERR_DENIED with a sentence in the step's arena: never while access is off.
-// ERR_NOT_SERVING on a node that is not a member.
-int rights_refusal(struct node *node, const struct identity *who, const struct request *request,
-                   const char **out_text);
 
 // True when the request states a condition about a key that who asks may not read.
 bool rights_hide_key(const struct node *node, const struct identity *who,

@@ -65,15 +65,25 @@ static int shard_find(struct node *node, uint64_t from, const struct lead *lead,
     return shard == UINT32_MAX || ours != lead->generation ? ERR_STALE : 0;
 }
 
+static bool proposal_is_valid(struct node *node, const struct open_write *proposal)
+{
+    struct reader commit = reader_of(proposal->bytes);
+    struct written written;
+    struct key key;
+
+    while (written_next(&commit, &node->arena, &written)) {
+        if (key_locate(node, written.bucket, written.key, &key) ||
+            !open_write_may_have(proposal, key.low) ||
+            (key.low != proposal->low && !bucket_class_of(key.bucket)->has_kinds))
+            return false;
+    }
+    return !commit.failed;
+}
+
 bool proposals_are_valid(struct node *node, const struct acceptor *proposals)
 {
     for (uint32_t i = 0; i < proposals->count; i++) {
-        struct written written;
-        struct key key;
-
-        if (written_decode(proposals->opens[i].bytes, &node->arena, &written) ||
-            key_locate(node, written.bucket, written.key, &key) ||
-            key.low != proposals->opens[i].low)
+        if (!proposal_is_valid(node, &proposals->opens[i]))
             return false;
     }
     return true;

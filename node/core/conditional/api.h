@@ -37,6 +37,11 @@ int premises_protect(struct node *node, const struct request **request, bool is_
 
 // ---- task.c -------------------------------------------------------------------------------------
 
+// Whether a program should go to the leader, given its consistency levels. A leader waits for just
+// a majority of all owners, and a write at `local` may not have reached that majority.
+bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
+                  const struct bucket_properties *properties);
+
 // For a bucket whose class is_led. Returns the request, or a copy in the step's arena that the
 // leader cannot miss. A plain write goes through the leader if possible, or else to all owners.
 const struct request *leader_include(struct node *node, const struct request *request,

@@ -7,6 +7,9 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/era.h"
+#include "node/data/group.h"
+#include "node/data/hash.h"
+#include "node/data/program.h"
 
 #include <stdlib.h>
 
@@ -24,11 +27,12 @@ struct batch *batch_new(struct node *node, const struct op_form *form, const str
 struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
                                   const struct open_write *write)
 {
+    struct reader commit = reader_of(write->bytes);
     struct written written;
     struct batch *batch;
     struct key key;
 
-    check(written_decode(write->bytes, &node->arena, &written) == 0);
+    check(written_next(&commit, &node->arena, &written));
     check(key_locate(node, written.bucket, written.key, &key) == 0);
     batch = batch_new(node, form, &key);
     batch->is_recovered = true;
@@ -41,6 +45,8 @@ struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
 void batch_end(struct node *node, struct batch *batch)
 {
     check(!batch_first(batch));
+    node->conditional->terms_changed |= batch->unguarded.queue != NULL;
+    queue_remove(&batch->unguarded);
     room_leave(node, batch);
     line_leave(node, batch);
     poll_end(node, &batch->poll);
@@ -53,6 +59,8 @@ void batch_shrunk(struct node *node, struct batch *batch)
     } else if (batch->state == BATCH_READS) { // the next task may not have to wait
         room_leave(node, batch);
         op_look_at(node, &batch->poll.op, node->now_us + 1);
+    } else if (batch->number) {
+        batch_unguard(node, batch);
     }
 }
 
@@ -68,12 +76,22 @@ static bool is_open(const struct batch *batch)
     return batch->state < BATCH_READS && !batch->dot.counter && batch->joined < TASKS_MAX;
 }
 
-struct batch *batch_find_open(const struct node *node, const struct key *key)
+static uint64_t line_name(const struct key *key, bool is_program)
 {
-    const struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
+    return is_program ? hash_64(key->bucket) + key->low % SLOTS : line_of(key);
+}
+
+struct batch *batch_find_open(const struct node *node, const struct key *key, bool is_program)
+{
+    const struct wait_queue *line =
+        table_find(&node->conditional->lines, line_name(key, is_program));
     struct batch *last = line ? (struct batch *)queue_last(line) : NULL;
 
-    return last && is_open(last) && last->poll.key.low == key->low ? last : NULL;
+    if (!last || !is_open(last) || last->runs_programs != is_program)
+        return NULL;
+    if (is_program && node->topology->shards <= SLOTS)
+        return slice_equal(last->poll.key.bucket, key->bucket) ? last : NULL;
+    return last->poll.key.low == key->low ? last : NULL;
 }
 
 void batch_add(struct batch *batch, struct task *task)
@@ -83,6 +101,7 @@ void batch_add(struct batch *batch, struct task *task)
     queue_append(&batch->tasks, &task->member, &task->poll.op);
     task->rounds = &batch->poll;
     batch->joined += 1;
+    batch->runs_programs = request_is_program(task_request(task));
     batch->poll.explain |= task_request(task)->explain;
 }
 
@@ -102,13 +121,14 @@ uint64_t line_of(const struct key *key)
     return key->low ^ key->high;
 }
 
-static struct wait_queue *line_take(struct node *node, const struct key *key)
+static struct wait_queue *line_take(struct node *node, const struct batch *batch)
 {
-    struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
+    uint64_t name = line_name(&batch->poll.key, batch->runs_programs);
+    struct wait_queue *line = table_find(&node->conditional->lines, name);
 
     if (!line) {
         line = memory_new(sizeof *line);
-        table_set(&node->conditional->lines, line_of(key), line);
+        table_set(&node->conditional->lines, name, line);
     }
     return line;
 }
@@ -123,7 +143,7 @@ static void schedule(struct node *node, const struct op *op)
 void line_append(struct node *node, struct batch *batch)
 {
     batch->state = BATCH_QUEUED;
-    queue_append(line_take(node, &batch->poll.key), &batch->turn, &batch->poll.op);
+    queue_append(line_take(node, batch), &batch->turn, &batch->poll.op);
 }
 
 void line_insert(struct batch *before, struct batch *batch)
@@ -135,7 +155,7 @@ void line_prepend(struct node *node, struct batch *batch)
 {
     struct batch *next;
 
-    queue_prepend(line_take(node, &batch->poll.key), &batch->turn, &batch->poll.op);
+    queue_prepend(line_take(node, batch), &batch->turn, &batch->poll.op);
     next = (struct batch *)queue_next(&batch->turn);
     if (next && next->state != BATCH_APPLIES) {
         next->state = BATCH_QUEUED;
@@ -151,7 +171,8 @@ void line_leave(struct node *node, struct batch *batch)
         schedule(node, queue_next(&batch->turn));
     queue_remove(&batch->turn);
     if (line && !line->first)
-        free(table_remove(&node->conditional->lines, line_of(&batch->poll.key)));
+        free(table_remove(&node->conditional->lines,
+                          line_name(&batch->poll.key, batch->runs_programs)));
     queue_wake(node, &batch->poll.op.waiters, 0, NULL);
 }
 
@@ -190,13 +211,24 @@ struct leading *batch_term(const struct node *node, const struct batch *batch)
     return leading && term_compare(batch->term, leading->term) == 0 ? leading : NULL;
 }
 
-struct written batch_proposal(struct node *node, const struct batch *batch)
+void batch_unguard(struct node *node, struct batch *batch)
 {
-    struct slice bytes = arena_copy(&node->arena, buffer_slice(&batch->proposal));
-    struct written written;
+    struct leading *leading = batch_term(node, batch);
 
-    check(written_decode(bytes, &node->arena, &written) == 0);
-    return written;
+    check(batch->number);
+    if (leading && !batch->unguarded.queue && bucket_class_of(batch->poll.key.bucket)->has_kinds)
+        queue_append(&leading->unguarded, &batch->unguarded, &batch->poll.op);
+}
+
+bool batch_is_barred(const struct leading *leading, const struct batch *batch)
+{
+    for (const struct waiter *at = leading->unguarded.first; at; at = at->next) {
+        const struct batch *open = (const struct batch *)at->op;
+
+        if (open != batch && line_name(&open->poll.key, true) == line_name(&batch->poll.key, true))
+            return true;
+    }
+    return false;
 }
 
 // Tasks are evaluated in order, so those with a held reply come first.
@@ -204,7 +236,7 @@ void batch_commit(struct node *node, struct batch *batch)
 {
     struct task *task;
 
-    check(batch->dot.counter || batch->is_recovered);
+    check(batch->dot.counter || batch->is_recovered || batch->runs_programs);
     while ((task = batch_first(batch)) && task->held.size)
         task_reply_held(node, task);
     batch->dot = (struct dot){0};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A batch is a sequence of requests for one key that share one read and one proposal. The batches
-// of a key form a queue, called its line, and only the first of them runs.
+// of a key form a queue, called its line, and only the first of them runs. Programs (execute.h)
+// have one line for each slot instead.
 #ifndef NODE_CORE_CONDITIONAL_BATCH_H
 #define NODE_CORE_CONDITIONAL_BATCH_H
 
@@ -12,6 +13,7 @@ enum batch_state {
     BATCH_MOVED,  // it asks another leader for the outcome of its proposal (moved.h)
     BATCH_WAITS,  // for a term to begin
     BATCH_READS,
+    BATCH_CONFIRMS, // its programs have only read; see execute_is_confirmed
     BATCH_ACCEPTS,
     BATCH_APPLIES
 };
@@ -25,10 +27,12 @@ struct batch {
     struct waiter turn;      // in the key's line
     struct waiter room;      // in the term's queue, while too many proposals are open
     size_t room_size;        // the bytes that it waits for there
-    bool is_recovered;       // it applies a proposal of an earlier term, and has no tasks
-    bool was_finalized;      // the cluster, when the read began (complete.c)
+    struct waiter unguarded; // see batch_unguard
+    bool runs_programs;
+    bool is_recovered;  // it applies a proposal of an earlier term, and has no tasks
+    bool was_finalized; // the cluster, when the read began (complete.c)
     // The proposal. It outlives its term until a later term shows whether it was decided.
-    struct buffer proposal; // struct written, encoded
+    struct buffer proposal; // a commit (node/data/term.h)
     struct dot dot;         // of its last write; counter 0: this batch has proposed nothing
     uint64_t number;        // in `term`; 0: it is not open there
 };
@@ -51,7 +55,7 @@ void batch_shrunk(struct node *node, struct batch *batch);
 void batch_prolong(struct node *node, struct op *op);
 
 // The batch that a new request for the key may join, or NULL.
-struct batch *batch_find_open(const struct node *node, const struct key *key);
+struct batch *batch_find_open(const struct node *node, const struct key *key, bool is_program);
 void batch_add(struct batch *batch, struct task *task);
 bool batch_only_reads(const struct batch *batch);
 
@@ -74,8 +78,11 @@ void room_leave(struct node *node, struct batch *batch);
 // The term in which the batch reads or proposes, or NULL if another has replaced it.
 struct leading *batch_term(const struct node *node, const struct batch *batch);
 
-// Decodes the proposal into the step's arena, because messages may outlive the batch.
-struct written batch_proposal(struct node *node, const struct batch *batch);
+// Programs and other requests for a Redis key are in different lines, and the key's lock keeps them
+// apart. It does not guard a proposal that was recovered or that has outlived one of its tasks.
+// No batch of its slot starts until such a proposal has been applied.
+void batch_unguard(struct node *node, struct batch *batch);
+bool batch_is_barred(const struct leading *leading, const struct batch *batch);
 
 // The proposal has taken effect: the tasks that were evaluated for it get their replies.
 void batch_commit(struct node *node, struct batch *batch);

@@ -350,13 +350,6 @@ bool forwarder_confirms(struct node *node, const struct leading *leading, const 
     return false;
 }
 
-// The client may have been told TIMEOUT. A write that began now could undo that client's next one.
-static bool is_abandoned(const struct node *node, const struct op *op)
-{
-    return op->origin.kind == ORIGIN_NONE || !op_left_us(node, op) ||
-           lease_has_ended(node, &op->origin);
-}
-
 static enum evaluation_stop task_evaluate(struct node *node, struct evaluation *run,
                                           struct task *task)
 {
@@ -371,11 +364,8 @@ static enum evaluation_stop task_evaluate(struct node *node, struct evaluation *
     if (run->work_bytes >= WORK_BYTES_MAX ||
         (premise_is_fence(request->premise) && !run->state.is_confirmed))
         return STOP_FULL;
-    if (op->method != METHOD_GET && is_abandoned(node, op)) {
-        reply_lease_ended(node, &op->origin, op->method);
-        task_end(node, task);
+    if (task_drop_abandoned(node, task))
         return STOP_NONE;
-    }
     if (!forwarder_confirms(node, leading, task))
         return STOP_FORWARDER;
     err = premise_refusal(node, leading, request, &text);

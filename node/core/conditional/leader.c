@@ -6,6 +6,8 @@
 //                  │                  ▲    └─ no task writes ───────────▶ replies
 //                  └─ complete.h ─────┘
 //
+// A batch of programs takes the same path, but may pass through CONFIRMS if none of them writes.
+//
 // A majority accepts a proposal before any replica applies it. Otherwise anti-entropy could spread
 // a write of a deposed leader.
 //
@@ -16,9 +18,11 @@
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/complete.h"
 #include "node/core/conditional/evaluate.h"
+#include "node/core/conditional/execute.h"
 #include "node/core/conditional/moved.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
+#include "node/core/overlay/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/pool.h"
@@ -100,11 +104,18 @@ static void batch_move(struct node *node, struct batch *batch)
 
 static void apply_ask(struct node *node, struct batch *batch)
 {
-    struct written written = batch_proposal(node, batch);
-    struct message message = {
-        .kind = MESSAGE_APPLY,
-        .replica = {.bucket = written.bucket, .key = written.key, .delta = written.delta}};
+    struct slice commit = arena_copy(&node->arena, buffer_slice(&batch->proposal));
+    struct reader rest = reader_of(commit);
+    struct message message = {.kind = MESSAGE_APPLY};
+    struct written first;
 
+    check(written_next(&rest, &node->arena, &first));
+    if (reader_left(&rest))
+        message = (struct message){.kind = MESSAGE_APPLY_ALL, .payload = commit};
+    else
+        message.replica.delta = first.delta;
+    message.replica.bucket = first.bucket;
+    message.replica.key = first.key;
     round_ask(node, &batch->poll, &message, UINT32_MAX);
 }
 
@@ -168,20 +179,25 @@ static void read_ask(struct node *node, struct batch *batch, uint32_t count)
                               .replica.key = arena_copy(&node->arena, batch->poll.key.key),
                               .replica.term = batch->term};
 
+    if (batch->runs_programs) {
+        message.kind = MESSAGE_DIFF;
+        message.payload = execute_question(node, batch);
+    }
     for (const struct task *task = batch_first(batch); task; task = task_next(task))
         (void)forwarder_confirms(node, term_find(node, batch->poll.key.shard), task);
     round_ask(node, &batch->poll, &message, count);
 }
 
-static void read_begin(struct node *node, struct batch *batch)
+static void read_begin(struct node *node, struct batch *batch, enum batch_state state)
 {
-    batch->state = BATCH_READS;
+    check(state == BATCH_READS || state == BATCH_CONFIRMS);
+    batch->state = state;
     batch->was_finalized = cluster_finalized(node, RELEASE_0_5);
     round_begin(node, &batch->poll);
     op_look_at(node, &batch->poll.op, node->now_us + node->get_hedge.delay_us);
     read_ask(node, batch, batch->poll.quorum.needed);
-    if (!batch->dot.counter && batch_only_reads(batch)) // later writes are concurrent with these
-        line_leave(node, batch);
+    if (!batch->dot.counter && !batch->runs_programs && batch_only_reads(batch))
+        line_leave(node, batch); // later writes are concurrent with these
 }
 
 // Whether this node has made an increment that no answer shows yet. A write would not replace that
@@ -219,11 +235,28 @@ static void room_await(struct node *node, struct batch *batch)
     }
 }
 
+// A batch that stays in BATCH_READS is evaluated again at its next look.
+static void evaluation_end(struct node *node, struct batch *batch, enum evaluation_stop stop)
+{
+    enum { REPLICA_PAUSE_US = 5000 };
+
+    check(batch->state == BATCH_READS);
+    if (batch->dot.counter)
+        accept_begin(node, batch);
+    else if (stop == STOP_ROOM)
+        room_await(node, batch);
+    else if (stop == STOP_FORWARDER || stop == STOP_REPLICA)
+        room_leave(node, batch);
+    else
+        batch_shrunk(node, batch);
+    if (stop == STOP_REPLICA && batch->state == BATCH_READS)
+        op_look_at(node, &batch->poll.op, node->now_us + REPLICA_PAUSE_US);
+}
+
 static void read_end(struct node *node, struct batch *batch)
 {
     struct basis basis = {.is_confirmed = true};
     struct poll *poll = &batch->poll;
-    enum evaluation_stop stop;
     struct object merged;
 
     basis.is_unanimous = answers_merge(node, poll, &merged);
@@ -240,15 +273,27 @@ static void read_end(struct node *node, struct batch *batch)
     }
     batch_void(batch);
     basis.object = deadlines_of_read(node, poll, &basis.object);
-    stop = evaluate(node, batch, &basis);
-    if (batch->dot.counter)
-        accept_begin(node, batch);
-    else if (stop == STOP_ROOM)
-        room_await(node, batch);
-    else if (stop == STOP_FORWARDER)
+    evaluation_end(node, batch, evaluate(node, batch, &basis));
+}
+
+static void diff_end(struct node *node, struct batch *batch)
+{
+    enum evaluation_stop stop;
+
+    if (execute_was_decided(node, batch)) {
+        batch_finish(node, batch);
+        return;
+    }
+    batch_void(batch);
+    stop = execute(node, batch);
+    if (batch->dot.counter || !batch_first(batch) || !batch_first(batch)->held.size) {
+        evaluation_end(node, batch, stop);
+    } else if (execute_is_confirmed(node, batch)) {
+        batch_finish(node, batch);
+    } else {
         room_leave(node, batch);
-    else
-        batch_shrunk(node, batch);
+        read_begin(node, batch, BATCH_CONFIRMS);
+    }
 }
 
 // ---- starting a batch ---------------------------------------------------------------------------
@@ -268,7 +313,7 @@ static void batch_run(struct node *node, struct batch *batch)
         batch_void(batch);
     }
     if (batch_first(batch))
-        read_begin(node, batch);
+        read_begin(node, batch, BATCH_READS);
     else
         batch_end(node, batch);
 }
@@ -294,7 +339,7 @@ static void batch_start(struct node *node, struct batch *batch)
     }
     leading->used_us = node->now_us;
     leading->wanted = true;
-    if (leading->phase != TERM_LEADS)
+    if (leading->phase != TERM_LEADS || batch_is_barred(leading, batch))
         return;
     batch->term = leading->term;
     batch_run(node, batch);
@@ -303,7 +348,7 @@ static void batch_start(struct node *node, struct batch *batch)
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties)
 {
-    struct batch *batch = batch_find_open(node, key);
+    struct batch *batch = batch_find_open(node, key, request_is_program(request));
     const char *text = NULL;
     int err = task_check(node, request, key->shard, &text);
     struct task *task;
@@ -316,7 +361,7 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
         send_back(node, origin, request->method);
         return;
     }
-    if (request->method != METHOD_GET && clocks_wait(node)) {
+    if ((request->method != METHOD_GET || request_is_program(request)) && clocks_wait(node)) {
         clocks_park(node, origin, request);
         return;
     }
@@ -348,8 +393,10 @@ static enum quorum_verdict batch_verdict(struct node *node, struct batch *batch)
 {
     if (batch->is_recovered && era_has_folded(node, buffer_slice(&batch->proposal)))
         return QUORUM_MET; // a crash has reopened it, and replicas now refuse such old dots
-    return batch->state == BATCH_READS ? round_verdict(node, &batch->poll)
-                                       : round_verdict_kept(node, &batch->poll);
+    // Programs read the local replica, so its writes must be durable as well.
+    return batch->state == (batch->runs_programs ? BATCH_CONFIRMS : BATCH_READS)
+               ? round_verdict(node, &batch->poll)
+               : round_verdict_kept(node, &batch->poll);
 }
 
 static void round_end(struct node *node, struct batch *batch)
@@ -358,8 +405,12 @@ static void round_end(struct node *node, struct batch *batch)
         apply_end(node, batch);
     else if (batch->state == BATCH_ACCEPTS)
         apply_begin(node, batch);
+    else if (batch->state == BATCH_CONFIRMS)
+        batch_finish(node, batch);
     else if (batch->room.queue && !room_suffices(node, batch))
         room_await(node, batch);
+    else if (batch->runs_programs)
+        diff_end(node, batch);
     else
         read_end(node, batch);
 }
@@ -378,16 +429,25 @@ static void batch_settle(struct node *node, struct op *op)
         term_fail(node, batch_term(node, batch));
     else if (verdict == QUORUM_IMPOSSIBLE)
         batch_lacks_majority(node, batch);
-    else if (batch->state == BATCH_READS && round_lacks(&batch->poll))
+    else if (batch->state < BATCH_ACCEPTS && round_lacks(&batch->poll))
         read_ask(node, batch, UINT32_MAX);
+}
+
+static bool is_awaited(struct node *node, const struct batch *batch, const struct message *message)
+{
+    if (batch->state < BATCH_READS)
+        return false;
+    if (batch->state >= BATCH_ACCEPTS)
+        return message->kind == (batch->state == BATCH_ACCEPTS ? MESSAGE_DECIDED : MESSAGE_APPLIED);
+    if (!batch->runs_programs)
+        return message->kind == MESSAGE_OBJECT;
+    return message->kind == MESSAGE_DIFFED &&
+           (message->err || !diff_decode(message->payload, &node->arena, &(struct diff){0}));
 }
 
 static void batch_answered(struct node *node, struct op *op, uint64_t from,
                            const struct message *message)
 {
-    static const enum message_kind expected[] = {[BATCH_READS] = MESSAGE_OBJECT,
-                                                 [BATCH_ACCEPTS] = MESSAGE_DECIDED,
-                                                 [BATCH_APPLIES] = MESSAGE_APPLIED};
     struct batch *batch = (struct batch *)op;
     int rank = poll_rank(&batch->poll, from);
 
@@ -395,14 +455,14 @@ static void batch_answered(struct node *node, struct op *op, uint64_t from,
         batch_move(node, batch);
         return;
     }
-    if (batch->state < BATCH_READS || message->kind != expected[batch->state] || rank < 0)
+    if (!is_awaited(node, batch, message) || rank < 0)
         return;
     if (message->err == ERR_PRECONDITION) {
         if (batch_term(node, batch))
             term_yield(node, batch_term(node, batch), message->ballot);
         return;
     }
-    if (message->kind == MESSAGE_OBJECT && !message->err) {
+    if (batch->state == BATCH_READS && !message->err) {
         if (!memory_admits_answer(node, op, message->payload.size))
             return; // the owner is asked again
         if (batch->poll.answers[rank].state != ANSWER_OK)
@@ -420,7 +480,7 @@ static void batch_look(struct node *node, struct op *op)
         moved_ask(node, batch);
     if (!is_in_round(node, batch))
         return;
-    if (batch->state == BATCH_READS)
+    if (batch->state < BATCH_ACCEPTS)
         read_ask(node, batch, UINT32_MAX);
     else if (batch->state == BATCH_ACCEPTS)
         accept_ask(node, batch, true);
@@ -463,6 +523,7 @@ static void recovered_apply(struct node *node, struct leading *leading)
 
         batch->term = leading->term;
         line_prepend(node, batch);
+        batch_unguard(node, batch);
         apply_begin(node, batch);
     }
 }
@@ -612,7 +673,8 @@ static const struct op_form batch_form = {
     .kind = OP_BATCH,
     .size = sizeof(struct batch),
     .buffers = {offsetof(struct batch, proposal)},
-    .answers = {MESSAGE_OBJECT, MESSAGE_DECIDED, MESSAGE_APPLIED, MESSAGE_FORWARDED},
+    .answers = {MESSAGE_OBJECT, MESSAGE_DIFFED, MESSAGE_DECIDED, MESSAGE_APPLIED,
+                MESSAGE_FORWARDED},
     .answered = batch_answered,
     .peer_gone = poll_peer_gone,
     .settle = batch_settle,

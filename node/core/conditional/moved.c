@@ -99,7 +99,7 @@ bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
     if (message->kind != MESSAGE_FORWARDED || !message->reply ||
         !op_left_us(node, most_patient(batch)))
         return false;
-    if (message->reply->err ||
+    if ((message->reply->err && message->reply->err != ERR_KIND) ||
         token_decode(reply_kv(message->reply)->token, key->bucket, key->key, &seen)) {
         if (round_answered(node, &batch->poll, from, ERR_NOT_SERVING) &&
             !moved_successor(node, batch->poll.key.shard))

@@ -21,6 +21,7 @@ struct conditional_state {
     struct table lines;        // key -> struct wait_queue of batches; never empty
     uint64_t term_number;      // the highest that was seen or chosen
     uint64_t leftover_due_us;  // when it is looked for what leaders left open
+    uint64_t rest_until_us;    // no long program starts before this time
     bool terms_changed;        // in this step: batches may have to start again
     struct buffer turns;       // ids of the batches that continue at the end of this step
     struct buffer provisional; // for node_take_provisional

@@ -2,14 +2,18 @@
 #include "node/core/conditional/task.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/quorum/guest.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/time/api.h"
 #include "node/data/advice.h"
+#include "node/data/program.h"
 
 #include <inttypes.h>
 
@@ -50,6 +54,36 @@ int task_check(struct node *node, const struct request *request, uint32_t shard,
     *out_text = "the causal context is malformed or belongs to another key: get the key again and "
                 "use the context that it returns";
     return token_decode(request->write.token, request->bucket, request->key, &seen);
+}
+
+static bool is_regional(const struct node *node, int level)
+{
+    return level == LEVEL_LOCAL && node->topology->regions.count > 1;
+}
+
+bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
+                  const struct bucket_properties *properties)
+{
+    const struct request levels = {.r = level_pick(request->r, properties->r, LEVEL_QUORUM),
+                                   .w = level_pick(request->w, properties->w, LEVEL_QUORUM),
+                                   .pr = level_pick(request->pr, properties->pr, 0),
+                                   .pw = level_pick(request->pw, properties->pw, 0)};
+    enum program_need need = program_of(request).need;
+    uint32_t replicas = replicas_count(node);
+    int majority = level_resolve(LEVEL_QUORUM, replicas);
+
+    if (wants_more(node, &levels, shard) || is_regional(node, levels.r) ||
+        is_regional(node, levels.w))
+        return false;
+    if (need == NEED_ALWAYS)
+        return true;
+    if (level_resolve(levels.r, replicas) < majority ||
+        level_resolve(levels.w, replicas) < majority)
+        return false;
+    if (need == NEED_IF_STRICT)
+        return properties->strict;
+    return need == NEED_AT_QUORUM || !guests_allowed(node, properties->strict) ||
+           members_count(node) <= replicas || (int)owners_reachable(node, shard) >= majority;
 }
 
 const struct request *leader_include(struct node *node, const struct request *request,
@@ -131,6 +165,18 @@ void task_end(struct node *node, struct task *task)
 {
     queue_remove(&task->member);
     poll_end(node, &task->poll);
+}
+
+bool task_drop_abandoned(struct node *node, struct task *task)
+{
+    const struct op *op = &task->poll.op;
+
+    if (op->method == METHOD_GET || (op->origin.kind != ORIGIN_NONE && op_left_us(node, op) &&
+                                     !lease_has_ended(node, &op->origin)))
+        return false;
+    reply_lease_ended(node, &op->origin, op->method);
+    task_end(node, task);
+    return true;
 }
 
 // Describes the batch's last round to the client, if it asked, and to the slow log.

@@ -39,6 +39,10 @@ void task_hold(struct node *node, struct task *task, const struct reply *reply);
 // Discards the held reply and the dot, so that the task can be evaluated again.
 void task_reset(struct task *task);
 
+// Ends a write whose client may have been told TIMEOUT, and returns whether it did. If that write
+// began now, it could undo the client's next one.
+bool task_drop_abandoned(struct node *node, struct task *task);
+
 // Each of the following ends the task.
 void task_end(struct node *node, struct task *task); // without a reply
 void task_reply(struct node *node, struct task *task, struct reply *reply);

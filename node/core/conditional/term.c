@@ -57,11 +57,13 @@ static void leading_done(struct node *node, struct op *op)
 // Batches wait for room only while their term leads. Afterwards they start again (leader_step).
 static void waiters_dismiss(struct node *node, struct op *op)
 {
-    struct wait_queue *waiting = &((struct leading *)op)->waiting;
+    struct leading *leading = (struct leading *)op;
 
     (void)node;
-    while (waiting->first)
-        queue_remove(waiting->first);
+    while (leading->waiting.first)
+        queue_remove(leading->waiting.first);
+    while (leading->unguarded.first)
+        queue_remove(leading->unguarded.first);
 }
 
 static const struct op_form leading_form; // at the end of this file

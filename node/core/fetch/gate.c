@@ -32,6 +32,7 @@
 #include "node/core/types/api.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/message.h"
+#include "node/data/program.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -230,6 +231,22 @@ static uint64_t keys_fetch(struct node *node, const struct request *request)
     return store_fetch_list(node->store, &list, &node->arena);
 }
 
+// Only the beginning of each key is loaded. Reading further into a large key can block the loop.
+static uint64_t program_fetch(struct node *node, struct slice groups)
+{
+    enum { FIRST_ITEMS = 64 };
+    uint64_t ticket = 0;
+
+    for (size_t at = 0; at < groups.size; at += sizeof(uint64_t)) {
+        const struct key group = {.low = bytes_u64(groups.data + at)};
+        const struct store_scan scan = {key_shard(&group, node->topology->shards), NULL,
+                                        FIRST_ITEMS, SCAN_BYTES_MAX};
+
+        ticket = ticket_join(ticket, store_fetch_scan(node->store, &scan, &group));
+    }
+    return ticket;
+}
+
 // `key` is NULL for a scan, a listing or a count.
 static uint64_t request_fetch(struct node *node, const struct request *request,
                               const struct key *key)
@@ -241,6 +258,8 @@ static uint64_t request_fetch(struct node *node, const struct request *request,
     if (!key)
         return request->method == METHOD_KEYS ? keys_fetch(node, request)
                                               : scan_fetch(node, request);
+    if (request_is_program(request))
+        return program_fetch(node, program_of(request).groups);
     return request->method == METHOD_GROUP ? group_fetch(node, request, key) : key_fetch(node, key);
 }
 
@@ -265,6 +284,18 @@ static uint64_t replica_fetch(struct node *node, const struct message *message)
                                : range_fetch(node, &key, &range);
 }
 
+static uint64_t commit_fetch(struct node *node, struct reader commit)
+{
+    struct written written;
+    uint64_t ticket = 0;
+    struct key key;
+
+    while (written_next(&commit, &node->arena, &written) &&
+           !key_locate(node, written.bucket, written.key, &key))
+        ticket = ticket_join(ticket, store_fetch_key(node->store, &key, &(size_t){0}));
+    return ticket;
+}
+
 // CONFIRM has many keys and never waits, so that the cached ones are answered at once (confirm.c).
 static uint64_t message_fetch(struct node *node, uint64_t from, const struct message *message)
 {
@@ -274,6 +305,8 @@ static uint64_t message_fetch(struct node *node, uint64_t from, const struct mes
     case MESSAGE_RANGE:
     case MESSAGE_TALLY:
         return node->topology ? replica_fetch(node, message) : 0;
+    case MESSAGE_APPLY_ALL:
+        return node->topology ? commit_fetch(node, reader_of(message->payload)) : 0;
     case MESSAGE_SYNC:
     case MESSAGE_SYNCED:
     case MESSAGE_FILL:

@@ -41,6 +41,7 @@
 #include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/hash.h"
+#include "node/data/program.h"
 
 #include <stdlib.h>
 
@@ -229,7 +230,8 @@ void abandoned_done(struct node *node)
 struct held {
     struct op op;
     struct reply reply;
-    uint64_t position; // of a save that has the fate; 0: none has begun
+    struct version result; // of a program
+    uint64_t position;     // of a save that has the fate; 0: none has begun
 };
 
 // The write has succeeded on its owners, so a hung or full disk here does not fail it.
@@ -244,6 +246,11 @@ static void held_release(struct node *node, struct op *op)
         reply->kv.token = reader_slice(&bytes, reply->kv.token.size);
         reply->kv.bucket = reader_slice(&bytes, reply->kv.bucket.size);
         reply->kv.key = reader_slice(&bytes, reply->kv.key.size);
+    }
+    if (reply_kv(reply)->version_count) {
+        reply->kv.versions = arena_alloc(&node->arena, sizeof *reply->kv.versions);
+        *reply->kv.versions = ((struct held *)op)->result;
+        reply->kv.versions->value = reader_slice(&bytes, reader_left(&bytes));
     }
     if (op->origin.kind == ORIGIN_CLIENT) {
         action = node_act(node, ACTION_REPLY);
@@ -279,7 +286,7 @@ static bool reply_hold(struct node *node, const struct origin *origin, const str
     struct held *held;
 
     list_save(node);
-    if (kv->has_explain || kv->version_count || node_disk_is_stalled(node))
+    if (kv->has_explain || kv->version_count > 1 || node_disk_is_stalled(node))
         return false;
     held = (struct held *)op_new(node, &form, origin, reply->method, HOLD_MS);
     if (origin->lease_end_us < held->op.deadline.item.key) // the end of the request's timeout
@@ -290,6 +297,10 @@ static bool reply_hold(struct node *node, const struct origin *origin, const str
     buffer_add_slice(&held->op.bytes, kv->token);
     buffer_add_slice(&held->op.bytes, kv->bucket);
     buffer_add_slice(&held->op.bytes, kv->key);
+    if (kv->version_count) {
+        held->result = *kv->versions;
+        buffer_add_slice(&held->op.bytes, held->result.value);
+    }
     held_step(node, &held->op);
     return true;
 }
@@ -307,6 +318,7 @@ struct watch {
     struct op op;
     struct effect effect;
     uint64_t low, high; // the record's hash
+    bool is_program;    // its reply lists the effects and their records
     uint64_t ticket, stamp;
     uint64_t added; // the puts that were reported later are concurrent with it
 };
@@ -363,17 +375,13 @@ static bool may_have_dot(const struct abandoned *put, struct dot dot)
            (dot.actor != put->later.actor || dot.counter < put->later.counter);
 }
 
-static bool watched_reply(struct node *node, const struct origin *origin, const struct reply *reply)
+// Returns whether the reply must wait until the list is durable.
+static bool fates_note(struct abandoned_list *list, const struct watch *watch,
+                       const struct reply *reply)
 {
-    struct abandoned_list *list = node->kv->abandoned;
-    struct watch *watch = table_find(&list->watches, origin->id + 1);
     bool has_changed = false;
 
-    if (!watch)
-        return false;
-    if (reply->method == METHOD_EXPIRE && reply->kv.expires_ms)
-        watch->effect.deadline_ms = reply->kv.expires_ms;
-    for (uint32_t i = 0; has_taken_effect(reply) && i < list->count; i++) {
+    for (uint32_t i = 0; i < list->count; i++) {
         struct abandoned *put = list->puts[i];
 
         if (put->key.low != watch->low || put->number > watch->added)
@@ -392,6 +400,43 @@ static bool watched_reply(struct node *node, const struct origin *origin, const 
         put->is_waiting = false;
         list->has_changed = has_changed = true;
     }
+    return has_changed;
+}
+
+static bool program_fates_note(struct abandoned_list *list, struct watch *watch,
+                               const struct reply *reply)
+{
+    struct program_result result;
+    struct program_effect effect;
+    bool has_changed = false;
+
+    if (!program_result_of(reply, &result))
+        return false;
+    for (struct reader effects = reader_of(result.effects);
+         program_effect_next(&effects, &effect);) {
+        watch->effect = (struct effect){true, effect.replaces ? FATE_DELETED : effect.deadline_ms,
+                                        effect.removes_others};
+        watch->low = effect.low;
+        watch->high = effect.high;
+        if (*filter_at(list, &(struct key){.low = effect.low}))
+            has_changed |= fates_note(list, watch, reply);
+    }
+    return has_changed;
+}
+
+static bool watched_reply(struct node *node, const struct origin *origin, const struct reply *reply)
+{
+    struct abandoned_list *list = node->kv->abandoned;
+    struct watch *watch = table_find(&list->watches, origin->id + 1);
+    bool has_changed = false;
+
+    if (!watch)
+        return false;
+    if (reply->method == METHOD_EXPIRE && reply->kv.expires_ms)
+        watch->effect.deadline_ms = reply->kv.expires_ms;
+    if (has_taken_effect(reply))
+        has_changed = watch->is_program ? program_fates_note(list, watch, reply)
+                                        : fates_note(list, watch, reply);
     op_end(node, &watch->op);
     return has_changed && reply_hold(node, origin, reply);
 }
@@ -415,12 +460,14 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
 
     if (!list || !list->count || !node->topology || !method_has_key(request->method) ||
         !(method_writes(request->method) || request->removes) ||
-        key_locate(node, request->bucket, request->key, &key) || !*filter_at(list, &key))
+        key_locate(node, request->bucket, request->key, &key) ||
+        !(*filter_at(list, &key) || request_is_program(request)))
         return;
     watch = (struct watch *)op_new(node, &form, NULL, request->method, 0);
     op_expire_at(node, &watch->op, // if the client has left
                  origin->lease_end_us + (may_be_prolonged(request) ? PROLONGED_US_MAX : RETRY_US));
     watch->effect = effect_of(node, request);
+    watch->is_program = request_is_program(request);
     watch->low = key.low;
     watch->high = key.high;
     watch->stamp = stamp_next(&node->stamp, node->stamp_us);

@@ -5,6 +5,7 @@
 //
 //     exclusive   a command that writes in several requests
 //     shared      a read of several records, a plain expire, and a plain write that has to wait
+//      joint       a program. It excludes all but other programs, which the leader orders itself.
 //
 // A plain write changes one record in one step, so it needs no claim unless an exclusive one
 // exists. The first request of a command acquires the lock and the last one releases it, which
@@ -39,6 +40,7 @@
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
 #include "node/data/hash.h"
+#include "node/data/program.h"
 #include "node/data/repair.h"
 #include "node/data/tally.h"
 
@@ -66,6 +68,7 @@ struct claim {
     uint32_t shard;
     uint32_t ranks; // of the owners among which its holder chooses the first
     bool is_exclusive;
+    bool is_joint; // it counts as exclusive
     bool is_of_record;
     bool is_urgent;
     bool is_granted;
@@ -86,6 +89,7 @@ struct claim {
 struct key_lock {
     uint64_t group;
     uint32_t holders;
+    bool is_joint;      // so are its holders
     uint32_t exclusive; // claims, granted or waiting
     uint32_t sets;      // members of lock sets, granted or waiting
     struct wait_queue waiting_shared;
@@ -112,18 +116,33 @@ static void claim_grant(struct node *node, struct claim *claim)
     queue_remove(&claim->turn);
     claim->is_granted = true;
     claim->lock->holders += 1;
+    claim->lock->is_joint = claim->is_joint;
     queue_wake(node, &holder_of(claim)->op.waiters, 0, NULL);
 }
 
-// The oldest claim is next. If it is shared, all shared claims are granted with it.
+static void joint_grant(struct node *node, struct key_lock *lock)
+{
+    for (struct claim *claim = (struct claim *)queue_first(&lock->waiting_exclusive), *next; claim;
+         claim = next) {
+        next = (struct claim *)queue_next(&claim->turn);
+        if (claim->is_joint)
+            claim_grant(node, claim);
+    }
+}
+
+// The oldest claim is next. If it is shared or joint, all claims of its kind are granted with it.
 static void lock_pass(struct node *node, struct key_lock *lock)
 {
     struct claim *shared = (struct claim *)queue_first(&lock->waiting_shared);
     struct claim *exclusive = (struct claim *)queue_first(&lock->waiting_exclusive);
+    bool is_next =
+        exclusive && (!shared || exclusive->is_urgent || exclusive->op.id < shared->op.id);
 
+    if (is_next && exclusive->is_joint && (!lock->holders || lock->is_joint))
+        joint_grant(node, lock);
     if (lock->holders && lock->exclusive)
         return;
-    if (exclusive && (!shared || exclusive->is_urgent || exclusive->op.id < shared->op.id)) {
+    if (is_next) {
         claim_grant(node, exclusive);
         return;
     }
@@ -182,6 +201,11 @@ static void claim_enqueue(struct node *node, struct claim *claim, uint64_t group
     lock_pass(node, claim->lock);
 }
 
+static struct slice set_groups(const struct request *request)
+{
+    return request_is_program(request) ? program_of(request).groups : request->write.value;
+}
+
 static struct claim *claim_new(struct node *node, const struct request *request,
                                const struct key *key, uint64_t name)
 {
@@ -190,12 +214,13 @@ static struct claim *claim_new(struct node *node, const struct request *request,
     claim->is_of_record = bucket_class_of(key->bucket)->locks_records;
     claim->name = name;
     claim->shard = key->shard;
-    claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE;
+    claim->is_joint = request_is_program(request);
+    claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE || claim->is_joint;
     if (name)
         table_set(&node->kv->claims, name, claim);
     claim->is_urgent = request->lock.is_urgent;
-    if (request->lock.is_set) {
-        claim->key_count = (uint32_t)(request->write.value.size / sizeof(uint64_t));
+    if (request->lock.is_set || claim->is_joint) {
+        claim->key_count = (uint32_t)(set_groups(request).size / sizeof(uint64_t));
         claim->members = memory_new(claim->key_count * sizeof *claim);
         op_account(node, &claim->op, claim->key_count * (sizeof *claim + sizeof *claim->lock));
     } else {
@@ -222,6 +247,7 @@ static bool needs_claim(const struct node *node, const struct request *request,
     if (!bucket_class_of(key->bucket)->is_lockable)
         return false;
     return request->lock.mode || request->method == METHOD_EXPIRE ||
+           request_write(request)->condition ||
            (lock && lock->exclusive && method_writes(request->method));
 }
 
@@ -235,9 +261,9 @@ static void claim_enter(struct node *node, struct claim *claim, struct origin *o
     claim->peer = origin->peer;
     claim->pending += 1;
     claim->open += 1;
-    if (claim->members && !request->lock.is_bare)
+    if (claim->members && !claim->is_joint && !request->lock.is_bare)
         claim->busy_until_us = node->now_us + PROGRESS_US;
-    if (claim->members)
+    if (claim->members && !claim->is_joint)
         claim->is_released |= request->lock.is_set && request->lock.releases;
     else
         claim->is_released = !claim->name || request->lock.releases;
@@ -354,7 +380,8 @@ void lock_keep(struct node *node, const struct origin *origin, const struct requ
 
 bool lock_applies(const struct node *node, const struct request *request)
 {
-    return request->lock.mode || node->kv->locks.count || request->method == METHOD_EXPIRE;
+    return request->lock.mode || node->kv->locks.count || request->method == METHOD_EXPIRE ||
+           request_write(request)->condition || request_is_program(request);
 }
 
 static const char record_is_locked[] = "other requests are using the record: nothing was done";
@@ -418,23 +445,29 @@ static bool record_admit(struct node *node, struct origin *origin, const struct 
 static bool set_extend(struct node *node, struct claim *set, const struct origin *origin,
                        const struct request *request)
 {
+    struct slice groups = set_groups(request);
+
     while (!set->member_count || set->members[set->member_count - 1].is_granted) {
         size_t at = set->member_count * sizeof(uint64_t);
         struct claim *member = &set->members[set->member_count];
         uint64_t group, name;
 
-        if (set->member_count == set->key_count || at >= request->write.value.size)
+        if (set->member_count == set->key_count || at >= groups.size)
             return true;
-        group = bytes_u64(request->write.value.data + at);
-        name = claim_name(origin, request, group);
+        group = bytes_u64(groups.data + at);
+        name = set->is_joint ? 0 : claim_name(origin, request, group);
         set->member_count += 1;
         // Two keys can have one hash, and the set must not wait for itself.
         member->is_granted = table_find(&node->kv->claims, name);
         if (member->is_granted)
             continue;
-        *member = (struct claim){
-            .op.id = node->next_op++, .name = name, .is_exclusive = set->is_exclusive, .set = set};
-        table_set(&node->kv->claims, name, member);
+        *member = (struct claim){.op.id = node->next_op++,
+                                 .name = name,
+                                 .is_exclusive = set->is_exclusive,
+                                 .is_joint = set->is_joint,
+                                 .set = set};
+        if (name)
+            table_set(&node->kv->claims, name, member);
         claim_enqueue(node, member, group);
     }
     return false;
@@ -463,6 +496,31 @@ static void set_admit(struct node *node, struct origin *origin, const struct req
         queue_wake(node, &set->op.waiters, 0, NULL);
 }
 
+// A program claims its keys like a lock set, unless it runs under the set of a block.
+static bool is_joint(const struct node *node, const struct origin *origin,
+                     const struct request *request, const struct key *key)
+{
+    const struct claim *claim = (struct claim *)op_find(node, origin->claim);
+
+    return claim ? claim->is_joint
+                 : !table_find(&node->kv->claims, claim_name(origin, request, key->low));
+}
+
+static bool joint_admit(struct node *node, struct origin *origin, const struct request *request,
+                        const struct key *key)
+{
+    struct claim *set = (struct claim *)op_find(node, origin->claim); // if it starts again
+
+    if (!set) {
+        set = claim_new(node, request, key, 0);
+        claim_enter(node, set, origin, request);
+    }
+    if (set_extend(node, set, origin, request))
+        return true;
+    park_in(node, origin, request, &set->op.waiters);
+    return false;
+}
+
 static void deleted_note(struct node *node, struct claim *claim, const struct key *key)
 {
     claim->deleted = op_copy_key(node, &claim->op, key);
@@ -481,6 +539,8 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
         set_admit(node, origin, request, key);
         return false;
     }
+    if (request_is_program(request) && is_joint(node, origin, request, key))
+        return joint_admit(node, origin, request, key);
     if (request->lock.mode && bucket_class_of(key->bucket)->locks_records)
         return record_admit(node, origin, request, key);
     if (!claim && !needs_claim(node, request, key))

@@ -9,6 +9,7 @@
 #include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
+#include "node/core/overlay/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
@@ -107,6 +108,51 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
     if (message->op)            // a repair is not answered
         answer_when_durable(node, from, &answer, position_entered(node, position));
     return answer.err;
+}
+
+// A replica acknowledges a commit only if it has applied every record. Until a majority has, the
+// proposal stays open, so its leader or the next one completes a partial attempt.
+void replica_apply_all(struct node *node, uint64_t from, const struct message *message)
+{
+    struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
+    struct message one = {.kind = MESSAGE_APPLY, .replica.generation = message->replica.generation};
+    struct reader commit = reader_of(message->payload);
+    struct written written;
+
+    while (written_next(&commit, &node->arena, &written)) {
+        int err;
+
+        one.replica.bucket = written.bucket;
+        one.replica.key = written.key;
+        one.replica.delta = written.delta;
+        err = replica_apply(node, from, &one);
+        answer.err = answer.err ? answer.err : err;
+        if (err && err != ERR_AGAIN && err != ERR_DAMAGED)
+            break;
+    }
+    if (!commit.failed)
+        answer_when_durable(node, from, &answer, store_end(node->store));
+}
+
+static void diff_read(struct node *node, uint64_t from, const struct message *message)
+{
+    struct message answer = {.kind = MESSAGE_DIFFED, .op = message->op};
+    struct key key;
+    bool guest;
+
+    answer.err = key_accept(node, from, message, &key, &guest);
+    if (!answer.err)
+        answer.err = takeover_refusal(node, key.shard);
+    if (!answer.err) {
+        answer.err = acceptor_refusal(node, key.shard, message->replica.term);
+        answer.ballot = answer.err ? acceptor_promised(node, key.shard) : 0;
+    }
+    if (!answer.err && (node->wait_count >= WAITS_MAX || memory_step_is_full(node)))
+        answer.err = ERR_OVERLOADED;
+    if (!answer.err)
+        answer.err = diff_answer(node, &key, message->payload, from == node->settings.self.id,
+                                 &answer.payload);
+    answer_when_durable(node, from, &answer, store_end(node->store));
 }
 
 static void group_read(struct node *node, uint64_t from, const struct message *message)
@@ -223,6 +269,8 @@ void replica_read(struct node *node, uint64_t from, const struct message *messag
         confirm_asked(node, from, message);
     else if (message->kind == MESSAGE_RANGE || message->kind == MESSAGE_TALLY)
         group_read(node, from, message);
+    else if (message->kind == MESSAGE_DIFF)
+        diff_read(node, from, message);
     else if (message->replica.is_survey)
         survey_answer(node, from, message);
     else

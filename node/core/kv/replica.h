@@ -7,4 +7,6 @@
 
 void replica_read(struct node *node, uint64_t from, const struct message *message);
 
+void replica_apply_all(struct node *node, uint64_t from, const struct message *message);
+
 #endif

@@ -48,12 +48,16 @@ static bool name_in_proposals(struct node *node, const struct key *hashed, struc
     struct written written;
 
     for (uint32_t i = 0; i < acceptor->count; i++) {
-        const struct open_write *at = &acceptor->opens[i];
+        struct reader commit;
 
-        if (at->low == hashed->low &&
-            !written_decode(arena_copy(&node->arena, at->bytes), &node->arena, &written) &&
-            !key_locate(node, written.bucket, written.key, out) && out->high == hashed->high)
-            return true;
+        if (!open_write_may_have(&acceptor->opens[i], hashed->low))
+            continue;
+        commit = reader_of(arena_copy(&node->arena, acceptor->opens[i].bytes));
+        while (written_next(&commit, &node->arena, &written)) {
+            if (!key_locate(node, written.bucket, written.key, out) && out->low == hashed->low &&
+                out->high == hashed->high)
+                return true;
+        }
     }
     return false;
 }

@@ -87,20 +87,17 @@ static void round_send(struct node *node, uint32_t shard, struct inquiry *inquir
 
 // An open proposal is a copy of its write, so its dots are added to `out`. The inquirer is sent the
 // key's name, with which it can rebuild a hidden record.
-static void proposals_report(struct node *node, uint32_t shard, uint64_t to, struct clock *out)
+static void proposal_report(struct node *node, struct reader commit, uint64_t to, struct clock *out)
 {
-    uint64_t position;
-    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
     struct written written;
     struct key key;
 
-    for (uint32_t i = 0; i < acceptor->count; i++) {
+    while (written_next(&commit, &node->arena, &written)) {
         uint8_t *hash = arena_alloc(&node->arena, TREE_KEY_SIZE);
         struct message named = {.kind = MESSAGE_NAMED,
                                 .name.tree_key = slice_of(hash, TREE_KEY_SIZE)};
 
-        if (written_decode(acceptor->opens[i].bytes, &node->arena, &written) ||
-            key_locate(node, written.bucket, written.key, &key))
+        if (key_locate(node, written.bucket, written.key, &key))
             continue;
         clock_join(out, &written.delta.dots);
         key_tree(&key, hash);
@@ -108,6 +105,15 @@ static void proposals_report(struct node *node, uint32_t shard, uint64_t to, str
         named.name.key = arena_copy(&node->arena, key.key);
         node_send(node, to, &named);
     }
+}
+
+static void proposals_report(struct node *node, uint32_t shard, uint64_t to, struct clock *out)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+
+    for (uint32_t i = 0; i < acceptor->count; i++)
+        proposal_report(node, reader_of(acceptor->opens[i].bytes), to, out);
 }
 
 static struct inquiry *inquiry_new(struct node *node, uint32_t shard)

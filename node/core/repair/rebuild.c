@@ -373,9 +373,8 @@ static void proposals_keep(struct node *node, struct rebuild *rebuild,
     for (uint32_t i = 0; i < acceptor->count; i++) {
         struct slice bytes = acceptor->opens[i].bytes;
 
-        if (acceptor->opens[i].low != rebuild->poll.key.low)
+        if (!open_write_may_have(&acceptor->opens[i], rebuild->poll.key.low))
             continue;
-        buffer_add_varint(&rebuild->proposals, bytes.size);
         buffer_add_slice(&rebuild->proposals, bytes);
         op_account(node, &rebuild->poll.op, bytes.size);
     }
@@ -424,9 +423,8 @@ static bool proposals_merge(struct node *node, const struct rebuild *rebuild, st
     bool has_merged = false;
 
     rebuild_claims(node, key->shard, &claims);
-    while (reader_left(&reader)) {
-        if (written_decode(reader_slice(&reader, reader_varint(&reader)), &node->arena, &written) ||
-            !slice_equal(written.bucket, key->bucket) || !slice_equal(written.key, key->key) ||
+    while (written_next(&reader, &node->arena, &written)) {
+        if (!slice_equal(written.bucket, key->bucket) || !slice_equal(written.key, key->key) ||
             !clock_overlaps(&claims, &delta->dots) ||
             store_dots_exclude(node->store, key, &delta->dots))
             continue;

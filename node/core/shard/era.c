@@ -129,9 +129,10 @@ static bool is_old(const struct clock *dots, uint32_t era)
 
 static bool is_old_write(struct node *node, struct slice bytes, uint32_t era)
 {
-    struct written written;
+    struct reader commit = reader_of(bytes);
+    struct written first; // all dots of a commit have one actor
 
-    return written_decode(bytes, &node->arena, &written) == 0 && is_old(&written.delta.dots, era);
+    return written_next(&commit, &node->arena, &first) && is_old(&first.delta.dots, era);
 }
 
 bool era_has_open_write(struct node *node, uint32_t shard)

@@ -6,6 +6,7 @@
 #include "node/core/quorum/poll.h"
 #include "node/data/counter.h"
 
+struct lifetime;
 struct own_copy;
 
 // ---- kind.c -------------------------------------------------------------------------------------
@@ -57,6 +58,10 @@ bool ordered_merge(struct node *node, struct poll *poll, struct buffer *kept, st
 bool prolong_version(struct node *node, const struct key *key, const struct object *previous,
                      struct version *version);
 
+// Applies lifetime_close and makes the register's next version. Returns false if nothing changes.
+bool prolong_close_version(struct node *node, struct lifetime *lifetime, uint64_t stamp,
+                           const struct clock *known, struct version *out);
+
 // Closes the register of a record's group for writes from `stamp` on. Returns 1 if that took a
 // write, otherwise 0 or an error of the store.
 int prolong_close(struct node *node, const struct key *record, uint64_t stamp);
@@ -85,6 +90,10 @@ uint64_t range_fetch(struct node *node, const struct key *key, const struct rang
 int range_scan(struct node *node, const struct key *key, struct store_scan *scan,
                struct store_page *out);
 
+// The same for a group, whose key needs no name.
+int group_scan(struct node *node, const struct key *key, const struct store_scan *scan,
+               struct store_page *out);
+
 // Merges what has been answered, without the versions that have expired by wall_ms.
 void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
@@ -98,6 +107,9 @@ bool resets_add(struct node *node, const struct key *key, struct counter_removal
 bool resets_reap(struct node *node, const struct key *key);
 
 // ---- settled.c ----------------------------------------------------------------------------------
+
+// Starts to find out whether all owners have everything that this node's earlier lives wrote.
+void lives_settle(struct node *node, uint32_t shard);
 
 // The turn of repair: true when that is wanted, and the owners have agreed for long enough. When
 // all members are well too, it is so.

@@ -121,6 +121,15 @@ bool prolong_version(struct node *node, const struct key *key, const struct obje
     return true;
 }
 
+bool prolong_close_version(struct node *node, struct lifetime *lifetime, uint64_t stamp,
+                           const struct clock *known, struct version *out)
+{
+    if (!lifetime->count || !lifetime_close(lifetime, stamp, known, present_ms(node)))
+        return false;
+    lifetime_store(node, lifetime, out);
+    return true;
+}
+
 int prolong_close(struct node *node, const struct key *record, uint64_t stamp)
 {
     struct key key = lifetime_key(&node->arena, record);
@@ -129,10 +138,9 @@ int prolong_close(struct node *node, const struct key *record, uint64_t stamp)
     struct lifetime lifetime = lifetime_decode(&node->arena, &stored.object);
     struct version version = {0};
 
-    if (!lifetime.count ||
-        !lifetime_close(&lifetime, stamp, store_clock(node->store, key.shard), present_ms(node)))
+    if (!prolong_close_version(node, &lifetime, stamp, store_clock(node->store, key.shard),
+                               &version))
         return err;
-    lifetime_store(node, &lifetime, &version);
     err = minted_put(node, &key, &stored.object, version);
     return err ? err : 1;
 }

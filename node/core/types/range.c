@@ -70,23 +70,32 @@ bool group_hides_some(const struct node *node, const struct key *key)
            memcmp(unknown, tree_key, HALF) == 0;
 }
 
-int range_scan(struct node *node, const struct key *key, struct store_scan *scan,
+int group_scan(struct node *node, const struct key *key, const struct store_scan *scan,
                struct store_page *out)
 {
     uint8_t tree_key[TREE_KEY_SIZE];
-    bool hides;
     int err;
 
     key_tree(key, tree_key);
-    if (is_walk(key) && scan->after &&
-        key_tree_shard(scan->after, node->topology->shards) != key->shard)
-        scan->after = NULL; // the end of the shard before
-    err = is_walk(key) ? store_scan(node->store, scan, &node->arena, out)
-                       : store_scan_group(node->store, scan, tree_key, &node->arena, out);
+    err = store_scan_group(node->store, scan, tree_key, &node->arena, out);
     if (err)
         return err;
-    hides = out->has_corrupt || (!is_walk(key) && group_hides_some(node, key));
-    return out->broken || hides ? ERR_DAMAGED : 0;
+    return out->broken || out->has_corrupt || group_hides_some(node, key) ? ERR_DAMAGED : 0;
+}
+
+int range_scan(struct node *node, const struct key *key, struct store_scan *scan,
+               struct store_page *out)
+{
+    int err;
+
+    if (!is_walk(key))
+        return group_scan(node, key, scan, out);
+    if (scan->after && key_tree_shard(scan->after, node->topology->shards) != key->shard)
+        scan->after = NULL; // the end of the shard before
+    err = store_scan(node->store, scan, &node->arena, out);
+    if (err)
+        return err;
+    return out->broken || out->has_corrupt ? ERR_DAMAGED : 0;
 }
 
 static void page_of_group(struct node *node, const struct key *key, const struct store_page *from,

@@ -4,7 +4,6 @@
 // members are there, nobody is a guest, and all owners have known the same of ended lives for
 // longer than any request of those can be under way. Once so, always so: an ended life writes no
 // more.
-#include "node/core/types/settled.h"
 
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"

@@ -60,7 +60,7 @@ static const char *record_wrong(const struct request *request)
     if (request->method == METHOD_ADD && has_kinds && rest.size && rest.data[0] != GROUP_HASH)
         return "add: a set member cannot be incremented";
     if (request->method == METHOD_PUT && !typed_is_text(request->write.value) &&
-        !put_renews(request))
+        !put_renews(request) && !request->write.is_program)
         return "a value in a typed bucket must be a zero byte followed by a string";
     return NULL;
 }

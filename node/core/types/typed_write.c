@@ -10,7 +10,6 @@
 
 #include "node/core/runtime/release.h"
 #include "node/core/types/kind.h"
-#include "node/core/types/settled.h"
 
 // A script's increment of a field names the text that it has read. Release 0.3 names none.
 static const struct dot *base_named(struct node *node, const struct request *request)

@@ -51,7 +51,7 @@ static bool may_create(struct operation *op, const struct write *write)
     return table_check_item(&trial, table, &write->given) == 0;
 }
 
-void program_encode(struct operation *op, const struct write *write, struct buffer *out)
+void update_encode(struct operation *op, const struct write *write, struct buffer *out)
 {
     buffer_add_u8(out, (uint8_t)write->kind);
     buffer_add_u8(out, (uint8_t)(program_needs_old(op, write) * RETURNS_OLD |

@@ -18,7 +18,7 @@ bool program_suits(const struct write *write);
 bool program_needs_old(const struct operation *op, const struct write *write);
 
 // dynamo_update runs the result.
-void program_encode(struct operation *op, const struct write *write, struct buffer *out);
+void update_encode(struct operation *op, const struct write *write, struct buffer *out);
 
 // Whether a client may repeat the request after an unknown outcome. The front end predicts that
 // without the item, and the leader declines the program if a prediction of true is wrong.

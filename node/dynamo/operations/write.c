@@ -591,7 +591,7 @@ static void delegate(struct operation *op, struct write *write)
     struct dynamo_question question = operation_question(DYNAMO_PUT, &write->place);
     struct buffer program = {0};
 
-    program_encode(op, write, &program);
+    update_encode(op, write, &program);
     question.value = buffer_slice(&program);
     question.condition = DYNAMO_UPDATE;
     question.lock.mode = DYNAMO_EXCLUSIVE;

@@ -7,6 +7,7 @@
 #include "node/io/config/settings.h"
 #include "node/io/peer/links.h"
 #include "node/resp/ahead.h"
+#include "node/resp/script/api.h"
 
 #include <assert.h>
 #include <time.h>
@@ -153,6 +154,11 @@ static int quota_refusal(void *client, struct slice bucket, bool stores, const c
     return node_quota_refusal(conn->port->loop->turn.node, bucket, stores, out_why);
 }
 
+static bool may_be_strict(void *client, struct slice bucket)
+{
+    return node_may_be_strict(((const struct port_conn *)client)->port->loop->turn.node, bucket);
+}
+
 static void expect(void *client, const struct key *named, size_t count)
 {
     static_assert((int)AHEAD_KEYS_MAX <= (int)STORE_EXPECT_MAX, "they are fetched at one time");
@@ -239,10 +245,16 @@ static uint64_t cpu_us(void)
     return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
 }
 
+void redis_execute(struct execution *execution)
+{
+    executor_run(execution, cpu_us);
+}
+
 static const struct session_calls session_calls = {.ask = ask,
                                                    .get = get,
                                                    .refusal = refusal,
                                                    .quota_refusal = quota_refusal,
+                                                   .may_be_strict = may_be_strict,
                                                    .expect = expect,
                                                    .output = output,
                                                    .has_room = has_room,

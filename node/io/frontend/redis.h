@@ -32,4 +32,7 @@ void redis_learn(struct redis *redis, const struct topology *topology);
 void redis_close(struct redis *redis);
 void redis_done(struct redis *redis);
 
+// For node_settings.execute.
+void redis_execute(struct execution *execution);
+
 #endif

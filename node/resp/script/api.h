@@ -35,4 +35,14 @@ bool watched_block_accepts(const struct session *session, const struct command *
                            const struct resp_args *args);
 extern const struct command command_unwatchable;
 
+// ---- programs -----------------------------------------------------------------------------------
+
+struct execution;
+
+// Starts a command with COMMAND_ADDS or COMMAND_DERIVES as a program, or returns false.
+bool submit_command(struct task *task);
+
+// For node_settings.execute. Without `cpu_us`, only their steps limit scripts.
+void executor_run(struct execution *execution, uint64_t (*cpu_us)(void));
+
 #endif

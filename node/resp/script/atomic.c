@@ -2,18 +2,15 @@
 // Runs share the event loop with all other clients. A short run can always start, but a session
 // yields once its runs have used a short run's time. After a long run, the next long run of any
 // client waits for as long as that one took, so long runs get at most half of the loop.
-// A job that has to read more and run again keeps its turn until its long runs add up to LONG_US.
+// A job that must read more and run again keeps its turn until its long runs add up to RUN_LONG_US.
 #include "node/resp/script/atomic.h"
 
 #include "base/rng.h"
+#include "node/data/program.h"
 #include "node/resp/lock.h"
 #include "node/resp/script/commit.h"
 
 enum {
-    SHORT_STEPS = 50000,
-    SHORT_US = 2000,
-    LONG_STEPS = 5000000,
-    LONG_US = 100000,
     REST_MS_MAX = 2000, // a longer rest means that the wall clock was set back
     WAIT_MS_MAX = 5000,
     FIRST_PAGE = 64,     // records
@@ -532,7 +529,7 @@ static bool may_run_long(const struct sessions *all)
 
 static bool keeps_turn(const struct atomic *atomic, const struct sessions *all)
 {
-    return atomic->rest_until_ms == all->rest_until_ms && atomic->long_us < LONG_US;
+    return atomic->rest_until_ms == all->rest_until_ms && atomic->long_us < RUN_LONG_US;
 }
 
 static bool has_waited_too_long(const struct task *task)
@@ -551,8 +548,8 @@ static bool is_ready(struct task *task)
         session->is_paused = true;
         return false;
     }
-    session->is_due |= session->script_us > SHORT_US;
-    return session->script_us <= SHORT_US;
+    session->is_due |= session->script_us > RUN_SHORT_US;
+    return session->script_us <= RUN_SHORT_US;
 }
 
 static void begin(struct task *task)
@@ -592,7 +589,7 @@ static void wait_for_turn(struct task *task)
         task_unlock_set(task);
     for (struct atomic *each = atomic; each < atomic->end; each++) {
         each->wants_whole |=
-            atomic->long_us >= LONG_US && (each->miss_rounds || each->draft.spans.pages);
+            atomic->long_us >= RUN_LONG_US && (each->miss_rounds || each->draft.spans.pages);
         forget(each);
     }
     begin_when_ready(task);
@@ -600,7 +597,7 @@ static void wait_for_turn(struct task *task)
 
 // ---- running ------------------------------------------------------------------------------------
 
-struct execution {
+struct attempt {
     struct budget budget; // first, for run_has_memory
     const struct task *task;
     struct buffer out;
@@ -609,7 +606,7 @@ struct execution {
 // Nothing else allocates during a run, so its memory only has to be free, and is not charged.
 static bool run_has_memory(const struct budget *budget)
 {
-    const struct execution *once = (const struct execution *)budget;
+    const struct attempt *once = (const struct attempt *)budget;
     const struct session *session = once->task->session;
     size_t size = budget->lua_bytes + once->task->pages.total + once->out.size;
 
@@ -617,7 +614,7 @@ static bool run_has_memory(const struct budget *budget)
 }
 
 // Returns whether the draft may be committed.
-static bool run_once(struct task *task, struct execution *once)
+static bool run_once(struct task *task, struct attempt *once)
 {
     struct budget *budget = &once->budget;
     struct atomic *atomic = task->state;
@@ -635,7 +632,7 @@ static bool run_once(struct task *task, struct execution *once)
     buffer_done(&once->out);
     us = budget_elapsed_us(budget);
     session->script_us += us;
-    if (us > SHORT_US && budget->us_max > SHORT_US) {
+    if (us > RUN_SHORT_US && budget->us_max > RUN_SHORT_US) {
         struct sessions *all = session->all;
 
         all->rest_until_ms = (may_run_long(all) ? all->now_ms : all->rest_until_ms) + 2 * us / 1000;
@@ -705,11 +702,11 @@ static void run(struct task *task)
     struct atomic *atomic = task->state;
     const struct sessions *all = task->session->all;
     bool is_long = may_run_long(all) || keeps_turn(atomic, all);
-    struct execution once = {.budget = {.cpu_us = all->calls->cpu_us,
-                                        .steps_max = is_long ? LONG_STEPS : SHORT_STEPS,
-                                        .us_max = is_long ? LONG_US : SHORT_US,
-                                        .has_memory = run_has_memory},
-                             .task = task};
+    struct attempt once = {.budget = {.cpu_us = all->calls->cpu_us,
+                                      .steps_max = is_long ? RUN_LONG_STEPS : RUN_SHORT_STEPS,
+                                      .us_max = is_long ? RUN_LONG_US : RUN_SHORT_US,
+                                      .has_memory = run_has_memory},
+                           .task = task};
     bool commits = run_once(task, &once);
 
     if (once.budget.lacks_memory) {
@@ -722,7 +719,7 @@ static void run(struct task *task)
     } else if (once.budget.is_spent && !is_long) {
         wait_for_turn(task);
     } else if (once.budget.is_spent) {
-        atomic->job.give_up(task, "a script can run for at most 5000000 steps and 100 ms");
+        atomic->job.give_up(task, ATOMIC_TIME_RULE);
     } else if (!has_room(task)) {
         say_failure(task, ERR_OVERLOADED,
                     slice_of_text("no memory for the result: nothing was written"));

@@ -20,7 +20,7 @@ struct atomic_job {
     atomic_run *run;
     // Called instead of an answer if the job exceeds a limit or needs another key.
     void (*give_up)(struct task *task, const char *why);
-    // Sees the draft's key before it is read. Returns false if it has answered. May be NULL.
+    // Sees the draft's key before it is read. Returns false to end the job. May be NULL.
     bool (*approve)(struct task *task, struct slice key);
     // Called instead of the commit, for a job without commands. May be NULL.
     void (*then)(struct task *task);
@@ -33,6 +33,8 @@ struct atomic_job {
 
 #define ATOMIC_KEYS_RULE                                                                           \
     "a script can use only one key, or up to 1024 with one hash tag, and KEYS must list them"
+
+#define ATOMIC_TIME_RULE "a script can run for at most 5000000 steps and 100 ms"
 
 enum { ATOMIC_KEYS_MAX = 1024 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A MULTI block runs in one of three ways:
+// A MULTI block on one key or hash tag runs at the leader as a program (submit.h). If it cannot, it
+// runs here in one of three ways:
 //
 //     on drafts, like a script        it has one key, or follows WATCH
 //     one by one under a lock set     its keys have one hash tag
@@ -10,6 +11,8 @@
 #include "node/resp/script/api.h"
 
 #include "base/check.h"
+#include "node/resp/script/cache.h"
+#include "node/resp/script/submit.h"
 #include "node/resp/script/watched.h"
 
 #include <stdlib.h>
@@ -151,6 +154,10 @@ static void hand_over(struct task *task)
 {
     struct session *session = task->session;
 
+    if (task->set && session->is_abandoned) { // its client may have sent it again by now
+        say_failure(task, ERR_CLOSED, (struct slice){0});
+        return;
+    }
     if (task->set) {
         session->block = memory_new(sizeof *session->block);
         *session->block =
@@ -273,19 +280,79 @@ static void give_up(struct task *task, const char *why)
     run_one_by_one(task, survey_of(task));
 }
 
-static void start(struct task *task)
+static bool runs_on_draft(const struct session *session, const struct survey *survey)
+{
+    return survey->list.count == 1 && survey->fits_draft && session->queued_count > 1;
+}
+
+static void start_here(struct task *task)
 {
     struct session *session = task->session;
     const struct atomic_job job = {.run = run, .give_up = give_up, .is_3 = session->is_3};
     struct survey survey = survey_of(task);
 
-    session->queued_at = session->queued.size;
     if (session->watch)
         watched_block_start(task, survey.list, run);
-    else if (survey.list.count == 1 && survey.fits_draft && session->queued_count > 1)
+    else if (runs_on_draft(session, &survey))
         atomic_start(task, &job);
     else
         run_one_by_one(task, survey);
+}
+
+// ---- at the leader ------------------------------------------------------------------------------
+
+// Returns false if one of the commands cannot run in a program.
+static bool commands_encode(const struct session *session, struct buffer *out)
+{
+    struct resp_args args = {0};
+    bool fits = true;
+
+    for (size_t at = 0; fits && next_command(session, &at, &args);) {
+        const struct command *command = command_for(&args);
+
+        if (command->flags & COMMAND_COUNTS_KEYS)
+            fits = cache_resolve(session, command->start == script_evalsha, &args.items[1]);
+        else
+            fits = draft_accepts(command) || command->start == watched_unwatch;
+        code_add_command(args.items, args.count, out);
+        fits &= out->size <= PROGRAM_SIZE_MAX;
+    }
+    resp_args_done(&args);
+    return fits;
+}
+
+// A block that would run on a draft needs a majority there too.
+static bool describe(struct task *task, struct submission *out)
+{
+    const struct session *session = task->session;
+    struct survey survey = survey_of(task);
+
+    *out = (struct submission){.kind = CODE_BLOCK,
+                               .need = session->watch || runs_on_draft(session, &survey)
+                                           ? NEED_ALWAYS
+                                           : NEED_WITH_MAJORITY,
+                               .writes = survey.writes,
+                               .list = survey.list,
+                               .declined = start_here};
+    if (session->watch)
+        return watched_block_describe(task, out);
+    return survey.list.count == 1 ||
+           (survey.list.count && !lock_set_obstacle(session, survey.list));
+}
+
+static void start(struct task *task)
+{
+    struct session *session = task->session;
+    struct submission submission;
+    struct buffer code = {0};
+    bool fits = session->all->has_programs && describe(task, &submission) &&
+                commands_encode(session, &code);
+
+    session->queued_at = session->queued.size;
+    submission.commands = buffer_slice(&code);
+    if (!fits || !submit(task, &submission))
+        start_here(task);
+    buffer_done(&code);
 }
 
 const struct command command_block = {.name = "exec", .flags = COMMAND_WRITES, .start = start};

@@ -14,7 +14,7 @@ enum { RESULT_DEPTH_MAX = 100, REFUSAL_STEPS = 200, REPL_ALL = 3 };
 struct bridge {
     struct sandbox sandbox; // first: sandbox_of finds the bridge
     const struct script *script;
-    struct draft *draft; // NULL: the script is only compiled
+    const struct script_host *host; // NULL: the script is only compiled
     struct resp_out out;
     struct buffer args; // of a call, as slices
     int line;           // at which the last error was raised
@@ -186,13 +186,14 @@ static const char *args_read(lua_State *lua, struct bridge *bridge)
     return NULL;
 }
 
-static const char *call_unsupported(struct draft *draft, struct slice name, const char *why)
+static const char *call_unsupported(const struct script_host *host, struct slice name,
+                                    const char *why)
 {
-    struct arena *arena = &draft->task->pages;
+    struct arena *arena = host->arena;
 
     name.size = name.size < REFUSAL_NAME_SIZE ? name.size : REFUSAL_NAME_SIZE;
-    draft->refused = arena_copy(arena, name);
-    draft->budget->steps += REFUSAL_STEPS;
+    *host->refused = arena_copy(arena, name);
+    host->budget->steps += REFUSAL_STEPS;
     return arena_text(arena, "%s: '%.*s'", why, (int)name.size, (const char *)name.data);
 }
 
@@ -201,16 +202,16 @@ static const char *call_refusal(const struct bridge *bridge, const struct resp_a
     const struct command *command = command_for(args);
 
     if (!command_find(args->items[0]))
-        return call_unsupported(bridge->draft, args->items[0],
+        return call_unsupported(bridge->host, args->items[0],
                                 "ERR Unknown Redis command called from script");
     if (!command->name)
         return "ERR Wrong number of args calling Redis command from script";
     if (command->flags & COMMAND_ALL)
         return call_unsupported(
-            bridge->draft, args->items[0],
+            bridge->host, args->items[0],
             "ERR This Redis command is not allowed from script, which can use only its KEYS");
     if (!draft_accepts(command))
-        return call_unsupported(bridge->draft, args->items[0],
+        return call_unsupported(bridge->host, args->items[0],
                                 "ERR This Redis command is not allowed from script");
     if (command->flags & COMMAND_WRITES && bridge->script->is_read_only)
         return "ERR Write commands are not allowed from read-only scripts.";
@@ -221,7 +222,7 @@ static const char *call_refusal(const struct bridge *bridge, const struct resp_a
 static bool call(lua_State *lua)
 {
     struct bridge *bridge = bridge_of(lua);
-    struct draft *draft = bridge->draft;
+    const struct script_host *host = bridge->host;
     const char *why = args_read(lua, bridge);
     struct resp_args args = {.items = (void *)bridge->args.data,
                              .count = (uint32_t)lua_gettop(lua)};
@@ -233,8 +234,7 @@ static bool call(lua_State *lua)
         (void)wrap(lua, "err");
         return false;
     }
-    reply = draft_run(draft, args.items, args.count);
-    if (draft->has_other_key || draft->is_void || draft->budget->is_spent)
+    if (!host->call(host->data, args.items, args.count, &reply) || host->budget->is_spent)
         (void)sandbox_stop(lua);
     push_reply(lua, &(struct resp_reader){.rest = reply});
     return reply.data[0] != '-';
@@ -402,7 +402,7 @@ static int body(lua_State *lua)
                               lua_tostring(lua, -1));
         return fail(lua);
     }
-    if (!bridge->draft)
+    if (!bridge->host)
         return 0;
     library_open(lua);
     open_redis(lua);
@@ -426,12 +426,27 @@ static bool bridge_enter(struct bridge *bridge)
     return false;
 }
 
-bool bridge_run(const struct script *script, struct draft *draft, struct resp_out out)
+bool bridge_script(const struct command *command, const struct resp_args *args, struct script *out)
+{
+    int64_t keys;
+
+    if (!(command->flags & COMMAND_COUNTS_KEYS) || !typed_integer(args->items[2], &keys) ||
+        keys < 0 || keys > args->count - FIRST_KEY)
+        return false;
+    *out = (struct script){.text = args->items[1],
+                           .args = args->items + FIRST_KEY,
+                           .key_count = (uint32_t)keys,
+                           .arg_count = args->count - FIRST_KEY,
+                           .is_read_only = !(command->flags & COMMAND_WRITES)};
+    return true;
+}
+
+bool bridge_run(const struct script *script, const struct script_host *host, struct resp_out out)
 {
     struct bridge bridge = {
-        .sandbox.budget = draft->budget, .script = script, .draft = draft, .out = out};
+        .sandbox.budget = host->budget, .script = script, .host = host, .out = out};
 
-    rng_init(&bridge.sandbox.rng, draft->seed);
+    rng_init(&bridge.sandbox.rng, host->seed);
     return bridge_enter(&bridge);
 }
 

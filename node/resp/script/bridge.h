@@ -1,10 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a Lua script on a draft: KEYS, ARGV, the `redis` table, and the conversions between replies
+// Runs a Lua script: KEYS, ARGV, the `redis` table, and the conversions between replies
 // and Lua values.
 #ifndef NODE_RESP_SCRIPT_BRIDGE_H
 #define NODE_RESP_SCRIPT_BRIDGE_H
 
 #include "node/resp/script/draft.h"
+
+enum { FIRST_KEY = 3 }; // among the arguments of EVAL
+
+// What a script runs on.
+struct script_host {
+    // Runs a command, whose reply is valid until the next call. Returns false to stop the script.
+    bool (*call)(void *data, const struct slice *args, uint32_t count, struct slice *out_reply);
+    void *data;
+    struct budget *budget;
+    struct arena *arena;
+    struct slice *refused; // gets the name of the last unsupported command, in the arena
+    uint64_t seed;
+};
 
 struct script {
     struct slice text;
@@ -14,9 +27,12 @@ struct script {
     bool is_read_only;
 };
 
+// Reads the arguments of EVAL or one of its forms. Returns false if they are invalid.
+bool bridge_script(const struct command *command, const struct resp_args *args, struct script *out);
+
 // Writes the script's result, or the error that it has raised. Returns false after an error. If the
-// budget is spent or the draft has missed something, the output is meaningless.
-bool bridge_run(const struct script *script, struct draft *draft, struct resp_out out);
+// budget is spent or the host has stopped it, the output is meaningless.
+bool bridge_run(const struct script *script, const struct script_host *host, struct resp_out out);
 
 // Only compiles the script. Returns false after it has written an error.
 bool bridge_compile(struct slice text, struct budget *budget, struct resp_out out);

@@ -139,3 +139,21 @@ void scripts_done(struct sessions *all)
     free(all->scripts);
     all->scripts = NULL;
 }
+
+bool cache_resolve(const struct session *session, bool is_digest, struct slice *text_or_digest)
+{
+    struct slice given = *text_or_digest;
+    struct digest digest;
+
+    if (is_digest) {
+        *text_or_digest =
+            digest_read(given, &digest) ? cache_find(session, &digest) : (struct slice){0};
+        return text_or_digest->data;
+    }
+    if (given.size > SCRIPT_SIZE_MAX)
+        return false;
+    digest = digest_of(given);
+    if (!cache_find(session, &digest).data)
+        cache_add(session, &digest, given);
+    return true;
+}

@@ -22,4 +22,8 @@ struct slice cache_find(const struct session *session, const struct digest *dige
 void cache_add(const struct session *session, const struct digest *digest, struct slice text);
 void cache_flush(const struct session *session);
 
+// For EVAL or EVALSHA: makes `*text_or_digest` the script's text, and caches it. Returns
+// false if the script is too large, or if this node does not have it.
+bool cache_resolve(const struct session *session, bool is_digest, struct slice *text_or_digest);
+
 #endif

@@ -67,10 +67,13 @@ static struct slice bytes_of(struct draft *draft, struct arena *arena,
 }
 
 // Every write has a new dot, even if it stores the same value again.
-static uint64_t fingerprint_of(const struct scan_item *item, const struct typed_view *view)
+uint64_t draft_fingerprint(const struct scan_item *item)
 {
-    uint64_t sum = rng_mix(rng_mix(hash_64(item->key) ^ view->stamp) ^ view->expires_ms);
+    struct typed_view view;
+    uint64_t sum;
 
+    typed_view(item->versions, item->version_count, &view);
+    sum = rng_mix(rng_mix(hash_64(item->key) ^ view.stamp) ^ view.expires_ms);
     for (uint32_t i = 0; i < item->version_count; i++)
         sum += rng_mix(rng_mix(item->versions[i].dot.actor) ^ item->versions[i].dot.counter);
     return sum;
@@ -91,7 +94,7 @@ bool draft_learn(struct draft *draft, const struct scan_item *item)
     record->base = typed_base(item->versions, item->version_count);
     if (view.kind == TYPED_NOTHING)
         return is_new;
-    draft->fingerprint += fingerprint_of(item, &view);
+    draft->fingerprint += draft_fingerprint(item);
     record->was = (struct draft_value){.bytes = bytes_of(draft, arena, &view),
                                        .expiry.at_ms = view.expires_ms,
                                        .stamp = view.stamp};

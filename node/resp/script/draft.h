@@ -101,6 +101,9 @@ struct draft {
 // if some replica still holds it. Returns false if the record had been read before.
 bool draft_learn(struct draft *draft, const struct scan_item *item);
 
+// WATCH compares the sum of this over a key's records.
+uint64_t draft_fingerprint(const struct scan_item *item);
+
 // Begins a run from the records as they were read. Replies use RESP3 if `is_3`.
 void draft_begin(struct draft *draft, struct budget *budget, bool is_3);
 void draft_end(struct draft *draft);

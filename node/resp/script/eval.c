@@ -2,11 +2,11 @@
 // EVAL, EVALSHA, their read-only forms, and SCRIPT.
 #include "node/resp/script/api.h"
 
+#include "base/check.h"
 #include "node/resp/script/atomic.h"
 #include "node/resp/script/bridge.h"
 #include "node/resp/script/shared.h"
-
-enum { FIRST_KEY = 3 };
+#include "node/resp/script/submit.h"
 
 static void give_up(struct task *task, const char *why)
 {
@@ -46,54 +46,90 @@ static bool is_declared(struct task *task, struct slice key)
     return false;
 }
 
+static bool draft_call(void *data, const struct slice *args, uint32_t count,
+                       struct slice *out_reply)
+{
+    struct draft *draft = data;
+
+    *out_reply = draft_run(draft, args, count);
+    return !draft->has_other_key && !draft->is_void;
+}
+
 static bool evaluate(struct task *task, struct draft *draft, struct resp_out out)
 {
-    const struct script script = {.text = task->args[1],
-                                  .args = task->args + FIRST_KEY,
-                                  .key_count = (uint32_t)task->number,
-                                  .arg_count = task->count - FIRST_KEY,
-                                  .is_read_only = !(task->command->flags & COMMAND_WRITES)};
+    const struct script_host host = {draft_call,   draft,           draft->budget,
+                                     &task->pages, &draft->refused, draft->seed};
+    struct script script;
 
-    return bridge_run(&script, draft, out);
+    check(bridge_script(task->command,
+                        &(struct resp_args){.items = task->args, .count = task->count}, &script));
+    return bridge_run(&script, &host, out);
+}
+
+// Empty if the keys cannot be locked together. The script may then still use any one of them.
+static struct key_list list_of(struct task *task)
+{
+    struct buffer keys = {0};
+    struct key_list list;
+
+    buffer_add(&keys, task->args + FIRST_KEY, (size_t)task->number * sizeof *task->args);
+    list = key_list_make(task, &keys);
+    if (list.count > 1)
+        key_list_authorize(task, &list);
+    if (list.count > ATOMIC_KEYS_MAX || (list.count > 1 && lock_set_obstacle(task->session, list)))
+        list.count = 0;
+    return list;
+}
+
+static void start_here(struct task *task)
+{
+    atomic_start(task, &(struct atomic_job){.run = evaluate,
+                                            .give_up = give_up,
+                                            .approve = is_declared,
+                                            .list = list_of(task)});
+}
+
+static bool submit_on(struct task *task, struct key_list list)
+{
+    return submit(task, &(struct submission){.kind = CODE_SCRIPT,
+                                             .need = NEED_ALWAYS,
+                                             .writes = task->command->flags & COMMAND_WRITES,
+                                             .list = list,
+                                             .declined = start_here});
+}
+
+// A run on an empty draft has shown which key the script uses.
+static bool key_found(struct task *task, struct slice key)
+{
+    return is_declared(task, key) && !submit_on(task, (struct key_list){&key, 1});
 }
 
 // The first argument is the script's text.
 static void start(struct task *task)
 {
-    struct atomic_job job = {.run = evaluate, .give_up = give_up};
-    struct buffer keys = {0};
+    struct key_list list = list_of(task);
 
-    buffer_add(&keys, task->args + FIRST_KEY, (size_t)task->number * sizeof *task->args);
-    job.list = key_list_make(task, &keys);
-    if (job.list.count > 1)
-        key_list_authorize(task, &job.list);
-    // Of keys that cannot be locked together, the script may still use any one.
-    if (job.list.count > ATOMIC_KEYS_MAX ||
-        (job.list.count > 1 && lock_set_obstacle(task->session, job.list)))
-        job.list.count = 0;
-    if (!job.list.count)
-        job.approve = is_declared;
-    atomic_start(task, &job);
+    if (!submit_on(task, list))
+        atomic_start(task, &(struct atomic_job){.run = evaluate,
+                                                .give_up = give_up,
+                                                .approve = list.count ? NULL : key_found,
+                                                .list = list});
 }
 
 void script_eval(struct task *task)
 {
-    struct digest digest;
-
     if (!keys_read(task) || !text_fits(task, task->args[1]))
         return;
-    digest = digest_of(task->args[1]);
-    if (!cache_find(task->session, &digest).data)
-        cache_add(task->session, &digest, task->args[1]);
+    (void)cache_resolve(task->session, false, &task->args[1]);
     start(task);
 }
 
 static struct slice text_of(const struct task *task, uint32_t at)
 {
-    struct digest digest;
+    struct slice text = task->args[at];
 
-    return digest_read(task->args[at], &digest) ? cache_find(task->session, &digest)
-                                                : (struct slice){0};
+    (void)cache_resolve(task->session, true, &text);
+    return text;
 }
 
 static void start_cached(struct task *task)

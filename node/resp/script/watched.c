@@ -281,6 +281,18 @@ static bool run_block(struct task *task, struct draft *draft, struct resp_out ou
     return false;
 }
 
+bool watched_block_describe(struct task *task, struct submission *submission)
+{
+    const struct watched_key *watch = task->session->watch;
+
+    if (!watch->is_read || watch->has_changed || watch->breaks_rule || watch->is_over_quota)
+        return false;
+    task->scope.database = watch->database;
+    submission->watched = watch->list;
+    submission->fingerprints = watch->fingerprints;
+    return list_join(task, &submission->list);
+}
+
 void watched_block_start(struct task *task, struct key_list list, atomic_run *block)
 {
     struct watched_key *watch = task->session->watch;

@@ -8,6 +8,7 @@
 #include "node/core/memory_audit.h"
 #include "node/core/time/api.h"
 #include "node/dynamo/dynamo.h"
+#include "node/resp/script/api.h"
 #include "node/store/feed/feed_files.h"
 #include "node/store/index/index.h"
 #include "node/store/tree/tree_memory.h"
@@ -399,6 +400,11 @@ static uint32_t draw_part_items(const struct sim *sim, struct host *host)
     return items > delay_ms ? items : delay_ms;
 }
 
+static void execute(struct execution *execution)
+{
+    executor_run(execution, NULL);
+}
+
 static int open_node(struct sim *sim, struct host *host)
 {
     struct node_settings settings;
@@ -409,6 +415,7 @@ static int open_node(struct sim *sim, struct host *host)
     host->member.disk = store_id(host->turn.store);
     settings.self = host->member;
     settings.update = dynamo_update;
+    settings.execute = execute;
     settings.bootstrap = sim->settings.bootstrap;
     settings.seed = rng_u64(&host->process_rng);
     settings.repair_bytes_per_s = sim->settings.repair_bytes_per_s;

@@ -98,6 +98,7 @@ struct exposed_request redis_exposure_begin(const struct frontend *frontend, uin
     } else {
         exposed.is_ignored = true;
     }
+    exposed.is_program = request_write(request)->is_program;
     exposure_note(frontend, &exposed, 0);
     return exposed;
 }

@@ -11,6 +11,7 @@ struct exposed_request {
     uint64_t slots; // of that shard; 0: it is no listing
     uint64_t began_us;
     uint32_t node;
+    bool is_program;
     bool is_ignored; // it concerns no keys
 };
 

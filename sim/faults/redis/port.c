@@ -28,6 +28,7 @@ static void answer(void *data, uint64_t id, const struct reply *reply)
     const struct exposed_request *requests = (void *)link->requests.data;
 
     redis_exposure_end(link->ports->frontend, &requests[id >> 32], reply->err);
+    link->lacked_leader |= requests[id >> 32].is_program && !reply->err && !reply->kv.version_count;
     if (reply->err == ERR_OVERLOADED)
         link->ports->overloaded_us = sim_now_us(sim_of(link));
     if (link->state == LINK_OPEN)
@@ -70,6 +71,7 @@ static void ask(void *client, uint32_t id, const struct request *request)
     struct frontend_question question = question_of(link, id, request);
 
     question.request = request;
+    link->lacked_leader |= !link->session.all->has_programs;
     if (request->method == METHOD_LOGIN)
         answer(link, question.number, &(struct reply){.method = METHOD_LOGIN});
     else
@@ -89,6 +91,13 @@ static int quota_refusal(void *client, struct slice bucket, bool stores, const c
     const struct redis_link *link = client;
 
     return node_quota_refusal(host_node(sim_of(link), link->node), bucket, stores, out_why);
+}
+
+static bool may_be_strict(void *client, struct slice bucket)
+{
+    const struct redis_link *link = client;
+
+    return node_may_be_strict(host_node(sim_of(link), link->node), bucket);
 }
 
 static void expect(void *client, const struct key *named, size_t count)
@@ -158,6 +167,7 @@ static const struct session_calls calls = {.ask = ask,
                                            .get = get,
                                            .refusal = refusal,
                                            .quota_refusal = quota_refusal,
+                                           .may_be_strict = may_be_strict,
                                            .expect = expect,
                                            .output = output,
                                            .has_room = has_room,

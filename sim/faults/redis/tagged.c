@@ -28,21 +28,29 @@ enum {
     "redis.call('mset',KEYS[1],n,KEYS[2],n,KEYS[3],n);redis.call('sadd',KEYS[5],n);return(old)"
 #define BLOCK(commands) "multi|mget $0 $1 $2|hset $h $n 1|" commands "|sadd $s $n|exec"
 
+// The first ones run at the leader as one program. Tags with odd numbers get no others, so faults
+// must not interleave or tear them. $q is a queue, and $c a counter.
+enum { PROGRAMS = 11 };
+
 static const char *const pipelines[] = {
-    "mget $0 $1 $2",
-    "mget $0 $1 $0",
     "multi|get $0|get $1|get $0|exec",
     "eval_ro return(" READ_LUA ") 3 $0 $1 $2",
-    "mset $0 $n $1 $n $2 $n",
     "eval " WRITE_LUA " 5 $0 $1 $2 $h $s $n",
-    "multi|eval " WRITE_LUA " 5 $0 $1 $2 $h $s $n|ping|exec",
-    BLOCK("set $0 $n|set $1 $n|set $2 $n"),
-    BLOCK("del $0 $1|mset $0 $n $1 $n|getset $2 $n"),
-    BLOCK("eval " SET_LUA " 1 $0 $n|eval " SET_LUA " 1 $1 $n|set $2 $n"),
+    BLOCK("set $0 $n|set $1 $n|set $2 $n|sadd $q $n"),
+    BLOCK("del $0 $1|mset $0 $n $1 $n|getset $2 $n|sadd $q $n"),
     "watch $0 $1|" BLOCK("set $0 $n|mset $1 $n $2 $n"),
+    "multi|eval " WRITE_LUA " 5 $0 $1 $2 $h $s $n|ping|exec",
+    BLOCK("eval " SET_LUA " 1 $0 $n|eval " SET_LUA " 1 $1 $n|set $2 $n"),
+    "spop $q",
+    "eval return(redis.call('incr',KEYS[1])) 1 $c",
+    "incr $c",
+    [PROGRAMS] = "mget $0 $1 $2",
+    "mget $0 $1 $0",
+    "mset $0 $n $1 $n $2 $n",
+    BLOCK("client id|eval " SET_LUA " 1 $0 $n|mset $1 $n $2 $n"), // under a lock set
 };
 
-enum trace { IN_HASH = 1, IN_SET = 2, IN_STRING = 4 };
+enum trace { IN_HASH = 1, IN_SET = 2, IN_STRING = 4, IN_QUEUE = 8 };
 
 struct tagged_write {
     enum redis_outcome outcome;
@@ -50,11 +58,15 @@ struct tagged_write {
     unsigned traces;
     bool has_entries;
     bool is_replaced;
+    bool is_popped;
 };
 
 struct tag {
     struct tagged_write writes[WRITES_MAX]; // by number; 0 stands for the absent strings
     uint32_t sent;
+    bool is_counted[WRITES_MAX]; // by the result of an increment
+    const struct redis_link *links[WRITES_MAX];
+    uint32_t link_count;
     const char *anomaly; // the first violation of isolation
     uint64_t anomaly_us;
     bool was_calm; // up to then
@@ -91,7 +103,7 @@ static bool has_incident(const struct tagged_client *self, unsigned kinds)
 {
     const struct incidents *incidents = self->all->run->frontend->setup.verdict->incidents;
 
-    for (const char *key = "012hs"; *key; key++) {
+    for (const char *key = "012hsqc"; *key; key++) {
         const char name[] = {'{', 't', (char)('0' + self->tag), '}', *key, 0};
 
         if (incidents_on_key(incidents, kinds, incidents_key(incidents, "$redis.1", name, "").low,
@@ -148,6 +160,40 @@ static void check_strings(struct tagged_client *self, const struct redis_reply *
     found->is_replaced |= self->number > 0;
 }
 
+// A pop or an increment never gives the same result twice.
+static void check_unique(struct tagged_client *self, const struct redis_reply *reply)
+{
+    struct tag *tag = &self->all->tags[self->tag];
+    bool *is_taken;
+
+    if (reply->type == TYPE_NUMBER && (reply->number < 1 || reply->number > tag->link_count)) {
+        complain(self, 0, "the counter exceeds its increments");
+        return;
+    }
+    is_taken = reply->type == TYPE_NUMBER ? &tag->is_counted[reply->number]
+                                          : &trace_note(self, reply, IN_QUEUE)->is_popped;
+    if (*is_taken)
+        anomaly_note(self, "two pops or increments had the same result");
+    *is_taken = true;
+}
+
+static bool has_only_programs(const struct tagged_client *self)
+{
+    const struct tag *tag = &self->all->tags[self->tag];
+
+    for (uint32_t i = 0; i < tag->link_count; i++) {
+        if (tag->links[i]->lacked_leader)
+            return false;
+    }
+    return self->tag % 2;
+}
+
+static bool has_lost_quorum(const struct tagged_client *self)
+{
+    return has_incident(self, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD) &&
+           verdict_exempts(self->all->run->frontend->setup.verdict, EXEMPT_QUORUM_LOST_DISK);
+}
+
 static void check_reply(struct tagged_client *self, const struct redis_reply *reply)
 {
     struct tag *tag = &self->all->tags[self->tag];
@@ -166,6 +212,8 @@ static void check_reply(struct tagged_client *self, const struct redis_reply *re
         tag->writes[self->number].outcome = outcome;
     if (outcome == OUTCOME_ANSWERED && reply->count)
         check_strings(self, reply->items->type == TYPE_LIST ? reply->items : reply);
+    else if (outcome == OUTCOME_ANSWERED && !self->number)
+        check_unique(self, reply);
 }
 
 static void check_write(const struct tagged_client *self, uint32_t number)
@@ -175,13 +223,12 @@ static void check_write(const struct tagged_client *self, uint32_t number)
     struct verdict *verdict = self->all->run->frontend->setup.verdict;
     unsigned needed = write->traces & IN_SET && !write->link->ran_unisolated ? IN_HASH : 0;
 
-    if (write->outcome == OUTCOME_ANSWERED && write->has_entries)
+    if (write->has_entries &&
+        (write->outcome == OUTCOME_ANSWERED || (write->traces && has_only_programs(self))))
         needed = IN_HASH | IN_SET;
     if (write->outcome == OUTCOME_REFUSED && write->traces)
         complain(self, number, "it was refused, but has taken effect");
-    if (needed & ~write->traces &&
-        !(has_incident(self, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD) &&
-          verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)))
+    if (needed & ~write->traces && !has_lost_quorum(self))
         complain(self, number, "a part of it is lost");
     verdict->writes_judged += write->outcome == OUTCOME_ANSWERED;
 }
@@ -197,8 +244,10 @@ static void check_tag(const struct tagged_client *self)
         check_write(self, number);
         is_disturbed |= tag->writes[number].outcome == OUTCOME_UNKNOWN;
     }
-    if (tag->anomaly && !(is_disturbed && !tag->was_calm &&
-                          verdict_exempts(setup->verdict, EXEMPT_REDIS_INTERLEAVED)))
+    if (tag->anomaly &&
+        !(has_only_programs(self) ? has_lost_quorum(self)
+                                  : is_disturbed && !tag->was_calm &&
+                                        verdict_exempts(setup->verdict, EXEMPT_REDIS_INTERLEAVED)))
         verdict_add(setup->verdict, VERDICT_REDIS, "tag {t%" PRIu32 "} at %" PRIu64 " us: %s",
                     self->tag, tag->anomaly_us, tag->anomaly);
 }
@@ -269,14 +318,17 @@ static void on_reply(void *data, uint32_t at, const struct redis_reply *reply)
 static const char *request_draw(struct tagged_client *self)
 {
     const struct redis_run *run = self->all->run;
-    const char *text =
-        pipelines[rng_below(&self->client.rng, sizeof pipelines / sizeof *pipelines)];
+    const char *text;
     uint64_t part = (redis_now_us(run) - run->phase_began_us) * FAULT_TAGS /
                     (run->frontend->setup.seconds * UINT64_C(1000000));
     struct tag *tag;
 
     self->tag = run->phase == FRONTEND_HEALTHY ? FAULT_TAGS : (uint32_t)(part % FAULT_TAGS);
     tag = &self->all->tags[self->tag];
+    do
+        text = pipelines[rng_below(
+            &self->client.rng, self->tag % 2 ? PROGRAMS : sizeof pipelines / sizeof *pipelines)];
+    while (self->tag % 2 && !run->is_strict && strcmp(text, "incr $c") == 0);
     if (strstr(text, "$n")) {
         self->number = ++tag->sent;
         check(self->number < WRITES_MAX);
@@ -290,6 +342,7 @@ static void request(void *data, uint64_t number)
 {
     struct tagged_client *self = data;
     struct redis_run *run = self->all->run;
+    struct tag *tag;
 
     (void)number;
     if (self->requests == 0 || run->phase == FRONTEND_STOP) {
@@ -307,8 +360,8 @@ static void request(void *data, uint64_t number)
         return;
     }
     pipeline_send(self, request_draw(self));
-    self->all->tags[self->tag].writes[self->number].link = self->client.link;
-    self->link = self->client.link;
+    tag = &self->all->tags[self->tag];
+    self->link = tag->writes[self->number].link = tag->links[tag->link_count++] = self->client.link;
 }
 
 static uint32_t requests_of(const struct redis_run *run, uint32_t client)

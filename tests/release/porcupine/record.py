@@ -122,6 +122,47 @@ class Lock:
             return "unknown" if "expect" in request and not rejected else None
 
 
+class Programs:
+    """The register is the only member of a sorted set, so replacing it changes two records."""
+
+    SWAP = """local old = table.concat(redis.call('zrange', KEYS[1], 0, -1))
+        if old ~= ARGV[1] then return old end
+        redis.call('del', KEYS[1]) redis.call('zadd', KEYS[1], 0, ARGV[2])
+        return old"""
+
+    def __init__(self):
+        self.db = redis.Redis(HOST, socket_timeout=TIMEOUT, retry=Retry(NoBackoff(), 0),
+                              decode_responses=True)
+        self.last = ""
+
+    def script(self, request):
+        request["expect"] = self.last
+        request["seen"] = self.db.eval(self.SWAP, 1, "set", self.last, request["value"])
+
+    def block(self, request):
+        with self.db.pipeline() as block:
+            block.watch("set")
+            request["expect"] = request["seen"] = "".join(block.zrange("set", 0, -1))
+            block.multi()
+            block.delete("set").zadd("set", {request["value"]: 0}).execute()
+
+    def pop(self, request):
+        request["value"] = ""
+        request["seen"] = "".join(member for member, _ in self.db.zpopmin("set"))
+
+    def send(self, request):
+        if not (FOLDER / "finalized").exists():
+            return None
+        try:
+            random.choice([self.script, self.script, self.block, self.pop])(request)
+        except redis.RedisError as error:
+            rejected = str(error).startswith(("CLUSTERDOWN", "TRYAGAIN", "Watched variable"))
+            return None if rejected or "connecting to" in str(error) else "unknown"
+        is_written = request.get("expect", request["seen"]) == request["seen"]
+        self.last = request["value" if is_written else "seen"]
+        return "written" if is_written else "refused"
+
+
 def run(api):
     client = api()
     with open(FOLDER / f"{api.__name__.lower()}.history", "ab", buffering=0) as history:
@@ -133,5 +174,5 @@ def run(api):
                 history.write(json.dumps(request).encode() + b"\n")
 
 
-with ThreadPoolExecutor(6) as pool:
-    list(pool.map(run, [Native, Dynamo, Lock] * 2))
+with ThreadPoolExecutor(8) as pool:
+    list(pool.map(run, [Native, Dynamo, Lock, Programs] * 2))

@@ -7,4 +7,4 @@ cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
 need python3
-exec python3 -B tests/model/leader.py
+python3 -B tests/model/leader.py && python3 -B tests/model/programs.py

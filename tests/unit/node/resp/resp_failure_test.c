@@ -466,6 +466,26 @@ static void test_getex_leaves_fields_beside_its_string(void **state)
     typed_store_done(&store);
 }
 
+// Its client may have timed out and sent the block again.
+static void test_waiting_block_ends_with_its_connection(void **state)
+{
+    struct typed_store store;
+
+    (void)state;
+    typed_store_init(&store);
+    store.holds_locks = true;
+    typed_store_say(&store, "MULTI\r\nSET {t}a 1\r\nSET {t}b 1\r\nEXEC\r\n");
+    assert_true(store.held_count == 1 && store.held[0].request.lock.is_set);
+    session_abandon(&store.session);
+    store.holds_locks = false;
+    typed_store_release(&store, 0);
+    while (store.session.is_due)
+        session_work(&store.session);
+    assert_true(session_is_idle(&store.session));
+    assert_int_equal(store.count, 0);
+    typed_store_done(&store);
+}
+
 // By this node's clock the key has 500 seconds left, and by the cluster's time 100.
 static void test_wrong_clock(void **state)
 {
@@ -490,6 +510,7 @@ int main(void)
         cmocka_unit_test(test_stale_journal),
         cmocka_unit_test(test_journal_of_a_replaced_target),
         cmocka_unit_test(test_client_goes_away),
+        cmocka_unit_test(test_waiting_block_ends_with_its_connection),
         cmocka_unit_test(test_checks_come_first),
         cmocka_unit_test(test_refusal_is_no_failed_condition),
         cmocka_unit_test(test_hash_between_read_and_write),

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/conditional/execute.h"
+
+#include "node/core/auth/api.h"
+#include "node/core/conditional/state.h"
+#include "node/core/overlay/api.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/reply.h"
+
+// A batch takes no further program once it has reached one of these.
+enum {
+    BATCH_STEPS = 10 * RUN_SHORT_STEPS,
+    BATCH_US = 10 * RUN_SHORT_US,
+    BATCH_RESULT_BYTES = 1 << 20
+};
+
+struct executing {
+    struct execution execution; // of the present program; first, for its callbacks
+    struct node *node;
+    struct batch *batch;
+    struct overlay *overlay;
+    struct identity who;
+    uint32_t runs; // on this overlay
+    uint64_t steps, us;
+    size_t result_bytes;
+};
+
+// ---- diffs --------------------------------------------------------------------------------------
+
+struct slice execute_question(struct node *node, const struct batch *batch)
+{
+    struct buffer groups = {0};
+    struct slice question;
+
+    for (const struct task *task = batch_first(batch); task && batch->state == BATCH_READS;
+         task = task_next(task))
+        buffer_add_slice(&groups, program_of(task_request(task)).groups);
+    question = diff_question(node, batch->poll.key.shard, buffer_slice(&groups));
+    buffer_done(&groups);
+    return question;
+}
+
+static uint32_t diffs_decode(struct node *node, const struct batch *batch,
+                             struct diff out[ANSWERS_MAX])
+{
+    uint32_t count = 0;
+
+    check(batch->runs_programs && batch->state == BATCH_READS);
+    for (uint32_t rank = 0; rank < batch->poll.answer_count; rank++) {
+        const struct answer *answer = &batch->poll.answers[rank];
+
+        if (answer->state == ANSWER_OK)
+            check(diff_decode(buffer_slice(&answer->object), &node->arena, &out[count++]) == 0);
+    }
+    check(count >= batch->poll.quorum.needed);
+    return count;
+}
+
+bool execute_was_decided(struct node *node, const struct batch *batch)
+{
+    struct diff diffs[ANSWERS_MAX];
+
+    for (uint32_t i = batch->dot.counter ? diffs_decode(node, batch, diffs) : 0; i-- > 0;) {
+        if (clock_contains(&diffs[i].clock, batch->dot))
+            return true;
+    }
+    return false;
+}
+
+// Without the change feed, a read repair can delete a record and leave the clock as it is.
+bool execute_is_confirmed(struct node *node, const struct batch *batch)
+{
+    const struct clock *own = store_clock(node->store, batch->poll.key.shard);
+    struct diff diffs[ANSWERS_MAX];
+
+    for (uint32_t i = diffs_decode(node, batch, diffs); i-- > 0;) {
+        if (!diffs[i].is_same || !clock_equal(&diffs[i].clock, own))
+            return false;
+    }
+    return node->settings.feeds;
+}
+
+// ---- one program --------------------------------------------------------------------------------
+
+static enum serving serve(struct execution *execution, const struct request *request,
+                          struct reply *out)
+{
+    struct overlay *overlay = ((struct executing *)execution)->overlay;
+    uint64_t before = overlay_run(overlay)->steps;
+    enum serving serving = overlay_serve(overlay, request, out);
+
+    execution->steps = overlay_run(overlay)->steps - before;
+    return serving;
+}
+
+static void end_part(struct execution *execution, bool keeps)
+{
+    overlay_end_part(((struct executing *)execution)->overlay, keeps);
+}
+
+static int refusal(struct execution *execution, const struct request *request, const char **out_why)
+{
+    struct executing *self = (struct executing *)execution;
+
+    return rights_refusal(self->node, &self->who, request, out_why);
+}
+
+// After a long run, the next one waits for as long as that one took.
+static void program_run(struct executing *self, const struct task *task,
+                        const struct program *program)
+{
+    struct node *node = self->node;
+    struct execution *execution = &self->execution;
+    size_t memory_max = node->settings.memory_max;
+
+    *execution =
+        (struct execution){.bucket = task->poll.key.bucket,
+                           .code = program->code,
+                           .topology = node->topology,
+                           .now_ms = node->begin_ms,
+                           .expiry_ms = node->expiry_ms,
+                           .seed = rng_mix(task->poll.op.id),
+                           .value_max = node->settings.value_size_max,
+                           .memory_max = memory_max > node->memory ? memory_max - node->memory : 0,
+                           .may_run_long = node->now_us >= node->conditional->rest_until_us,
+                           .serve = serve,
+                           .end_part = end_part,
+                           .refusal = refusal,
+                           .end = EXECUTION_DECLINED,
+                           .output = execution->output};
+    execution->output.size = 0;
+    self->who = (struct identity){.user = program->user};
+    overlay_begin(self->overlay, program->groups, task->poll.properties.ttl_ms);
+    if (node->settings.execute)
+        node->settings.execute(execution);
+    if (execution->may_run_long && execution->elapsed_us > RUN_SHORT_US)
+        node->conditional->rest_until_us = node->now_us + 2 * execution->elapsed_us;
+    self->runs += 1;
+    self->steps += overlay_run(self->overlay)->steps;
+    self->us += execution->elapsed_us;
+}
+
+// A full disk accepts plain deletes, but no proposal.
+static bool lacks_space(const struct executing *self, const struct program *program)
+{
+    const struct overlay_run *run = overlay_run(self->overlay);
+
+    return run->has_stored ? program->is_over_quota
+                           : run->has_written && store_refusal(self->node->store) == ERR_DISK_FULL;
+}
+
+static struct reply *result_reply(struct node *node, enum method method,
+                                  const struct program_result *result)
+{
+    struct reply *reply = reply_new(node, method);
+
+    node->scratch.size = 0;
+    program_result_encode(result, &node->scratch);
+    reply->kv.found = true;
+    reply->kv.version_count = 1;
+    reply->kv.versions = arena_alloc(&node->arena, sizeof *reply->kv.versions);
+    *reply->kv.versions = (struct version){
+        .dot = {1, 1}, .value = arena_copy(&node->arena, buffer_slice(&node->scratch))};
+    return reply;
+}
+
+static void result_hold(struct executing *self, struct task *task)
+{
+    const struct overlay_run *run = overlay_run(self->overlay);
+    const struct program_result result = {run->has_written, buffer_slice(&run->effects),
+                                          buffer_slice(&self->execution.output)};
+    struct reply *reply = result_reply(self->node, task->poll.op.method, &result);
+
+    check(result.output.size && (!run->has_written || task->poll.op.method == METHOD_PUT));
+    reply->kv.expires_ms = run->deadline_ms; // for deadline_is_suspect
+    task_hold(self->node, task, reply);
+    self->result_bytes += task->held.size;
+    if (run->has_written)
+        task->dot = store_mint(self->node->store, self->batch->poll.key.shard);
+}
+
+static enum evaluation_stop task_execute(struct executing *self, struct task *task)
+{
+    const struct program program = program_of(task_request(task));
+    const struct overlay_run *run = overlay_run(self->overlay);
+    enum method method = task->poll.op.method;
+    enum execution_end end;
+
+    program_run(self, task, &program);
+    end = self->execution.end;
+    if (run->err || (end == EXECUTION_COMMITS && lacks_space(self, &program)))
+        end = EXECUTION_DECLINED;
+    if (end != EXECUTION_COMMITS || method == METHOD_GET)
+        overlay_roll_back(self->overlay);
+    else if (!store_refusal(self->node->store))
+        overlay_purge(self->overlay, &self->execution);
+
+    if (run->err && run->err != ERR_TOO_LARGE)
+        return STOP_REPLICA;
+    if (run->err && self->runs > 1) // it may fit into an overlay of its own
+        return STOP_FULL;
+    if (end == EXECUTION_DECLINED)
+        task_reply(self->node, task, reply_new(self->node, method));
+    else if (end == EXECUTION_POSTPONED)
+        task_reply(self->node, task, result_reply(self->node, method, &(struct program_result){0}));
+    else
+        result_hold(self, task);
+    return run->err ? STOP_FULL : STOP_NONE;
+}
+
+// ---- the batch ----------------------------------------------------------------------------------
+
+static enum evaluation_stop task_take(struct executing *self, struct task *task)
+{
+    check(!task->held.size && !task->dot.counter);
+    if (self->steps >= BATCH_STEPS || self->us >= BATCH_US ||
+        self->result_bytes >= BATCH_RESULT_BYTES)
+        return STOP_FULL;
+    if (task_drop_abandoned(self->node, task))
+        return STOP_NONE;
+    if (!forwarder_confirms(self->node, batch_term(self->node, self->batch), task))
+        return STOP_FORWARDER;
+    return task_execute(self, task);
+}
+
+// The commit takes effect as a whole, so its first dot stands for all.
+static void proposal_make(struct node *node, struct batch *batch, struct overlay *overlay)
+{
+    struct dot first = store_mint(node->store, batch->poll.key.shard);
+
+    batch->proposal.size = 0;
+    overlay_seal(overlay, &batch->proposal);
+    op_account(node, &batch->poll.op, batch->proposal.size);
+    if (batch->proposal.size)
+        batch->dot = first;
+    for (const struct task *task = batch_first(batch); task; task = task_next(task))
+        check(!task->dot.counter || batch->dot.counter);
+}
+
+enum evaluation_stop execute(struct node *node, struct batch *batch)
+{
+    struct executing self = {.node = node, .batch = batch};
+    enum evaluation_stop stop = STOP_NONE;
+    struct diff diffs[ANSWERS_MAX];
+
+    check(!batch->dot.counter && batch_term(node, batch)->phase == TERM_LEADS);
+    if (!batch_only_reads(batch) && !room_suffices(node, batch))
+        return STOP_ROOM;
+    self.overlay = overlay_new(node, &batch->poll.key, diffs, diffs_decode(node, batch, diffs));
+    for (struct task *task = batch_first(batch), *next; task && !stop; task = next) {
+        next = task_next(task);
+        stop = task_take(&self, task);
+    }
+    proposal_make(node, batch, self.overlay);
+    overlay_free(self.overlay);
+    buffer_done(&self.execution.output);
+    return stop;
+}

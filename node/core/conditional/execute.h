@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs the programs of a batch (node/data/program.h) in order on one overlay. Their changes form
+// one proposal. The batch's read round collects diffs instead of the versions of one record.
+#ifndef NODE_CORE_CONDITIONAL_EXECUTE_H
+#define NODE_CORE_CONDITIONAL_EXECUTE_H
+
+#include "node/core/conditional/evaluate.h"
+
+// The payload of MESSAGE_DIFF. In BATCH_CONFIRMS it names no keys.
+struct slice execute_question(struct node *node, const struct batch *batch);
+
+// Whether the answers show that the batch's proposal of an earlier term was decided.
+bool execute_was_decided(struct node *node, const struct batch *batch);
+
+// Whether no replica of the majority, including this one, has changed since the question.
+//
+// Otherwise a newer leader may have committed meanwhile, and anti-entropy may have delivered a part
+// of that commit. No majority would accept a proposal then, but replies that come without a
+// proposal must wait until a majority has confirmed the term again.
+bool execute_is_confirmed(struct node *node, const struct batch *batch);
+
+// As `evaluate`, but holds every result. If it holds none, it returns why the first task must wait.
+enum evaluation_stop execute(struct node *node, struct batch *batch);
+
+#endif

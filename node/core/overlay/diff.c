@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+// A leader cannot know which records a program will read, so it cannot read them from a majority.
+// Instead it sends its shard clock and the program's keys, and each owner answers with what the
+// leader may lack of them. In a healthy cluster the clocks are equal and the answer is empty.
+//
+// Writes to other keys never delay a program, and the leader need not catch up with them first.
+//
+//      question    clock, then a u64 for each group, in ascending order
+//      answer      clock, u8 is_same, u8 is_ahead, and for each differing group: u64 low, u8 scope,
+//                  varint count, and for each record: u64 high, varint size, name, object
+#include "node/core/overlay/diff.h"
+
+#include "node/core/runtime/operation.h"
+#include "node/core/types/api.h"
+
+#include <stdlib.h>
+
+enum {
+    DOTS_MAX = 1 << 20, // that one answer looks up
+    SMALL_RECORDS = 64,
+    SMALL_BYTES = 16 << 10,
+    ANSWER_BYTES_MAX = 32 << 20
+};
+
+struct hash {
+    uint64_t low, high;
+};
+
+struct answering {
+    struct node *node;
+    uint32_t shard;
+    bool is_behind; // the leader has dots that this replica lacks
+    bool knows_changes;
+    struct buffer changes; // struct hash, sorted: the records of the dots that the leader lacks
+    size_t next_change;
+    struct buffer out;
+};
+
+static int id_compare(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+
+    return (left > right) - (left < right);
+}
+
+static int hash_compare(const void *a, const void *b)
+{
+    const struct hash *left = a, *right = b;
+
+    return left->low != right->low ? id_compare(a, b) : id_compare(&left->high, &right->high);
+}
+
+// ---- the leader ---------------------------------------------------------------------------------
+
+struct slice diff_question(struct node *node, uint32_t shard, struct slice groups)
+{
+    size_t count = groups.size / sizeof(uint64_t);
+    uint64_t *lows = arena_alloc(&node->arena, groups.size);
+
+    for (size_t i = 0; i < count; i++)
+        lows[i] = bytes_u64(groups.data + i * sizeof *lows);
+    ids_sort(lows, count, sizeof *lows);
+    node->scratch.size = 0;
+    clock_encode(store_clock(node->store, shard), &node->scratch);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || lows[i] != lows[i - 1])
+            buffer_add_u64(&node->scratch, lows[i]);
+    }
+    return arena_copy(&node->arena, buffer_slice(&node->scratch));
+}
+
+bool diff_group_next(struct reader *groups, struct arena *arena, struct diff_group *out)
+{
+    uint64_t count;
+
+    if (!reader_left(groups))
+        return false;
+    out->low = reader_u64(groups);
+    out->scope = (enum diff_scope)reader_u8(groups);
+    count = reader_varint(groups);
+    groups->failed |= out->scope > DIFF_UNKNOWN || count > reader_left(groups) / sizeof(uint64_t);
+    out->count = groups->failed ? 0 : (uint32_t)count;
+    out->records = arena_alloc(arena, out->count * sizeof *out->records);
+    for (uint32_t i = 0; i < out->count && !groups->failed; i++) {
+        out->records[i].high = reader_u64(groups);
+        out->records[i].name = reader_slice(groups, reader_varint(groups));
+        if (object_decode(groups, arena, &out->records[i].object))
+            groups->failed = true;
+    }
+    return !groups->failed;
+}
+
+int diff_decode(struct slice answer, struct arena *arena, struct diff *out)
+{
+    struct reader reader = reader_of(answer);
+    struct diff diff = {.clock = clock_in(arena)};
+
+    if (clock_decode(&reader, &diff.clock))
+        return ERR_PROTOCOL;
+    diff.is_same = reader_u8(&reader);
+    diff.is_ahead = reader_u8(&reader);
+    diff.groups = slice_of(reader.at, reader_left(&reader));
+    for (struct diff_group group; diff_group_next(&reader, arena, &group);)
+        ;
+    if (reader.failed)
+        return ERR_PROTOCOL;
+    *out = diff;
+    return 0;
+}
+
+const struct diff_record *diff_find(const struct diff_group *group, uint64_t high)
+{
+    return bsearch(&high, group->records, group->count, sizeof *group->records, id_compare);
+}
+
+// ---- the other owners ---------------------------------------------------------------------------
+
+// Returns false if the dot log cannot name the records of all these dots.
+static bool changes_find(struct answering *self, const struct clock *dots, uint64_t slot)
+{
+    if (clock_folded(dots) || clock_size(dots) > DOTS_MAX)
+        return false;
+    for (uint32_t i = 0; i < dots->count; i++) {
+        const struct run *run = &dots->runs[i];
+
+        for (struct dot dot = {run->actor, run->first}; dot.counter <= run->last; dot.counter++) {
+            const uint8_t *tree_key = store_dot_key(self->node->store, self->shard, dot);
+            struct key key;
+
+            if (!tree_key)
+                return false;
+            key = key_of_tree(tree_key, 1);
+            if (key.low % SLOTS == slot)
+                buffer_add(&self->changes, &(struct hash){key.low, key.high}, sizeof(struct hash));
+        }
+    }
+    if (self->changes.size)
+        qsort(self->changes.data, self->changes.size / sizeof(struct hash), sizeof(struct hash),
+              hash_compare);
+    return true;
+}
+
+static void group_add(struct answering *self, uint64_t low, enum diff_scope scope,
+                      const struct store_item *items, size_t count)
+{
+    buffer_add_u64(&self->out, low);
+    buffer_add_u8(&self->out, (uint8_t)scope);
+    buffer_add_varint(&self->out, count);
+    for (size_t i = 0; i < count; i++) {
+        struct slice name = items[i].object.count ? items[i].key : (struct slice){0};
+
+        buffer_add_u64(&self->out, key_of_tree(items[i].tree_key, 1).high);
+        buffer_add_varint(&self->out, name.size);
+        buffer_add_slice(&self->out, name);
+        object_encode(&items[i].object, &self->out);
+    }
+}
+
+// ERR_TOO_LARGE if the group exceeds one of the limits.
+static int whole_add(struct answering *self, uint64_t low, uint32_t records_max, size_t bytes_max)
+{
+    const struct key key = {.low = low, .shard = self->shard};
+    struct store_scan scan = {self->shard, NULL, SMALL_RECORDS, bytes_max};
+    struct store_page page;
+    int err = group_scan(self->node, &key, &scan, &page);
+
+    scan.items_max = records_max;
+    if (!err && page.more && records_max > SMALL_RECORDS)
+        err = group_scan(self->node, &key, &scan, &page);
+    if (err || page.more)
+        return err ? err : ERR_TOO_LARGE;
+    group_add(self, low, DIFF_WHOLE, page.items, page.count);
+    return 0;
+}
+
+int diff_read_local(struct node *node, const struct key *hash, struct store_item *out)
+{
+    uint8_t before[TREE_KEY_SIZE];
+    const struct store_scan scan = {hash->shard, hash->high ? before : NULL, 1, 0};
+    struct store_page page;
+    int err;
+
+    key_tree(&(struct key){.low = hash->low, .high = hash->high - 1}, before);
+    *out = (struct store_item){0};
+    key_tree(hash, out->tree_key);
+    err = group_scan(node, hash, &scan, &page);
+    if (!err && page.count && memcmp(page.items->tree_key, out->tree_key, TREE_KEY_SIZE) == 0)
+        *out = *page.items;
+    return err;
+}
+
+static int changes_add(struct answering *self, uint64_t low)
+{
+    const struct hash *changes = (const void *)self->changes.data;
+    size_t count = self->changes.size / sizeof *changes, at = self->next_change, bytes = 0;
+    struct buffer items = {0};
+    struct store_item item;
+    int err = 0;
+
+    for (; !err && at < count && changes[at].low <= low; at++) {
+        if (changes[at].low < low || (at && !hash_compare(&changes[at - 1], &changes[at])))
+            continue;
+        err = diff_read_local(
+            self->node, &(struct key){.low = low, .high = changes[at].high, .shard = self->shard},
+            &item);
+        buffer_add(&items, &item, sizeof item);
+        bytes += item.key.size + versions_size(item.object.versions, item.object.count);
+        if (self->out.size + bytes > ANSWER_BYTES_MAX ||
+            items.size / sizeof item > COMMIT_RECORDS_MAX)
+            err = ERR_OVERLOADED; // anti-entropy will reduce the difference
+    }
+    if (!err && (items.size || self->is_behind))
+        group_add(self, low, DIFF_CHANGES, (const void *)items.data, items.size / sizeof item);
+    self->next_change = at;
+    buffer_done(&items);
+    return err;
+}
+
+// A replica that is behind may store records that the leader has deleted (see overlay_purge).
+static int group_answer(struct answering *self, uint64_t low)
+{
+    int err = ERR_TOO_LARGE;
+
+    if (self->knows_changes) {
+        if (self->is_behind && self->out.size < ANSWER_BYTES_MAX / 2)
+            err = whole_add(self, low, SMALL_RECORDS, SMALL_BYTES);
+        return err == ERR_TOO_LARGE ? changes_add(self, low) : err;
+    }
+    if (self->out.size < ANSWER_BYTES_MAX)
+        err = whole_add(self, low, COMMIT_RECORDS_MAX, ANSWER_BYTES_MAX);
+    if (err != ERR_TOO_LARGE)
+        return err;
+    group_add(self, low, DIFF_UNKNOWN, NULL, 0);
+    return 0;
+}
+
+int diff_answer(struct node *node, const struct key *key, struct slice question, bool is_own,
+                struct slice *out)
+{
+    const struct clock *own = store_clock(node->store, key->shard);
+    struct clock asked = clock_in(&node->arena), lacking = clock_in(&node->arena);
+    struct answering self = {.node = node, .shard = key->shard};
+    struct reader reader = reader_of(question);
+    bool is_ahead;
+    int err = 0;
+
+    if (clock_decode(&reader, &asked) || reader_left(&reader) % sizeof(uint64_t))
+        return ERR_PROTOCOL;
+    if (!is_own && reader_left(&reader)) {
+        clock_copy(&lacking, own);
+        clock_subtract(&lacking, &asked);
+        self.is_behind = !clock_covers(own, &asked);
+    }
+    self.knows_changes = changes_find(&self, &lacking, key->low % SLOTS);
+    is_ahead = !self.knows_changes || self.changes.size;
+    clock_encode(own, &self.out);
+    buffer_add_u8(&self.out, clock_equal(own, &asked));
+    buffer_add_u8(&self.out, is_ahead);
+    while (!err && reader_left(&reader) && (is_ahead || self.is_behind)) {
+        uint64_t low = reader_u64(&reader);
+
+        if (low % node->topology->shards == key->shard)
+            err = group_answer(&self, low);
+    }
+    if (!err)
+        *out = arena_copy(&node->arena, buffer_slice(&self.out));
+    buffer_done(&self.changes);
+    buffer_done(&self.out);
+    return err;
+}

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+// A listing selects from the loaded records, which include all changed ones. It first extends the
+// loaded extent with pages of the local replica, until that has enough records that have a value.
+// Pages double in size, so a program that pops in a loop reads each record once.
+#include "node/core/overlay/listing.h"
+
+#include "node/core/types/api.h"
+#include "node/data/sorted/score.h"
+#include "node/data/tally.h"
+
+#include <stdlib.h>
+
+enum {
+    PAGE_MIN = 8,
+    PAGE_DOUBLINGS = 7,
+    PAGE_BYTES = 256 << 10,
+    TALLY_PARTS_MAX = 16, // in one run
+    ITEM_STEPS = 10,
+    SORT_STEPS = 4
+};
+
+struct placed {
+    struct slice position; // first, for sorting
+    const struct record *record;
+};
+
+// It follows every position in each order.
+static struct slice last_bound(void)
+{
+    return slice_of_text("\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff");
+}
+
+struct scan_item record_item(struct overlay *overlay, const struct record *record)
+{
+    struct scan_item item = {overlay->bucket, record->key.key, record->shown.versions,
+                             record->shown.count, slice_of_text("overlay")};
+
+    overlay->run.steps += ITEM_STEPS;
+    if (record->is.derivation == VALUE_STORED && record_deadline(record) == record->was.expires_ms)
+        return item;
+    item.versions = arena_alloc(&overlay->node->arena, sizeof *item.versions);
+    item.version_count = 1;
+    *item.versions = (struct version){.dot = {1, 1},
+                                      .stamp = record->is.stamp,
+                                      .expires_ms = record_deadline(record),
+                                      .value = record->is.bytes};
+    return item;
+}
+
+// ---- loading ------------------------------------------------------------------------------------
+
+static uint32_t page_size(struct extent *extent)
+{
+    uint32_t doublings = extent->pages++;
+
+    return (uint32_t)PAGE_MIN << (doublings < PAGE_DOUBLINGS ? doublings : PAGE_DOUBLINGS);
+}
+
+static void page_load(struct overlay *overlay, struct group *group, const struct store_page *page)
+{
+    for (uint32_t i = 0; i < page->count; i++) {
+        const struct store_item *item = &page->items[i];
+
+        if (slice_equal(item->bucket, overlay->bucket))
+            (void)group_record(overlay, group,
+                               alias_resolve(&overlay->node->arena, item->bucket, item->key),
+                               &item->object);
+    }
+}
+
+// Returns the group's extent in this order, after emptying it unless the span begins within it.
+static struct extent *extent_at(struct overlay *overlay, struct group *group, enum order order,
+                                const struct key_span *span)
+{
+    struct slice start = span->reverse ? span->to : span->from;
+    struct extent *extent = &group->extents[order];
+
+    if (extent->reverse != span->reverse || span_order(span, start, extent->near) < 0 ||
+        span_order(span, start, extent->far) > 0) {
+        start = arena_copy(&overlay->node->arena, start);
+        *extent = (struct extent){.reverse = span->reverse, .near = start, .far = start};
+    }
+    return extent;
+}
+
+// A bound in hash order is a tree key followed by a zero byte.
+static void extend_by_hash(struct overlay *overlay, struct group *group, struct extent *extent)
+{
+    const struct store_scan scan = {overlay->shard, extent->far.size ? extent->far.data : NULL,
+                                    page_size(extent), PAGE_BYTES};
+    struct store_page page;
+
+    overlay_fail(overlay, group_scan(overlay->node, &group->key, &scan, &page));
+    if (overlay->run.err)
+        return;
+    page_load(overlay, group, &page);
+    extent->far = page.more
+                      ? span_cursor(&(struct key_span){0}, slice_of(page.reached, TREE_KEY_SIZE),
+                                    &overlay->node->arena)
+                      : last_bound();
+    group->is_whole = !page.more && !extent->near.size;
+}
+
+// Loads one more page, counting from the key's first record. Returns false if there was none.
+static bool load_more(struct overlay *overlay, struct group *group)
+{
+    if (group->is_whole || overlay->run.err)
+        return false;
+    extend_by_hash(overlay, group, extent_at(overlay, group, ORDER_HASH, &(struct key_span){0}));
+    return true;
+}
+
+static void load_all(struct overlay *overlay, struct group *group)
+{
+    while (load_more(overlay, group))
+        ;
+}
+
+// After a partition a key can have two types, so the first page is always loaded.
+void group_probe(struct overlay *overlay, struct group *group)
+{
+    while ((!group->extents[ORDER_HASH].pages || !group_present_all(group)) &&
+           load_more(overlay, group))
+        ;
+}
+
+static void extend_by_index(struct overlay *overlay, struct group *group, enum order order,
+                            struct key_span span)
+{
+    struct node *node = overlay->node;
+    struct extent *extent = &group->extents[order];
+    struct store_range range = {.seed = node->topology->seed,
+                                .shard = overlay->shard,
+                                .bucket = overlay->bucket,
+                                .group = group->key.key,
+                                .span = span,
+                                .items_max = page_size(extent),
+                                .bytes_max = PAGE_BYTES,
+                                .by_score = order == ORDER_SCORE};
+    struct slice name, last;
+    struct store_page page;
+    int err;
+
+    span_resume(&range.span, extent->far);
+    err = store_range(node->store, &range, &node->arena, &page);
+    if (err == ERR_NOT_SERVING) // there is no index
+        load_all(overlay, group);
+    else
+        overlay_fail(overlay, err);
+    if (err)
+        return;
+    page_load(overlay, group, &page);
+    if (!page.more) {
+        extent->far = arena_copy(&node->arena, span.reverse ? span.from : span.to);
+        return;
+    }
+    check(page.count && group_decode(page.items[page.count - 1].key, &name, &last) == 0);
+    extent->far = span_cursor(&span, last, &node->arena);
+}
+
+// ---- selecting ----------------------------------------------------------------------------------
+
+// Empty if the record has no place in this order.
+static struct slice position_of(struct overlay *overlay, struct record *record, enum order order)
+{
+    struct slice name = record->key.key, bytes = record->is.bytes;
+    size_t prefix = record->group->key.key.size;
+
+    if (!bytes.size || (order != ORDER_HASH && record->kind != GROUP_SORTED))
+        return (struct slice){0};
+    if (order == ORDER_HASH)
+        return slice_of(record->tree_key, TREE_KEY_SIZE);
+    if (order == ORDER_NAME)
+        return slice_of(name.data + prefix, name.size - prefix);
+    if (!record->is.position.size)
+        record->is.position =
+            member_position(&overlay->node->arena, name, slice_of(bytes.data + 1, bytes.size - 1));
+    return record->is.position;
+}
+
+// Collects the loaded beginning of the span. Returns whether that is all of it.
+static bool loaded_select(struct overlay *overlay, struct group *group, enum order order,
+                          struct key_span span, struct buffer *out)
+{
+    struct slice far = extent_at(overlay, group, order, &span)->far;
+    struct slice *end = span.reverse ? &span.from : &span.to;
+    bool is_complete = group->is_whole || span_order(&span, far, *end) >= 0;
+
+    *end = is_complete ? *end : far;
+    out->size = 0;
+    for (struct record *record = group->records; record && span.to.size; record = record->next) {
+        const struct placed placed = {position_of(overlay, record, order), record};
+
+        overlay->run.steps += 1;
+        if (placed.position.size && span_has(&span, placed.position))
+            buffer_add(out, &placed, sizeof placed);
+    }
+    return is_complete;
+}
+
+static int position_compare(const void *a, const void *b)
+{
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+static struct key_span span_of(struct arena *arena, const struct request *request, enum order order)
+{
+    const struct list_params *list = &request->list;
+    struct key_span span = {list->from, list->to.size ? list->to : last_bound(), list->reverse};
+
+    if (list->after.size)
+        span_resume(&span,
+                    order == ORDER_HASH ? span_cursor(&span, list->after, arena) : list->after);
+    return span;
+}
+
+static void page_serve(struct overlay *overlay, struct group *group, const struct request *request,
+                       struct reply *reply)
+{
+    enum order order = !request_is_ordered(request)                     ? ORDER_HASH
+                       : record_is_alias(request->bucket, request->key) ? ORDER_SCORE
+                                                                        : ORDER_NAME;
+    size_t wanted = request->list.items_max ? request->list.items_max : SCAN_ITEMS_MAX, count;
+    struct arena *arena = &overlay->node->arena;
+    struct key_span span = span_of(arena, request, order);
+    struct buffer found = {0};
+    struct placed *placed;
+
+    while (!loaded_select(overlay, group, order, span, &found) &&
+           found.size <= wanted * sizeof *placed && !overlay->run.err) {
+        if (order == ORDER_HASH)
+            extend_by_hash(overlay, group, &group->extents[order]);
+        else
+            extend_by_index(overlay, group, order, span);
+    }
+    placed = (void *)found.data;
+    count = found.size / sizeof *placed;
+    if (count)
+        qsort(placed, count, sizeof *placed, position_compare);
+    overlay->run.steps += count * SORT_STEPS;
+    reply->more = count > wanted;
+    reply->scan.item_count = (uint32_t)(reply->more ? wanted : count);
+    reply->scan.items = arena_alloc(arena, reply->scan.item_count * sizeof *reply->scan.items);
+    for (size_t i = 0; i < count && i < wanted; i++) {
+        const struct placed *next = &placed[span.reverse ? count - 1 - i : i];
+
+        reply->scan.items[i] = record_item(overlay, next->record);
+        if (reply->more && i + 1 == wanted)
+            reply->after =
+                order == ORDER_HASH ? next->position : span_cursor(&span, next->position, arena);
+    }
+    buffer_done(&found);
+}
+
+// ---- counting -----------------------------------------------------------------------------------
+
+// The records of this kind that have a value and are not loaded.
+static uint64_t unloaded_count(struct overlay *overlay, struct group *group, enum group_kind kind)
+{
+    struct node *node = overlay->node;
+    struct tally tally;
+    uint64_t count;
+    int err = ERR_AGAIN;
+
+    group_load_lifetime(overlay, group);
+    if (group->is_disputed)
+        load_all(overlay, group);
+    if (group->is_whole)
+        return 0;
+    for (int part = 0; err == ERR_AGAIN && part < TALLY_PARTS_MAX; part++)
+        err = store_tally(node->store, &group->key, node->expiry_ms, &node->arena, &tally);
+    if (err == ERR_OVERLOADED)
+        load_all(overlay, group);
+    else
+        overlay_fail(overlay, err);
+    if (err)
+        return 0;
+    count = tally_of(&tally, kind);
+    for (const struct record *record = group->records; record; record = record->next) {
+        overlay->run.steps += 1;
+        count -= record->kind == kind && record->is_counted;
+    }
+    return count;
+}
+
+void group_list(struct overlay *overlay, struct group *group, const struct request *request,
+                struct reply *reply)
+{
+    enum group_kind kind = group_kind_of(request->key);
+
+    if (!request->list.counts) {
+        page_serve(overlay, group, request, reply);
+        return;
+    }
+    group_probe(overlay, group);
+    reply->scan.has_count = true;
+    reply->scan.count = (int64_t)unloaded_count(overlay, group, kind);
+    reply->scan.count += *group_present(group, kind);
+    reply->err = !reply->scan.count && group_present_all(group) ? ERR_KIND : 0;
+}

@@ -1,0 +1,374 @@
+// SPDX-License-Identifier: Apache-2.0
+// Loads records on demand, merges them with the diffs, and keeps an undo log of their changes.
+#include "node/core/overlay/records.h"
+
+#include "node/core/quorum/answer.h"
+#include "node/core/runtime/action.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/stamp.h"
+#include "node/core/types/api.h"
+#include "node/data/counter.h"
+#include "node/data/typed.h"
+
+#include <inttypes.h>
+
+enum {
+    LOADED_MAX = 2 * COMMIT_RECORDS_MAX,
+    LOADED_BYTES_MAX = 32 << 20, // unless there is only one record
+    ARENA_BYTES_MAX = 96 << 20,
+    LOAD_STEPS = 10
+};
+
+// What one other owner has reported of a group.
+struct remote {
+    struct diff_group group;
+    const struct clock *clock;
+    struct remote *next;
+};
+
+struct undo {
+    struct record *record;
+    struct value value;
+    struct key_renewal renewal;
+};
+
+struct overlay *overlay_new(struct node *node, const struct key *key, const struct diff *diffs,
+                            uint32_t count)
+{
+    struct overlay *overlay = arena_alloc(&node->arena, sizeof *overlay);
+
+    *overlay = (struct overlay){.node = node,
+                                .bucket = key->bucket,
+                                .shard = key->shard,
+                                .context = clock_in(&node->arena),
+                                .arena_bytes_max = node->arena.total + ARENA_BYTES_MAX};
+    overlay->stamp = overlay_stamp(overlay);
+    clock_copy(&overlay->context, store_clock(node->store, key->shard));
+    for (uint32_t i = 0; i < count; i++) {
+        struct reader groups = reader_of(diffs[i].groups);
+
+        clock_join(&overlay->context, &diffs[i].clock);
+        overlay->is_lagging |= diffs[i].is_ahead &&
+                               !clock_covers(store_clock(node->store, key->shard), &diffs[i].clock);
+        for (struct diff_group group; diff_group_next(&groups, &node->arena, &group);) {
+            struct remote *remote = arena_alloc(&node->arena, sizeof *remote);
+
+            *remote =
+                (struct remote){group, &diffs[i].clock, table_find(&overlay->remotes, group.low)};
+            table_set(&overlay->remotes, group.low, remote);
+        }
+    }
+    return overlay;
+}
+
+void overlay_free(struct overlay *overlay)
+{
+    table_done(&overlay->remotes);
+    table_done(&overlay->by_name);
+    table_done(&overlay->records);
+    table_done(&overlay->declared);
+    buffer_done(&overlay->undo);
+    buffer_done(&overlay->run.effects);
+}
+
+void overlay_fail(struct overlay *overlay, int err)
+{
+    if (!overlay->run.err)
+        overlay->run.err = err;
+}
+
+// An odd timestamp would mark a forwarded plain put (STAMP_ORIGINAL in kv/retract.h).
+uint64_t overlay_stamp(struct overlay *overlay)
+{
+    struct node *node = overlay->node;
+    uint64_t stamp = stamp_next(&node->stamp, node->stamp_us);
+
+    node->stamp = stamp + stamp % 2;
+    return node->stamp;
+}
+
+struct slice number_bytes(struct arena *arena, int64_t number)
+{
+    const char *bytes = arena_text(arena, "%c%" PRId64, 0, number);
+
+    return slice_of(bytes, 1 + strlen(bytes + 1));
+}
+
+// ---- changes ------------------------------------------------------------------------------------
+
+static size_t commit_bytes(const struct record *record)
+{
+    return record->is.derivation == VALUE_STORED ? 0 : record->key.key.size + record->is.bytes.size;
+}
+
+static void value_set(struct overlay *overlay, struct record *record, struct value value)
+{
+    uint32_t *present = group_present(record->group, record->kind);
+
+    *present -= record->is.bytes.size > 0;
+    overlay->changed -= record->is.derivation != VALUE_STORED;
+    overlay->changed_bytes -= commit_bytes(record);
+    record->is = value;
+    *present += record->is.bytes.size > 0;
+    overlay->changed += record->is.derivation != VALUE_STORED;
+    overlay->changed_bytes += commit_bytes(record);
+    if (value.bytes.size)
+        record->group->sample = record;
+}
+
+static void undo_note(struct overlay *overlay, struct record *record)
+{
+    const struct undo undo = {record, record->is, record->group->renewal};
+
+    buffer_add(&overlay->undo, &undo, sizeof undo);
+    overlay->run.has_written = true;
+}
+
+void record_change(struct overlay *overlay, struct record *record, struct value value)
+{
+    check(value.derivation != VALUE_STORED && value.derivation >= record->is.derivation);
+    undo_note(overlay, record);
+    value.stamp = overlay_stamp(overlay);
+    value.renewals = record->group->renewal.count;
+    value_set(overlay, record, value);
+}
+
+void group_renew(struct overlay *overlay, struct record *member, const struct key_renewal *renewal)
+{
+    check(member->kind != GROUP_TEXT && member->is.bytes.size);
+    undo_note(overlay, member);
+    member->group->renewal = *renewal;
+}
+
+void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms)
+{
+    check(!overlay->run.err); // a failed load leaves wrong records behind
+    overlay->run = (struct overlay_run){.effects = overlay->run.effects};
+    overlay->run.effects.size = overlay->undo.size = 0;
+    overlay->kept = (struct savepoint){0};
+    overlay->ttl_ms = ttl_ms;
+    table_done(&overlay->declared);
+    for (size_t at = 0; at < groups.size; at += sizeof(uint64_t))
+        table_set(&overlay->declared, bytes_u64(groups.data + at), overlay);
+}
+
+const struct overlay_run *overlay_run(const struct overlay *overlay)
+{
+    return &overlay->run;
+}
+
+static void roll_back_to(struct overlay *overlay, struct savepoint point)
+{
+    while (overlay->undo.size > point.undo_size) {
+        struct undo undo;
+
+        overlay->undo.size -= sizeof undo;
+        memcpy(&undo, overlay->undo.data + overlay->undo.size, sizeof undo);
+        value_set(overlay, undo.record, undo.value);
+        undo.record->group->renewal = undo.renewal;
+    }
+    overlay->run.has_written = point.undo_size > 0;
+    overlay->run.has_stored = point.has_stored;
+    overlay->run.effects.size = point.effects_size;
+}
+
+void overlay_roll_back(struct overlay *overlay)
+{
+    roll_back_to(overlay, (struct savepoint){0});
+}
+
+void overlay_end_part(struct overlay *overlay, bool keeps)
+{
+    if (keeps)
+        overlay->kept = (struct savepoint){overlay->undo.size, overlay->run.effects.size,
+                                           overlay->run.has_stored};
+    else
+        roll_back_to(overlay, overlay->kept);
+}
+
+// ---- loading ------------------------------------------------------------------------------------
+
+static struct object local_read(struct overlay *overlay, const struct key *key)
+{
+    struct node *node = overlay->node;
+    struct store_view view = {0};
+    int err = store_read(node->store, key, &node->arena, &view);
+
+    if (!err && view.object.count && store_suspects_strays(node->store))
+        err = store_verify(node->store, key);
+    overlay_fail(overlay, err);
+    return view.object;
+}
+
+static bool has_value(const struct object *object)
+{
+    return !delta_deletes(&(struct delta){.versions = object->versions, .count = object->count});
+}
+
+// An owner that reports only its changes, and not this record, has nothing to add to it.
+static struct object replicas_merge(struct overlay *overlay, const struct key *key,
+                                    const struct object *local, bool *out_is_stored)
+{
+    struct node *node = overlay->node;
+    struct object merged = object_seen(node, key->shard, local);
+
+    *out_is_stored = has_value(local);
+    for (const struct remote *at = table_find(&overlay->remotes, key->low); at; at = at->next) {
+        const struct diff_record *found = diff_find(&at->group, key->high);
+        struct object other =
+            found ? found->object : (struct object){.rest = clock_in(&node->arena)};
+
+        if (!found && at->group.scope != DIFF_WHOLE)
+            continue;
+        *out_is_stored |= has_value(&other);
+        clock_join(&other.rest, at->clock);
+        answer_merge_into(node, &merged, &other);
+    }
+    for (uint32_t i = 0; i < merged.count; i++)
+        node_see_stamp(node, merged.versions[i].stamp);
+    clock_join(&merged.rest, &overlay->context);
+    // A forged causal context can name dots that this node has yet to issue.
+    store_skip(node->store, key->shard,
+               clock_last(&merged.rest, store_mint(node->store, key->shard).actor));
+    return merged;
+}
+
+void group_load_lifetime(struct overlay *overlay, struct group *group)
+{
+    struct arena *arena = &overlay->node->arena;
+    struct object local;
+    bool is_stored;
+
+    if (key_is_named(&group->lifetime_key))
+        return;
+    group->lifetime_key = lifetime_key(arena, &group->key);
+    local = local_read(overlay, &group->lifetime_key);
+    group->lifetime_stored = replicas_merge(overlay, &group->lifetime_key, &local, &is_stored);
+    group->lifetime = lifetime_decode(arena, &group->lifetime_stored);
+    group->is_disputed |= !object_same_versions(&local, &group->lifetime_stored);
+}
+
+static struct object shown_of(struct overlay *overlay, const struct record *record,
+                              struct object object)
+{
+    if (record->kind != GROUP_TEXT) {
+        group_load_lifetime(overlay, record->group);
+        object = lifetime_apply(&overlay->node->arena, &record->group->lifetime, &object);
+    }
+    return object_there(overlay->node, &record->key, &object);
+}
+
+static struct value value_of(struct arena *arena, const struct object *shown)
+{
+    struct value value = {0};
+    struct typed_view view;
+
+    typed_view(shown->versions, shown->count, &view);
+    if (view.kind == TYPED_NUMBER)
+        value.bytes = number_bytes(arena, view.number);
+    else if (view.kind == TYPED_TEXT)
+        value.bytes = counter_text(shown->versions, shown->count)->value;
+    value.stamp = view.stamp;
+    value.expires_ms = view.expires_ms;
+    return value;
+}
+
+static void record_load(struct overlay *overlay, struct record *record, struct object local)
+{
+    struct group *group = record->group;
+    bool is_stored;
+
+    record->stored = replicas_merge(overlay, &record->key, &local, &is_stored);
+    record->shown = shown_of(overlay, record, record->stored);
+    record->is_counted = object_same_versions(&local, &record->stored)
+                             ? record->shown.count
+                             : shown_of(overlay, record, local).count;
+    record->was = value_of(&overlay->node->arena, &record->shown);
+    value_set(overlay, record, record->was);
+    group->had_members |= record->kind != GROUP_TEXT && record->shown.count;
+    if (is_stored && !record->shown.count) {
+        record->next_gone = overlay->gone;
+        overlay->gone = record;
+    }
+    overlay->run.steps += LOAD_STEPS;
+    overlay->loaded_bytes += record->was.bytes.size;
+    if (overlay->records.count > LOADED_MAX ||
+        (overlay->records.count > 1 && overlay->loaded_bytes > LOADED_BYTES_MAX))
+        overlay_fail(overlay, ERR_TOO_LARGE);
+}
+
+// Two groups can have the same hash.
+static bool is_of_group(const struct group *group, struct slice name)
+{
+    struct slice prefix = group->key.key;
+
+    return name.size >= prefix.size && slice_equal(slice_of(name.data, prefix.size), prefix) &&
+           !record_is_lifetime(group->key.bucket, name);
+}
+
+struct record *group_record(struct overlay *overlay, struct group *group, struct slice name,
+                            const struct object *local)
+{
+    struct node *node = overlay->node;
+    struct record *record;
+    struct key key;
+
+    if (!is_of_group(group, name) || key_locate(node, overlay->bucket, name, &key))
+        return NULL;
+    record = table_find(&overlay->records, key.low ^ key.high);
+    if (record) {
+        overlay_fail(overlay, slice_equal(record->key.key, name) ? 0 : ERR_TOO_LARGE);
+        return record;
+    }
+    key.key = arena_copy(&node->arena, name);
+    record = arena_alloc(&node->arena, sizeof *record);
+    *record = (struct record){
+        .key = key, .kind = group_kind_of(name), .group = group, .next = group->records};
+    key_tree(&key, record->tree_key);
+    group->records = record;
+    table_set(&overlay->records, key.low ^ key.high, record);
+    record_load(overlay, record, local ? *local : local_read(overlay, &key));
+    return record;
+}
+
+// If the other owner has deleted the record, only the local replica can know its name.
+static void remote_load(struct overlay *overlay, struct group *group,
+                        const struct diff_record *remote)
+{
+    const struct key hash = {.low = group->key.low, .high = remote->high, .shard = overlay->shard};
+    struct store_item item = {.key = remote->name};
+
+    if (!item.key.size)
+        overlay_fail(overlay, diff_read_local(overlay->node, &hash, &item));
+    (void)group_record(overlay, group, item.key, NULL);
+}
+
+struct group *overlay_group(struct overlay *overlay, const struct key *record)
+{
+    struct node *node = overlay->node;
+    struct slice name, rest;
+    struct group *group;
+    struct key key = *record;
+
+    check(group_decode(record->key, &name, &rest) == 0);
+    key.key.size -= rest.size;
+    if (rest.size)
+        check(key_locate(node, overlay->bucket, key.key, &key) == 0);
+    group = table_find(&overlay->by_name, key.low ^ key.high);
+    if (group)
+        return group;
+    key.bucket = overlay->bucket;
+    key.key = arena_copy(&node->arena, key.key);
+    group = arena_alloc(&node->arena, sizeof *group);
+    *group = (struct group){.key = key, .next = overlay->groups};
+    overlay->groups = group;
+    table_set(&overlay->by_name, key.low ^ key.high, group);
+    for (const struct remote *at = table_find(&overlay->remotes, key.low); at; at = at->next) {
+        overlay_fail(overlay, at->group.scope == DIFF_UNKNOWN ? ERR_TOO_LARGE : 0);
+        group->may_linger |= at->group.scope == DIFF_CHANGES;
+        group->is_disputed |= at->group.scope == DIFF_WHOLE;
+        for (uint32_t i = 0; i < at->group.count; i++)
+            remote_load(overlay, group, &at->group.records[i]);
+    }
+    return group;
+}

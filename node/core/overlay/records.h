@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// The records of an overlay: what the replicas store, and what programs have made of it.
+#ifndef NODE_CORE_OVERLAY_RECORDS_H
+#define NODE_CORE_OVERLAY_RECORDS_H
+
+#include "node/core/overlay/diff.h"
+#include "node/data/expiry/lifetime.h"
+#include "node/data/span.h"
+
+// How a value relates to the stored versions.
+enum derivation {
+    VALUE_STORED,
+    VALUE_RENEWED, // a string has only a new deadline
+    VALUE_ADDED,   // it has been incremented, and a string may have been renewed too
+    VALUE_REPLACED
+};
+
+struct value {
+    enum derivation derivation;
+    struct slice bytes; // a typed text (typed.h); empty: the record is absent
+    int64_t amount;     // of all increments
+    uint64_t stamp;
+    uint64_t expires_ms;   // see record_deadline
+    uint32_t renewals;     // of its key, when the value was written
+    struct slice position; // in score order, once it has been needed
+};
+
+struct record {
+    struct key key;
+    uint8_t tree_key[TREE_KEY_SIZE];
+    enum group_kind kind;
+    struct group *group;
+    struct object stored; // merged from all replicas, with its full causal context
+    struct object shown;  // as a read returns it
+    bool is_counted;      // the local replica has a value, so store_tally includes it
+    struct value was, is;
+    struct record *next;      // of its group
+    struct record *next_gone; // see overlay.gone
+};
+
+// The expiry that programs have given to all members of a key.
+struct key_renewal {
+    uint32_t count; // 0: none
+    uint64_t deadline_ms;
+    struct version version; // of the expiry register, without a dot
+};
+
+enum order { ORDER_HASH, ORDER_NAME, ORDER_SCORE, ORDERS };
+enum { KINDS = 4 };
+
+// The positions from `near` to `far` in one direction, within which all records are loaded.
+struct extent {
+    uint32_t pages; // 0: none
+    bool reverse;
+    struct slice near, far;
+};
+
+// One Redis key.
+struct group {
+    struct key key; // of its string
+    struct record *records;
+    uint32_t present[KINDS]; // loaded records that have a value
+    struct record *sample;   // the last one that got a value
+    bool is_whole;           // all records are loaded
+    bool may_linger;         // another owner may store records that are deleted here
+    bool is_disputed;        // the diffs may change records that are not loaded
+    bool had_members;
+    struct extent extents[ORDERS];
+
+    struct key lifetime_key; // unnamed until the expiry register is loaded
+    struct object lifetime_stored;
+    struct lifetime lifetime;
+    struct key_renewal renewal;
+    struct group *next;
+};
+
+struct savepoint {
+    size_t undo_size, effects_size;
+    bool has_stored;
+};
+
+struct overlay {
+    struct node *node;
+    struct slice bucket;
+    uint32_t shard;
+    uint64_t stamp;       // below those of all its values
+    struct clock context; // the shard clocks of all replicas
+    bool is_lagging;      // the local replica may lack writes of this slot
+    struct table remotes; // low half of a hash -> the diffs of that group
+    struct table by_name; // hash of a key's string -> struct group
+    struct table records; // hash -> struct record
+    struct group *groups;
+    size_t loaded_bytes, arena_bytes_max;
+    size_t changed, changed_bytes;
+
+    // The present program.
+    struct overlay_run run;
+    uint64_t ttl_ms;
+    struct table declared; // low halves of hashes
+    struct buffer undo;
+    struct savepoint kept;
+    struct record *gone; // loaded records that are absent, but stored on some replica
+};
+
+// Keeps the first error. The functions below then return what is loaded already.
+void overlay_fail(struct overlay *overlay, int err);
+uint64_t overlay_stamp(struct overlay *overlay);
+
+struct group *overlay_group(struct overlay *overlay, const struct key *record);
+void group_load_lifetime(struct overlay *overlay, struct group *group);
+void group_renew(struct overlay *overlay, struct record *member, const struct key_renewal *renewal);
+
+// Loads a record unless it is loaded. `local` is its object in the local replica, or NULL.
+// Returns NULL for the expiry register, and for a name of another group.
+struct record *group_record(struct overlay *overlay, struct group *group, struct slice name,
+                            const struct object *local);
+void record_change(struct overlay *overlay, struct record *record, struct value value);
+
+// A number as a typed text.
+struct slice number_bytes(struct arena *arena, int64_t number);
+
+static inline uint32_t *group_present(struct group *group, enum group_kind kind)
+{
+    return &group->present[kind == GROUP_TEXT   ? 0
+                           : kind == GROUP_HASH ? 1
+                           : kind == GROUP_SET  ? 2
+                                                : 3];
+}
+
+static inline uint32_t group_present_all(const struct group *group)
+{
+    return group->present[0] + group->present[1] + group->present[2] + group->present[3];
+}
+
+static inline uint64_t record_deadline(const struct record *record)
+{
+    const struct key_renewal *renewal = &record->group->renewal;
+
+    return record->kind != GROUP_TEXT && renewal->count > record->is.renewals
+               ? renewal->deadline_ms
+               : record->is.expires_ms;
+}
+
+#endif

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+// The requests of commands, with the meaning that they have in node/core/kv. Nothing else writes to
+// an overlay, so a record is always unchanged since a command has read it.
+#include "node/core/overlay/listing.h"
+#include "node/core/quorum/answer.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/types/api.h"
+#include "node/data/typed.h"
+
+enum { PURGED_MAX = 1024 }; // by one program
+
+static void refuse(struct reply *reply, int err, const char *text)
+{
+    *reply = (struct reply){.method = reply->method, .err = err, .text = slice_of_text(text)};
+}
+
+static void effect_note(struct overlay *overlay, const struct key *key,
+                        struct program_effect effect)
+{
+    effect.low = key->low;
+    effect.high = key->high;
+    program_effect_encode(&effect, &overlay->run.effects);
+}
+
+// ---- deadlines ----------------------------------------------------------------------------------
+
+// Any member that has a value, or NULL.
+static struct record *member_find(struct overlay *overlay, struct group *group)
+{
+    struct record *record = group->sample;
+
+    if (record && record->is.bytes.size && record->kind != GROUP_TEXT)
+        return record;
+    for (record = group->records; record; record = record->next) {
+        overlay->run.steps += 1;
+        if (record->is.bytes.size && record->kind != GROUP_TEXT)
+            return group->sample = record;
+    }
+    return NULL;
+}
+
+// The deadline that a record has, or that a new member gets from its key.
+static uint64_t deadline_inherited(struct overlay *overlay, const struct record *record)
+{
+    if (!record->is.bytes.size)
+        record = record->kind == GROUP_TEXT ? NULL : member_find(overlay, record->group);
+    return record ? record_deadline(record) : 0;
+}
+
+static uint64_t deadline_take(struct overlay *overlay, const struct request *request,
+                              uint64_t usual_ms)
+{
+    uint64_t ttl_ms = request->write.ttl_ms;
+    uint64_t deadline_ms = ttl_ms ? overlay->node->begin_ms + ttl_ms : usual_ms;
+
+    if (request->set & PUT_SET_EXPIRES)
+        deadline_ms = request->write.expires_ms;
+    if (deadline_ms && deadline_outlasts(overlay->run.deadline_ms, deadline_ms))
+        overlay->run.deadline_ms = deadline_ms;
+    return deadline_ms;
+}
+
+// ---- writes -------------------------------------------------------------------------------------
+
+static void record_remove(struct overlay *overlay, struct record *record)
+{
+    record_change(overlay, record, (struct value){.derivation = VALUE_REPLACED});
+}
+
+static void put_serve(struct overlay *overlay, struct record *record, const struct request *request)
+{
+    struct node *node = overlay->node;
+    bool is_text = record->kind == GROUP_TEXT;
+    uint64_t usual_ms = is_text ? 0 : deadline_inherited(overlay, record);
+    struct value value = {.derivation = VALUE_REPLACED};
+
+    if (!usual_ms && overlay->ttl_ms)
+        usual_ms = node->begin_ms + overlay->ttl_ms;
+    value.expires_ms = deadline_take(overlay, request, usual_ms);
+    if (deadline_outlasts(value.expires_ms, node->expiry_ms))
+        value.bytes = arena_copy(&node->arena, request->write.value);
+    record_change(overlay, record, value);
+    overlay->run.has_stored = true;
+    effect_note(overlay, &record->key,
+                (struct program_effect){.replaces = true, .removes_others = is_text});
+}
+
+static void add_serve(struct overlay *overlay, struct record *record, int64_t amount,
+                      struct reply *reply)
+{
+    struct value value = record->is;
+    int64_t total = 0;
+
+    if (value.bytes.size &&
+        !typed_integer(slice_of(value.bytes.data + 1, value.bytes.size - 1), &total)) {
+        refuse(reply, ERR_INVALID, "value is not an integer or out of range");
+        return;
+    }
+    if (__builtin_add_overflow(total, amount, &total)) {
+        refuse(reply, ERR_INVALID, "increment or decrement would overflow");
+        return;
+    }
+    if (value.derivation != VALUE_REPLACED)
+        value.derivation = __builtin_add_overflow(value.amount, amount, &value.amount)
+                               ? VALUE_REPLACED
+                               : VALUE_ADDED;
+    value.bytes = number_bytes(&overlay->node->arena, total);
+    value.expires_ms = deadline_inherited(overlay, record);
+    record_change(overlay, record, value);
+    overlay->run.has_stored = true;
+    reply->kv.number = total;
+}
+
+static void delete_serve(struct overlay *overlay, struct record *record,
+                         const struct request *request)
+{
+    bool is_of_key = request->removes == REMOVES_KEY ||
+                     (record->kind == GROUP_TEXT && !request->write.has_token);
+
+    if (record->is.bytes.size || record->group->may_linger)
+        record_remove(overlay, record);
+    effect_note(overlay, &record->key,
+                (struct program_effect){.replaces = true, .removes_others = is_of_key});
+}
+
+static void string_expire(struct overlay *overlay, struct record *record, uint64_t deadline_ms)
+{
+    struct value value = record->is;
+
+    value.derivation = value.derivation == VALUE_STORED ? VALUE_RENEWED : value.derivation;
+    value.expires_ms = deadline_ms;
+    if (deadline_outlasts(deadline_ms, overlay->node->expiry_ms))
+        record_change(overlay, record, value);
+    else
+        record_remove(overlay, record);
+    effect_note(overlay, &record->key, (struct program_effect){.deadline_ms = deadline_ms});
+}
+
+static void members_expire(struct overlay *overlay, struct record *member, uint64_t deadline_ms)
+{
+    struct group *group = member->group;
+    struct key_renewal renewal = {group->renewal.count + 1,
+                                  deadline_ms,
+                                  {.stamp = overlay->stamp, .expires_ms = deadline_ms}};
+
+    if (prolong_version(overlay->node, &group->lifetime_key, &group->lifetime_stored,
+                        &renewal.version))
+        group_renew(overlay, member, &renewal);
+    else
+        overlay_fail(overlay, ERR_TOO_LARGE);
+}
+
+// The request for any one record stands for its whole key.
+static void expire_serve(struct overlay *overlay, struct group *group, uint64_t deadline_ms)
+{
+    struct record *member = member_find(overlay, group);
+
+    if (*group_present(group, GROUP_TEXT))
+        string_expire(overlay, group_record(overlay, group, group->key.key, NULL), deadline_ms);
+    if (member)
+        members_expire(overlay, member, deadline_ms);
+}
+
+// ---- requests -----------------------------------------------------------------------------------
+
+// DEL begins with a blind delete of the string, and learns from ERR_KIND that there is more.
+static bool is_other_kind(struct overlay *overlay, const struct record *record,
+                          const struct request *request)
+{
+    bool deletes_key =
+        request->method == METHOD_DELETE && record->kind == GROUP_TEXT && !request->write.has_token;
+    struct group *group = record->group;
+
+    if (record->is.bytes.size && !deletes_key)
+        return false;
+    group_probe(overlay, group);
+    return group_present_all(group) > *group_present(group, record->kind) &&
+           (deletes_key || !*group_present(group, record->kind));
+}
+
+static void record_serve(struct overlay *overlay, struct record *record,
+                         const struct request *request, struct reply *reply)
+{
+    bool exists = record->is.bytes.size;
+
+    reply->kv.found = reply->kv.replaced = exists;
+    reply->kv.token = slice_of_text("overlay");
+    if (is_other_kind(overlay, record, request)) {
+        reply->err = ERR_KIND;
+    } else if (request->write.condition == (exists ? CONDITION_ABSENT : CONDITION_PRESENT)) {
+        reply->err = ERR_PRECONDITION;
+    } else if (request->method == METHOD_PUT) {
+        put_serve(overlay, record, request);
+    } else if (request->method == METHOD_ADD) {
+        add_serve(overlay, record, request->write.amount, reply);
+    } else if (request->method == METHOD_DELETE) {
+        delete_serve(overlay, record, request);
+    } else if (request->method == METHOD_EXPIRE && exists) {
+        expire_serve(overlay, record->group, deadline_take(overlay, request, 0));
+    } else if (exists) {
+        struct scan_item item = record_item(overlay, record);
+
+        reply->kv.versions = item.versions;
+        reply->kv.version_count = item.version_count;
+    }
+}
+
+// A RENAME outside a program keeps a journal in another bucket (resp/rename.c). A commit needs
+// none, but only that RENAME can finish its own work. The diffs do not cover the journal.
+static void journal_serve(struct overlay *overlay, const struct key *key)
+{
+    struct node *node = overlay->node;
+    struct store_view view;
+
+    if (key->shard != overlay->shard || store_read(node->store, key, &node->arena, &view) ||
+        view.object.count)
+        overlay_fail(overlay, ERR_TOO_LARGE);
+    else if (overlay->is_lagging)
+        overlay_fail(overlay, ERR_AGAIN);
+}
+
+static void key_serve(struct overlay *overlay, const struct key *key, const struct request *request,
+                      struct reply *reply)
+{
+    struct group *group = overlay_group(overlay, key);
+    struct record *record;
+
+    if (request->method == METHOD_GROUP) {
+        group_list(overlay, group, request, reply);
+        if (request->removes && !reply->scan.item_count)
+            effect_note(overlay, key,
+                        (struct program_effect){.replaces = true, .removes_others = true});
+    } else if ((record = group_record(overlay, group, key->key, NULL))) {
+        record_serve(overlay, record, request, reply);
+    } else {
+        overlay_fail(overlay, ERR_TOO_LARGE); // the hashes of two keys collide
+    }
+}
+
+static bool is_overfull(const struct overlay *overlay)
+{
+    return overlay->changed > COMMIT_RECORDS_MAX ||
+           (overlay->changed > 1 && overlay->changed_bytes > COMMIT_BYTES_MAX) ||
+           overlay->node->arena.total > overlay->arena_bytes_max;
+}
+
+enum serving overlay_serve(struct overlay *overlay, const struct request *request,
+                           struct reply *out)
+{
+    struct node *node = overlay->node;
+    struct slice name, rest;
+    struct key key;
+
+    *out = (struct reply){.method = request->method};
+    if (request_write(request)->value.size > node->settings.value_size_max) {
+        refuse(out, ERR_TOO_LARGE, "the value is larger than value-max");
+    } else if (group_decode(request->key, &name, &rest) || name.size + rest.size > GROUP_SIZE_MAX ||
+               key_locate(node, request->bucket, request->key, &key)) {
+        refuse(out, ERR_TOO_LARGE, "a key and a field may have at most 2040 bytes together");
+    } else if (!slice_equal(request->bucket, overlay->bucket)) {
+        journal_serve(overlay, &key);
+    } else if (!table_find(&overlay->declared, key.low)) {
+        return SERVING_UNDECLARED;
+    } else if (key.shard != overlay->shard) { // there are more shards than slots by now
+        overlay_fail(overlay, ERR_TOO_LARGE);
+    } else if (!request->lock.is_bare) {
+        key_serve(overlay, &key, request, out);
+    }
+    overlay_fail(overlay, is_overfull(overlay) ? ERR_TOO_LARGE : 0);
+    return overlay->run.err ? SERVING_STOPPED : SERVING_DONE;
+}
+
+void overlay_purge(struct overlay *overlay, struct execution *execution)
+{
+    struct request request = {.method = METHOD_DELETE, .bucket = overlay->bucket};
+    uint32_t purged = 0;
+    const char *why;
+
+    for (struct record *record = overlay->gone;
+         record && purged < PURGED_MAX && !is_overfull(overlay); record = record->next_gone) {
+        request.key = record->key.key;
+        if (record->is.derivation != VALUE_STORED ||
+            !table_find(&overlay->declared, record->key.low) ||
+            execution->refusal(execution, &request, &why))
+            continue;
+        record_remove(overlay, record);
+        purged += 1;
+    }
+}

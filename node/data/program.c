@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/data/program.h"
+
+#include "base/check.h"
+#include "base/err.h"
+
+enum { REPLACES = 1, REMOVES_OTHERS = 2 };
+
+static void sized_add(struct slice bytes, struct buffer *out)
+{
+    buffer_add_varint(out, bytes.size);
+    buffer_add_slice(out, bytes);
+}
+
+void program_encode(const struct program *program, struct buffer *out)
+{
+    buffer_add_u8(out, (uint8_t)program->need);
+    buffer_add_u8(out, program->is_over_quota);
+    sized_add(program->groups, out);
+    sized_add(program->user, out);
+    buffer_add_slice(out, program->code);
+}
+
+int program_decode(struct slice bytes, struct program *out)
+{
+    struct reader reader = reader_of(bytes);
+    struct program program = {.need = (enum program_need)reader_u8(&reader)};
+
+    program.is_over_quota = reader_u8(&reader);
+    program.groups = reader_slice(&reader, reader_varint(&reader));
+    program.user = reader_slice(&reader, reader_varint(&reader));
+    program.code = reader_slice(&reader, reader_left(&reader));
+    if (reader.failed || program.need > NEED_WITH_MAJORITY || !program.groups.size ||
+        program.groups.size % sizeof(uint64_t) ||
+        program.groups.size > LOCK_SET_KEYS_MAX * sizeof(uint64_t))
+        return ERR_PROTOCOL;
+    *out = program;
+    return 0;
+}
+
+struct program program_of(const struct request *request)
+{
+    struct program program;
+
+    check(request_is_program(request) && program_decode(request->write.value, &program) == 0);
+    return program;
+}
+
+void program_effect_encode(const struct program_effect *effect, struct buffer *out)
+{
+    buffer_add_u8(out,
+                  (uint8_t)(effect->replaces * REPLACES | effect->removes_others * REMOVES_OTHERS));
+    buffer_add_u64(out, effect->low);
+    buffer_add_u64(out, effect->high);
+    buffer_add_varint(out, effect->deadline_ms);
+}
+
+bool program_effect_next(struct reader *effects, struct program_effect *out)
+{
+    uint8_t flags = reader_u8(effects);
+
+    out->replaces = flags & REPLACES;
+    out->removes_others = flags & REMOVES_OTHERS;
+    out->low = reader_u64(effects);
+    out->high = reader_u64(effects);
+    out->deadline_ms = reader_varint(effects);
+    return !effects->failed;
+}
+
+void program_result_encode(const struct program_result *result, struct buffer *out)
+{
+    buffer_add_u8(out, result->has_written);
+    sized_add(result->effects, out);
+    buffer_add_slice(out, result->output);
+}
+
+bool program_result_of(const struct reply *reply, struct program_result *out)
+{
+    struct reader reader;
+
+    if (!reply->kv.version_count)
+        return false;
+    reader = reader_of(reply->kv.versions->value);
+    out->has_written = reader_u8(&reader);
+    out->effects = reader_slice(&reader, reader_varint(&reader));
+    out->output = reader_slice(&reader, reader_left(&reader));
+    return true;
+}

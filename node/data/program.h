@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// A program is a Redis script, block or command that runs at its shard's leader and takes effect as
+// one commit. It travels as the value of a put, or of a latest get if it only reads. Its result is
+// the value of the reply's only version.
+//
+//      client's node                 leader
+//      resp/script/submit ─program─▶ core/conditional/execute ─▶ resp/script/executor
+//                         ◀─result──         core/overlay ◀──requests──┘
+//
+// A reply without a version declines the program. Nothing has happened then, and the front end runs
+// the commands itself under the keys' locks.
+#ifndef NODE_DATA_PROGRAM_H
+#define NODE_DATA_PROGRAM_H
+
+#include "node/data/message.h"
+
+// When a program should run at the leader, which needs a majority of the owners.
+enum program_need {
+    NEED_ALWAYS,
+    NEED_AT_QUORUM,     // unless the client has chosen weaker consistency levels
+    NEED_IF_STRICT,     // the same, and only in a strict database
+    NEED_WITH_MAJORITY, // as NEED_AT_QUORUM, unless only fallback nodes can complete a quorum
+};
+
+struct program {
+    struct slice groups; // the low halves of its keys' hashes as u64, in the order of their names
+    enum program_need need;
+    bool is_over_quota; // the database is full, so the leader declines to store values
+    struct slice user;  // whose permissions apply
+    struct slice code;  // for the executor
+};
+
+enum {
+    PROGRAM_SIZE_MAX = 16 << 20,
+    COMMIT_RECORDS_MAX = 16384,
+    COMMIT_BYTES_MAX = 4 << 20, // of keys and values, unless the commit has only one record
+};
+
+// The code comes last, so the caller may append more of it.
+void program_encode(const struct program *program, struct buffer *out);
+int program_decode(struct slice bytes, struct program *out); // ERR_PROTOCOL
+
+static inline bool request_is_program(const struct request *request)
+{
+    return request_write(request)->is_program;
+}
+
+struct program program_of(const struct request *request);
+
+// ---- results ------------------------------------------------------------------------------------
+
+// What a program has done to one record. The client's node applies the same to its abandoned puts
+// (core/kv/abandoned.c).
+struct program_effect {
+    uint64_t low, high;  // the record's hash
+    bool replaces;       // its value; otherwise the value only has a new deadline
+    bool removes_others; // the other records of its key are gone too
+    uint64_t deadline_ms;
+};
+
+void program_effect_encode(const struct program_effect *effect, struct buffer *out);
+bool program_effect_next(struct reader *effects, struct program_effect *out);
+
+struct program_result {
+    bool has_written;
+    struct slice effects;
+    struct slice output; // of the executor; empty: the program must be sent again after a pause
+};
+
+void program_result_encode(const struct program_result *result, struct buffer *out);
+
+// For a reply without an error. Returns false if the program was declined.
+bool program_result_of(const struct reply *reply, struct program_result *out);
+
+// ---- execution ----------------------------------------------------------------------------------
+
+enum execution_end {
+    EXECUTION_COMMITS,
+    EXECUTION_ABORTS, // its output stands, but its writes are discarded
+    EXECUTION_DECLINED,
+    EXECUTION_POSTPONED // it needs a long run
+};
+
+enum serving {
+    SERVING_DONE,
+    SERVING_UNDECLARED, // the key is not among the program's groups
+    SERVING_STOPPED     // the core discards this run, which should end now
+};
+
+// One run of a program. The core fills in the first part and calls node_settings.execute.
+struct execution {
+    struct slice bucket, code;
+    const struct topology *topology;
+    uint64_t now_ms, expiry_ms; // as in struct sessions
+    uint64_t seed;
+    size_t value_max;
+    size_t memory_max; // bytes that the run may allocate
+    bool may_run_long;
+
+    // Answers a request at once. The reply is valid until the run ends.
+    enum serving (*serve)(struct execution *execution, const struct request *request,
+                          struct reply *out);
+    // Ends a part of the program, and either keeps or discards the writes since the previous call.
+    void (*end_part)(struct execution *execution, bool keeps);
+    // Returns 0 if the program's user has the permission for a request.
+    int (*refusal)(struct execution *execution, const struct request *request,
+                   const char **out_why);
+    uint64_t steps; // of work that the last call of `serve` took
+
+    enum execution_end end;
+    struct buffer output;
+    uint64_t elapsed_us; // of processor time; 0 without a clock
+};
+
+// Runs share the event loop with all other requests, so long ones get at most half of it.
+enum {
+    RUN_SHORT_STEPS = 50000,
+    RUN_SHORT_US = 2000,
+    RUN_LONG_STEPS = 5000000,
+    RUN_LONG_US = 100000
+};
+
+#endif

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs a program at the leader, which may have no Redis port. The commands are the ordinary ones.
+// They run in a session of their own, whose requests the core answers at once from an overlay.
+#include "base/check.h"
+#include "base/err.h"
+#include "node/resp/script/api.h"
+#include "node/resp/script/bridge.h"
+#include "node/resp/script/code.h"
+#include "node/resp/script/draft.h"
+
+enum { COMMAND_STEPS = 50, REQUEST_STEPS = 20 };
+enum { SMALL_RUN_BYTES = 1 << 20, ANSWER_SIZE_MAX = 64 << 20 };
+
+struct executor {
+    struct budget budget; // first, for has_memory
+    struct execution *execution;
+    enum code_kind kind;
+    enum serving serving; // unless it is SERVING_DONE, the run is void
+    struct sessions all;
+    struct session session;
+    struct resp_args args;
+    struct arena arena;
+    struct buffer reply;  // of the last command
+    struct buffer result; // of the present script
+    struct buffer answer; // for the client
+    size_t written_bytes;
+    struct slice refused;
+    enum method denied_method;
+    struct slice denied_key;
+};
+
+// ---- the session --------------------------------------------------------------------------------
+
+static bool may_continue(const struct executor *self)
+{
+    return self->serving == SERVING_DONE && !self->budget.is_spent;
+}
+
+static int refusal(void *client, const struct request *request, const char **out_why)
+{
+    struct executor *self = client;
+    int err = self->execution->refusal(self->execution, request, out_why);
+
+    if (err && !self->denied_key.size) {
+        self->denied_method = request->method;
+        self->denied_key = arena_copy(&self->arena, request->key);
+    }
+    return err;
+}
+
+static void serve(struct executor *self, const struct request *request, struct reply *out)
+{
+    size_t bytes = request->key.size + request_write(request)->value.size;
+
+    if (may_continue(self)) {
+        self->serving = self->execution->serve(self->execution, request, out);
+        self->written_bytes += method_writes(request->method) ? bytes : 0;
+        (void)budget_spend(&self->budget, REQUEST_STEPS + self->execution->steps +
+                                              (bytes + reply_values_size(out)) / BUDGET_STEP_BYTES);
+    }
+    if (!may_continue(self))
+        *out = (struct reply){.method = request->method, .err = ERR_INVALID};
+}
+
+static void ask(void *client, uint32_t id, const struct request *request)
+{
+    struct executor *self = client;
+    struct reply reply = {.method = request->method};
+    const char *why;
+
+    if (id == TASK_ID_NONE)
+        return;
+    reply.err = request->is_authorized ? 0 : refusal(self, request, &why);
+    if (reply.err)
+        reply.text = slice_of_text(why);
+    else
+        serve(self, request, &reply);
+    session_reply(&self->session, id, &reply);
+}
+
+static struct buffer *output(void *client)
+{
+    return &((struct executor *)client)->reply;
+}
+
+static bool has_room(void *client, size_t size)
+{
+    (void)client;
+    return size <= ANSWER_SIZE_MAX;
+}
+
+// The client's node has authenticated the user.
+static bool knows(void *client)
+{
+    (void)client;
+    return true;
+}
+
+// Nothing else allocates during a run, so its memory only has to be free, and is not charged.
+static bool has_memory(const struct budget *budget)
+{
+    const struct executor *self = (const struct executor *)budget;
+    size_t size = budget->lua_bytes + self->written_bytes + self->result.size + self->answer.size;
+
+    return size <= SMALL_RUN_BYTES || size <= self->execution->memory_max;
+}
+
+static void session_open(struct executor *self, uint8_t database, bool is_3)
+{
+    static const struct session_calls calls = {
+        .ask = ask, .refusal = refusal, .output = output, .has_room = has_room, .knows = knows};
+    const struct execution *execution = self->execution;
+
+    self->all = (struct sessions){.calls = &calls,
+                                  .value_max = execution->value_max,
+                                  .commands_max = 1,
+                                  .held_max = ANSWER_SIZE_MAX,
+                                  .now_ms = execution->now_ms,
+                                  .expiry_ms = execution->expiry_ms};
+    sessions_learn(&self->all, execution->topology, execution->seed); // SPOP draws from that id
+    // The program proves that the cluster is finalized, even if this node has yet to learn it.
+    self->all.has_renewals = self->all.has_sorted_sets = true;
+    self->all.has_programs = false;
+    session_init(&self->session, &self->all, self);
+    self->session.scope.database = database;
+    self->session.is_3 = is_3;
+}
+
+static bool call(void *data, const struct slice *args, uint32_t count, struct slice *out_reply)
+{
+    struct executor *self = data;
+
+    self->reply.size = 0;
+    session_run(&self->session, args, count);
+    while (self->session.is_due)
+        session_work(&self->session);
+    check(session_is_idle(&self->session));
+    (void)budget_spend(&self->budget, COMMAND_STEPS + count + self->reply.size / BUDGET_STEP_BYTES);
+    *out_reply = buffer_slice(&self->reply);
+    return may_continue(self);
+}
+
+// ---- the code -----------------------------------------------------------------------------------
+
+static uint64_t fingerprint_read(struct executor *self, struct slice key)
+{
+    struct request request = {.method = METHOD_GROUP, .bucket = self->execution->bucket};
+    struct reply reply;
+    uint64_t sum = 0;
+
+    self->all.key.size = 0;
+    group_encode(key, (struct slice){0}, &self->all.key);
+    request.key = buffer_slice(&self->all.key);
+    do {
+        serve(self, &request, &reply);
+        for (uint32_t i = 0; i < reply.scan.item_count; i++)
+            sum += draft_fingerprint(&reply.scan.items[i]);
+        request.list.after = reply.after;
+    } while (reply.more);
+    return sum;
+}
+
+static bool watched_keys_match(struct executor *self, struct reader *code)
+{
+    for (uint64_t left = reader_varint(code); left && !code->failed; left--) {
+        uint64_t found = fingerprint_read(self, code_read_sized(code));
+
+        if (found != reader_u64(code))
+            return false;
+    }
+    return true;
+}
+
+// Parses the next command into self->args. Returns NULL at the end, or after failing the reader.
+static const struct command *command_next(struct executor *self, struct reader *code)
+{
+    struct resp_scan scan = {.bulk_max = SIZE_MAX, .size_max = SIZE_MAX};
+    size_t size = reader_left(code);
+    const struct command *command = NULL;
+
+    if (!size || code->failed)
+        return NULL;
+    if (!resp_command_read(&scan, slice_of(code->at, size), &self->args, &size) && self->args.count)
+        command = command_for(&self->args);
+    (void)reader_slice(code, size);
+    code->failed |= !command || !command->name;
+    return code->failed ? NULL : command;
+}
+
+// Only scripts have a time limit, so that a slow machine does not make a block decline.
+static void script_run(struct executor *self, const struct script *script, struct resp_out out)
+{
+    struct execution *execution = self->execution;
+    const struct script_host host = {call,           self,
+                                     &self->budget,  &self->arena,
+                                     &self->refused, execution->seed + self->budget.steps};
+
+    self->budget.us_max = execution->may_run_long ? RUN_LONG_US : RUN_SHORT_US;
+    self->session.is_3 = false;
+    execution->end_part(execution, true);
+    execution->end_part(execution,
+                        bridge_run(script, &host, (struct resp_out){&self->result, out.is_3}));
+    self->session.is_3 = out.is_3;
+    buffer_add_slice(out.to, buffer_slice(&self->result));
+    buffer_done(&self->result);
+}
+
+// Returns false if the program must stop.
+static bool command_run(struct executor *self, const struct command *command, struct resp_out out)
+{
+    struct script script;
+    struct slice reply;
+
+    if (bridge_script(command, &self->args, &script))
+        script_run(self, &script, out);
+    else if (!draft_accepts(command) && command->start != watched_unwatch)
+        return false;
+    else if (call(self, self->args.items, self->args.count, &reply))
+        buffer_add_slice(out.to, reply);
+    return may_continue(self);
+}
+
+// As in Redis, a command that fails does not stop the others.
+static enum execution_end code_run(struct executor *self, struct reader *code)
+{
+    const struct resp_out out = {&self->answer, self->session.is_3};
+    const struct command *command;
+
+    if (!watched_keys_match(self, code)) {
+        resp_null_array(out);
+        return EXECUTION_ABORTS;
+    }
+    if (self->kind == CODE_BLOCK)
+        resp_array(out, reader_varint(code));
+    while ((command = command_next(self, code))) {
+        if (!command_run(self, command, out))
+            return EXECUTION_DECLINED;
+    }
+    return code->failed ? EXECUTION_DECLINED : EXECUTION_COMMITS;
+}
+
+// ---- the result ---------------------------------------------------------------------------------
+
+static enum verdict verdict_of(const struct executor *self)
+{
+    if (self->budget.lacks_memory || !has_memory(&self->budget))
+        return VERDICT_NO_MEMORY;
+    if (self->serving == SERVING_UNDECLARED)
+        return VERDICT_UNDECLARED_KEY;
+    return self->budget.is_spent ? VERDICT_TOO_LONG : VERDICT_ANSWERED;
+}
+
+// Commands and blocks that exceed a limit can still run in several steps. Scripts cannot.
+static void result_write(struct executor *self, enum execution_end end)
+{
+    struct execution *execution = self->execution;
+    enum verdict verdict = verdict_of(self);
+
+    if (verdict == VERDICT_ANSWERED)
+        execution->end = end;
+    else if (verdict == VERDICT_TOO_LONG && !execution->may_run_long)
+        execution->end = EXECUTION_POSTPONED;
+    else if (verdict == VERDICT_NO_MEMORY || self->kind == CODE_SCRIPT)
+        execution->end = EXECUTION_ABORTS;
+    else
+        execution->end = EXECUTION_DECLINED;
+    buffer_add_u8(&execution->output, (uint8_t)verdict);
+    buffer_add_u8(&execution->output, (uint8_t)self->denied_method);
+    code_add_sized(self->denied_key, &execution->output);
+    code_add_sized(self->refused, &execution->output);
+    if (verdict == VERDICT_ANSWERED)
+        buffer_add_slice(&execution->output, buffer_slice(&self->answer));
+}
+
+void executor_run(struct execution *execution, uint64_t (*cpu_us)(void))
+{
+    struct reader code = reader_of(execution->code);
+    struct executor self = {.execution = execution, .kind = (enum code_kind)reader_u8(&code)};
+    bool is_3 = reader_u8(&code), is_long = execution->may_run_long;
+    uint8_t database = reader_u8(&code);
+
+    execution->end = EXECUTION_DECLINED;
+    if (self.kind > CODE_BLOCK || database >= SESSION_DATABASES)
+        return;
+    self.budget = (struct budget){.cpu_us = cpu_us,
+                                  .steps_max = is_long ? RUN_LONG_STEPS : RUN_SHORT_STEPS,
+                                  .us_max = UINT64_MAX,
+                                  .has_memory = has_memory};
+    budget_begin(&self.budget);
+    session_open(&self, database, is_3);
+    result_write(&self, code_run(&self, &code));
+    execution->elapsed_us = budget_elapsed_us(&self.budget);
+    session_done(&self.session);
+    sessions_done(&self.all);
+    resp_args_done(&self.args);
+    arena_done(&self.arena);
+    buffer_done(&self.reply);
+    buffer_done(&self.answer);
+}

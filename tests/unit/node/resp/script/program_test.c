@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+// Programs on a real node in virtual time. The reference is a second node, which runs the same
+// commands one by one.
+#include "base/rng.h"
+#include "tests/lib/fronts.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+// K, H, S and Z are keys that mostly hold one type each, A is any of them, and # is a number.
+static const char *const forms[] = {"set K #",
+                                    "set A x",
+                                    "set K # exat 400000#",
+                                    "set K # nx",
+                                    "set K # xx keepttl",
+                                    "get A",
+                                    "incrby K #",
+                                    "incr A",
+                                    "append K 1",
+                                    "getdel K",
+                                    "mget K A",
+                                    "del A",
+                                    "type A",
+                                    "exists A A",
+                                    "expireat A 400000#",
+                                    "expireat A 400000# gt",
+                                    "expiretime A",
+                                    "persist A",
+                                    "rename A A",
+                                    "copy A A replace",
+                                    "hset H # # # #",
+                                    "hsetnx H # #",
+                                    "hincrby H # #",
+                                    "hincrby H 1 #",
+                                    "hdel H # #",
+                                    "hmget H 1 # #",
+                                    "hlen H",
+                                    "hlen A",
+                                    "sadd S # # #",
+                                    "srem S # #",
+                                    "scard S",
+                                    "smismember S # #",
+                                    "zadd Z # # # #",
+                                    "zadd Z gt ch # #",
+                                    "zincrby Z # #",
+                                    "zrem Z #",
+                                    "zcard Z",
+                                    "zpopmin Z 9",
+                                    "zpopmax Z",
+                                    "zrange Z 0 -1 withscores",
+                                    "zrevrangebyscore Z # #",
+                                    "zrank Z #",
+                                    "zcount Z # #",
+                                    "zremrangebyrank Z 3 20"};
+
+static void form_add(struct rng *rng, const char *form, struct buffer *out)
+{
+    for (; *form; form++) {
+        if (*form == '#')
+            buffer_add_format(out, "%d", 1000 + (int)rng_below(rng, 150));
+        else if (*form >= 'A' && *form <= 'Z')
+            buffer_add_format(out, "{t}%c", *form == 'A' ? "KHSZ"[rng_below(rng, 4)] : *form);
+        else
+            buffer_add_u8(out, (uint8_t)*form);
+    }
+}
+
+static struct slice run(struct fronts *fronts, const char *before, struct slice commands,
+                        const char *after)
+{
+    struct buffer text = {0};
+    struct slice reply;
+
+    buffer_add_format(&text, "redis %s%.*s%s", before, (int)commands.size,
+                      (const char *)commands.data, after);
+    reply = fronts_run(fronts, buffer_slice(&text));
+    buffer_done(&text);
+    return reply;
+}
+
+static void expect_end(struct slice commands, struct slice got, struct slice wanted)
+{
+    if (got.size < wanted.size ||
+        memcmp(got.data + got.size - wanted.size, wanted.data, wanted.size) != 0)
+        fail_msg("%.*s\n%.*s\nwanted:\n%.*s", (int)commands.size, (const char *)commands.data,
+                 (int)got.size, (const char *)got.data, (int)wanted.size,
+                 (const char *)wanted.data);
+}
+
+static void expect(struct fronts *fronts, const char *commands, const char *end)
+{
+    expect_end(slice_of_text(commands), run(fronts, "", slice_of_text(commands), ""),
+               slice_of_text(end));
+}
+
+// A third of the rounds are plain on both nodes, so plain commands also read what commits wrote.
+static void blocks_match_plain_commands(void **state)
+{
+    struct fronts *tested = *state, *reference = fronts_new();
+    struct buffer commands = {0};
+    struct rng rng;
+
+    rng_init(&rng, 1);
+    fronts_use_programs(reference, false);
+    for (int round = 0; round < 500; round++) {
+        bool is_block = rng_below(&rng, 3), refills = round % 12 == 0;
+        struct slice text;
+
+        commands.size = 0;
+        form_add(&rng, refills ? "del K H S Z" : "exists A", &commands);
+        for (uint64_t i = refills ? rng_below(&rng, 40) : 0; i > 0; i--)
+            form_add(&rng, "|hset H # #|sadd S #|zadd Z # # # #", &commands);
+        for (uint64_t i = 1 + rng_below(&rng, 8); i > 0; i--) {
+            buffer_add_u8(&commands, '|');
+            form_add(&rng, forms[rng_below(&rng, sizeof forms / sizeof *forms)], &commands);
+        }
+        text = buffer_slice(&commands);
+        expect_end(text, run(tested, is_block ? "multi|" : "", text, is_block ? "|exec" : ""),
+                   run(reference, "", text, ""));
+    }
+    buffer_done(&commands);
+    fronts_free(reference);
+}
+
+static void a_failed_script_writes_nothing(void **state)
+{
+    expect(*state,
+           "hset {t}h a 1|eval redis.call('expire',KEYS[1],9);redis.call('set',KEYS[2],1);error() "
+           "2 {t}h {t}k|ttl {t}h|exists {t}k",
+           ":-1\r\n:0\r\n");
+    expect(*state, "eval redis.call('del',KEYS[1]);redis.call('get','{t}x') 1 {t}h|hlen {t}h",
+           "KEYS must list them: nothing was written\r\n:1\r\n");
+    expect(*state, "eval redis.call('del',KEYS[1]);repeat\tuntil(nil) 1 {t}h|hlen {t}h",
+           "100 ms: nothing was written\r\n:1\r\n");
+}
+
+static void a_failed_script_undoes_nothing_else_in_its_block(void **state)
+{
+    expect(*state,
+           "multi|incr k|eval redis.call('del','k');error() 1 k|eval "
+           "return(redis.call('incr','k')) 1 k|exec|get k",
+           ":2\r\n$1\r\n2\r\n");
+}
+
+static void a_script_may_use_one_of_unrelated_keys(void **state)
+{
+    expect(*state, "eval return(redis.call('incr',KEYS[2])) 2 a b|get b", ":1\r\n$1\r\n1\r\n");
+}
+
+static void watch_sees_commits(void **state)
+{
+    expect(*state, "incr k|watch k|multi|incr k|unwatch|exec", "*2\r\n:2\r\n+OK\r\n");
+    expect(*state, "watch k|eval redis.call('incrby','k',0) 1 k|multi|incr k|exec", "*-1\r\n");
+}
+
+static void a_block_beyond_the_commit_limit_runs_once(void **state)
+{
+    struct buffer commands = {0};
+
+    for (int i = 0; i < 90; i++)
+        buffer_add_format(&commands, "|setrange {t}%d 50000 x|incr {t}n", i);
+    (void)run(*state, "multi", buffer_slice(&commands), "|exec");
+    expect(*state, "strlen {t}89|get {t}n", ":50001\r\n$2\r\n90\r\n");
+    buffer_done(&commands);
+}
+
+static int begin(void **state)
+{
+    *state = fronts_new();
+    return 0;
+}
+
+static int end(void **state)
+{
+    fronts_free(*state);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(blocks_match_plain_commands, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_script_writes_nothing, begin, end),
+        cmocka_unit_test_setup_teardown(a_script_may_use_one_of_unrelated_keys, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_script_undoes_nothing_else_in_its_block, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(watch_sees_commits, begin, end),
+        cmocka_unit_test_setup_teardown(a_block_beyond_the_commit_limit_runs_once, begin, end),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
