@@ -2,4 +2,4 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The data, names and client programs of release 0.5 still work.
-RELEASE=d511d1c9 exec "$(dirname "$0")/../system/packaging/released_0_4_test.sh"
+RELEASE=c328ad15 exec "$(dirname "$0")/../system/packaging/released_0_4_test.sh"

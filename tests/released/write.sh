@@ -75,6 +75,12 @@ redis_says "$redis" 'zrem board dee' 1
 redis_says "$redis" 'incrby stock 5' 5
 redis_says "$redis" 'set stock 100' OK
 redis_says "$redis" 'decrby stock 7' 93
+# n1 forwards some of these expires, whose versions then store the id of that operation.
+PYTHONPATH=$OLDPWD/client/python python3 -B -c 'import quorate
+db = quorate.Client(discover=False, timeout=30)
+for n in range(32):
+    db.put(f"renewed-{n}", "renewed value", ttl=60)
+    db.expire(f"renewed-{n}", 3e9)' || fail expire
 # The members outlive their first deadline only if the renewal is read correctly.
 for command in 'expire '{ada,tags}' 10' 'expireat '{ada,tags}' 4102444800'; do
     redis_says "$redis" "$command" 1

@@ -16,6 +16,8 @@ values_of_0_5_are_there() {
     redis_says "$redis" 'zscore board bob' -1.5
     redis_says "$redis" 'zrank board ann' 2
     redis_says "$redis" 'incr stock' 94
+    says 0 get renewed-{0..31} --r all --timeout 30s
+    [ "$(grep -c 'renewed value' <<<"$out")" = 32 ] || fail "$state: renewed values: $out"
 }
 
 new_values_are_there() {
