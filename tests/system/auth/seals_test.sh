@@ -39,7 +39,7 @@ token_of() {
 # ---- switched on under load ----------------------------------------------------------------------
 
 says 7 access seal
-has 'n3 is down, has no cluster-key'
+has 'n3 is down or has no cluster-key'
 node_stop 3
 node_start 3 "$QUORATE_BIN/quorate-node" --cluster-key cluster.key
 node_ready 3

@@ -412,7 +412,7 @@ static void a_revoke_that_matches_nothing_lists_the_grants(void **state)
     world_free(world);
 }
 
-// One that is away may run a release that asks nobody.
+// An unreachable member would continue to serve clients without authentication.
 static void access_needs_all_members(void **state)
 {
     struct world *world = people_world(7);
