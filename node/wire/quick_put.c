@@ -14,7 +14,7 @@ static bool is_quick(const struct request *request)
 {
     return request->method == METHOD_PUT && request->w >= LEVEL_DEFAULT &&
            request->pw == LEVEL_DEFAULT && !request->strict && !request->write.condition &&
-           !request->write.ttl_ms && !request->set && !request->explain;
+           request->write.ttl_ms <= UINT32_MAX && !request->set && !request->explain;
 }
 
 static uint8_t *options_write(uint8_t *at, const struct request *request)
@@ -27,6 +27,8 @@ static uint8_t *options_write(uint8_t *at, const struct request *request)
         at = flat_text(flat_text(at, "blind"), "overwrite");
     if (request->write.blind == BLIND_SIBLINGS)
         at = flat_text(flat_text(at, "blind"), "siblings");
+    if (request->write.ttl_ms)
+        at = flat_number(flat_text(at, "ttl_ms"), request->write.ttl_ms);
     if (request->timeout_ms)
         at = flat_number(flat_text(at, "timeout_ms"), request->timeout_ms);
     return at;
@@ -40,7 +42,8 @@ bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *ou
     if (!is_quick(request))
         return false;
     options = (request->w != LEVEL_DEFAULT) + request->write.has_token +
-              (request->write.blind != BLIND_DEFAULT) + (request->timeout_ms != 0);
+              (request->write.blind != BLIND_DEFAULT) + (request->write.ttl_ms != 0) +
+              (request->timeout_ms != 0);
     at = buffer_reserve(out, FRAME_SIZE + request->bucket.size + request->key.size +
                                  request->write.value.size + request->write.token.size);
     *at++ = 0x94;
@@ -78,6 +81,10 @@ static void options_read(struct reader *reader, struct quick_put *out)
     }
     if (left > 0 && flat_pass_text(reader, "blind")) {
         out->blind = blind_read(reader);
+        left -= 1;
+    }
+    if (left > 0 && flat_pass_text(reader, "ttl_ms")) {
+        out->ttl_ms = flat_read_number(reader);
         left -= 1;
     }
     if (left > 0 && flat_pass_text(reader, "timeout_ms")) {
@@ -127,6 +134,7 @@ void quick_put_request(const struct quick_put *put, struct request *out)
     out->write.has_token = put->has_token;
     out->write.token = put->token;
     out->write.blind = put->blind;
+    out->write.ttl_ms = put->ttl_ms;
     out->timeout_ms = put->timeout_ms;
 }
 

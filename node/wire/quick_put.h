@@ -13,6 +13,7 @@ struct quick_put {
     uint32_t id;
     int w;               // level
     uint32_t timeout_ms; // 0: the default
+    uint32_t ttl_ms;     // 0: none
     enum blind blind;
     bool has_token;
     struct slice token;

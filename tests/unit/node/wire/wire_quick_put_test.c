@@ -38,7 +38,7 @@ static void some_put(struct saying *saying, struct request *out)
     out->strict &= kept == 3;
     out->explain &= kept == 4;
     out->write.condition = kept == 5 ? out->write.condition : 0;
-    out->write.ttl_ms = kept == 6 ? out->write.ttl_ms : 0;
+    out->write.ttl_ms = kept == 6 ? out->write.ttl_ms : some_id(saying);
 }
 
 // By the table of options.
