@@ -136,7 +136,7 @@ static bool hold(struct node *node, struct batch *batch, const struct key *key, 
                                 node->now_us + UINT64_C(1000) * batch->request.timeout_ms};
 
     if (!owner_is_self(node, key->shard) || self_steps_aside(node, key->shard) ||
-        memory_step_is_full(node) || behind_has_line(node, key))
+        memory_step_is_full(node))
         return false;
     if (shares_apply(node))
         share_assign(node, batch->event, &batch->request, &origin);
@@ -160,7 +160,7 @@ static void serve(struct node *node, struct batch *batch, const struct key *key,
         run_end(node, batch);
         run_begin(node, batch, get);
     }
-    if (!batch->is_eligible || !is_admitted(node, batch, key))
+    if (!batch->is_eligible || !is_admitted(node, batch, key) || behind_has_line(node, key))
         return;
     if (!batch->replicas || cluster_has_regions(node)) // a local quorum depends on the shard
         batch->replicas = read_replicas(node, request, &batch->properties, key->shard);

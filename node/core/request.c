@@ -19,6 +19,7 @@
 #include "node/core/fetch/api.h"
 #include "node/core/kv/abandoned.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/behind.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/relay.h"
 #include "node/core/observe/api.h"
@@ -249,10 +250,10 @@ static void data_request(struct node *node, const struct origin *origin,
     else if ((request_is_program(request) && !program_admit(node, origin, request, key.shard)) ||
              (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard)))
         return;
-    else if (!coordinates(node, origin, request, &key))
-        forward_start(node, origin, request, &key);
-    else
+    else if (coordinates(node, origin, request, &key))
         coordinate_when_cached(node, *origin, request, &key);
+    else if (!behind_keep_order(node, origin, request, &key))
+        forward_start(node, origin, request, &key);
 }
 
 typedef void request_handler(struct node *node, const struct origin *origin,
@@ -339,6 +340,7 @@ void request_asked(struct node *node, const struct origin *origin, const struct 
         return;
     }
     asker.lease_end_us = node->now_us + UINT64_C(1000) * timeout_ms_of(event->request);
+    asker.client_port = event->requester ? event->requester->port : 0;
     node->uncounted = event->requester || !event->who.is_node ? event : NULL;
     if (shares_apply(node) && method_has_key(event->request->method))
         share_assign(node, event, event->request, &asker);

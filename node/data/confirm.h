@@ -11,6 +11,9 @@
 
 enum { CONFIRMS_MAX = 256 }; // in one question
 
+// In place of the versions' sum: only the clocks of the key's shard are compared.
+#define CONFIRM_CLOCK_ONLY UINT64_MAX
+
 struct confirm {
     uint64_t generation; // of the shard, as the asker knows it
     uint64_t versions;   // versions_sum of the asker's copy

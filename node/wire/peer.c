@@ -64,6 +64,7 @@
 //      8   apply: the owners to relay it to (u8 count, 1..REPLICAS_MAX - 1; u64 ids)
 //      16  apply, not with 8: the coordinator, which gets the answer (u64 id, not 0)
 //      32  read: a survey of bucket properties
+//      64  read: only the shard clock is wanted
 
 enum {
     ROLE_GUEST = 1,
@@ -72,7 +73,8 @@ enum {
     ROLE_RELAY = 8,
     ROLE_RELAYED = 16,
     ROLE_SURVEY = 32,
-    ROLES = 63
+    ROLE_CLOCK = 64,
+    ROLES = 127
 };
 
 static void role_encode(const struct replica_params *role, struct buffer *out)
@@ -84,7 +86,7 @@ static void role_encode(const struct replica_params *role, struct buffer *out)
 
     buffer_add_u8(out, (uint8_t)(role->guest * ROLE_GUEST | generation * ROLE_GENERATION |
                                  term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED |
-                                 role->is_survey * ROLE_SURVEY));
+                                 role->is_survey * ROLE_SURVEY | role->is_clock_only * ROLE_CLOCK));
     if (generation)
         buffer_add_varint(out, role->generation);
     if (term) {
@@ -127,6 +129,7 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
 
     out->replica.guest = role & ROLE_GUEST;
     out->replica.is_survey = role & ROLE_SURVEY;
+    out->replica.is_clock_only = role & ROLE_CLOCK;
     out->replica.generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
     if (role & ROLE_TERM) {
         out->replica.term.number = reader_varint(reader);
@@ -140,7 +143,7 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
         (role & ROLE_TERM &&
          (!out->replica.term.number || (out->kind != MESSAGE_READ && out->kind != MESSAGE_DIFF))) ||
         (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY) ||
-        (role & ROLE_SURVEY && out->kind != MESSAGE_READ) ||
+        (role & (ROLE_SURVEY | ROLE_CLOCK) && out->kind != MESSAGE_READ) ||
         (role & ROLE_RELAYED && (role & ROLE_RELAY || !out->replica.coordinator)))
         reader->failed = true;
 }

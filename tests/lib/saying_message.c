@@ -237,6 +237,7 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
         out->replica.bucket = key_bytes(saying, BUCKET_SIZE_MAX);
         out->replica.guest = coin(saying);
         out->replica.is_survey = kind == MESSAGE_READ && coin(saying);
+        out->replica.is_clock_only = kind == MESSAGE_READ && coin(saying);
         out->replica.generation = coin(saying) ? 1 : number(saying) | 2;
         out->replica.key = key_bytes(saying, KEY_SIZE_MAX);
     }

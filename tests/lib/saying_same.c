@@ -282,6 +282,7 @@ void saying_same_message(const struct message *a, const struct message *b)
         SAME_BYTES(replica.key);
         SAME(replica.guest);
         SAME(replica.is_survey);
+        SAME(replica.is_clock_only);
         SAME(replica.generation);
         SAME(replica.term.number);
         SAME(replica.term.life);

@@ -271,7 +271,8 @@ static uint64_t replica_fetch(struct node *node, const struct message *message)
     struct key key;
     size_t bytes;
 
-    if (range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,
+    if (message->replica.is_clock_only ||
+        range_locate(node, message->replica.bucket, message->replica.key, message->replica.after,
                      &key))
         return 0;
     if (message->kind == MESSAGE_TALLY)

@@ -91,6 +91,11 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
     int err;
 
     out->size = 0;
+    if (poll->is_clock_only) {
+        object_encode(&(struct object){.rest = *store_clock(node->store, poll->key.shard)}, out);
+        *out_position = 0;
+        return 0;
+    }
     if (poll->range.items_max || poll->counts) {
         err = poll->counts ? tally_read(node, &poll->key, &page, out_position)
                            : range_read(node, &poll->key, &poll->range, &page, out_position);
@@ -162,6 +167,8 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
         message.payload = ordered_ask(node, poll, answer);
     message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);
     message.replica.key = arena_copy(&node->arena, poll->key.key);
+    message.replica.is_clock_only =
+        poll->is_clock_only && peer_has(node, answer->node, FEATURE_0_6);
     if (poll->counts) {
         message.kind = MESSAGE_TALLY;
     } else if (poll->range.items_max) {

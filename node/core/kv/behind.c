@@ -15,11 +15,22 @@
 // it expires. It therefore reads first too, in plain buckets as well, and so does a blind delete
 // there. These writes fail with their read only if they are strict.
 //
+// Every write that a majority has acknowledged is in the shard clock of some owner in any other
+// majority. A removal therefore reads only those clocks, and joins them into its causal context:
+//
+//     read the clocks ──▶ plain bucket, or the local clock covers them ──────────▶ write
+//            └──────────▶ otherwise: read the record ──▶ repair the local replica ──▶ write
+//
+// If one other owner makes a majority, all clocks of a loop iteration share a message (confirm.c).
+// A typed write needs the record itself, to reset a counter's sums and to report what it replaced.
+// The repair cannot replace the join: it changes nothing if only the contexts differ.
+//
 // For a write at `local`, all of this concerns only the owners in the region.
 #include "node/core/kv/behind.h"
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/confirm.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
@@ -45,10 +56,24 @@ enum {
     READ_SHARE_DELETE = 2 // a delete fails without it
 };
 
-// The writes that wait for one read.
+// The read is optional for a write that must stay available without a majority of the owners.
+enum removal_read { REMOVAL_READ_NONE, REMOVAL_READ_OPTIONAL, REMOVAL_READ_REQUIRED };
+
+enum line_state {
+    LINE_STARTING, // the read is being started, and its first write has not been parked yet
+    LINE_WAITING,
+    LINE_ENDED // the read has ended at once, because there is no other owner to ask
+};
+
+// The requests for one key that wait for one read, in the order of their arrival.
 struct line {
+    enum line_state state;
     uint64_t started_us;
+    struct internal_read read;
     struct wait_queue parked;
+    // The outcome of the read.
+    bool has_majority, has_timed_out;
+    int repair_err;
 };
 
 // Local writes have a line of their own, so that they never wait for another region.
@@ -87,19 +112,18 @@ static bool may_be_behind(const struct node *node, uint32_t shard, struct locali
     return first_owner_is_another(node, shard, locality.first);
 }
 
-static void removal_refuse(struct node *node, struct op *op)
+static void removal_refuse(struct node *node, const struct origin *origin, enum method method)
 {
-    reply_error(node, &op->origin, op->method, ERR_UNAVAILABLE,
+    reply_error(node, origin, method, ERR_UNAVAILABLE,
                 arena_text(&node->arena,
                            "%s: %s could not read the key from a majority of its replicas: "
                            "nothing was %s; retry, or use another node",
-                           method_title(op->method), node->settings.self.name,
-                           op->method == METHOD_DELETE ? "deleted" : "written"));
-    op_end(node, op);
+                           method_title(method), node->settings.self.name,
+                           method == METHOD_DELETE ? "deleted" : "written"));
 }
 
 // In a plain bucket, all intact replicas are as good as a majority. Otherwise a strict delete could
-// not remove a key that is corrupt on every replica.
+// not remove a key that is corrupt on every replica while the other owners run release 0.5.
 static bool read_suffices(const struct poll *poll, int err)
 {
     uint32_t owners = poll->owner_count - (uint32_t)__builtin_popcount(poll->quorum.remote);
@@ -111,29 +135,110 @@ static bool read_suffices(const struct poll *poll, int err)
     return read > owners / 2 || (!bucket_is_typed(poll->key.bucket) && read + corrupt == owners);
 }
 
-// Our own copy need not be among those that have answered: it may not count yet.
-static void line_resume(struct node *node, const struct poll *poll, int err,
-                        const struct object *merged)
+// A removal carries the read's context in its unused token, which survives any further wait.
+static void line_wake(struct node *node, struct line *line, struct slice context)
 {
-    struct line *line =
-        table_remove(&node->kv->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
-    bool has_majority = read_suffices(poll, err);
-    int refusal = !err && node_holds(node, poll->key.shard) ? own_repair(node, poll, merged) : 0;
-
-    if (refusal == ERR_DAMAGED) // the write has it rebuilt by the others
-        refusal = 0;
     while (line->parked.first) {
         struct parked *parked = (struct parked *)queue_first(&line->parked);
+        struct origin *origin = &parked->op.origin;
 
         queue_remove(&parked->turn);
-        if (parked->op.origin.removal_read && !has_majority) {
-            removal_refuse(node, &parked->op);
+        if (origin->removal_read == REMOVAL_READ_REQUIRED && !line->has_majority) {
+            removal_refuse(node, origin, parked->op.method);
+            op_end(node, &parked->op);
             continue;
         }
-        parked->op.origin.repair_err = (int8_t)refusal;
+        if (origin->removal_read != REMOVAL_READ_NONE) {
+            check(origin->has_read && !parked->request.write.has_token);
+            parked->request.write.token = context;
+        }
+        origin->removal_read = REMOVAL_READ_NONE;
+        origin->read_timed_out = line->has_timed_out;
+        origin->repair_err = (int8_t)line->repair_err;
         op_wake(node, &parked->op, 0, NULL);
     }
-    free(line);
+}
+
+static void line_read(struct node *node, const struct line *line, const struct key *key)
+{
+    uint64_t id;
+
+    get_start_internal(node, key, line->read, &id);
+}
+
+// `seen` is the context that the other owners have sent, or NULL.
+static void line_finish(struct node *node, struct line *line, const struct key *key,
+                        const struct clock *seen)
+{
+    bool is_behind = seen && node_holds(node, key->shard) &&
+                     !clock_covers(store_clock(node->store, key->shard), seen);
+
+    check(line->state == LINE_WAITING);
+    if (is_behind && line->read.is_clock_only && bucket_is_typed(key->bucket)) {
+        line->read.is_clock_only = false;
+        line_read(node, line, key);
+        return;
+    }
+    line_wake(node, line,
+              is_behind ? context_token(node, key->bucket, key->key, seen) : (struct slice){0});
+    free(table_remove(&node->kv->behind, line_name(key, line->read.is_local)));
+}
+
+// Our own copy need not be among those that have answered: it may not count yet.
+static void line_fetched(struct node *node, const struct poll *poll, int err,
+                         const struct object *merged)
+{
+    struct line *line =
+        table_find(&node->kv->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
+
+    line->has_majority = read_suffices(poll, err);
+    line->has_timed_out = err == ERR_TIMEOUT;
+    if (line->state == LINE_STARTING) {
+        line->state = LINE_ENDED;
+        return;
+    }
+    if (!err && !poll->is_clock_only && node_holds(node, poll->key.shard))
+        line->repair_err = own_repair(node, poll, merged);
+    if (line->repair_err == ERR_DAMAGED) // the write has it rebuilt by the others
+        line->repair_err = 0;
+    line_finish(node, line, &poll->key, err ? NULL : &merged->rest);
+}
+
+static void line_confirmed(struct node *node, const struct key *key, bool is_local,
+                           const struct clock *more)
+{
+    struct line *line = table_find(&node->kv->behind, line_name(key, is_local));
+
+    line->has_majority = more != NULL;
+    if (more)
+        line_finish(node, line, key, more);
+    else
+        line_read(node, line, key);
+}
+
+static struct line *line_start(struct node *node, const struct request *request,
+                               const struct key *key, struct internal_read read)
+{
+    struct line *line = memory_new(sizeof *line);
+
+    *line = (struct line){.state = LINE_STARTING, .started_us = node->now_us, .read = read};
+    table_set(&node->kv->behind, line_name(key, read.is_local), line);
+    if (!read.is_clock_only || !confirm_clock(node, request, key, line_confirmed))
+        line_read(node, line, key);
+    if (line->state == LINE_STARTING)
+        line->state = LINE_WAITING;
+    return line;
+}
+
+// A read that began before a removal arrived may miss what it must remove, so such a removal only
+// keeps its place, and reads when it restarts.
+static void line_join(struct node *node, struct line *line, struct origin origin,
+                      const struct request *request, enum removal_read removal)
+{
+    check(line->state == LINE_WAITING);
+    origin.has_read = removal == REMOVAL_READ_NONE || origin.since_us <= line->started_us;
+    origin.removal_read = origin.has_read ? removal & 3U : REMOVAL_READ_NONE;
+    park_in(node, &origin, request, &line->parked);
 }
 
 // Else a part of it would be written before it shows that our copy is needed.
@@ -225,9 +330,6 @@ static bool wants_majority(const struct node *node, const struct request *reques
            (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas) > 1);
 }
 
-enum removal_read { REMOVAL_READ_NONE, REMOVAL_READ_OPTIONAL, REMOVAL_READ_REQUIRED };
-
-// The read is optional for a write that must stay available without a majority of the owners.
 static enum removal_read removal_read_of(const struct node *node, const struct request *request,
                                          const struct key *key,
                                          const struct bucket_properties *properties)
@@ -266,12 +368,11 @@ bool behind_read_first(struct node *node, const struct origin *origin,
                        const struct request *request, const struct key *key,
                        const struct bucket_properties *properties)
 {
-    struct origin parked;
+    struct internal_read read = {.fetched = line_fetched, .probes = true};
     struct locality locality;
-    struct line *line;
-    uint64_t read;
     enum removal_read removal;
-    bool must_read, is_required, is_first, is_local;
+    struct line *line;
+    bool is_refused;
 
     if (origin->repair_err) {
         write_divert(node, origin, request, key, properties);
@@ -289,69 +390,82 @@ bool behind_read_first(struct node *node, const struct origin *origin,
         return true;
     }
     locality = locality_of(node, request, key->shard);
-    is_local = locality.allowed != RANKS_ALL;
-    line = table_find(&node->kv->behind, line_name(key, is_local));
-    must_read = !origin->has_read && removal != REMOVAL_READ_NONE;
-    is_required = must_read && removal == REMOVAL_READ_REQUIRED;
-    if (!line && !must_read && !request->write.has_token &&
-        (origin->has_read || !wants_read(node, key, properties, locality)))
+    read.is_local = locality.allowed != RANKS_ALL;
+    line = table_find(&node->kv->behind, line_name(key, read.is_local));
+    if (origin->has_read)
+        removal = REMOVAL_READ_NONE;
+    if (!line && origin->has_read)
         return false;
-    is_first = !line;
-    if (is_first) {
-        line = memory_new(sizeof *line);
-        line->started_us = node->now_us;
-        table_set(&node->kv->behind, line_name(key, is_local), line);
+    if (!line) {
+        bool needs_record = request->write.has_token || wants_read(node, key, properties, locality);
+
+        if (removal == REMOVAL_READ_NONE && !needs_record)
+            return false;
+        read.is_clock_only =
+            !needs_record && !(bucket_is_typed(key->bucket) && store_suspects_strays(node->store));
+        read.timeout_ms =
+            1 + request->timeout_ms /
+                    (removal == REMOVAL_READ_REQUIRED ? READ_SHARE_DELETE : READ_SHARE);
+        line = line_start(node, request, key, read);
     }
-    // A read that began before a delete arrived may miss what that delete must remove.
-    parked = *origin;
-    parked.has_read = !must_read || origin->since_us <= line->started_us;
-    parked.removal_read = is_required && parked.has_read;
-    park_in(node, &parked, request, &line->parked);
-    if (is_first)
-        get_start_internal(
-            node, key,
-            (struct internal_read){
-                .fetched = line_resume,
-                .timeout_ms =
-                    request->timeout_ms / (is_required ? READ_SHARE_DELETE : READ_SHARE) + 1,
-                .is_local = is_local},
-            &read);
-    return true;
+    if (line->state == LINE_WAITING) {
+        line_join(node, line, *origin, request, removal);
+        return true;
+    }
+    // The write must not be parked now: it would restart after requests that were woken behind it.
+    is_refused = removal == REMOVAL_READ_REQUIRED && !line->has_majority;
+    free(table_remove(&node->kv->behind, line_name(key, read.is_local)));
+    if (is_refused)
+        removal_refuse(node, origin, request->method);
+    return is_refused;
 }
+
+// ---- the order of a connection's requests -------------------------------------------------------
 
 bool behind_has_line(const struct node *node, const struct key *key)
 {
-    return node->kv->behind.count && !bucket_is_typed(key->bucket) &&
-           (table_find(&node->kv->behind, line_name(key, false)) ||
-            table_find(&node->kv->behind, line_name(key, true)));
+    return node->kv->behind.count && (table_find(&node->kv->behind, line_name(key, false)) ||
+                                      table_find(&node->kv->behind, line_name(key, true)));
 }
 
-// A delete would remove a pipelined put that overtook it. A get loses nothing by overtaking, so it
-// waits only for a part of its time, and not at all if it needs no other replica.
-bool behind_keep_order(struct node *node, const struct origin *origin,
-                       const struct request *request, const struct key *key,
-                       const struct bucket_properties *properties)
+// The line, if it holds a request of the same connection. All requests that one peer has forwarded
+// count as one connection.
+static struct line *line_ahead(const struct node *node, const struct origin *origin, uint64_t name)
 {
-    bool is_get = request->method == METHOD_GET;
-    uint64_t due_us = origin->since_us + UINT64_C(1000) * request->timeout_ms / READ_SHARE;
-    struct line *line;
-    int r;
+    struct line *line = table_find(&node->kv->behind, name);
 
-    if (!behind_has_line(node, key) ||
-        !(is_get || request->method == METHOD_EXPIRE || request_write(request)->has_token))
+    for (const struct waiter *at = line ? line->parked.first : NULL; at; at = at->next) {
+        if (at->op->origin.peer == origin->peer &&
+            at->op->origin.client_port == origin->client_port)
+            return line;
+    }
+    return NULL;
+}
+
+// Whether behind_read_first puts the request in the line of its level, where it can share the read.
+static bool joins_line(const struct request *request)
+{
+    return method_writes(request->method) && request->method != METHOD_EXPIRE &&
+           !request_is_led(request) && !request->write.has_token;
+}
+
+bool behind_keep_order(struct node *node, const struct origin *origin,
+                       const struct request *request, const struct key *key)
+{
+    struct line *line;
+    bool is_local;
+
+    if (!behind_has_line(node, key) || request->lock.mode) // its front end orders its commands
         return false;
-    r = level_resolve(level_pick(request->r, properties->r, LEVEL_QUORUM), replicas_count(node));
-    if (is_get && (r == 1 || node->now_us >= due_us))
+    is_local = locality_of(node, request, key->shard).allowed != RANKS_ALL;
+    line = line_ahead(node, origin, line_name(key, is_local));
+    if (line && joins_line(request))
         return false;
-    line = table_find(&node->kv->behind, line_name(key, true));
-    if (!line && locality_of(node, request, key->shard).allowed == RANKS_ALL)
-        line = table_find(&node->kv->behind, line_name(key, false));
-    if (!line)
-        return false;
-    park_in(node, origin, request, &line->parked);
-    if (is_get)
-        op_look_at(node, queue_last(&line->parked), due_us);
-    return true;
+    if (!line && !is_local)
+        line = line_ahead(node, origin, line_name(key, true));
+    if (line)
+        park_in(node, origin, request, &line->parked);
+    return line != NULL;
 }
 
 void behind_done(struct node *node)

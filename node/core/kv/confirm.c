@@ -6,6 +6,8 @@
 //     get ──▶ our copy ──▶ ... ──▶ end of the turn: CONFIRM {names, sums} ──▶ the other owner
 //     the same: our copy answers                    ◀── CONFIRMED {the same, or what it has}
 //     anything else: get.c, which begins with what the other owner said
+//
+// The same message compares shard clocks for the writes that read first (behind.c).
 #include "node/core/kv/confirm.h"
 
 #include "node/core/kv/ask.h"
@@ -17,11 +19,13 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/share.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/takeover.h"
 #include "node/core/types/api.h"
 #include "node/data/confirm.h"
 
@@ -45,6 +49,7 @@ struct asked {
     uint32_t timeout_ms;
     bool strict;
     bool is_done;
+    bool is_clock_only; // of confirm_clock, which sets no origin and no properties
     uint32_t version_count, token_size;
     size_t size; // of the answer, padded for the next struct
 };
@@ -55,7 +60,8 @@ struct confirming {
     uint64_t asked_us;
     uint32_t count; // of gets
     bool is_late;
-    struct buffer question; // data/confirm.h
+    clock_confirmed *clock_confirmed; // for all comparisons of clocks
+    struct buffer question;           // data/confirm.h
 };
 
 static const struct op_form confirm_form; // at the end of this file
@@ -180,7 +186,7 @@ static struct asked *answer_hold(struct buffer *held, const struct object *objec
     }
     if (token.size)
         memcpy(at, token.data, token.size);
-    get->is_done = false;
+    get->is_done = get->is_clock_only = false;
     get->version_count = object->count;
     get->token_size = (uint32_t)token.size;
     get->size = size;
@@ -203,40 +209,47 @@ static struct slice answer_release(struct node *node, const struct asked *get, s
     return slice_of(at, get->token_size);
 }
 
+// Completes a held entry and adds its question.
+static void question_add(struct node *node, struct confirming *confirming, struct asked *get,
+                         const struct key *key, const struct confirm *confirm)
+{
+    uint64_t due_us = node->now_us + (uint64_t)get->timeout_ms * 1000 / TIME_PART;
+    size_t before = confirming->question.size;
+
+    check(confirming->owner == node->kv->chosen && !confirming->asked_us);
+    get->low = key->low;
+    get->high = key->high;
+    get->generation = confirm->generation;
+    confirm_encode(confirm, &confirming->question);
+    confirming->count += 1;
+    op_account(node, &confirming->op, GET_COST + get->size + confirming->question.size - before);
+    if (confirming->op.deadline.item.key > due_us)
+        op_expire_at(node, &confirming->op, due_us);
+    hedge_earn(&node->get_hedge);
+}
+
 static void get_add(struct node *node, const struct confirm_run *run, const struct origin *origin,
                     const struct key *key, const struct at_hand *found)
 {
-    struct confirming *confirming = run->last;
-    struct op *op = &confirming->op;
-    size_t before = confirming->question.size + op->bytes.size;
     // kind_tell needs a context that goes beyond the shard clock, and the token preserves it.
     bool omits_token = run->omits_token && found->context == store_clock(node->store, key->shard);
     struct slice token = omits_token ? (struct slice){0} : at_hand_token(node, key, found->context);
-    struct asked *get = answer_hold(&op->bytes, &found->object, token);
+    struct asked *get = answer_hold(&run->last->op.bytes, &found->object, token);
     const struct confirm confirm = {.generation = owners_generation(node, key->shard),
                                     .versions = record_sum(&found->object, &found->lifetime),
                                     .context = at_hand_sum(node, key->shard, found->context),
                                     .bucket = key->bucket,
                                     .key = key->key};
-    uint64_t due_us;
 
     get->origin = *origin;
     get->properties = *run->properties;
-    get->low = key->low;
-    get->high = key->high;
-    get->generation = confirm.generation;
     get->r = run->request->r;
     get->pr = run->request->pr;
     get->strict = run->request->strict;
     // The timeout counts from the arrival, and the request may have waited since then.
     get->timeout_ms =
         run->request->timeout_ms + (uint32_t)((node->now_us - origin->since_us) / 1000);
-    confirm_encode(&confirm, &confirming->question);
-    confirming->count += 1;
-    op_account(node, op, confirming->question.size + op->bytes.size - before);
-    due_us = node->now_us + (uint64_t)get->timeout_ms * 1000 / TIME_PART;
-    if (op->deadline.item.key > due_us)
-        op_expire_at(node, op, due_us);
+    question_add(node, run->last, get, key, &confirm);
 }
 
 bool confirm_start(struct node *node, struct confirm_run *run, const struct origin *origin,
@@ -251,10 +264,43 @@ bool confirm_start(struct node *node, struct confirm_run *run, const struct orig
         node->counts.replica_reads -= 1; // the general path reads the replica again
         return false;
     }
-    check(run->last->owner == node->kv->chosen && !run->last->asked_us);
     get_add(node, run, origin, key, &found);
     origin_count(node, origin, 1);
-    hedge_earn(&node->get_hedge);
+    return true;
+}
+
+// A clock shows no value, so it counts even before the shard's writes are durable.
+static bool clock_counts(const struct node *node, uint32_t shard)
+{
+    return !takeover_refusal(node, shard) && wait_durable(node, node->topology_position);
+}
+
+bool confirm_clock(struct node *node, const struct request *request, const struct key *key,
+                   clock_confirmed *confirmed)
+{
+    enum { TIME_SHARE = 2 }; // with TIME_PART a quarter, because a read and the write may follow
+    uint32_t ranks = locality_of(node, request, key->shard).allowed;
+    int majority = __builtin_popcount(ranks & ((1U << replicas_count(node)) - 1)) / 2 + 1;
+    struct confirming *confirming;
+    struct asked *get;
+
+    if (majority != 2 || !cluster_runs(node, RELEASE_0_6) || !clock_counts(node, key->shard))
+        return false;
+    confirming = confirming_for(node, &(struct confirm_run){.request = request}, key->shard);
+    if (!confirming)
+        return false;
+    check(!confirming->clock_confirmed || confirming->clock_confirmed == confirmed);
+    confirming->clock_confirmed = confirmed;
+    get = answer_hold(&confirming->op.bytes, &(struct object){0}, (struct slice){0});
+    get->is_clock_only = true;
+    get->r = ranks == RANKS_ALL ? LEVEL_QUORUM : LEVEL_LOCAL;
+    get->timeout_ms = request->timeout_ms / TIME_SHARE + 1;
+    question_add(node, confirming, get, key,
+                 &(struct confirm){.generation = owners_generation(node, key->shard),
+                                   .versions = CONFIRM_CLOCK_ONLY,
+                                   .context = clock_sum(store_clock(node->store, key->shard)),
+                                   .bucket = key->bucket,
+                                   .key = key->key});
     return true;
 }
 
@@ -321,6 +367,22 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
     return confirmed;
 }
 
+static struct confirmed clocks_compare(const struct node *node, const struct confirm *confirm,
+                                       uint32_t shard, struct buffer *objects)
+{
+    const struct clock *clock = store_clock(node->store, shard);
+    size_t before = objects->size;
+
+    if (owners_generation(node, shard) != confirm->generation || !clock_counts(node, shard) ||
+        before >= ANSWER_BYTES)
+        return (struct confirmed){.state = CONFIRMED_NOT};
+    if (clock_sum(clock) == confirm->context)
+        return (struct confirmed){.state = CONFIRMED_SAME};
+    clock_encode(clock, objects);
+    return (struct confirmed){CONFIRMED_SEEN,
+                              slice_of(objects->data + before, objects->size - before)};
+}
+
 // A key whose pages are missing is left unconfirmed, so that the other keys need not wait for the
 // disk. Its pages are loaded while the coordinator asks for it in full.
 static bool is_cached(struct node *node, const struct key *key)
@@ -340,11 +402,14 @@ void confirm_asked(struct node *node, uint64_t from, const struct message *messa
     struct named named;
 
     while (node->topology && names_next(node, &question, &named)) {
-        store_expect(node->store, named.keys, named.count);
+        if (named.confirms[0].versions != CONFIRM_CLOCK_ONLY)
+            store_expect(node->store, named.keys, named.count);
         for (uint32_t i = 0; i < named.count; i++) {
             struct confirmed confirmed = {.state = CONFIRMED_NOT};
 
-            if (is_cached(node, &named.keys[i]))
+            if (named.confirms[i].versions == CONFIRM_CLOCK_ONLY)
+                confirmed = clocks_compare(node, &named.confirms[i], named.keys[i].shard, &objects);
+            else if (is_cached(node, &named.keys[i]))
                 confirmed = compare(node, &named.confirms[i], &named.keys[i], &objects);
             confirmed_encode(&confirmed, &answers);
         }
@@ -436,6 +501,19 @@ static void get_finish(struct node *node, const struct confirming *confirming, s
     get_anew(node, get, key, &known);
 }
 
+static void clock_finish(struct node *node, const struct confirming *confirming, struct asked *get,
+                         const struct key *key, const struct confirmed *confirmed)
+{
+    struct clock more = clock_in(&node->arena);
+    struct reader reader = reader_of(confirmed->bytes);
+    bool counts = owners_generation(node, key->shard) == get->generation &&
+                  (confirmed->state == CONFIRMED_SAME ||
+                   (confirmed->state == CONFIRMED_SEEN && !clock_decode(&reader, &more)));
+
+    get->is_done = true;
+    confirming->clock_confirmed(node, key, get->r == LEVEL_LOCAL, counts ? &more : NULL);
+}
+
 // All that are left; where the owner is late as many as hedges are paid for. False: some are left.
 static bool gets_finish(struct node *node, struct confirming *confirming, struct slice answers)
 {
@@ -455,7 +533,7 @@ static bool gets_finish(struct node *node, struct confirming *confirming, struct
             continue;
         if (confirming->is_late && !get_pay_hedge(node, &confirming->op, confirming->owner))
             return false;
-        get_finish(node, confirming, get, &key, &confirmed);
+        (get->is_clock_only ? clock_finish : get_finish)(node, confirming, get, &key, &confirmed);
     }
     check(at == confirming->op.bytes.data + confirming->op.bytes.size);
     return true;

@@ -18,6 +18,16 @@ struct confirm_run {
 bool confirm_start(struct node *node, struct confirm_run *run, const struct origin *origin,
                    const struct key *key);
 
+// `more` has all dots of the other owner's shard clock that the local one lacks. It is NULL
+// if that owner has refused or is late.
+typedef void clock_confirmed(struct node *node, const struct key *key, bool is_local,
+                             const struct clock *more);
+
+// Compares the key's shard clock with one owner's, and calls back in a later step. Returns false
+// and does nothing unless the two are a majority of the owners that the request may use.
+bool confirm_clock(struct node *node, const struct request *request, const struct key *key,
+                   clock_confirmed *confirmed);
+
 // At the end of a turn: what was taken in it is asked.
 void confirms_ask(struct node *node);
 

@@ -65,10 +65,10 @@ static void coordinate(struct node *node, const struct origin *origin,
     else if (!node_holds(node, key->shard) &&
              !guests_allowed(node, request->strict || properties.strict))
         forward_refuse(node, origin, request, key->shard);
+    else if (behind_keep_order(node, origin, request, key))
+        return;
     else if (request_is_led(request))
         lead(node, origin, request, key, &properties);
-    else if (behind_keep_order(node, origin, request, key, &properties))
-        return;
     else if (request->method == METHOD_GET || request->method == METHOD_GROUP)
         read_start(node, origin, request, key, &properties);
     else if (request->method == METHOD_EXPIRE)

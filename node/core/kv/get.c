@@ -47,6 +47,7 @@ struct get {
     bool is_impatient;     // see struct internal_read
     bool is_refresh;       // likewise
     bool skips_stalled;    // likewise
+    bool probes;           // likewise
     bool awaits_time;      // see time_await
     struct buffer merged;  // what was replied, for those
     get_fetched *fetched;  // of the node itself: who wants it
@@ -152,6 +153,17 @@ static void group_reply(struct node *node, struct get *get)
     mark_fallback_only(node, poll, reply);
     reply_outcome(node, &poll->op, reply);
     poll_end(node, poll);
+}
+
+// The answers have contexts without their versions, so a read repair would delete the key.
+static void clocks_reply(struct node *node, struct get *get)
+{
+    struct object merged;
+
+    (void)answers_merge(node, &get->poll, &merged);
+    merged.count = 0; // release 0.5 sends its versions all the same
+    get->fetched(node, &get->poll, 0, &merged);
+    poll_end(node, &get->poll);
 }
 
 static void get_reply(struct node *node, struct get *get)
@@ -284,7 +296,9 @@ static void settle(struct node *node, struct get *get)
     } while (get->may_leave_region && region_leave(node, get));
     switch (poll_verdict(node, poll)) {
     case QUORUM_MET:
-        if (!lock_awaits_local(node, poll))
+        if (poll->is_clock_only)
+            clocks_reply(node, get);
+        else if (!lock_awaits_local(node, poll))
             get_reply(node, get);
         break;
     case QUORUM_IMPOSSIBLE:
@@ -559,6 +573,19 @@ static bool awaits_only_stalled(const struct node *node, const struct poll *poll
     return has_answer;
 }
 
+// The write that follows a late read needs to know which owners and fallback nodes still respond.
+static void members_probe(struct node *node, const struct poll *poll)
+{
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        uint64_t id = node->topology->members[i].id;
+        int rank = poll_rank(poll, id);
+
+        if (rank < 0 ? !member_is_remote(node, id) && node_reachable(node, id)
+                     : poll->answers[rank].state == ANSWER_WAITING)
+            coordinator_probe(node, id);
+    }
+}
+
 static void get_look(struct node *node, struct op *op)
 {
     struct get *get = (struct get *)op;
@@ -580,6 +607,8 @@ static void get_look(struct node *node, struct op *op)
         op_look_at(node, op, late_us);
         return;
     }
+    if (get->probes && op_age_us(node, op) >= COORDINATOR_LATE_US)
+        members_probe(node, poll);
     // Those may go on saying "soon" while another one that was asked is silent.
     busy = busy_ask(node, poll);
     if (get->is_impatient && op_age_us(node, op) > IMPATIENT_US &&
@@ -594,8 +623,9 @@ static void get_look(struct node *node, struct op *op)
         get_settle(node, op);
         return;
     }
-    if ((get->is_impatient || get->skips_stalled) && !op->look.item.place && op_left_us(node, op))
-        op_look_at(node, op, node->now_us + FORWARD_LOOK_US); // to check for stalled disks
+    if ((get->is_impatient || get->skips_stalled || get->probes) && !op->look.item.place &&
+        op_left_us(node, op))
+        op_look_at(node, op, node->now_us + FORWARD_LOOK_US); // to check for stalls and silence
     if (rank < 0) {
         hedge_by_guests(node, poll);
         return;
@@ -771,6 +801,8 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->is_impatient = read.is_impatient;
     get->is_refresh = read.is_refresh;
     get->skips_stalled = read.skips_stalled;
+    get->probes = read.probes;
+    get->poll.is_clock_only = read.is_clock_only;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;

@@ -21,6 +21,7 @@
 #include "node/core/conditional/api.h"
 #include "node/core/kv/abandoned.h"
 #include "node/core/kv/bucket.h"
+#include "node/core/kv/lease.h"
 #include "node/core/kv/lock.h"
 #include "node/core/kv/put_send.h"
 #include "node/core/kv/relay.h"
@@ -55,6 +56,7 @@ struct write {
     const struct request *request;
     const struct write_params *params;
     bool deletes;
+    struct slice read_context; // see behind_read_first
     const struct object *renewed;
     const struct object *prolonged;
     struct object lifetime; // of a member: the expiry register
@@ -111,10 +113,10 @@ static bool token_plausible(const struct node *node, const struct write *write)
 
 // A context that names dots of ours before they are issued would cover our writes before they are
 // made: those dots are passed over. (While it has not reached us it still can.)
-static void dot_skip(struct node *node, const struct write *write, const struct object *stored)
+static void dot_skip(struct node *node, const struct write *write, const struct clock *context)
 {
     struct dot next = store_mint(node->store, write->key->shard);
-    uint64_t last = clock_last(&stored->rest, next.actor);
+    uint64_t last = clock_last(context, next.actor);
 
     if (last < next.counter)
         return;
@@ -135,6 +137,10 @@ static int context_make(struct node *node, struct write *write, const struct obj
         err = token_decode(write->params->token, write->key->bucket, write->key->key, context);
         if (err || !token_plausible(node, write))
             return err ? err : ERR_TOKEN;
+    } else if (write->read_context.size && write_overwrites(write)) {
+        err = token_decode(write->read_context, write->key->bucket, write->key->key, context);
+        if (err)
+            return err;
     }
     // A sum cannot be split, so a delete that has seen a part of one removes all that is here.
     if (write_overwrites(write) ||
@@ -529,6 +535,37 @@ static int stored_read(struct node *node, struct write *write, struct store_view
     return 0;
 }
 
+// A write whose own read has timed out has already waited, so one missed probe is enough for it.
+static bool member_is_silent(const struct node *node, const struct poll *poll, uint64_t id)
+{
+    return poll->op.origin.read_timed_out ? peer_is_overdue(node, id, COORDINATOR_LATE_US)
+                                          : peer_is_stuck(node, id);
+}
+
+// Whether the quorum depends on nodes that have stopped answering. The write would time out, and
+// spread after the partition although its client may have deleted the key elsewhere by then.
+static bool quorum_is_silent(const struct node *node, const struct poll *poll)
+{
+    struct quorum quorum = poll->quorum;
+    uint32_t fallbacks = 0;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (member_is_silent(node, poll, poll->answers[rank].node))
+            quorum_fail(&quorum, rank);
+    }
+    if (!quorum.failed)
+        return false;
+    for (uint32_t i = 0; poll->sloppy && i < members_count(node) && fallbacks < quorum.needed;
+         i++) {
+        uint64_t id = node->topology->members[i].id;
+
+        fallbacks += poll_rank(poll, id) < 0 && node_reachable(node, id) &&
+                     !member_is_remote(node, id) && !member_is_silent(node, poll, id);
+    }
+    quorum_set_spare(&quorum, fallbacks);
+    return quorum_verdict(&quorum) == QUORUM_IMPOSSIBLE;
+}
+
 static void write_start(struct node *node, const struct origin *origin, struct write *write)
 {
     struct store_view stored;
@@ -559,13 +596,21 @@ static void write_start(struct node *node, const struct origin *origin, struct w
         put_fail(node, put, err, text);
     } else if (poll_verdict(node, &put->poll) == QUORUM_IMPOSSIBLE) {
         put_fail(node, put, ERR_UNAVAILABLE, reply_shortfall(node, &put->poll, ERR_UNAVAILABLE));
+    } else if (quorum_is_silent(node, &put->poll)) {
+        put_fail(node, put, ERR_UNAVAILABLE,
+                 arena_text(&node->arena,
+                            "%s: too few replicas are answering %s for a write quorum: nothing was "
+                            "written; retry, or use another node",
+                            method_title(put->poll.op.method), node->settings.self.name));
     } else if ((crowded = siblings_refusal(node, write, &stored.object))) {
         put_fail(node, put, ERR_SIBLINGS, crowded);
     } else if (clocks_wait(node)) {
         clocks_park(node, origin, write->request);
         poll_end(node, &put->poll);
     } else {
-        dot_skip(node, write, &stored.object);
+        dot_skip(node, write, &stored.object.rest);
+        if (write->read_context.size)
+            dot_skip(node, write, &write->delta.context);
         write_dispatch(node, put, write, &stored.object);
     }
 }
@@ -594,6 +639,8 @@ void put_start(struct node *node, const struct origin *origin, const struct requ
     struct write write = {.request = request,
                           .params = &request->write,
                           .deletes = request->method == METHOD_DELETE,
+                          .read_context =
+                              origin->has_read ? request->write.token : (struct slice){0},
                           .key = key,
                           .properties = properties};
 

@@ -244,6 +244,23 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
     answer_when_durable(node, from, &answer, view.position);
 }
 
+// The answer shows no value, so it does not wait until the shard's writes are durable.
+static void clock_read(struct node *node, uint64_t from, const struct message *message)
+{
+    struct message answer = {.kind = MESSAGE_OBJECT, .op = message->op};
+    struct key key;
+    bool guest;
+
+    answer.err = key_accept(node, from, message, &key, &guest);
+    if (!answer.err)
+        answer.err = takeover_refusal(node, key.shard);
+    if (!answer.err && node->wait_count >= WAITS_MAX)
+        answer.err = ERR_OVERLOADED;
+    if (!answer.err)
+        answer.object = object_seen(node, key.shard, &(struct object){0});
+    answer_when_durable(node, from, &answer, node->topology_position);
+}
+
 // Only a complete replica or an earlier read can show that a bucket has no properties.
 static void survey_answer(struct node *node, uint64_t from, const struct message *message)
 {
@@ -273,6 +290,8 @@ void replica_read(struct node *node, uint64_t from, const struct message *messag
         diff_read(node, from, message);
     else if (message->replica.is_survey)
         survey_answer(node, from, message);
+    else if (message->replica.is_clock_only)
+        clock_read(node, from, message);
     else
         key_read(node, from, message);
 }

@@ -45,7 +45,7 @@ struct poll {
     uint32_t owner_count; // the ranks below are owners
     bool sloppy;          // others may stand in for owners
     struct range range;
-    bool counts; // the records of a group (tally.c)
+    bool counts;        // the records of a group (tally.c)
     bool is_clock_only; // see struct internal_read
     bool explain;
     uint8_t first_asked; // 1 + the rank of an owner that was asked before the poll began; or 0

@@ -196,6 +196,7 @@ struct side {
 struct merge {
     const struct poll *poll;
     struct side sides[ANSWERS_MAX];
+    const struct side *own; // NULL: the local replica has not answered
     uint32_t count;
     bool more;
     uint8_t upto[TREE_KEY_SIZE]; // with more
@@ -232,6 +233,8 @@ static void sides_begin(struct node *node, struct merge *merge)
         struct page *page = &merge->sides[merge->count].page;
         struct reader reader;
 
+        if (answer->state == ANSWER_OK && answer->node == node->settings.self.id)
+            merge->own = &merge->sides[slice_equal(bytes, first) ? 0 : merge->count];
         if (answer->state != ANSWER_OK || slice_equal(bytes, first))
             continue;
         if (merge->count == 0)
@@ -332,6 +335,36 @@ static bool walk_goes_on(const struct node *node, const struct key *key,
     return true;
 }
 
+// Whether the replicas differ by more than the writes that this node has applied since it answered.
+static bool sides_differ(struct node *node, const struct merge *merge)
+{
+    const struct clock *now = store_clock(node->store, merge->poll->key.shard);
+
+    for (uint32_t i = 0; merge->count > 1 && i < merge->count; i++) {
+        const struct clock *seen = &merge->sides[i].page.context;
+
+        if (!clock_covers(now, seen) || !merge->own ||
+            !clock_covers(seen, &merge->own->page.context))
+            return true;
+    }
+    return false;
+}
+
+// One replica may have erased a string for a delete that no other has received, while another has
+// missed its put. Neither lists it, but a third still has it, so a removal must delete it again.
+static void erased_string_list(struct node *node, const struct merge *merge, struct reply *reply)
+{
+    const struct key *key = &merge->poll->key;
+    struct clock seen = clock_in(&node->arena);
+
+    for (uint32_t i = 0; i < merge->count; i++)
+        clock_join(&seen, &merge->sides[i].page.context);
+    reply->scan.items[reply->scan.item_count++] =
+        (struct scan_item){.bucket = arena_copy(&node->arena, key->bucket),
+                           .key = arena_copy(&node->arena, key->key),
+                           .token = context_token(node, key->bucket, key->key, &seen)};
+}
+
 void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply)
 {
     struct merge merge = {.poll = poll, .wall_ms = wall_ms};
@@ -356,6 +389,9 @@ void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
         typed_view(item->versions, item->version_count, &view);
         reply->scan.item_count += view.kind != TYPED_NOTHING || poll->range.lists_gone;
     }
+    if (poll->range.lists_gone && poll->op.origin.claim && !is_walk(&poll->key) &&
+        !poll->range.has_after && !reply->scan.item_count && sides_differ(node, &merge))
+        erased_string_list(node, &merge, reply);
     if (!reply->more)
         reply->more = walk_goes_on(node, &poll->key, merge.upto);
     if (reply->more)
