@@ -2,6 +2,7 @@
 #include "sim/faults/check/frontends.h"
 
 #include "sim/faults/check/machines.h"
+#include "sim/faults/check/pipelines.h"
 #include "sim/faults/check/quotas.h"
 #include "sim/faults/check/regions.h"
 #include "sim/faults/check/retriers.h"
@@ -35,6 +36,14 @@ static bool has_short_queues(const struct knobs *knobs)
 
     return knobs->at[KNOB_REDIS] * (knobs->at[KNOB_DELAY_US] + knobs->at[KNOB_WAN_US]) <=
            QUEUE_DELAY_US_MAX;
+}
+
+// A write that waits for the disk or passes through a relay can be overtaken. Runs with retriers
+// have no corrupt records, for which it would wait too.
+static bool keeps_order(const struct knobs *knobs)
+{
+    return knobs->at[KNOB_RETRIERS] && machines_keep_up(knobs) && !knobs->at[KNOB_UNCACHED] &&
+           !layout_of_knobs(knobs).count;
 }
 
 struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uint64_t seed,
@@ -71,5 +80,6 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
         if (setup.clients)
             list = frontend_new(&setup, workloads[i].workload, list);
     }
-    return list;
+    // As the head of the list, it finishes each phase before the other workloads begin it.
+    return keeps_order(knobs) ? frontend_new(&setup, &pipelines_workload, list) : list;
 }

@@ -137,6 +137,9 @@ static void begin_op(struct users *users, const struct user *user, struct asked 
     op->node = (users->lives[asked->node] + 1) * SIM_NODES_MAX + asked->node;
     op->via = asked->node;
     op->is_blind = !asked->token.size && !asked->condition;
+    op->is_strict_removal = op->is_blind && asked->overwrites && asked->strict &&
+                            (asked->method == METHOD_DELETE || asked->ttl_ms);
+    op->is_local = asked->word == LEVEL_LOCAL || asked->word == LEVEL_DEFAULT;
     op->asked = asked->level;
     op->owners = asked->owners;
     op->strict = asked->strict || !users->guests;

@@ -90,7 +90,9 @@ struct history_op {
     // deadline, no fault was on: it must succeed (L4).
     bool within_reach;
 
-    bool is_blind;      // put, delete: it has neither a causal context nor a condition
+    bool is_blind;          // put, delete: it has neither a causal context nor a condition
+    bool is_strict_removal; // a blind delete or an overwrite with a TTL that has asked for `strict`
+    bool is_local;          // its level is `local`
     uint32_t via;       // the node that was asked; unlike `node`, it is the same after a restart
     uint64_t retracted; // put: when a replica last deleted only this version by itself; 0: never
 };

@@ -270,6 +270,22 @@ static void read_judge(struct sweep *sweep, uint32_t read)
     book_forget_texts(book);
 }
 
+// The other checks believe the context that the coordinator gave a blind write. That of a strict
+// removal must have what a read of a majority would have.
+static void removal_judge(struct sweep *sweep, uint32_t op)
+{
+    struct book *book = sweep->book;
+    const struct history_op *it = book_op(book, op);
+    uint32_t half = sweep->classes / 2;
+
+    if (!it->received || it->is_local != (book->region != NULL) || book_quorum(book, it) <= half ||
+        book_loses_during(book, op))
+        return;
+    sweep_advance(sweep, it->began);
+    context_judge(sweep, &(struct meeting){op, it, half + 1});
+    book_forget_texts(book);
+}
+
 void judge_meetings(struct book *book, const struct cover *begun)
 {
     struct sweep sweep;
@@ -278,6 +294,8 @@ void judge_meetings(struct book *book, const struct cover *begun)
     for (uint32_t i = 0; i < book->count; i++) {
         if (op_is_read(book, book->ops[i]))
             read_judge(&sweep, book->ops[i]);
+        else if (book_op(book, book->ops[i])->is_strict_removal)
+            removal_judge(&sweep, book->ops[i]);
     }
     arena_done(&sweep.arena);
 }
