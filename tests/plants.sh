@@ -143,6 +143,11 @@ rollback=0,empty=0,hide=0"
 memtable-keys=1000,local=50,each=50,sloppy=50
         ;;
     feed-*) feed_knobs "$1" ;;
+    pipeline-*) echo "retriers=1,moves-ms=0,fold-ms=0,uncached=0,seconds=1" ;;
+    removal-*) # lost messages keep deletes from the coordinators of blind writes
+        echo moves-ms=0,fold-ms=0,nodes=3,replicas=3,w=2,sloppy=0,blind=50,deletes=50,loss=200000,\
+seconds=5,fighters=0,counting=0,think-us=20000
+        ;;
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-unequal) # lost messages keep the owners different
         echo moves-ms=0,old=0,fold-ms=500,nodes=3,replicas=3,shards=1,loss=200000,kill=50,\
