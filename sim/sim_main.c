@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "base/version.h"
 #include "sim/cluster/experiment/cluster.h"
+#include "sim/cluster/experiment/detection.h"
 #include "sim/faults/campaign/command.h"
 #include "sim/scenario/explore/command.h"
 #include "sim/scenario/story/command.h"
@@ -14,11 +15,12 @@
 
 static const char help[] =
     "Usage: quorate-sim COMMAND [OPTION...]\n\n"
-    "  explore     serve an interactive page with lessons: watch quorums, siblings and repair\n"
+    "  explore     serve an interactive page with lessons on sharding, quorums and repair\n"
     "  placement   compare placement schemes: load balance, data movement, queueing latency,\n"
     "              lookup cost and read staleness\n"
     "  cluster     run the node's code as a cluster in virtual time, and measure latency,\n"
     "              throughput, staleness, load per node and traffic\n"
+    "  gossip      measure failure detection by the size of the pool and the packet loss\n"
     "  forecast    read the export of a live cluster, and forecast its load after changes\n"
     "  story       run a scenario: a script of commands to a small simulated cluster\n"
     "  check       run simulated clusters under random faults and check the guarantees\n"
@@ -31,6 +33,8 @@ int main(int argc, char **argv)
         return placement_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "cluster") == 0)
         return cluster_main(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "gossip") == 0)
+        return detection_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "forecast") == 0)
         return forecast_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "check") == 0)

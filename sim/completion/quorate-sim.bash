@@ -7,11 +7,11 @@ _quorate_sim() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} words='' head=''
 
     if [ "$COMP_CWORD" = 1 ]; then
-        mapfile -t COMPREPLY < <(compgen -W 'explore placement cluster forecast story check reproduce --help --version' -- "$current")
+        mapfile -t COMPREPLY < <(compgen -W 'explore placement cluster gossip forecast story check reproduce --help --version' -- "$current")
         return
     fi
     if [ "${COMP_WORDS[1]}" = explore ]; then
-        mapfile -t COMPREPLY < <(compgen -W '--port --help' -- "$current")
+        mapfile -t COMPREPLY < <(compgen -W '--port --bind --export --help' -- "$current")
         return
     fi
     if [ "${COMP_WORDS[1]}" = story ]; then
@@ -61,6 +61,7 @@ _quorate_sim() {
     --columns) words='key time time-ms time-us size op count -' ;;
     --route) words='owner first any' ;;
     --level) words='quorum local each' ;;
+    --profile) words='lan wan local' ;;
     --hedge) words='none' ;;
     --coordinator) words='apart replica' ;;
     --legs | --latency) words='lnkd-ssd lnkd-disk ymmr' ;;

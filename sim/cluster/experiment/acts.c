@@ -331,8 +331,13 @@ static void sample(void *data, uint64_t interval)
     struct series *series = play->setup->series;
     uint64_t us = interval * series->every_us;
 
-    for (uint32_t node = 0; node < series->nodes; node++)
+    for (uint32_t node = 0; node < series->nodes; node++) {
+        uint64_t handled = host_handled(play->sim, node);
+
         *series_at(series, us, node, SERIES_up) = host_state(play->sim, node) == HOST_UP;
+        *series_at(series, us, node, SERIES_load) = (double)grown(play->work[node].handled, handled);
+        play->work[node].handled = handled;
+    }
     moving_count(play, us);
     sample_later(play, interval + 1);
 }

@@ -2,13 +2,14 @@
 // Rows for programs, and a table of some twenty lines for people.
 #include "sim/cluster/experiment/timeline.h"
 
+#include "base/csv.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "sim/common/output/show.h"
 
 #include <inttypes.h>
 
-enum { DIGITS = 9, LINES_MAX = 25, BESIDE = 2 };
+enum { DIGITS = 9, LINES_MAX = 25 };
 
 static const double none = __builtin_nan("");
 
@@ -43,6 +44,19 @@ static double share(double part, double whole)
     return whole > 0 ? part / whole : none;
 }
 
+static double busiest_of(const struct series *series, struct span span)
+{
+    double most = 0, running = 0;
+
+    for (uint32_t node = 0; node < series->nodes; node++) {
+        double load = sum_of(series, node, span, SERIES_load);
+
+        most = load > most ? load : most;
+        running += load > 0;
+    }
+    return share(most * running, sum_of(series, SERIES_ALL, span, SERIES_load));
+}
+
 double series_curve(const struct series *series, uint32_t node, struct span span, enum curve curve)
 {
     double reads = sum_of(series, node, span, SERIES_reads);
@@ -66,6 +80,8 @@ double series_curve(const struct series *series, uint32_t node, struct span span
                seconds;
     case CURVE_MOVING:
         return most_of(series, node, span, SERIES_moving);
+    case CURVE_BUSIEST:
+        return busiest_of(series, span);
     }
     return none;
 }
@@ -82,6 +98,12 @@ static const char *zone_name(const struct timeline *timeline, uint32_t node)
     int zone = node == SERIES_ALL ? -1 : script_zone(&timeline->script, node);
 
     return zone < 0 ? "" : timeline->script.zones[zone].name;
+}
+
+// The command line without the command's name. It always has --script.
+static const char *options_of(const struct timeline *timeline)
+{
+    return strstr((const char *)timeline->variants[0].options.shared.command.data, "--");
 }
 
 // Calls for each row of each variant, in the order of time.
@@ -112,6 +134,8 @@ static void csv_row(const struct timeline *timeline, const struct variant *varia
         if (row->values[i] == row->values[i])
             number_write(out, row->values[i], DIGITS);
     }
+    buffer_add_u8(out, ',');
+    csv_add_field(out, slice_of_text(show_line(&arena, options_of(timeline))));
     buffer_add_u8(out, '\n');
     arena_done(&arena);
 }
@@ -121,7 +145,7 @@ void timeline_csv(const struct timeline *timeline, struct buffer *out)
     buffer_add_format(out, "variant,at,node,zone");
     for (unsigned i = 0; i < SERIES_COLUMNS; i++)
         buffer_add_format(out, ",%s", series_names[i]);
-    buffer_add_u8(out, '\n');
+    buffer_add_format(out, ",options\n");
     rows_write(timeline, csv_row, out);
 }
 
@@ -190,6 +214,54 @@ static const char *worst_told(const struct timeline *timeline, enum curve curve,
                       answer_number(arena, most, ANSWER_PERCENT), what, worst->name);
 }
 
+// When the first balance at or after this time begins; UINT64_MAX if there is none.
+static uint64_t balance_next_us(const struct script *script, uint64_t from_us)
+{
+    uint64_t next_us = UINT64_MAX;
+
+    for (const struct act *act = script->acts; act < script->acts + script->act_count; act++) {
+        if (strcmp(act->word, "balance") == 0 && act->at_us >= from_us && act->at_us < next_us)
+            next_us = act->at_us;
+    }
+    return next_us;
+}
+
+static bool has_balance(const struct timeline *timeline)
+{
+    return balance_next_us(&timeline->script, 0) != UINT64_MAX;
+}
+
+// The last intervals of the run, after every balance has begun and every move has ended.
+static struct span span_balanced(const struct script *script, const struct series *series)
+{
+    uint32_t from = series->intervals;
+
+    while (from > 0 && series_row(series, from - 1, SERIES_ALL)->values[SERIES_moving] == 0 &&
+           balance_next_us(script, (from - 1) * series->every_us) == UINT64_MAX)
+        from -= 1;
+    return (struct span){from, series->intervals};
+}
+
+static const char *balances_told(const struct timeline *timeline, struct arena *arena)
+{
+    const char *text = "Load of the busiest node over the average:";
+
+    for (unsigned i = 0; i < timeline->count; i++) {
+        const struct variant *variant = &timeline->variants[i];
+        const struct series *series = &variant->series;
+        struct span before = {0, (uint32_t)(balance_next_us(&timeline->script, 0) / series->every_us)};
+        struct span after = span_balanced(&timeline->script, series);
+        const char *result = "and the run ends before the moves do (raise seconds)";
+
+        if (after.from < after.to)
+            result = arena_text(arena, "and %s after it, from %.4g s on", answer_number(arena, busiest_of(series, after), ANSWER_RATIO),
+                                (double)(after.from * series->every_us) / 1e6);
+        text = arena_text(arena, "%s %s before balancing%s%s, %s%c", text, answer_number(arena, busiest_of(series, before), ANSWER_RATIO),
+                          *variant->name ? " with " : "", variant->name, result, i + 1 < timeline->count ? ';' : '.');
+    }
+    return text;
+}
+
 struct answer timeline_answer(const struct timeline *timeline, struct arena *arena)
 {
     const struct variant *first = &timeline->variants[0];
@@ -213,10 +285,10 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
                    worst_told(timeline, CURVE_ANSWERED, "requests fail", arena),
                    worst_told(timeline, CURVE_STALE, "reads are stale", arena),
                    worst_told(timeline, CURVE_SIBLINGS, "reads return siblings", arena));
-    answer.setup = arena_text(
-        arena, "Setup: %s, %" PRIu32 " nodes, seed %" PRIu64 "; a p99 covers %" PRIu64 " ms.",
-        show_line(arena, timeline->script.path), first->series.nodes, first->options.shared.seed,
-        first->options.every_ms);
+    if (has_balance(timeline))
+        answer.notes = balances_told(timeline, arena);
+    answer.setup = arena_text(arena, "Setup: %" PRIu32 " nodes; %s; a p99 covers %" PRIu64 " ms.",
+        first->series.nodes, show_line(arena, options_of(timeline)), first->options.every_ms);
     return answer;
 }
 
@@ -265,7 +337,7 @@ static void heads_add(const struct timeline *timeline, unsigned from, unsigned t
     for (unsigned i = from; i < to; i++)
         buffer_add_format(out, "  %8s %6s %6s %5s %8s %6s", "answered", "read", "write", "stale",
                           "siblings", "repair");
-    buffer_add_u8(out, '\n');
+    buffer_add_format(out, "%s\n", has_balance(timeline) ? " busiest" : "");
 }
 
 // What begins from one time up to another, a line each.
@@ -290,12 +362,18 @@ static uint32_t step_of(const struct series *series)
     return step;
 }
 
+// How many variants fit side by side. A balance adds a column for the load.
+static unsigned beside(const struct timeline *timeline)
+{
+    return has_balance(timeline) ? 1 : 2;
+}
+
 static void columns_add(const struct timeline *timeline, unsigned from, struct arena *arena,
                         struct buffer *out)
 {
     const struct series *series = &timeline->variants[0].series;
     uint32_t step = step_of(series);
-    unsigned to = from + BESIDE < timeline->count ? from + BESIDE : timeline->count;
+    unsigned to = from + beside(timeline) < timeline->count ? from + beside(timeline) : timeline->count;
 
     heads_add(timeline, from, to, out);
     for (uint32_t at = 0; at < series->intervals; at += step) {
@@ -306,6 +384,8 @@ static void columns_add(const struct timeline *timeline, unsigned from, struct a
         buffer_add_format(out, "%7.4g", (double)from_us / 1e6);
         for (unsigned i = from; i < to; i++)
             cells_add(&timeline->variants[i].series, span, arena, out);
+        if (has_balance(timeline))
+            buffer_add_format(out, " %7s", answer_number(arena, busiest_of(&timeline->variants[from].series, span), ANSWER_RATIO));
         buffer_add_u8(out, '\n');
         acts_add(&timeline->script, from_us + 1, span.to * series->every_us, out);
     }
@@ -322,7 +402,7 @@ void timeline_table(const struct timeline *timeline, struct buffer *out)
     buffer_add_format(out,
                       "\nOver time (read and write: worst p99 in ms; stale and siblings: share "
                       "of reads; repair: keys/s):\n");
-    for (unsigned from = 0; from < timeline->count; from += BESIDE) {
+    for (unsigned from = 0; from < timeline->count; from += beside(timeline)) {
         if (from > 0)
             buffer_add_u8(out, '\n');
         columns_add(timeline, from, &arena, out);

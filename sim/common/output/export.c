@@ -41,7 +41,15 @@ static void csv_labels(struct buffer *out, const struct row *row)
     }
 }
 
-static void csv_row(struct buffer *out, const struct row *row, uint64_t seed)
+static void csv_row_end(struct buffer *out, const struct run_result *result)
+{
+    buffer_add_u8(out, ',');
+    if (result->options)
+        csv_text(out, result->options);
+    buffer_add_u8(out, '\n');
+}
+
+static void csv_row(struct buffer *out, const struct row *row, const struct run_result *result)
 {
     csv_labels(out, row);
     csv_text(out, row->unit);
@@ -49,14 +57,14 @@ static void csv_row(struct buffer *out, const struct row *row, uint64_t seed)
     csv_number(out, row->value.p5);
     csv_number(out, row->value.p50);
     csv_number(out, row->value.p95);
-    buffer_add_format(out, ",%u,%llu,", row->repetitions, (unsigned long long)seed);
+    buffer_add_format(out, ",%u,%llu,", row->repetitions, (unsigned long long)result->seed);
     csv_text(out, row->note);
     for (unsigned label = LABEL_LATE_FIRST; label <= LABEL_LATE_LAST; label++) {
         buffer_add_u8(out, ',');
         csv_text(out, row->labels[label]);
     }
     csv_number(out, row->value.error);
-    buffer_add_format(out, "\n");
+    csv_row_end(out, result);
 }
 
 static void csv_heads(struct buffer *out)
@@ -72,7 +80,7 @@ void output_each(const struct run_result *result, struct buffer *out)
     csv_heads(out);
     for (unsigned label = LABEL_LATE_FIRST; label <= LABEL_LATE_LAST; label++)
         buffer_add_format(out, "%s,", label_about[label].key);
-    buffer_add_format(out, "unit,repetition,value\n");
+    buffer_add_format(out, "unit,repetition,value,options\n");
     for (size_t i = 0; i < result->count; i++) {
         const struct row *row = &result->rows[i];
 
@@ -85,7 +93,7 @@ void output_each(const struct run_result *result, struct buffer *out)
             csv_text(out, row->unit);
             buffer_add_format(out, ",%u", number + 1);
             csv_number(out, row->each[number]);
-            buffer_add_format(out, "\n");
+            csv_row_end(out, result);
         }
     }
 }
@@ -96,9 +104,9 @@ void output_csv(const struct run_result *result, struct buffer *out)
     buffer_add_format(out, "unit,mean,p5,p50,p95,repetitions,seed,note");
     for (unsigned label = LABEL_LATE_FIRST; label <= LABEL_LATE_LAST; label++)
         buffer_add_format(out, ",%s", label_about[label].key);
-    buffer_add_format(out, ",error\n");
+    buffer_add_format(out, ",error,options\n");
     for (size_t i = 0; i < result->count; i++)
-        csv_row(out, &result->rows[i], result->seed);
+        csv_row(out, &result->rows[i], result);
 }
 
 // ---- JSON ---------------------------------------------------------------------------------------
@@ -114,7 +122,7 @@ static bool is_json_number(const char *text)
     return is_number;
 }
 
-static void json_row(struct buffer *out, const struct row *row, uint64_t seed)
+static void json_row(struct buffer *out, const struct row *row, const struct run_result *result)
 {
     json_open_line(out);
     for (unsigned label = 0; label < LABELS; label++) {
@@ -134,8 +142,10 @@ static void json_row(struct buffer *out, const struct row *row, uint64_t seed)
     show_json_number(out, "p95", row->value.p95);
     show_json_number(out, "error", row->value.error);
     json_number(out, "repetitions", row->repetitions);
-    json_number(out, "seed", seed);
+    json_number(out, "seed", result->seed);
     show_json_text(out, "note", row->note);
+    if (result->options)
+        show_json_text(out, "options", result->options);
     json_close(out, '}');
 }
 
@@ -143,6 +153,6 @@ void output_json(const struct run_result *result, struct buffer *out)
 {
     show_json_begin(out, result->command, result->seed, "rows");
     for (size_t i = 0; i < result->count; i++)
-        json_row(out, &result->rows[i], result->seed);
+        json_row(out, &result->rows[i], result);
     buffer_add_format(out, "%s]}\n", result->count ? "\n" : "");
 }

@@ -472,6 +472,7 @@ static void trade_off(struct figures *figures, const struct figure *figure)
 #define CAPACITY "share of the cluster's capacity"
 #define CERTAIN  "Probability that a read sees the last write"
 #define CHANGES  "changes of the hot keys per timer interval"
+#define LOSS "share of datagrams lost"
 #define LATER    "t, ms between the write and the read"
 
 #define SPOTS(...)                                                                                 \
@@ -488,12 +489,14 @@ static void trade_off(struct figures *figures, const struct figure *figure)
 #define COPIES(first, second, of, what)                                                            \
     SPOTS({.subject = of, .copies = first, .metric = what},                                        \
           {.subject = of, .copies = second, .metric = what})
+#define TRANSPORTS(what) SPOTS(ONE("udp+tcp", what), ONE("udp", what))
 #define NODES(what) SPOTS(ONE("coordinated", what), ONE("replicated", what), ONE("messages", what))
 
 static const char *const tails[] = {"p50", "p99", "p99.9", "p50", "p99", "p99.9"};
 static const char *const ways[] = {"reads", "reads", "reads", "writes", "writes", "writes"};
 static const char *const copies[] = {"first replica", "all replicas", "first replica"};
 static const char *const works[] = {"coordinating", "storing", "all messages"};
+static const char *const transports[] = {"UDP and TCP", "UDP only"};
 static const char *const messages[] = {"messages"};
 
 // The spots with their panels and series, how many; then the chart.
@@ -605,6 +608,9 @@ static const struct {
     {"cluster", figures_timeline,
      FIGURE(METRIC("answered"), NULL, NULL, 1, "cluster-answered", "Successful operations", "s",
             "seconds", "share", .up_to_one = true)},
+    {"gossip", figures_curve, FIGURE(TRANSPORTS("detection"), transports, NULL, 2, "gossip-detection", "Time until every member has detected a crash", "loss", LOSS, "seconds", .ticks_at_points = true)},
+    {"gossip", figures_curve, FIGURE(TRANSPORTS("false-deaths"), transports, NULL, 2, "gossip-false-deaths", "Running members that were declared dead", "loss", LOSS, "per node and hour", .ticks_at_points = true)},
+    {"gossip", figures_curve, FIGURE(TRANSPORTS("false-suspicions"), transports, NULL, 2, "gossip-false-suspicions", "Running members that were suspected", "loss", LOSS, "per node and hour", .ticks_at_points = true)},
 };
 
 size_t figures_of(const struct view *view, struct chart **out)

@@ -243,6 +243,7 @@ static const struct {
               {"latency", "Latency: how long do requests queue?"},
               {"staleness", "Staleness: how stale can a read be?"},
               {"cost", "Cost: how much memory and time does the map need?"},
+              {"gossip", "Gossip: how fast and how reliably are crashes detected?"},
               {"cluster", "Cluster: how do the nodes perform under load?"}};
 
 static const char *title_of(const struct view *view)
@@ -256,6 +257,8 @@ static const char *title_of(const struct view *view)
 
 static const char *subject_of(const struct view *views, size_t count)
 {
+    if (count && strcmp(views[0].question, "gossip") == 0)
+        return "Failure detection";
     return count && strcmp(views[0].question, "cluster") == 0 ? "Clusters under load"
                                                               : "Placement of data on nodes";
 }

@@ -66,6 +66,7 @@ struct run_result {
     uint64_t seed;
     struct row *rows;
     size_t count;
+    const char *options; // those that change the result and have no label, as typed; may be NULL
 };
 
 // Columns that were added later stand behind all others in CSV: between these two.

@@ -14,7 +14,7 @@ static struct slice word_take(struct slice *rest)
     for (end = begin; end < rest->size && rest->data[end]; end++) {
         if (rest->data[end] == ' ' && !quoted)
             break;
-        quoted ^= rest->data[end] == '\'';
+        quoted ^= rest->data[end] == '\'' && (quoted || !end || rest->data[end - 1] != '\\');
     }
     *rest = slice_of(rest->data + end, rest->size - end);
     return slice_of(rest->data - (end - begin), end - begin);
@@ -208,6 +208,41 @@ void effects_find(const struct options *options, struct buffer *out)
             need = NEED_KEYS;
         buffer_add_format(out, "--%s has no effect: %s\n", effects[i].option, reasons[need]);
     }
+}
+
+// A new option is recorded unless it is listed here.
+static bool needs_recording(struct slice name, unsigned met)
+{
+    static const char *const labelled[] = {
+        "scheme", "nodes", "replicas", "r", "w", "shards", "vnodes", "partitions", "bound", "workload", "theta", "keys",
+        "operations", "read-share", "zones", "weights", "rate", "clients", "service-us", "event", "to", "loss", "repetitions", "seed"};
+
+    for (size_t i = 0; i < sizeof labelled / sizeof *labelled; i++) {
+        if (slice_is(name, labelled[i]))
+            return false;
+    }
+    for (unsigned i = 0; i < EFFECTS; i++) {
+        if (slice_is(name, effects[i].option))
+            return met & BIT(effects[i].need);
+    }
+    return true;
+}
+
+const char *effects_unlabelled(const struct options *options, struct arena *arena)
+{
+    struct slice rest = buffer_slice(&options->command), word;
+    unsigned met = needs_met(options), wanted = 0; // words: an option, and its value if it has one
+    const char *text = "";
+
+    while ((word = word_take(&rest)).size > 0) {
+        if (word.size > 2 && memcmp(word.data, "--", 2) == 0)
+            wanted = needs_recording(slice_of(word.data + 2, word.size - 2), met) ? 2 : 0;
+        if (wanted == 0)
+            continue;
+        text = arena_text(arena, "%s %.*s", text, (int)word.size, (const char *)word.data);
+        wanted -= 1;
+    }
+    return *text ? text + 1 : NULL;
 }
 
 int effects_refuse(const struct options *options, struct buffer *why)

@@ -610,6 +610,7 @@ int grid_make(struct grid *grid, const struct options *options, struct buffer *w
     }
     if (!err && grid->traces.count > 0)
         portrait_add(&grid->traces, options->trace_path, &grid->notes);
+    buffer_add_slice(&grid->notes, buffer_slice(&options->tables.notes));
     effects_find(options, &grid->notes);
     return err;
 }

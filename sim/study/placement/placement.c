@@ -2,6 +2,7 @@
 #include "sim/study/placement/placement.h"
 #include "base/file.h"
 #include "sim/common/output/output.h"
+#include "sim/study/placement/effect.h"
 #include "sim/study/placement/run.h"
 
 #include <errno.h>
@@ -271,7 +272,7 @@ static void progress_show(void *context, uint64_t done, uint64_t total)
 
 // ---- all of it ----------------------------------------------------------------------------------
 
-static int grid_run(const char *program, const struct options *options, const struct grid *grid)
+static int grid_run(const char *program, const struct options *options, struct grid *grid)
 {
     struct progress progress = {options->clock_ns, options->clock_ns(), 0};
     struct run_setup setup = {.seed = options->seed,
@@ -281,7 +282,7 @@ static int grid_run(const char *program, const struct options *options, const st
                               .progress = options->progress ? progress_show : NULL,
                               .context = &progress};
     struct run_result result = {.command = (const char *)options->command.data,
-                                .seed = options->seed};
+                                .seed = options->seed, .options = effects_unlabelled(options, &grid->texts)};
     struct run *run = run_new(grid, &setup);
     int code;
 

@@ -17,6 +17,7 @@ struct growth_setup;
 struct latency_setup;
 struct staleness_setup;
 struct cluster_setup;
+struct detection_setup;
 
 struct trial {
     const struct scheme_kind *kind; // NULL for staleness
@@ -38,6 +39,7 @@ struct trial {
     const struct latency_setup *latency;
     const struct staleness_setup *staleness;
     const struct cluster_setup *cluster; // of `quorate-sim cluster`
+    const struct detection_setup *detection; // of `quorate-sim gossip`
     // A clock in nanoseconds for what is measured (cost); a question must not take it elsewhere.
     uint64_t (*clock_ns)(void);
 };

@@ -19,6 +19,7 @@ struct owner_tables {
     struct owner_table *list;
     uint32_t count;
     uint32_t replicas;
+    struct buffer notes; // lines for the user: how the file was read, and what looks wrong
 };
 
 // Reads scheme_setup.tables. It is not in scheme_kinds, because it needs a file.
@@ -28,5 +29,9 @@ extern const struct scheme_kind scheme_custom;
 // line and the cause.
 int owner_tables_read(struct slice text, struct owner_tables *out, struct buffer *why);
 void owner_tables_done(struct owner_tables *tables);
+
+// NULL if there is no table for this number of nodes.
+const struct owner_table *owner_table_find(const struct owner_tables *tables, uint32_t nodes);
+uint32_t owner_table_shards(const struct owner_table *table);
 
 #endif

@@ -158,9 +158,14 @@ wrong_owners() {
     printf '%b' "$1" >wrong.txt
     refused 2 wrong.txt "${@:2}" -- --owners wrong.txt
 }
-wrong_owners '0 1 2\n' 'line 1: 0: expected a node'
-wrong_owners 'shard,owner\n' 'line 1: shard: expected a node'
-wrong_owners '1 2\n2 n2\n' 'line 2: n2: ' twice
+wrong_owners '1.5 2\n' 'line 1: 1.5: expected one of'
+wrong_owners '1 n2 n3\n2 n3 n4\n' 'line 1: n2: ' 'first column is the shard'
+wrong_owners 'n1 size=1,5\n' 'size=1,5: ' 'decimal point'
+wrong_owners 'owner;size\n2;1,5\n' 'line 2: 1,5: ' 'decimal point'
+wrong_owners 'shard,owner,keys\n0,1,7\n' 'line 1: keys: unknown column'
+wrong_owners 'shard,owner\n0,n1\n0,n2\n' 'line 3: 0: ' 'one line for each'
+wrong_owners 'first,second\n1,2\n' 'line 2: 1: ' header
+wrong_owners '1 2\n2 2\n' 'line 2: 2: ' twice
 wrong_owners '1 2\n3\n' 'line 2' 'needs 2 owners'
 wrong_owners 'nodes 2\n1 3\n' 'line 2: 3: ' 'fewer nodes'
 wrong_owners 'nodes 2\n1\nnodes 2\n' 'line 3' already
@@ -172,11 +177,33 @@ refused 2 --replicas -- --owners owners.txt --replicas 2
 refused 2 growth movement -- growth --owners owners.txt --keys 100
 refused 2 --owners -- --scheme custom
 refused 2 absent.txt -- --owners absent.txt
+read_owners() {
+    printf '%b' "$1" >form.txt
+    "$sim" placement --owners form.txt --scheme custom --keys inf --repetitions 1 --format csv 2>err
+}
+plain=$(read_owners 'n1 n2\nn1 n3\nn1 n2\n')
+[[ $plain = *custom,3,2,* && ! -s err ]] || fail "a plain table: $(cat err)"
+for form in '0 1\n0 2\n0 1' 'N1;N2\nN1;N3\nN1;N2' '[1, 2]\n[1, 3]\n[1, 2]' 'db-a db-b\ndb-a db-c\ndb-a db-b' \
+    'replica1 replica2\nreplica1 replica3\nreplica1 replica2' ',owner1,owner2\n0,1,2\n1,1,3\n2,1,2' \
+    '\xef\xbb\xbf"Shard","Owner 1","Owner 2"\r\n1,"n1","n2"\r\n2,"n1","n3"\r\n3,"n1","n2"\r\n' \
+    'sep=;\nshard;owners;size\n0;n1,n2;1\n1;n1,n3;0.5'; do
+    # The shards' sizes differ in the last form, but the nodes' shares do not.
+    [ "$(read_owners "$form" | grep ,keys,all,share,)" = "$(grep ,keys,all,share, <<<"$plain")" ] ||
+        fail "misread: $form: $(cat err)"
+done
+read_owners 'n101\nn102\nn103' >out
+grep -q '100 of the 103 nodes own nothing' err || fail 'no warning of idle nodes'
+read_owners '1 2 3\n2 3 1\n3 1 2\n4 1 2' >out
+grep -q 'first column was read as an owner' err || fail 'no warning of shard numbers'
 
 # ---- traces
+# Ignores the last column, which names the file.
+same_rows() {
+    cmp <(sed 's/,"*--.*//' "$1") <(sed 's/,"*--.*//' "$2")
+}
 "$sim" placement --trace trace.txt --scheme static --format csv >file.csv || fail 'a trace'
 "$sim" placement --trace - --scheme static --format csv <trace.txt >stdin.csv || fail 'a trace on -'
-cmp file.csv stdin.csv || fail 'the same trace, another result'
+same_rows file.csv stdin.csv || fail 'the same trace, another result'
 grep -q ',trace,,2,' file.csv || fail 'two keys were expected'
 
 printf '%s\n' 0,a,1,9,1,get,0 70,b,1,9,1,set,5 71,a,1,9,1,get,0 72,a,1,9,1,get,0 >log.csv
@@ -187,7 +214,7 @@ grep -qF 'log.csv: twitter (time,key,-,size,-,op): 4 requests for 2 keys, 75 % r
 grep -q ',trace,,2,,0.75,' file.csv || fail 'two keys and three reads of four were expected'
 "$sim" placement --trace - --columns time,key,-,size,-,op --scheme static --format csv \
     <log.csv.gz >packed.csv 2>err || fail 'a packed log on -'
-cmp file.csv packed.csv || fail 'the same log packed, another result'
+same_rows file.csv packed.csv || fail 'the same log packed, another result'
 "$sim" placement --trace - --read-share 0.5,1 --every 1m --format csv <log.csv >hours.csv 2>err ||
     fail 'a log by the minute'
 found=$(grep peak/average hours.csv | cut -d , -f 16,36 | sort -u | xargs)

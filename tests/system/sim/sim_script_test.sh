@@ -68,7 +68,7 @@ play three --threads 3 --report three.html <<'END'
 at 1s restart n1 for=500ms
 compare sloppy, strict, r=1
 END
-cmp one.csv three.csv || fail 'threads change the series'
+sed 's/three\.txt/one.txt/' three.csv | cmp one.csv - || fail 'threads change the series'
 cmp <(sed 's/one\.txt//g' one.html) <(sed 's/three\.txt//g' three.html) ||
     fail 'threads change the page'
 [ "$(grep -c '<svg' one.html)" -ge 4 ] || fail 'a page with few charts'
@@ -78,7 +78,7 @@ grep -q '1.5 s: end of restart n1' one/reads.svg || fail 'the chart does not mar
 "$sim" cluster --script one.txt --format csv | cmp - one.csv || fail '--csv and --format csv differ'
 "$sim" cluster --script one.txt --format json | grep -c '^{"variant":"strict",.*}' >count
 [ "$(cat count)" = 150 ] || fail "$(cat count) rows of JSON for a variant"
-"$sim" cluster --script one.txt --seed 2 --format csv | cmp -s - one.csv &&
+"$sim" cluster --script one.txt --seed 2 --format csv | sed 's/seed 2/seed 1/' | cmp -s - one.csv &&
     fail 'another seed gives the same'
 
 # ---- what happens
@@ -169,6 +169,11 @@ late=(--nodes 3 --keys 100 --rate 200 --theta 0 --scheme static --repetitions 1 
 grep -q 'measuring 5 s' late.err || fail "the longer run is not reported: $(cat late.err)"
 grep -q ',operations,,answered,3,,0,' late.csv || fail 'the late fault has no effect'
 grep -q ',operations,,answered,4.75,,1,' late.csv || fail 'the nodes do not return'
+recorded='--probes 0 --timeout 100 --strict --kill 1,2@2..4'
+[ "$(grep -vc ",\"$recorded\"$" late.csv)" = 1 ] || fail 'rows do not record their options'
+[[ $("$sim" cluster "${late[@]}" 2>&1 | tr '\n' ' ') = *Setup:*"$recorded"* ]] || fail 'nor does the setup'
+grep -q 'Setup:.* --strict --timeout 200' oneway.out || fail "a script's setup lacks its options"
+grep -q ',--script oneway.txt --strict --timeout 200' oneway.csv || fail 'and so do its rows'
 refused 2 'fault at 2 s' --seconds -- "${late[@]}" --seconds 2
 refused 2 'fault at 3 s' --seconds -- --script one.txt --kill 1@3
 
@@ -220,7 +225,10 @@ refused 2 clients -- --script rate.txt --clients 5
 refused 8 /nowhere 'cannot be read' -- --script /nowhere
 refused 8 'cannot write' -- --script one.txt --csv /nowhere/at/all.csv
 
-play balanced --nodes 8 --theta 1.2 --rate 4000 <<<'at 2s balance'
+play balanced <"$root/sim/cluster/scripts/balance.txt"
 holds "$(sum balanced moving all 0 2) == 0 && $(sum balanced moving all 2 3) > 0" 'a balance moves replicas'
+read -r before after < <(sed -n 's/.*: \(.*\) before balancing, and \(.*\) after.*/\1 \2/p' balanced.out)
+holds "$before > 1.2 && $after < $before - 0.1" 'and relieves the busiest node'
+grep -q ' repair busiest$' balanced.out || fail 'no column for the load'
 
 exit $failed

@@ -41,13 +41,15 @@ static void csv_text(void **state)
     row.value = (struct summary){1.5, __builtin_nan(""), __builtin_inf(), 1.0 / 3, 0.25};
     sim_rows_add(&rows, &row);
     rows.result.seed = 42;
+    rows.result.options = "--kill 1,2@1";
     output_csv(&rows.result, &out);
     text_is(&out,
             "question,scheme,nodes,replicas,r,w,shards,vnodes,partitions,bound,boost,workload,"
             "theta,keys,operations,read_share,zones,weights,legs,event,subject,copies,metric,at,"
-            "unit,mean,p5,p50,p95,repetitions,seed,note,rate,clients,service_us,from_s,error\n"
+            "unit,mean,p5,p50,p95,repetitions,seed,note,rate,clients,service_us,from_s,error,"
+"options\n"
             "latency,static,10,,,,,,,,,,,,,,,,,,,,p99,0.7,"
-            "ms,1.5,,inf,0.333333333,2,42,\"say \"\"hi\"\", twice\",,16,,,0.25\n");
+            "ms,1.5,,inf,0.333333333,2,42,\"say \"\"hi\"\", twice\",,16,,,0.25,\"--kill 1,2@1\"\n");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
@@ -69,9 +71,9 @@ static void each_repetition_is_a_row(void **state)
     text_is(&out,
             "question,scheme,nodes,replicas,r,w,shards,vnodes,partitions,bound,boost,workload,"
             "theta,keys,operations,read_share,zones,weights,legs,event,subject,copies,metric,"
-            "at,rate,clients,service_us,from_s,unit,repetition,value\n"
-            ",ring,,,,,,,,,,,,,,,,,,,,,,,,16,,,ms,1,2\n"
-            ",ring,,,,,,,,,,,,,,,,,,,,,,,,16,,,ms,2,1.5\n");
+            "at,rate,clients,service_us,from_s,unit,repetition,value,options\n"
+            ",ring,,,,,,,,,,,,,,,,,,,,,,,,16,,,ms,1,2,\n"
+            ",ring,,,,,,,,,,,,,,,,,,,,,,,,16,,,ms,2,1.5,\n");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
