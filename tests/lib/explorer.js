@@ -8,8 +8,25 @@ const {Browser} = require('./browser.js');
 
 const PATIENCE_MS = 60000;
 
+// Runs in the page. A narrow window scrolls, but must show the picture and its Play button at once.
+function findOverflow() {
+    const boxes = [document.documentElement,
+        ...document.querySelectorAll('.column, #narration, .picture')];
+    const cards = [...document.querySelectorAll('.card')].map((one) => one.getBoundingClientRect());
+    const play = document.getElementById('play').getBoundingClientRect();
+
+    return [...boxes.filter((box) => box.scrollWidth > box.clientWidth + 1 ||
+        (innerWidth > 1020 && box.scrollHeight > box.clientHeight + 1)).map(
+        (box) => `${box.id || box.className || 'the page'} scrolls`),
+    ...cards.filter((a, i) => cards.slice(0, i).some((b) => a.left < b.right && b.left < a.right &&
+        a.top < b.bottom && b.top < a.bottom)).map(() => 'cards overlap'),
+    ...play.bottom > innerHeight ? ['Play is below the fold'] : []];
+}
+
 class Explorer extends Browser {
-    async start(simulator) {
+    // `look` saves screenshots in the folder `pictures`, if that is given.
+    async start(simulator, pictures) {
+        this.pictures = pictures;
         this.server = spawn(simulator, ['explore', '--port', '0'],
             {stdio: ['ignore', 'pipe', 'inherit']});
         this.url = await new Promise((resolve, reject) => {
@@ -39,8 +56,42 @@ class Explorer extends Browser {
     }
 
     async load(url) {
+        await this.go('about:blank'); // a new fragment alone would not load the page
         await this.go(url);
         await this.choose('speed', 'Infinity');
+    }
+
+    async reload() {
+        const loaded = this.event('Page.loadEventFired');
+
+        while (await this.evaluate('amendment !== null')) // the address lags a little
+            await new Promise((resolve) => setTimeout(resolve, 50));
+        await this.call('Page.reload');
+        await loaded;
+        await this.choose('speed', 'Infinity');
+    }
+
+    async back() {
+        await this.run(() => new Promise((resolve) => {
+            addEventListener('popstate', () => resolve(), {once: true});
+            history.back();
+        }));
+        await this.idle();
+    }
+
+    // Checks the layout in a narrow window and on a laptop.
+    async look(name) {
+        const sizes = [[1920, 970, 'dark'], [683, 700, 'light'], [1366, 660, 'light']];
+
+        for (const [width, height, colors] of sizes.slice(this.pictures ? 0 : 1)) {
+            await this.setSize(width, height);
+            for (const problem of await this.run(findOverflow))
+                this.problems.push(`${name}, ${width} wide: ${problem}`);
+            if (!this.pictures)
+                continue;
+            await this.setColors(colors);
+            await this.takePicture(`${this.pictures}/${name}-${width}.png`);
+        }
     }
 
     // Calls the function in the page.

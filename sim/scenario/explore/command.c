@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/option.h"
+#include "sim/scenario/explore/export.h"
 #include "sim/scenario/explore/routes.h"
 
 #include <arpa/inet.h>
@@ -43,7 +44,7 @@ static void give_up(int signal_number)
 static void limits_set(void)
 {
     routes_refuse(HTTP_STATUS_PAYLOAD_TOO_LARGE,
-                  "the run needs more than 3 seconds of CPU time; use quorate-sim story",
+                  "the run needs more than 3 seconds of CPU time; make it smaller, or use a terminal",
                   &too_slow);
     (void)signal(SIGXCPU, give_up);
     (void)setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_SECONDS, CPU_SECONDS + 1});
@@ -120,34 +121,55 @@ static int serve(int listener)
     }
 }
 
-static int listen_and_serve(uint16_t port)
+static void interrupted(int signal_number)
 {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    _exit(128 + signal_number);
+}
+
+static int listen_and_serve(struct in_addr host, uint16_t port)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = host};
     socklen_t size = sizeof address;
     int listener = socket(AF_INET, SOCK_STREAM, 0);
+    char name[INET_ADDRSTRLEN];
 
+    (void)inet_ntop(AF_INET, &host, name, sizeof name);
     if (listener < 0 || setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) ||
         bind(listener, (struct sockaddr *)&address, size) || listen(listener, SOMAXCONN) ||
         getsockname(listener, (struct sockaddr *)&address, &size)) {
-        (void)fprintf(stderr, PROGRAM ": cannot listen on 127.0.0.1:%u: %s; try another --port\n",
-                      port, strerror(errno));
+        (void)fprintf(stderr, PROGRAM ": cannot listen on %s:%u: %s; try another %s\n",
+                      name, port, strerror(errno), errno == EADDRNOTAVAIL ? "--bind" : "--port");
         return err_exit(ERR_IO);
     }
+    // The first process of a container ignores every signal that it does not handle.
+    if (getpid() == 1) {
+        (void)signal(SIGINT, interrupted);
+        (void)signal(SIGTERM, interrupted);
+    }
     (void)fputs("Open this address in a browser. Ctrl-C stops the server.\n", stderr);
-    if (printf("http://127.0.0.1:%u/\n", ntohs(address.sin_port)) < 0 || fflush(stdout))
+    if (printf("http://%s:%u/\n", host.s_addr == INADDR_ANY ? "127.0.0.1" : name, ntohs(address.sin_port)) < 0 || fflush(stdout))
         return fail("cannot write to standard output");
     return serve(listener);
 }
 
 struct explore_options {
     uint32_t port;
+    struct in_addr host;
+    const char *folder;
 };
 
+static int read_host(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    (void)row;
+    return inet_pton(AF_INET, text, at) == 1 ? 0 : option_refuse(why, "give an IPv4 address without a port, such as 0.0.0.0");
+}
+
+#define AT(field) OPTION_AT(struct explore_options, field)
+
 static const struct option_row rows[] = {
-    {"port", "PORT", "Port on 127.0.0.1; 0 chooses a free one", option_number,
-     OPTION_AT(struct explore_options, port), "0", 0, UINT16_MAX, .letter = 'p',
-     .repeat = OPTION_LAST},
+    {"port", "PORT", "Port to listen on; 0 chooses a free one", option_number, AT(port), "0", 0, UINT16_MAX, .letter = 'p', .repeat = OPTION_LAST},
+    {"bind", "ADDRESS", "Address to listen on; a container needs 0.0.0.0. There is no login", read_host, AT(host), "127.0.0.1", .later = true, .repeat = OPTION_LAST},
+    {"export", "FOLDER", "Write the lessons as static pages, instead of serving them", option_text, AT(folder), .later = true, .repeat = OPTION_ONCE},
     {0},
 };
 
@@ -156,12 +178,13 @@ int explore_main(int argc, char **argv)
     struct explore_options options = {0};
     const struct option_line line = {
         .program = PROGRAM,
-        .text = "Serves an interactive page on 127.0.0.1, and prints its address. The page runs "
-                "the node's code in virtual time, with lessons on quorums, siblings, repair and "
-                "gossip. It also compares placement schemes.\vExit status: 2 usage error; 8 the "
-                "port could not be opened.",
+        .text = "Serves an interactive page, and prints its address. The page runs the node's code in virtual time, with lessons on sharding, quorums, siblings, repair and gossip. It also compares placement schemes."
+                "\vExit status: 2 usage error; 8 the port could not be opened, or a file could not be written.",
         .tables = {{.rows = rows, .into = &options}}};
 
+    option_defaults(rows, &options);
     option_read_line(&line, argc, argv);
-    return listen_and_serve((uint16_t)options.port);
+    if (options.folder)
+        return explore_export(PROGRAM, options.folder);
+    return listen_and_serve(options.host, (uint16_t)options.port);
 }

@@ -7,6 +7,8 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/plural.h"
+#include "base/text.h"
+#include "node/data/repair.h"
 #include "sim/cluster/world/inside.h"
 
 #include <assert.h>
@@ -17,6 +19,44 @@ static_assert((int)STAGE_NODES_MAX <= (int)RECORDING_NODES_MAX, "every node can 
 static bool is_recording(const struct stage *stage)
 {
     return stage->recording && stage->sim && stage->sim->stepped;
+}
+
+// ---- values
+
+enum { VALUE_SHOWN_MAX = 256, ITEMS_SHOWN_MAX = 8 };
+
+static void clock_member_add(const struct stage *stage, const char *name, const struct clock *clock, struct buffer *out)
+{
+    json_name(out, name);
+    buffer_add_u8(out, '"'); // a clock needs no escapes
+    say_clock(stage, clock, out);
+    buffer_add_u8(out, '"');
+}
+
+static void dot_add(const struct stage *stage, struct dot dot, struct buffer *out)
+{
+    json_name(out, "dot");
+    buffer_add_u8(out, '"');
+    say_dot(stage, dot, out);
+    buffer_add_u8(out, '"');
+}
+
+// Text is recorded as it was typed, and anything else as a scenario shows it.
+static void versions_add(const struct stage *stage, const struct version *versions, uint32_t count, struct buffer *out)
+{
+    json_open(out, "versions", '[');
+    for (const struct version *one = NULL; (one = say_next_version(stage, versions, count, one));) {
+        struct buffer shown = {0};
+
+        if (one->value.size > VALUE_SHOWN_MAX || !text_is_printable(one->value))
+            say_value(stage, one->value, &shown);
+        json_open(out, NULL, '{');
+        dot_add(stage, one->dot, out);
+        recording_string(out, "value", shown.size ? buffer_slice(&shown) : one->value);
+        json_close(out, '}');
+        buffer_done(&shown);
+    }
+    json_close(out, ']');
 }
 
 // ---- nodes
@@ -34,17 +74,9 @@ static const char *role_of(const struct stage *stage, uint32_t node, uint32_t sh
     return store_clock(host_store(stage->sim, node), shard)->count ? "fallback" : "";
 }
 
-// Moves the text into a member.
-static void text_move(struct buffer *out, const char *name, struct buffer *text)
-{
-    recording_string(out, name, buffer_slice(text));
-    text->size = 0;
-}
-
 static void replica_add(struct stage *stage, uint32_t node, struct slice name, struct buffer *out)
 {
     struct store *store = host_store(stage->sim, node);
-    struct buffer text = {0};
     struct store_view view;
     struct key key;
     int err = key_make(stage->topology->seed, store_shards(store), slice_of_text("b"), name, &key);
@@ -54,13 +86,10 @@ static void replica_add(struct stage *stage, uint32_t node, struct slice name, s
     json_open(out, NULL, '{');
     if (!err) {
         json_number(out, "shard", key.shard);
-        say_clock(stage, store_clock(store, key.shard), &text);
-        text_move(out, "clock", &text);
-        say_versions(stage, view.object.versions, view.object.count, &text);
-        text_move(out, "versions", &text);
+        clock_member_add(stage, "clock", store_clock(store, key.shard), out);
+        versions_add(stage, view.object.versions, view.object.count, out);
     }
     json_close(out, '}');
-    buffer_done(&text);
 }
 
 static void data_add(struct stage *stage, uint32_t node, struct buffer *out)
@@ -153,37 +182,75 @@ static const char *kind_of(const struct message *message)
     return message_name(message->kind);
 }
 
-static void detail_add(struct stage *stage, const struct message *message, struct buffer *out)
+static void page_add(struct stage *stage, struct reader reader, struct buffer *out)
 {
-    struct reader reader = reader_of(message->payload);
     struct page page;
 
-    if (message->err)
-        buffer_add_format(out, "%s", err_code(message->err));
-    else if (message->kind == MESSAGE_APPLY && message->replica.delta.count)
-        say_versions(stage, message->replica.delta.versions, message->replica.delta.count, out);
-    else if (message->kind == MESSAGE_OBJECT && message->object.count)
-        say_versions(stage, message->object.versions, message->object.count, out);
-    else if (message_has(message, BODY_PAGE) && message->payload.size &&
-             page_decode(&reader, &stage->recording->arena, &page) == 0)
-        buffer_add_format(out, "%s", count_of(page.count, "key").text);
+    if (page_decode(&reader, &stage->recording->arena, &page))
+        return;
+    json_text(out, "detail", count_of(page.count, "key").text);
+    clock_member_add(stage, "context", &page.context, out);
+    json_open(out, "items", '[');
+    for (uint32_t i = 0; i < page.count && i < ITEMS_SHOWN_MAX; i++) {
+        json_open(out, NULL, '{');
+        recording_string(out, "key", page.items[i].key);
+        versions_add(stage, page.items[i].object.versions, page.items[i].object.count, out);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void offers_add(const struct stage *stage, const struct offers *offers, struct buffer *out)
+{
+    json_open(out, "clocks", '[');
+    for (uint32_t i = 0; i < offers->count; i++) {
+        if (!offers->items[i].clock.count)
+            continue;
+        json_open(out, NULL, '{');
+        json_number(out, "shard", offers->items[i].shard);
+        clock_member_add(stage, "clock", &offers->items[i].clock, out);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void fields_add(struct stage *stage, const struct message *message, struct buffer *out)
+{
+    if (message->err) {
+        json_text(out, "detail", err_code(message->err));
+    } else if (message->kind == MESSAGE_APPLY) {
+        recording_string(out, "key", message->replica.key);
+        versions_add(stage, message->replica.delta.versions, message->replica.delta.count, out);
+        clock_member_add(stage, "context", &message->replica.delta.context, out);
+    } else if (message->kind == MESSAGE_READ) {
+        recording_string(out, "key", message->replica.key);
+    } else if (message->kind == MESSAGE_FORWARD) {
+        json_text(out, "detail", method_name(message->request->method));
+        recording_string(out, "key", message->request->key);
+    } else if (message->kind == MESSAGE_OBJECT) {
+        versions_add(stage, message->object.versions, message->object.count, out);
+    } else if (message->kind == MESSAGE_OFFER) {
+        offers_add(stage, message->offers, out);
+    } else if (message_has(message, BODY_PAGE) && message->payload.size) {
+        page_add(stage, reader_of(message->payload), out);
+    }
 }
 
 void capture_message(struct stage *stage, uint32_t from, uint32_t to, const struct message *message)
 {
     const struct wire *wire = wire_of(stage->sim, from, to);
     struct recorded_message sent = {.from = from + 1, .to = to + 1, .is_blocked = wire->cut};
-    struct buffer detail = {0};
+    struct buffer fields = {0};
 
     if (!is_recording(stage) || !is_shown(message->kind))
         return;
     sent.kind = kind_of(message);
     // A message that the scenario loses on purpose gets an ID that never arrives.
     sent.id = stage->sim->settings.loss ? UINT32_MAX : message_id(wire->connection, message->kind);
-    detail_add(stage, message, &detail);
-    sent.detail = buffer_slice(&detail);
+    fields_add(stage, message, &fields);
+    sent.fields = buffer_slice(&fields);
     recording_message(stage->recording, &sent);
-    buffer_done(&detail);
+    buffer_done(&fields);
 }
 
 // A message is lost if its connection or the receiving process has ended meanwhile.
@@ -258,7 +325,31 @@ void capture_request(struct stage *stage, const struct asked *asked, const struc
     capture_flush(stage);
 }
 
-void capture_reply(struct stage *stage, const struct asked *asked)
+// Describes the successful get, put or delete of a recorded key.
+static void outcome_add(struct stage *stage, struct asked *asked, const struct reply *reply, struct buffer *out)
+{
+    struct recording *recording = stage->recording;
+    struct clock context = clock_in(&recording->arena);
+    const struct history_entry entry = {
+        .ticket = asked->ticket, .key = (uint32_t)recording_key(recording, &asked->words),
+        .began_us = asked->began_us, .ended_us = sim_now_us(stage->sim),
+        .replicas = reply->method == METHOD_GET ? reply->kv.replies : reply->kv.acks,
+        .is_strict = phrase_flag(&asked->words, "strict"), .dot = reply->kv.dot, .has_value = reply->method == METHOD_PUT};
+
+    if (token_decode(reply->kv.token, slice_of_text("b"), buffer_slice(&recording->keys[entry.key]), &context))
+        return;
+    json_number(out, "replicas", entry.replicas);
+    clock_member_add(stage, "context", &context, out);
+    if (reply->method == METHOD_GET) {
+        versions_add(stage, reply->kv.versions, reply->kv.version_count, out);
+        history_read(&recording->history, &entry, &context, stage->topology->replicas, out);
+    } else if (entry.dot.counter) {
+        dot_add(stage, entry.dot, out);
+        history_write(&recording->history, &entry, &context, out);
+    }
+}
+
+void capture_reply(struct stage *stage, struct asked *asked, const struct reply *reply)
 {
     struct buffer *event;
 
@@ -267,5 +358,9 @@ void capture_reply(struct stage *stage, const struct asked *asked)
     event = recording_event(stage->recording, "reply");
     json_number(event, "ticket", asked->ticket);
     recording_string(event, "text", buffer_slice(&asked->text));
+    if (!reply || reply->err)
+        json_bool(event, "failed", true);
+    else if (recording_key(stage->recording, &asked->words) >= 0)
+        outcome_add(stage, asked, reply, event);
     json_close(event, '}');
 }

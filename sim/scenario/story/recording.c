@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "sim/cluster/world/phrase.h"
 
 #include <inttypes.h>
 
@@ -21,6 +20,7 @@ void recording_done(struct recording *recording)
         buffer_done(&recording->nodes[i]);
     for (uint32_t i = 0; i < recording->key_count; i++)
         buffer_done(&recording->keys[i]);
+    buffer_done(&recording->history.writes);
     arena_done(&recording->arena);
 }
 
@@ -45,24 +45,34 @@ static bool is_one_of(const struct phrase *words, const char *const *names)
     return words->count && *names;
 }
 
-void recording_find_key(struct recording *recording, struct slice line)
+// Empty unless the command is a request for a key of the default bucket.
+static struct slice key_of(struct phrase *words)
 {
     static const char *const requests[] = {"put", "get", "del", NULL};
-    struct phrase words;
-    struct slice key;
 
-    if (!phrase_split(&words, line) || !is_one_of(&words, requests) ||
-        phrase_flag(&words, "typed") || strcmp(phrase_value(&words, "bucket", "b"), "b") != 0)
-        return;
-    key = slice_of_text(phrase_value(&words, "key", "k"));
+    if (!is_one_of(words, requests) || phrase_flag(words, "typed") || strcmp(phrase_value(words, "bucket", "b"), "b") != 0)
+        return (struct slice){0};
+    return slice_of_text(phrase_value(words, "key", "k"));
+}
+
+int recording_key(const struct recording *recording, struct phrase *words)
+{
     for (uint32_t i = 0; i < recording->key_count; i++) {
-        if (slice_equal(key, buffer_slice(&recording->keys[i])))
-            return;
+        if (slice_equal(key_of(words), buffer_slice(&recording->keys[i])))
+            return (int)i;
     }
-    if (recording->key_count == RECORDING_KEYS_MAX)
-        recording->excess = "the explorer shows at most 8 keys";
-    else if (key.size)
-        buffer_add_slice(&recording->keys[recording->key_count++], key);
+    return -1;
+}
+
+static bool has_new_key(const struct recording *recording, struct phrase *words)
+{
+    return key_of(words).size && recording_key(recording, words) < 0;
+}
+
+void recording_add_key(struct recording *recording, struct phrase *words)
+{
+    if (has_new_key(recording, words) && recording->key_count < RECORDING_KEYS_MAX)
+        buffer_add_slice(&recording->keys[recording->key_count++], key_of(words));
 }
 
 // Refuses a long wait before it is simulated.
@@ -76,21 +86,25 @@ static bool waits_too_long(struct phrase *words)
            ms > TIME_MAX_US / 1000;
 }
 
-const char *recording_command(struct recording *recording, struct slice line)
+const char *recording_command(struct recording *recording, struct slice line, struct phrase *words)
 {
     // Recording reads the stores, and would find the damage before the nodes do.
     static const char *const corrupting[] = {"damage", "hide", NULL};
-    struct phrase words;
     struct buffer *event;
 
-    (void)phrase_split(&words, line);
-    (void)phrase_flag(&words, "items");
-    if (is_one_of(&words, corrupting))
+    (void)phrase_flag(words, "items");
+    if (is_one_of(words, corrupting))
         return "the explorer cannot show corrupt records; run this scenario with quorate-sim story";
-    if (waits_too_long(&words))
+    if (waits_too_long(words))
         return too_long;
+    if (has_new_key(recording, words))
+        return "the explorer shows at most 8 keys; use one of them, or start a new run";
     event = recording_event(recording, "command");
     recording_string(event, "text", line);
+    json_open(event, "words", '[');
+    for (uint32_t i = 0; i < words->count; i++)
+        recording_string(event, NULL, slice_of_text(words->items[i]));
+    json_close(event, ']');
     json_number(event, "us", recording->now_us);
     json_close(event, '}');
     return recording->excess;
@@ -130,6 +144,10 @@ void recording_message(struct recording *recording, const struct recorded_messag
         json_bool(event, "blocked", true);
     if (message->detail.size)
         recording_string(event, "detail", message->detail);
+    if (message->fields.size) {
+        json_comma(event);
+        buffer_add_slice(event, message->fields);
+    }
     json_close(event, '}');
 }
 
@@ -178,7 +196,7 @@ void recording_frame(struct recording *recording, uint64_t now_us)
     if (recording->now_us > TIME_MAX_US)
         recording->excess = too_long;
     if (recording->frames.size > RECORDING_MIB_MAX << 20)
-        recording->excess = "the run has too many messages: the explorer records at most 4 MiB";
+        recording->excess = "the run has too many messages: the explorer records at most 8 MiB";
 }
 
 void recording_finish(struct recording *recording, struct slice scenario, struct buffer *out)

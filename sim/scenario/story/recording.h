@@ -6,7 +6,7 @@
 //
 //   prose, command, result   "text": a line of the scenario, or a command's output
 //   sent, arrived            a message; an arrival pairs with the oldest departure of its "id"
-//   request, reply           a client's request, and how it ended; both have its "ticket"
+//   request, reply           a client's request, and how it ended; both have its "ticket" (history.h)
 //   node                     the state of one node, whenever it has changed
 //
 // Nodes are numbered from 1, and 0 is the client.
@@ -14,14 +14,15 @@
 #define SIM_SCENARIO_STORY_RECORDING_H
 
 #include "base/arena.h"
-#include "base/buffer.h"
+#include "sim/cluster/world/phrase.h"
+#include "sim/scenario/story/history.h"
 
 enum {
     RECORDING_NODES_MAX = 9,
     RECORDING_KEYS_MAX = 8,
     RECORDING_SHARDS_MAX = 32,
     RECORDING_MINUTES_MAX = 10,
-    RECORDING_MIB_MAX = 4
+    RECORDING_MIB_MAX = 8
 };
 
 // A zeroed recording is empty and ready.
@@ -32,6 +33,7 @@ struct recording {
     struct buffer nodes[RECORDING_NODES_MAX]; // as last recorded
     struct buffer keys[RECORDING_KEYS_MAX];   // whose replicas are recorded
     uint32_t key_count;
+    struct history history;
     uint64_t now_us;    // since the cluster was created
     uint64_t start_us;  // the simulator's time when it was
     uint64_t replies;   // that nodes have sent so far
@@ -41,11 +43,14 @@ struct recording {
 
 void recording_done(struct recording *recording);
 
-// If the line is a request for a key of the default bucket, its replicas will be recorded.
-void recording_find_key(struct recording *recording, struct slice line);
+// If the command is a request for a key of the default bucket, its replicas will be recorded.
+void recording_add_key(struct recording *recording, struct phrase *words);
+
+// The index of the command's key among the recorded ones, or -1.
+int recording_key(const struct recording *recording, struct phrase *words);
 
 // Adds a command. Returns NULL, or the reason why it cannot be recorded.
-const char *recording_command(struct recording *recording, struct slice line);
+const char *recording_command(struct recording *recording, struct slice line, struct phrase *words);
 
 // NULL, or the limit that the run has exceeded. Nothing more is recorded then.
 const char *recording_excess(const struct recording *recording);
@@ -62,6 +67,7 @@ struct recorded_message {
     uint64_t id;         // with `from` and `to`, pairs an arrival with its departure
     bool is_blocked;     // sent into a partition
     struct slice detail; // what it carries, for display
+    struct slice fields; // more JSON members, for the inspector
 };
 
 void recording_message(struct recording *recording, const struct recorded_message *message);

@@ -230,7 +230,7 @@ void request_answered(void *data, uint64_t ticket, const struct reply *reply)
     else
         outcome_say(stage, asked, reply, &asked->text);
     asked->answered = true;
-    capture_reply(stage, asked);
+    capture_reply(stage, asked, reply);
 }
 
 void request_refused(void *data, uint64_t ticket)
@@ -241,7 +241,7 @@ void request_refused(void *data, uint64_t ticket)
         return;
     buffer_add_format(&asked->text, "nobody listens at n%" PRIu32 "\n", asked->node + 1);
     asked->answered = true;
-    capture_reply(data, asked);
+    capture_reply(data, asked, NULL);
 }
 
 void request_closed(void *data, uint32_t node)
@@ -256,7 +256,7 @@ void request_closed(void *data, uint32_t node)
         buffer_add_format(&asked->text,
                           "n%" PRIu32 " is gone before it answered: outcome unknown\n", node + 1);
         asked->answered = true;
-        capture_reply(stage, asked);
+        capture_reply(stage, asked, NULL);
     }
 }
 
@@ -369,6 +369,7 @@ static struct asked *ask(struct stage *stage, struct phrase *words, const struct
     }
     asked = &stage->asked[stage->asked_count++];
     *asked = (struct asked){.ticket = sim_ticket(++stage->tickets, request->method), .node = node};
+    asked->began_us = sim_now_us(stage->sim);
     asked->words = *words;
     for (uint32_t i = 0; i < words->count; i++)
         asked->words.items[i] = asked->words.text + (words->items[i] - words->text);

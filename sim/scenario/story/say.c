@@ -93,13 +93,12 @@ void say_clock(const struct stage *stage, const struct clock *clock, struct buff
     buffer_add_format(out, "}");
 }
 
-static const struct version *version_next(const struct stage *stage, const struct slice versions,
+const struct version *say_next_version(const struct stage *stage, const struct version *list, uint32_t count,
                                           const struct version *last)
 {
-    const struct version *list = (const void *)versions.data;
     const struct version *next = NULL;
 
-    for (size_t i = 0; i < versions.size; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         if (last && !dot_before(stage, last->dot, list[i].dot))
             continue;
         if (!next || dot_before(stage, list[i].dot, next->dot))
@@ -116,7 +115,7 @@ void say_versions(const struct stage *stage, const struct version *versions, uin
 
     if (count == 0)
         buffer_add_format(out, "-");
-    while ((version = version_next(stage, slice_of(versions, count), version))) {
+    while ((version = say_next_version(stage, versions, count, version))) {
         buffer_add_format(out, "%s", between);
         say_dot(stage, version->dot, out);
         buffer_add_format(out, "=");

@@ -5,6 +5,7 @@
 #include "sim/scenario/story/scenario.h"
 
 #include "base/check.h"
+#include "node/http/http.h"
 #include "sim/scenario/story/stage.h"
 
 #include <stdio.h>
@@ -53,6 +54,38 @@ static command *command_find(const char *name)
     return NULL;
 }
 
+// Decodes in place. False if the word is malformed or has a zero byte.
+static bool word_decode(char *word)
+{
+    struct buffer plain = {0};
+    bool is_valid = http_decode(slice_of_text(word), false, &plain) == 0 && !memchr(plain.data, 0, plain.size);
+
+    buffer_add_u8(&plain, 0);
+    if (is_valid)
+        memcpy(word, plain.data, plain.size);
+    buffer_done(&plain);
+    return is_valid;
+}
+
+// With the word "encoded", the values of a command's options are percent-encoded, so that they can
+// contain blanks.
+static bool words_decode(struct phrase *words)
+{
+    for (uint32_t i = 1; i < words->count; i++) {
+        if (strchr(words->items[i], '=') && phrase_flag(words, "encoded") && !word_decode(words->items[i]))
+            return false;
+    }
+    return true;
+}
+
+// For the recording. command_do reports what is wrong with the line.
+static struct phrase *words_of(struct slice line, struct phrase *out)
+{
+    (void)phrase_split(out, line);
+    (void)words_decode(out);
+    return out;
+}
+
 static void command_do(struct stage *stage, struct slice line, struct buffer *out)
 {
     struct phrase words;
@@ -61,6 +94,8 @@ static void command_do(struct stage *stage, struct slice line, struct buffer *ou
     if (!phrase_split(&words, line))
         stage_wrong(stage, "a command has at most %d letters and %d words", PHRASE_SIZE_MAX - 1,
                     PHRASE_WORDS_MAX);
+    if (!words_decode(&words))
+        stage_wrong(stage, "in an encoded command, each %% begins a byte from %%01 to %%FF");
     if (words.count == 0)
         return;
     stage->tell_items = phrase_flag(&words, "items");
@@ -118,7 +153,8 @@ static bool has_rule(struct slice text)
 static void line_run(struct stage *stage, struct slice line, struct buffer *output)
 {
     size_t before = output->size;
-    const char *refusal = stage->recording ? recording_command(stage->recording, line) : NULL;
+    struct phrase words;
+    const char *refusal = stage->recording ? recording_command(stage->recording, line, words_of(line, &words)) : NULL;
 
     if (refusal)
         stage_wrong(stage, "%s", refusal);
@@ -169,20 +205,26 @@ static void scenario_lines(struct stage *stage, struct slice text, struct buffer
     buffer_done(&output);
 }
 
+bool stage_run(struct stage *stage, struct slice text, struct buffer *out)
+{
+    uint32_t number = 0;
+
+    scenario_lines(stage, text, out, &number);
+    if (!stage->wrong[0])
+        return true;
+    out->size = 0;
+    buffer_add_format(out, "line %u: %s", number, stage->wrong);
+    return false;
+}
+
 static bool run_text(struct slice text, bool trace, struct recording *recording, struct buffer *out)
 {
     struct stage *stage = memory_new(sizeof *stage);
-    uint32_t number = 0;
     bool right;
 
     stage->trace = trace;
     stage->recording = recording;
-    scenario_lines(stage, text, out, &number);
-    right = !stage->wrong[0];
-    if (!right) {
-        out->size = 0;
-        buffer_add_format(out, "line %u: %s", number, stage->wrong);
-    }
+    right = stage_run(stage, text, out);
     stage_done(stage);
     return right;
 }
@@ -201,11 +243,12 @@ bool scenario_record(struct slice text, struct buffer *out)
 {
     struct recording recording = {0};
     struct buffer scenario = {0};
+    struct phrase words;
     struct slice line;
     bool right;
 
     for (struct slice rest = text; line_take(&rest, &line);)
-        recording_find_key(&recording, line);
+        recording_add_key(&recording, words_of(line, &words));
     right = run_text(text, false, &recording, &scenario);
     if (right)
         recording_finish(&recording, buffer_slice(&scenario), out);

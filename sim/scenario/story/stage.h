@@ -50,6 +50,7 @@ struct token {
 // A request under way, or answered and not yet told.
 struct asked {
     uint64_t ticket;
+    uint64_t began_us;
     uint32_t node;
     bool answered;
     struct phrase words; // of the command
@@ -103,6 +104,8 @@ struct stage {
     char wrong[200];   // what is wrong with the script
 };
 
+// Runs more commands, as scenario_run does. A stage begins as zeroed memory from the heap.
+bool stage_run(struct stage *stage, struct slice text, struct buffer *out);
 void stage_done(struct stage *stage);
 
 // The script is wrong: said once, the first time.
@@ -144,6 +147,9 @@ void say_clock(const struct stage *stage, const struct clock *clock, struct buff
 void say_versions(const struct stage *stage, const struct version *versions, uint32_t count,
                   struct buffer *out);
 
+// The version after `last` (NULL: the first) in the order in which they are shown, or NULL.
+const struct version *say_next_version(const struct stage *stage, const struct version *list, uint32_t count, const struct version *last);
+
 // Puts the lines behind `from` that differ only in the numbers of nodes in the order of these.
 void say_calmly(struct buffer *out, size_t from);
 
@@ -173,7 +179,9 @@ void capture_flush(struct stage *stage);
 void capture_message(struct stage *stage, uint32_t from, uint32_t to,
                      const struct message *message);
 void capture_request(struct stage *stage, const struct asked *asked, const struct request *request);
-void capture_reply(struct stage *stage, const struct asked *asked);
+
+// `reply` is NULL if the connection failed.
+void capture_reply(struct stage *stage, struct asked *asked, const struct reply *reply);
 
 // ---- commands -----------------------------------------------------------------------------------
 

@@ -2,7 +2,7 @@
 //
 // node explore_look.js QUORATE_SIM FOLDER: uses the explorer as a reader would, and compares what
 // it shows with the output of `story` and `placement`. With PICTURES=1, it saves screenshots of
-// every view in FOLDER; README.png is the picture in the README.
+// every view in FOLDER; the README has sharding-3-1366.png. ONLY=PATTERN selects tests.
 'use strict';
 
 const assert = require('assert');
@@ -10,26 +10,33 @@ const {execFileSync} = require('child_process');
 const fs = require('fs');
 const http = require('http');
 const path = require('path');
+const {placementTests} = require('./explore_placement.js');
 const {Explorer} = require('../../lib/explorer.js');
 
 const [simulator, folder] = process.argv.slice(2);
 const page = new Explorer('chromium');
 
 // What each lesson's text claims, as patterns for its replies and sentences, in order.
-const CLAIMS = [
-    [/n1 .* sends the write .* to n2 and n3/, /2 acknowledged/, /n5 .* the forwarded request/,
-        /gets: n1a:1=book/, /gets: ok/, /gets: UNAVAILABLE/],
-    [/gets: ok, n1a:2/, /gets: n1a:1=10/, /n3 .* stores price = 12/, /gets: n1a:2=12/],
-    [/fallback copy .* to n4 and n5/, /as siblings/, /gets: n1a:2=book,pen n3a:1=book,ink/,
-        /stores cart = book,pen,ink/],
-    [/n4 .* becomes a fallback node/, /3 acknowledged/, /n3 receives the missing .* from n4/,
+const CLAIMS = {
+    'quorum-write': [/n1 .* sends the write .* to n2 and n3/, /written to 2 replicas as n1a:1/,
+        /n5 .* the forwarded request/, /gets: “book”/, /gets: written .* replaces “book”/,
+        /gets: UNAVAILABLE.* counts only owners/],
+    'stale-read': [/as n1a:2/, /Bob gets: “10”.* missed “12” .* 1 \+ 2 is not more than N = 3/,
+        /n3 .* stores price = “12”/, /Bob gets: “12”/],
+    'siblings': [/fallback copy .* to n4 and n5/, /Bob gets: .* concurrent with “book,pen”/,
+        /as siblings/, /gets: “book,pen” and “book,ink”/, /replaces “book,pen” .* and “book,ink”/],
+    'hinted-handoff': [/n4 .* becomes a fallback node/, /to 3 replicas/,
+        /n4 .*sends a shard clock to .*n3/, /n3 receives the missing .* from n4/,
         /n4 .*erases cart/],
-    [/n3 receives the missing writes \(2 keys\).* erases coupon/, /gets: not found/],
-    [/Paxos/, /splits its shards, of which there are now 4/, /n5 .*becomes a pending replica/,
-        /n5 .*becomes an owner/, /gets: \S+=book/],
-    [/indirect probe \(probe n[12]\)/, /marks n4 as suspect/, /n4 .*refutes/, /marks n3 as suspect/,
-        /marks n3 as dead/],
-];
+    'sloppy-quorum': [/n3 .* sends .* to n[45]/, /Bob gets: “10”, from 2 .* counts fallback nodes/,
+        /Bob gets: UNAVAILABLE/, /Bob gets: “12”/],
+    'anti-entropy': [/sends a shard clock to .*n3/,
+        /n3 receives the missing writes \(2 keys\).* erases coupon/, /gets: not found/],
+    'doubling': [/Paxos/, /splits its shards, of which there are now 4/,
+        /n5 .*becomes a pending replica/, /n5 .*becomes an owner/, /gets: “book”/],
+    'gossip': [/indirect probe \(probe n[12]\)/, /marks n4 as suspect/, /n4 .*refutes/,
+        /marks n3 as suspect/, /marks n3 as dead/],
+};
 
 function story(text) {
     return execFileSync(simulator, ['story', '-'], {input: text, encoding: 'utf8'});
@@ -42,7 +49,8 @@ function replicasOf(output) {
             /^([n\d ]+?)(?: \((.*)\))? {2}(\{.*?\}) \| (.*) \| /.exec(line) || [];
 
         return nodes?.split(' ').map((node) =>
-            [node, {guest: 'fallback', heir: 'pending'}[role] || 'owner', versions, clock]) || [];
+            [node, {guest: 'fallback', heir: 'pending'}[role] || 'owner',
+                versions.replace(/\\(.)/g, '$1'), clock]) || [];
     }).sort();
 }
 
@@ -51,7 +59,7 @@ function readPage() {
 
     return {
         log: all('#log button:not(.future)').map((button) =>
-            [button.firstChild.textContent, button.lastChild.textContent]),
+            [button.title, button.lastChild.title ?? '']),
         key: all('#keys [aria-pressed=true]')[0]?.textContent,
         replicas: all('#replicas li:not(.down)').map((row) => [
             row.children[0].textContent, row.children[2].textContent,
@@ -67,7 +75,7 @@ function readPage() {
 async function compareWithStory() {
     const shown = await page.run(readPage), isGossip = shown.log[0][0].startsWith('gossip');
     const commands = [...shown.log.map(([command]) => command),
-        isGossip ? 'show members' : `show key=${shown.key}`];
+        isGossip ? 'show members' : `show key=${encodeURIComponent(shown.key)} encoded`];
     const outputs = story(commands.join('\n')).trim().split('\n\n').map(
         (block) => block.split('----\n')[1]);
 
@@ -97,58 +105,33 @@ function scrub(...ids) {
     }, ids);
 }
 
-function findOverflow() {
-    const boxes = [document.documentElement, ...document.querySelectorAll('.column, #narration')];
-    const cards = [...document.querySelectorAll('.card')].map((one) => one.getBoundingClientRect());
-
-    return [...boxes.filter((box) => box.scrollHeight > box.clientHeight + 1 ||
-        box.scrollWidth > box.clientWidth + 1).map((box) => `${box.id || 'the page'} scrolls`),
-    ...cards.filter((a, i) => cards.slice(0, i).some((b) => a.left < b.right && b.left < a.right &&
-        a.top < b.bottom && b.top < a.bottom)).map(() => 'cards overlap')];
-}
-
-async function look(name) {
-    const sizes = [[1920, 970, 'dark'], [1366, 660, 'light']];
-
-    for (const [width, height, colors] of sizes.slice(process.env.PICTURES ? 0 : 1)) {
-        await page.setSize(width, height);
-        for (const problem of await page.run(findOverflow))
-            page.problems.push(`${name}, ${width} wide: ${problem}`);
-        if (!process.env.PICTURES)
-            continue;
-        await page.setColors(colors);
-        await page.takePicture(path.join(folder, `${name}-${width}.png`));
-    }
-}
-
 async function lessonsMatchStory() {
-    assert.strictEqual((await page.texts('#lesson option')).length, CLAIMS.length + 1);
-    for (const [i, claims] of CLAIMS.entries()) {
-        assert.match(await page.text('model'), i === 6 ? /real gossip code/ : /is a model/);
+    await page.choose('lesson', 'quorum-write');
+    for (const [name, claims] of Object.entries(CLAIMS)) {
+        assert.ok((await page.evaluate('location.hash')).startsWith(`#lesson=${name}`));
+        assert.match(await page.text('model'), name === 'gossip' ? /real gossip code/ : /a model/);
         while (await page.text('next') === 'Run this step') {
             await page.click('next');
             await compareWithStory();
         }
-        await look(`lesson-${i + 1}`);
-        const sentences = await page.evaluate('state.run.frames.map((frame) => ' +
-            'frame.weight === "routine" ? "-" : describe(frame, state.run)[0])');
+        await page.look(name);
+        const sentences = await page.evaluate('state.run.frames.filter(isStop).map(' +
+            '(frame) => describe(frame, state.run).join(" "))');
+        const count = (pattern) => sentences.filter((text) => pattern.test(text)).length;
 
-        assert.deepStrictEqual(sentences.filter((text) => /undefined|null|NaN|^$/.test(text)), []);
+        assert.deepStrictEqual(sentences.filter((text) => /undefined|null|NaN|^ /.test(text)), []);
+        assert.strictEqual(count(/gets: .*read missed/), Number(/stale|sloppy/.test(name)));
+        assert.strictEqual(count(/Paxos/),
+            await page.evaluate('newestEpoch(state.frame.nodes)') - 1);
         claims.reduce((from, claim) => {
             const found = sentences.findIndex((text, at) => at >= from && claim.test(text));
 
-            assert.ok(found >= 0, `lesson ${i + 1} does not show ${claim}`);
+            assert.ok(found >= 0, `${name} does not show ${claim}:\n${sentences.join('\n')}`);
             return found;
         }, 0);
-        if (i === 2 && process.env.PICTURES) {
-            await page.choose('position', sentences.findIndex((text) => /as siblings/.test(text)));
-            await page.choose('speed', 1);
-            await page.takePicture(path.join(folder, 'README.png'));
-            await page.choose('speed', 'Infinity');
-            await page.choose('position', sentences.length);
-        }
         await page.click('next');
     }
+    assert.strictEqual(await page.evaluate('address.lesson'), 'free');
 }
 
 async function press(key, code) {
@@ -169,7 +152,7 @@ async function tabTo(id) {
 
 // At normal speeds, playback passes through the frames and moves the messages in between.
 async function playbackIsAnimated() {
-    await page.choose('lesson', 0);
+    await page.choose('lesson', 'quorum-write');
     await page.choose('speed', 0.5);
     await page.click('play');
     await page.run(() => new Promise((resolve) => {
@@ -188,7 +171,7 @@ async function playbackIsAnimated() {
 }
 
 async function keyboardSuffices() {
-    await page.choose('lesson', 0);
+    await page.choose('lesson', 'quorum-write');
     await press('n', 78);
     assert.strictEqual(await page.text('progress'), '2 of 4');
     await tabTo('value');
@@ -199,15 +182,15 @@ async function keyboardSuffices() {
     await press('Enter', 13);
     assert.match((await compareWithStory()).log.at(-1)[1], /^n1a:2=pen \(/);
     await press('ArrowLeft', 37);
-    assert.match(await page.text('sentence'), /sends the reply to the client/);
+    assert.match(await page.text('sentence'), /sends the reply to Alice/);
     assert.deepStrictEqual(await page.texts('#messages text'), ['reply']);
     await press('ArrowRight', 39);
-    assert.match(await page.text('sentence'), /The client gets: n1a:2=pen/);
+    assert.match(await page.text('sentence'), /Alice gets: “pen”/);
 }
 
 // The coordinator is killed while its write is on the way to the other replicas.
 async function actionsInterruptRequests() {
-    await page.choose('lesson', 0);
+    await page.choose('lesson', 'quorum-write');
     await page.click('step');
     await page.click('step');
     assert.deepStrictEqual(await page.texts('#messages text'), ['write', 'write']);
@@ -224,9 +207,9 @@ const MARKUP = '</script><img/src=x/onerror=alert(1)>';
 async function freePlayMatchesStory() {
     const steps = [
         ['put', {key: MARKUP, value: '<b>é</b>', w: '3'}, /^put .* w=3 /],
-        ['put', {value: 'two', context: false, via: 'n2', w: '1'}, /w=1 save=c1$/],
+        ['put', {value: 'two', context: false, via: 'n2', w: '1'}, /w=1 save=alice1$/],
         ['get', {r: '3'}, /=<b>é<\/b>.*3 answered/],
-        ['del', {context: true}, /^del .* token=c1/],
+        ['del', {context: true}, /^del .* token=alice1/],
         ['put', {}, /^put /], ['pause', {node: 'n2'}, /^pause n2/], ['get', {}, / async/],
         ['pause', {}, /^resume n2/], ['link', {other: 'n3'}, /^cut n2 \| n3/],
         ['link', {}, /^mend n2 \| n3/], ['isolate', {}, /^isolate n2/], ['heal', {}, /^heal/],
@@ -246,12 +229,133 @@ async function freePlayMatchesStory() {
         assert.ok(added.some(([command, reply]) =>
             expected.test(command) || expected.test(`${command} ${reply}`)), `${added}`);
     }
-    await look('free');
-    await page.choose('value', 'two words');
-    await page.click('put');
-    assert.match(await page.text('error'), /must be one word/);
+    await page.look('free');
     assert.deepStrictEqual(await page.texts('#keys button'), [MARKUP]);
     assert.strictEqual(await page.evaluate('document.images.length'), 0);
+}
+
+async function perform(button, fields = {}) {
+    for (const [id, value] of Object.entries(fields))
+        await page.choose(id, value);
+    await page.click(button);
+    return page.text('narration');
+}
+
+async function twoClientsMakeSiblings() {
+    await page.load(`${page.url}#lesson=free`);
+    await perform('put', {value: 'book'});
+    await page.click('as-bob');
+    await page.click('get');
+    await page.click('partition');
+    assert.strictEqual((await page.texts('#cuts .wall')).length, 2);
+    assert.match(await perform('put', {value: 'ink', via: 'n5', w: 1}),
+        /replaces “book” .* Bob had seen/);
+    await page.click('card-Alice');
+    assert.match(await perform('put', {value: 'pen', via: 'n2'}), /concurrent with “ink”/);
+    assert.strictEqual(new Set(await page.texts('.client code')).size, 2);
+    await page.look('partition');
+    await page.click('heal');
+    assert.match(await perform('get', {r: 3}), /“pen” and “ink”.*siblings/s);
+    assert.match(await perform('del'), /replaces “ink” .* and “pen”/);
+    assert.match(await perform('get'), /not found.*The reply carries/s);
+    await compareWithStory();
+}
+
+async function textStaysAsTyped() {
+    await page.choose('lesson', 'free');
+    for (const value of ['a;b', '{"a": "\\1"}', ' 100%  n1a:9=x strict ', '']) {
+        await perform('put', {key: 'my cart', value});
+        assert.ok((await perform('get')).includes(`gets: “${value}”, from`), value);
+        await compareWithStory();
+    }
+    for (let key = 2; key <= 9; key++)
+        await perform('get', {key});
+    assert.match(await page.text('error'), /^The explorer shows at most 8 keys/);
+}
+
+async function messagesOpen() {
+    await page.choose('lesson', 'quorum-write');
+    await page.click('step');
+    await page.click('step');
+    const {x, y} = await page.evaluate(
+        'document.querySelector("#messages text").getBoundingClientRect().toJSON()');
+
+    for (const type of ['mousePressed', 'mouseReleased'])
+        await page.call('Input.dispatchMouseEvent', {type, x: x + 5, y: y + 5, button: 'left'});
+    assert.deepStrictEqual((await page.texts('#inspector[open] :is(h2, dd)')).slice(0, 4),
+        ['n1 → n2: the write', 'cart', '“book” (n1a:1)', '{n1a:1}']);
+    await page.click('inspector-close');
+    await press('i', 73);
+    assert.strictEqual((await page.texts('#inspector[open] h2'))[0], 'Alice → n1: the request');
+    await page.look('inspector');
+    await page.click('inspector-close');
+}
+
+async function runsSurviveNavigation() {
+    const seen = () => page.texts('#prose, #log, #time, #replicas');
+
+    await page.load(`${page.url}#lesson=siblings`);
+    await page.click('next');
+    const inLesson = await seen();
+
+    await perform('put', {value: 'a & b'});
+    const afterPut = await seen();
+
+    assert.notDeepStrictEqual(afterPut, inLesson);
+    await page.reload();
+    assert.deepStrictEqual(await seen(), afterPut);
+    await page.click('show-placement');
+    await page.click('show-cluster');
+    assert.deepStrictEqual(await seen(), afterPut);
+    assert.strictEqual(await page.text('next'), 'Back to the lesson');
+    await page.click('next');
+    assert.deepStrictEqual(await seen(), inLesson);
+    await page.click('restart');
+    for (const expected of [inLesson, afterPut]) {
+        await page.back();
+        assert.deepStrictEqual(await seen(), expected);
+    }
+    await page.load(`${page.url}#lesson=absent`);
+    assert.match(await page.text('error'), /no lesson "absent"/);
+}
+
+// Goes through every lesson, and returns what each step shows.
+async function tour() {
+    const steps = [], seen = () => page.texts('#prose, #error, .column:not([hidden], #guide) ' +
+        ':is(#map-schemes, #narration, #replicas)');
+
+    while (await page.evaluate('!$("next").hidden && $("next").textContent !== "Free play"')) {
+        await page.click('next');
+        steps.push(await seen());
+    }
+    await page.click('show-comparison');
+    return [...steps, await page.text('results')];
+}
+
+async function exportNeedsNoServer() {
+    const site = path.join(folder, 'site');
+    const index = execFileSync(simulator, ['explore', '--export', site], {encoding: 'utf8'}).trim();
+    const host = http.createServer((request, response) => fs.readFile(
+        path.join(folder, request.url), (error, bytes) => response.end(bytes))).unref();
+
+    await page.load(page.url);
+    const served = await tour();
+
+    assert.ok(served.length > 40);
+    page.requests.length = 0;
+    await page.load(`file://${index}`);
+    await page.look('exported');
+    assert.deepStrictEqual(await tour(), served);
+    await page.choose('slider-theta', 0);
+    assert.match(await page.text('verdict'), /Static sharding is more even/);
+    assert.deepStrictEqual(page.requests.filter((url) => !/^(data|file):/.test(url)), []);
+
+    await new Promise((resolve) => host.listen(0, '127.0.0.1', resolve));
+    await page.load(`http://127.0.0.1:${host.address().port}/site/index.html#step=3&key=user:7`);
+    assert.match(await page.text('map-static'), /purges/);
+    await page.choose('map-key', 'cart');
+    assert.match(await page.text('error'), /knows only user:1 to user:60/);
+    host.close();
 }
 
 async function save(button, name) {
@@ -263,24 +367,39 @@ async function save(button, name) {
     return file;
 }
 
+async function openScenario(file) {
+    const {result} = await page.call('Runtime.evaluate',
+        {expression: 'document.getElementById("file")'});
+
+    await page.call('DOM.setFileInputFiles', {files: [file], objectId: result.objectId});
+    while (!await page.evaluate('location.hash.includes("lesson=file")'))
+        assert.strictEqual(await page.text('error'), '');
+    await page.idle();
+}
+
+// Quotes and percent signs had no special meaning when this file was saved.
+async function releasedScenariosOpen() {
+    await page.choose('lesson', 'free');
+    await openScenario(path.join(__dirname, 'explore_saved_0_5.txt'));
+    await page.choose('position', 1e6);
+    await compareWithStory();
+    assert.match(await page.text('sentence'), /gets: (“"10%20"”| and |“encoded”){3}, from 3/);
+}
+
 async function savedRunsReplay() {
     const parts = ['stage', 'narration', 'replicas', 'time'];
 
     await page.call('Page.setDownloadBehavior', {behavior: 'allow', downloadPath: folder});
-    await page.choose('lesson', 1);
+    await page.choose('lesson', 'stale-read');
     await page.choose('position', 1000);
     await page.choose('value', MARKUP);
     await page.click('put');
     const original = await scrub(...parts);
     const scenario = await save('save-scenario', 'quorate-run.txt');
     const html = await save('save-page', 'quorate-run.html');
-    const {result} = await page.call('Runtime.evaluate',
-        {expression: 'document.getElementById("file")'});
 
     assert.strictEqual(story(fs.readFileSync(scenario)), fs.readFileSync(scenario, 'utf8'));
-    await page.call('DOM.setFileInputFiles', {files: [scenario], objectId: result.objectId});
-    while ((await page.texts('#lesson option')).at(-1) !== 'quorate-run.txt')
-        await page.idle();
+    await openScenario(scenario);
     assert.deepStrictEqual(await scrub(...parts), original);
 
     assert.deepStrictEqual(page.requests.filter((url) => !url.includes(page.url.slice(0, -1)) &&
@@ -289,41 +408,8 @@ async function savedRunsReplay() {
     await page.load(`file://${html}`);
     assert.deepStrictEqual(await scrub(...parts), original);
     assert.deepStrictEqual(page.requests.filter((url) => !/^(data|file):/.test(url)), []);
-    await look('replay');
+    await page.look('replay');
     await page.load(page.url);
-}
-
-async function compareWithPlacement(options) {
-    const args = `placement balance movement --event add --keys 100k --repetitions 1 ${options}`;
-    const [header, ...rows] = execFileSync(simulator, [...args.split(' '), '--format', 'csv',
-        '--scheme', 'static,ring,static-balanced'], {encoding: 'utf8'}).split(/\r?\n/).map(
-        (line) => line.split(','));
-    const means = (wanted) => rows.filter((row) => Object.entries(wanted).every(
-        ([name, value]) => row[header.indexOf(name)] === value)).map(
-        (row) => Number(row[header.indexOf('mean')]));
-
-    for (const scheme of ['static', 'ring', 'static-balanced']) {
-        const load = {scheme, question: 'balance', subject: 'load', copies: 'all'};
-        const [moved] = means({scheme, subject: 'keys', copies: 'all', metric: 'moved'});
-        const bars = await page.run((id) => [...document.querySelectorAll(`#${id} .loads i`)].map(
-            (bar) => parseFloat(bar.title).toFixed(2)), `scheme-${scheme}`);
-
-        assert.deepStrictEqual(await page.texts(`#scheme-${scheme} h3 b`),
-            [`${means({...load, metric: 'peak/average'})[0].toFixed(2)}×`,
-                `${(100 * moved).toFixed(1)}%`]);
-        assert.deepStrictEqual(bars, means({...load, metric: 'share'}).map((x) => x.toFixed(2)));
-    }
-}
-
-async function placementMatches() {
-    await page.click('show-placement');
-    await compareWithPlacement('--theta 0.99');
-    await look('placement');
-    await tabTo('slider-nodes');
-    await press('ArrowRight', 39);
-    for (const [name, position] of [['shards', 5], ['vnodes', 2], ['replicas', 1], ['theta', 9]])
-        await page.choose(`slider-${name}`, position);
-    await compareWithPlacement('--nodes 11 --shards 32 --vnodes 4 --replicas 2 --theta 1.2');
 }
 
 function post(body) {
@@ -335,17 +421,20 @@ function post(body) {
 
 async function serverLimitsRuns() {
     assert.match(await post('#'.repeat(1 << 20)), /^413 .* 64 KiB/);
-    assert.match(await post('cluster\nload count=9999'), /^400 .* 4 MiB/);
+    assert.match(await post('cluster\nload count=9999'), /^400 .* 8 MiB/);
     assert.match(await post('cluster'), /^200 /);
 }
 
 async function main() {
+    const tests = [...placementTests, lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
+        actionsInterruptRequests, freePlayMatchesStory, twoClientsMakeSiblings, textStaysAsTyped,
+        messagesOpen, runsSurviveNavigation, releasedScenariosOpen, savedRunsReplay,
+        exportNeedsNoServer, serverLimitsRuns];
+
     try {
-        await page.start(simulator);
-        for (const test of [lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
-            actionsInterruptRequests, freePlayMatchesStory, savedRunsReplay, placementMatches,
-            serverLimitsRuns]) {
-            await test().catch((error) => {
+        await page.start(simulator, process.env.PICTURES && folder);
+        for (const test of tests.filter(({name}) => name.match(process.env.ONLY ?? ''))) {
+            await test(page, simulator).catch((error) => {
                 page.problems.push(error);
                 return page.takePicture(path.join(folder, `${test.name}.png`));
             });

@@ -45,7 +45,11 @@ wrong "put key=k value=$(printf '%0500d' 0)" 'at most'
 printf 'cluster\n----\n\npause n1\nput via=n1 key=k value=red\n----\n' >paused.txt
 refused 2 'n1 does not answer' -- paused.txt
 { printf 'cluster\n----\n' && for i in {1..30}; do printf '\nstop n1\nstart n1\n----\n'; done; } >lives.txt
-refused 2 'too many lives' -- lives.txt
+refused 2 '26 starts' -- lives.txt
+printf 'cluster\npass 1.5s\n' >fraction.txt
+refused 2 1500ms -- fraction.txt
+printf 'cluster\nput value=a%%20b encoded\nput value="%%20"\nget\n' | "$sim" story - >out
+grep -qF 'n1a:1=a b n1a:2=\"%20\" ' out || fail "only encoded values are decoded: $(cat out)"
 for bad in nodes=0 shards=3 replicas=0; do
     echo "cluster $bad" >cluster.txt
     refused 2 'line 1' -- cluster.txt

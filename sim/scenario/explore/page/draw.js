@@ -2,12 +2,13 @@
 //
 // Draws the nodes, their messages and the list of replicas. Text from a run enters the page only
 // as text nodes.
-/* global labelOf, versionsOf */
-/* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(draw)"}] */
+/* global labelOf, versionsOf, contextOf */
+/* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(draw|enable)"}] */
 'use strict';
 
 const STAGE = {width: 700, height: 470};
 const CARD = {width: 160, height: 86};
+const CLIENT = {width: 150, height: 38, gap: 14};
 const HUES = [205, 35, 140, 300, 0, 60, 255, 175];
 
 function $(id) {
@@ -52,29 +53,71 @@ function update(id, ...content) {
         parent.lastChild.remove();
 }
 
+// A disabled button keeps the focus, so that the keyboard does not lose its place.
+function enable(id, isEnabled) {
+    $(id).setAttribute('aria-disabled', !isEnabled);
+}
+
 // ---- geometry
 
-// The cards stand on an ellipse, with the client at the top. Messages use a port on the side that
-// faces the centre. Returns the places by node number.
-function placesOf(frame, run) {
-    const numbers = frame.nodes.filter((node) => node.state !== 'spare').map((node) => node.node);
-    const places = [];
+// The numbers of the nodes, in groups between which every link is cut.
+function sidesOf({nodes}) {
+    const isLinked = (a, b) => !nodes[a - 1].cut.includes(b) || !nodes[b - 1].cut.includes(a);
+    let sides = [];
 
-    (run.isGossip ? numbers : [0, ...numbers]).forEach((number, i, all) => {
-        const angle = 2 * Math.PI * i / all.length;
-        const width = number ? CARD.width : 110;
-        const height = !number ? 34 : run.isGossip ? 50 : CARD.height;
-        const widest = Math.max(0.5, ...all.map((_, j) => Math.sin(2 * Math.PI * j / all.length)));
-        const lowest = Math.max(0.5, -Math.cos(2 * Math.PI * (all.length >> 1) / all.length));
-        const down = -Math.cos(angle);
-        const x = Math.sin(angle) / widest * (STAGE.width - CARD.width - 4) / 2;
+    for (const {node} of nodes.filter((one) => one.state !== 'spare')) {
+        const joined = sides.filter((side) => side.some((other) => isLinked(node, other)));
+
+        sides = [...sides.filter((side) => !joined.includes(side)), [...joined.flat(), node]];
+    }
+    return sides.map((side) => side.sort()).sort();
+}
+
+// The cards stand on an ellipse, side after side, with the clients at the top. Messages use a port
+// that faces the centre. Returns the places by node number and by client name.
+function placesOf(frame, run) {
+    const numbers = sidesOf(frame).flat(), slots = numbers.length + !run.isGossip;
+    const angleOf = (slot) => 2 * Math.PI * slot / slots, middle = STAGE.width / 2;
+    const widest = Math.max(0.5, Math.sin(angleOf(Math.round(slots / 4))));
+    const lowest = Math.max(0.5, -Math.cos(angleOf(slots >> 1)));
+    const {width} = CARD, height = run.isGossip ? 50 : CARD.height;
+    const clientAt = (x) => ({...CLIENT, x, y: 0, port: [x + CLIENT.width / 2, CLIENT.height]});
+    const places = {Alice: clientAt(middle - CLIENT.gap - CLIENT.width),
+        Bob: clientAt(middle + CLIENT.gap), 0: {port: [middle, 0]}};
+
+    numbers.forEach((number, i) => {
+        const angle = angleOf(i + !run.isGossip), down = -Math.cos(angle);
+        const x = -Math.sin(angle) / widest * (STAGE.width - width - 4) / 2;
         const y = (down > 0 ? down / lowest : down) * (STAGE.height - height - 4) / 2;
         const inward = 1 - Math.min(width / 2 / Math.abs(x), height / 2 / Math.abs(y));
 
-        places[number] = {x: STAGE.width / 2 + x - width / 2, y: STAGE.height / 2 + y - height / 2,
-            width, height, port: [STAGE.width / 2 + x * inward, STAGE.height / 2 + y * inward]};
+        places[number] = {x: middle + x - width / 2, y: STAGE.height / 2 + y - height / 2, width,
+            height, offset: [x, y], port: [middle + x * inward, STAGE.height / 2 + y * inward]};
     });
     return places;
+}
+
+// A wall runs from the centre through each gap between two sides. The one at the top ends below the
+// clients, which reach every node.
+function wallsOf(sides, places, run) {
+    const centre = `M${STAGE.width / 2},${STAGE.height / 2}`;
+
+    return sides.length < 2 ? [] : sides.map((side, i) => {
+        const [a, b] = [sides.at(i - 1).at(-1), side[0]].map((number) => places[number].offset);
+
+        return shape('path', {class: 'wall', d: i || run.isGossip
+            ? `${centre} l${a[0] + b[0]},${a[1] + b[1]}` : `${centre} V${CLIENT.height + 12}`});
+    });
+}
+
+// The cut links that no wall accounts for.
+function cutsOf(side, {nodes}, places) {
+    return side.flatMap((from) => nodes[from - 1].cut.filter(
+        (to) => side.includes(to) && (to > from || !nodes[to - 1].cut.includes(from))).map((to) => {
+        const {d, at} = curve(places[from], places[to]), [x, y] = at(0.5);
+
+        return shape('g', {}, shape('path', {d}), shape('text', {x, y: y + 6}, '✕'));
+    }));
 }
 
 // A curve between two ports that bends towards the centre, and a function for the points on it.
@@ -137,25 +180,28 @@ function card(node, frame, run, keyIndex) {
     return rows;
 }
 
+// `choose` gets the number of a node or the name of a client that was clicked.
 function drawNodes(frame, run, keyIndex, choose) {
-    const places = placesOf(frame, run), cards = [], cuts = [];
+    const places = placesOf(frame, run), sides = sidesOf(frame);
     const active = frame.weight === 'routine' ? null : frame.arrived?.to ?? frame.sent[0]?.from;
+    const placed = (id, style, rows) => {
+        const {x, y, width, height} = places[id];
 
-    places.forEach(({x, y, width, height}, number) => {
-        const node = frame.nodes[number - 1];
-        const style = `card ${node ? node.state : 'client'} ${number === active ? 'active' : ''}`;
+        return shape('foreignObject', {x, y, width, height}, element('div', {id: `card-${id}`,
+            class: `card ${style} ${id === active ? 'active' : ''}`, onclick: () => choose(id)},
+        ...rows));
+    };
+    const clients = run.isGossip ? [] : ['Alice', 'Bob'].map((name) => {
+        const clock = contextOf(run, frame, name, run.keys[keyIndex])?.clock ?? 'no context';
 
-        cards.push(shape('foreignObject', {x, y, width, height}, node
-            ? element('div', {class: style, id: `card-${number}`, onclick: () => choose(number)},
-                ...card(node, frame, run, keyIndex))
-            : element('div', {class: style}, element('b', {}, 'client'))));
-        for (const other of node?.cut.filter((one) => places[one]) || []) {
-            if (other > number || !frame.nodes[other - 1].cut.includes(number))
-                cuts.push(shape('path', {d: curve(places[number], places[other]).d}));
-        }
+        return placed(name, 'client', [element('b', {}, name),
+            element('code', {title: `${name}'s causal context: ${clock}`}, clock)]);
     });
-    update('cards', ...cards);
-    update('cuts', ...cuts);
+
+    update('cards', ...clients, ...frame.nodes.filter((node) => places[node.node]).map(
+        (node) => placed(node.node, node.state, card(node, frame, run, keyIndex))));
+    update('cuts', ...wallsOf(sides, places, run),
+        ...sides.flatMap((side) => cutsOf(side, frame, places)));
 }
 
 // ---- messages
@@ -192,11 +238,13 @@ function drawMessages(frame, run, beat, showsRoutine) {
     for (const message of run.messages) {
         const hasArrived = message === frame.arrived;
         const progress = hasArrived ? 1 : progressOf(message, frame, run, beat);
-        const style = {class: message.blocked && !hasArrived ? 'blocked' : ''};
+        const style = {class: message.blocked && !hasArrived ? 'blocked' : '',
+            'data-message': message.index};
 
         if (progress === null || !places[message.from] || !places[message.to])
             continue;
-        const {d, at} = curve(places[message.from], places[message.to]);
+        const {d, at} = curve(...[message.from, message.to].map(
+            (number) => places[number || message.command?.client] ?? places[0]));
 
         if (message.weight === 'routine' && !showsRoutine) {
             if (!hasArrived)

@@ -1,30 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Turns a recording (sim/scenario/story/recording.h) into frames that can be drawn in any order, and turns
-// a position in the run back into a scenario.
-/* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(readRun|scenarioUpTo)"}] */
+// Turns a recording (sim/scenario/story/recording.h) into frames that can be drawn in any order,
+// and turns a position in the run back into a scenario.
+/* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(readRun|scenarioUpTo|contextOf)"}] */
 'use strict';
 
 // How long playback dwells on a frame, in beats.
 const DWELL = {major: 1, minor: 0.4, routine: 0.03};
 
-// These are sent all the time. A frame that has only such messages is skipped when stepping.
+// A frame that has only such messages is skipped when stepping. Most are sent all the time. A round
+// of Paxos is shown as one step, its decision.
 const ROUTINE = new Set(['offer', 'topology_get', 'topology', 'usage', 'access', 'accessed',
-    'resume', 'read_properties', 'properties_read', 'ping', 'ack', 'rumour', 'exchange']);
-const MINOR = new Set(['promise', 'promised', 'accept', 'accepted', 'commit', 'committed', 'nack',
-    'ping_request', 'tcp_ping']);
+    'resume', 'read_properties', 'properties_read', 'ping', 'ack', 'rumour', 'exchange', 'promise',
+    'promised', 'accept', 'accepted', 'commit', 'committed']);
+const MINOR = new Set(['nack', 'ping_request', 'tcp_ping']);
 
 function isWait(command) {
     return ['pass', 'run', 'until'].includes(command.verb);
 }
 
+// A client consists of the causal contexts that it holds. Bob's have names that begin with "bob".
+function clientOf(verb, options) {
+    if (['plan', 'status', 'bucket'].includes(verb))
+        return 'the operator';
+    return (options.get('save') ?? options.get('token'))?.startsWith('bob') ? 'Bob' : 'Alice';
+}
+
 function newCommand(event, prose, frameIndex) {
-    const words = event.text.trim().split(/ +/);
+    const {words} = event;
     const options = new Map(words.filter((word) => word.includes('=')).map(
         (word) => [word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1)]));
 
     return {text: event.text, verb: words[0], words, options, prose, us: event.us,
-        first: frameIndex};
+        client: clientOf(words[0], options), first: frameIndex};
 }
 
 // Each takes one type of event. `reader` holds what is needed only while reading.
@@ -43,13 +51,17 @@ const READERS = {
         reader.requests.set(event.ticket, run.commands.at(-1));
     },
     reply(event, frame, run, reader) {
-        const command = reader.requests.get(event.ticket);
+        const commandOf = (ticket) => reader.requests.get(ticket);
+        const command = commandOf(event.ticket);
 
-        Object.assign(command, {reply: event.text.trim(), answered: frame.index});
+        command.answered = frame.index;
+        command.reply = {...event, text: event.text.trim(), missed: commandOf(event.missed),
+            replaced: event.replaced?.map(commandOf), concurrent: event.concurrent?.map(commandOf)};
         frame.replies.push(command);
     },
     sent(event, frame, run, reader) {
-        const message = {...event, sent: frame.index};
+        const message = {...event, sent: frame.index, index: run.messages.length,
+            command: event.from ? undefined : run.commands.at(-1)};
         const id = `${event.from} ${event.to} ${event.id}`;
 
         reader.inFlight.set(id, [...reader.inFlight.get(id) || [], message]);
@@ -90,10 +102,25 @@ function frameWeight(frame, run) {
             JSON.stringify(node[name]) !== JSON.stringify(frame.before[i]?.[name])));
     const weights = [frame.arrived, ...frame.sent].map((message) => message?.weight);
 
-    if (frame.begins || frame.replies.length || weights.includes('major') ||
+    if (frame.begins || frame.replies.length || frame.decided || weights.includes('major') ||
         changed('replicas', 'incarnation') || (run.isGossip && changed('sees')))
         return 'major';
-    return weights.includes('minor') || changed('sees', 'shards', 'epoch') ? 'minor' : 'routine';
+    return weights.includes('minor') || changed('sees', 'shards') ? 'minor' : 'routine';
+}
+
+function newestEpoch(nodes) {
+    return Math.max(1, ...nodes.map((node) => node.epoch || 0));
+}
+
+// A routine message that has an effect was not routine after all. If it is a clock that starts a
+// repair, its departure is a step too.
+function promoteArrival(frame, run) {
+    const {arrived} = frame, departure = run.frames[arrived.sent];
+
+    arrived.weight = 'effective';
+    if (arrived.kind === 'offer' && departure?.weight === 'routine' &&
+        frame.sent.some((message) => message.kind === 'sync'))
+        departure.weight = 'major';
 }
 
 function readRun(recording) {
@@ -103,8 +130,7 @@ function readRun(recording) {
     let nodes = [], beat = 0;
 
     for (const {us, events} of recording.frames) {
-        const frame = {index: run.frames.length, us, beat, before: nodes, nodes, sent: [],
-            replies: []};
+        const frame = {index: run.frames.length, us, before: nodes, nodes, sent: [], replies: []};
 
         events.forEach((event) => READERS[event.event](event, frame, run, reader));
         if (events.every((event) => event.event === 'prose'))
@@ -116,18 +142,33 @@ function readRun(recording) {
             message.weight = messageWeight(message, frame, run);
         }
         frame.command = run.commands.at(-1);
+        if (frame.arrived?.kind === 'reply')
+            frame.arrived.command = frame.replies[0];
+        if (frame.index && newestEpoch(frame.nodes) > newestEpoch(frame.before))
+            frame.decided = newestEpoch(frame.nodes);
         frame.weight = frameWeight(frame, run);
-        // A routine message that has an effect was not routine after all.
         if (frame.arrived?.weight === 'routine' && frame.weight !== 'routine')
-            frame.arrived.weight = 'effective';
-        beat += DWELL[frame.begins && (isWait(frame.begins) || !frame.index) ? 'minor'
-            : frame.weight];
+            promoteArrival(frame, run);
         nodes = frame.nodes;
         run.frames.push(frame);
+    }
+    for (const frame of run.frames) {
+        frame.beat = beat;
+        beat += DWELL[frame.begins && (isWait(frame.begins) || !frame.index) ? 'minor'
+            : frame.weight];
     }
     if (!run.frames.length)
         throw new Error('the scenario has no commands');
     return run;
+}
+
+// The newest causal context that the client holds for this key, and its name in the scenario.
+function contextOf(run, frame, client, key) {
+    const [newest] = run.commands.filter((one) => one.client === client &&
+        one.options.get('key') === key && one.options.has('save') && one.answered <= frame.index &&
+        one.reply.context).sort((a, b) => b.answered - a.answered);
+
+    return newest && {name: newest.options.get('save'), clock: newest.reply.context};
 }
 
 // The lines of a scenario that ends at this frame. A command that is still in progress is

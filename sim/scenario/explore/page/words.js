@@ -6,11 +6,10 @@
 
 // For each kind of message: its label in the picture, its name in a sentence, and its purpose.
 const KINDS = {
-    request: ['request', 'the request', 'Any node accepts any request. If it is no owner of the ' +
-        'key\'s shard, it forwards the request to one.'],
+    request: ['request', 'the request'],
     reply: ['reply', 'the reply'],
-    forward: ['forward', 'the forwarded request', 'The node that executes a request and collects ' +
-        'the answers of the replicas is its coordinator.'],
+    forward: ['forward', 'the forwarded request', 'Any node accepts any request. If it does not ' +
+        'own the key\'s shard, it forwards the request to an owner, the coordinator.'],
     forwarded: ['result', 'the result of the request'],
     apply: ['write', 'the write', 'The coordinator gives a write a unique ID, its dot, and sends ' +
         'it to all N replicas.'],
@@ -83,8 +82,16 @@ function labelOf(message) {
     return message.kind === 'request' && message.detail || KINDS[message.kind]?.[0] || message.kind;
 }
 
-function nameOf(number) {
-    return number ? `n${number}` : 'the client';
+function nameOf(number, message) {
+    return number ? `n${number}` : message.command?.client ?? 'the client';
+}
+
+function capitalized(text) {
+    return /^n\d/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+function countOf(count, noun) {
+    return `${count} ${noun}${Number(count) === 1 ? '' : 's'}`;
 }
 
 function listOf(items) {
@@ -93,34 +100,55 @@ function listOf(items) {
 
 function nounOf(message) {
     const noun = KINDS[message.kind]?.[1] || `the message "${message.kind}"`;
+    const detail = message.detail ?? valuesOf(message);
 
-    return message.detail && message.kind !== 'request' ? `${noun} (${message.detail})` : noun;
+    return detail && message.kind !== 'request' ? `${noun} (${detail})` : noun;
 }
 
-// "n1a:2=red n3a:1=blue" as [{dot, value}]; "-" is none.
-function versionsOf(replica) {
-    return (replica?.versions || '-').split(/ (?=\S+:\d+=)/).filter((text) => text !== '-').map(
-        (text) => ({dot: text.split('=', 1)[0], value: text.slice(text.indexOf('=') + 1)}));
+function versionsOf(holder) {
+    return holder?.versions || [];
 }
 
-function describeCommand({verb, words, options, text}, run) {
+function quoted(value) {
+    return `“${value}”`;
+}
+
+function valuesOf(holder) {
+    return listOf(versionsOf(holder).map((version) => quoted(version.value)));
+}
+
+// ---- commands and replies
+
+function describeWait({verb, words}) {
+    const goal = {converged: 'the replicas agree', settled: 'the change is complete',
+        suspect: `${words[2]} is a suspect`, alive: `all see ${words[2]} as alive`,
+        dead: `all see ${words[2]} as dead`}[words[1]];
+
+    if (verb === 'until')
+        return goal ? `Time passes until ${goal}.` : 'Time passes.';
+    return `Time passes: ${words[1].replace(/^\d+/, '$& ').replace('us', 'µs')}.`;
+}
+
+function describeCommand({verb, words, options, text, client}, run) {
+    const founders = run.frames[0].nodes.filter((node) => node.state !== 'spare');
     const nodes = listOf(words.slice(1)), key = options.get('key') ?? 'k';
     const sides = words.slice(1).join(' ').split('|').map((side) => listOf(side.trim().split(' ')));
-    const level = (name) => options.has(name) ? `, with ${name.toUpperCase()} = ` +
-        options.get(name) : '';
-    const via = `via ${options.get('via') || 'n1'}`;
+    const how = (level) => [`via ${options.get('via') || 'n1'}`,
+        options.has(level) && `with ${level.toUpperCase()}\u00a0=\u00a0${options.get(level)}`,
+        words.includes('strict') && '(strict)'].filter(Boolean).join(' ');
     const context = options.has('token') ? 'It carries a causal context, and replaces only the ' +
-        'versions that the client has seen.' : 'It carries no causal context.';
+        `versions that ${client} has seen.` : 'It carries no causal context.';
     const sentences = {
-        cluster: ['The cluster is running, and has no keys yet.',
-            'Each card shows a node\'s values for the selected key, its shards, and how it sees ' +
+        cluster: [`A cluster starts with ${countOf(founders.length, 'node')} and ` +
+            `${countOf(options.get('shards') ?? 1, 'shard')}.`,
+        'Each card shows a node\'s values for the selected key, its shards, and how it sees ' +
             'the other members.'],
         gossip: ['The nodes have joined one gossip pool.',
             'Each card shows how that node sees the members.'],
-        put: [`The client puts ${key} = ${options.get('value') ?? ''} ${via}${level('w')}.`,
+        put: [`${client} puts ${key} = ${quoted(options.get('value') ?? '')} ${how('w')}.`,
             context],
-        get: [`The client gets ${key} ${via}${level('r')}.`],
-        del: [`The client deletes ${key} ${via}${level('w')}.`, context],
+        get: [`${client} reads ${key} ${how('r')}.`],
+        del: [`${client} deletes ${key} ${how('w')}.`, context],
         plan: [`The operator commits a change: ${words.filter(
             (word, i) => i && !word.includes('=') && word !== 'async').join(' ')}.`],
         stop: [`The process of ${nodes} is killed.`, run.isGossip ? '' : 'Its disk survives.'],
@@ -135,10 +163,86 @@ function describeCommand({verb, words, options, text}, run) {
     };
 
     if (['pass', 'run', 'until'].includes(verb))
-        return ['Time passes.', 'Grey dots are routine messages, such as ' +
+        return [describeWait({verb, words}), 'Grey dots are routine messages, such as ' +
             (run.isGossip ? 'probes that succeed.' : 'the clocks that replicas exchange.')];
     return Object.hasOwn(sentences, verb) ? sentences[verb] : [`The scenario runs: ${text}`];
 }
+
+function describeReply({reply}) {
+    const replicas = countOf(reply.replicas, 'replica');
+
+    if (reply.versions)
+        return `${valuesOf(reply) ?? 'not found'}, from ${replicas}`;
+    return reply.dot ? `written to ${replicas} as ${reply.dot}` : reply.text.split('\n')[0];
+}
+
+function writeOf({verb, options, reply}) {
+    return `${verb === 'del' ? 'the delete' : quoted(options.get('value') ?? '')} (${reply.dot})`;
+}
+
+function explainStaleRead({missed, cause, replicas}, frame) {
+    const sum = `R + W = ${replicas} + ${missed.reply.replicas}`;
+    const n = frame.nodes.find((node) => node.n).n;
+
+    return `The read missed ${writeOf(missed)}, which had been acknowledged. ` + {
+        small: `${sum} is not more than N = ${n}, so the two quorums need not share a replica.`,
+        sloppy: `${sum} exceeds N = ${n}, but that guarantees an overlap only among the owners. ` +
+            'A sloppy quorum also counts fallback nodes.',
+        lost: 'None of the replicas that answered has that write any more.',
+    }[cause];
+}
+
+function explainWrite({client, options, reply}) {
+    const [replaced, concurrent] = [reply.replaced, reply.concurrent].map(
+        (writes) => listOf(writes.map(writeOf)));
+    const hasContext = options.has('token');
+
+    return [replaced && `It replaces ${replaced}, which ` + (hasContext
+        ? `${client} had seen and passed back in the causal context.` : 'the coordinator found.'),
+    concurrent && `It is concurrent with ${concurrent}, because ` + (hasContext
+        ? `${client}'s causal context lacks that.` : 'it was sent without a causal context.'),
+    ].filter(Boolean).join(' ');
+}
+
+// The server has related the reply to the earlier writes (sim/scenario/story/history.h).
+function explainReply(command, frame) {
+    const {reply, client, words} = command;
+
+    if (reply.missed)
+        return explainStaleRead(reply, frame);
+    if (reply.failed && reply.text.startsWith('UNAVAILABLE') && words.includes('strict'))
+        return 'A strict quorum counts only owners, and too few of them can be reached.';
+    if (reply.versions?.length > 1)
+        return `These are siblings. If ${client} writes with this reply's context, that ` +
+            'replaces them all.';
+    return reply.dot && explainWrite(command) ||
+        reply.context && `The reply carries the causal context ${reply.context}.`;
+}
+
+// ---- messages
+
+// The title of a message, its purpose, and its fields as [name, text].
+function describeMessage(message, run) {
+    const {command, kind, from, to} = message;
+    const sentUs = run.frames[message.sent].us, arrival = run.frames[message.arrived];
+    const versions = (holder) => holder.versions && (holder.versions.map(
+        ({dot, value}) => `${quoted(value)} (${dot})`).join(', ') || 'none');
+    const fields = [
+        ['Request', command && describeCommand(command, run)[0]],
+        ['Result', command && !to && describeReply(command)],
+        ['Contents', !command && message.detail], ['Key', message.key],
+        ['Versions', versions(message)],
+        ...(message.items || []).map((item) => [item.key || 'A deleted key', versions(item)]),
+        ...(message.clocks || []).map(({shard, clock}) => [`Clock of shard ${shard}`, clock]),
+        ['Causal context', to ? message.context : command?.reply.context],
+        ['Sent', `at ${(sentUs / 1e6).toFixed(4)} s${message.blocked ? ', into a cut link' : ''}`],
+        ['Arrives', arrival ? `${(arrival.us - sentUs) / 1000} ms later` : 'not within this run']];
+
+    return {title: `${nameOf(from, message)} → ${nameOf(to, message)}: ${nounOf({kind})}`,
+        purpose: KINDS[kind]?.[2] ?? '', fields: fields.filter(([, text]) => text)};
+}
+
+// ---- frames
 
 // Groups the indexes at which two lists differ by their new values.
 function differences(before, after) {
@@ -168,13 +272,13 @@ function describeShards(before, node) {
 
 function describeReplicas(before, node, keys) {
     return keys.flatMap((key, i) => {
-        const values = versionsOf(node.replicas?.[i]).map((version) => version.value);
+        const replica = node.replicas?.[i], versions = versionsOf(replica);
 
-        if ((node.replicas?.[i].versions || '-') === (before.replicas?.[i].versions || '-'))
+        if (JSON.stringify(versions) === JSON.stringify(versionsOf(before.replicas?.[i])))
             return [];
-        if (values.length > 1)
-            return [`keeps ${listOf(values)} as siblings of ${key}`];
-        return [values.length ? `stores ${key} = ${values[0]}` : `erases ${key}`];
+        if (versions.length > 1)
+            return [`keeps ${valuesOf(replica)} as siblings of ${key}`];
+        return [versions.length ? `stores ${key} = ${valuesOf(replica)}` : `erases ${key}`];
     });
 }
 
@@ -184,8 +288,8 @@ function deedsOf(frame, run, isShown) {
     const add = (number, phrases) => deeds.set(number, [...deeds.get(number) || [], ...phrases]);
     const {arrived} = frame;
 
-    if (arrived?.to)
-        add(arrived.to, [`receives ${nounOf(arrived)} from ${nameOf(arrived.from)}`]);
+    if (arrived?.to && !frame.decided)
+        add(arrived.to, [`receives ${nounOf(arrived)} from ${nameOf(arrived.from, arrived)}`]);
     frame.before.forEach((before, i) => {
         const node = frame.nodes[i];
 
@@ -207,7 +311,7 @@ function deedsOf(frame, run, isShown) {
         const group = `${message.from} ${noun}`;
 
         sends.set(group, {from: message.from, noun, to: new Set([...sends.get(group)?.to || [],
-            nameOf(message.to) + (message.blocked ? ' (unreachable)' : '')])});
+            nameOf(message.to, message) + (message.blocked ? ' (unreachable)' : '')])});
     }
     sends.forEach(({from, noun, to}) => add(from, [`sends ${noun} to ${listOf([...to].sort())}`]));
     return [...deeds].filter(([, phrases]) => phrases.length);
@@ -221,11 +325,15 @@ function describe(frame, run) {
     const said = deeds.map(([number, phrases]) => `${nameOf(number)} ${listOf(phrases)}.`);
     const change = NOTES.find(([pattern]) => deeds.some(
         ([, phrases]) => phrases.some((phrase) => pattern.test(phrase))))?.[1];
-    const replies = frame.replies.map((one) => `The client gets: ${one.reply.split(/[;\n]/)[0]}.`);
+    const replies = frame.replies.map(
+        (one) => `${capitalized(one.client)} gets: ${describeReply(one)}.`);
     const purpose = [...frame.sent.filter(isShown), frame.arrived].map(
         (message) => KINDS[message?.kind]?.[2]).find(Boolean);
-    const context = frame.replies.map((one) => / is (\{.*\})$/m.exec(one.reply)?.[1]).find(Boolean);
+    const decision = frame.decided && 'A majority has agreed on the next topology, with Paxos.';
+    const answered = [...frame.replies, ...frame.sent.map((one) => !one.to && one.command)];
+    const [outcome] = answered.filter(Boolean).map((one) => explainReply(one, frame));
 
-    return [[command, ...said, ...replies].filter(Boolean).join(' '), frame.begins ? note
-        : context ? `The reply carries the causal context ${context}.` : change || purpose];
+    return [[command, decision, ...said, ...replies].filter(Boolean).join(' '), frame.begins ? note
+        : frame.replies.length ? outcome
+        : change || decision && KINDS.topology[2] || purpose || outcome];
 }

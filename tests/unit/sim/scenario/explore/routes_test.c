@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The explorer's responses, without a socket: origins, paths, limits and the lessons.
 #include "sim/scenario/explore/routes.h"
+#include "sim/scenario/explore/site.h"
 #include "sim/scenario/story/scenario.h"
 
 #include <jansson.h>
@@ -54,10 +55,10 @@ static void requests_name_no_files_or_options(void **state)
     static const char *const forms[] = {
         "",
         "trace=README.md",
-        "nodes=41&shards=8&vnodes=8&replicas=3&theta=0&seed=1",
-        "nodes=4,5&shards=8&vnodes=8&replicas=3&theta=0&seed=1",
-        "nodes=4.5&shards=8&vnodes=8&replicas=3&theta=0&seed=1",
-        "nodes=4&shards=8&vnodes=8&replicas=3&theta=nan&seed=1",
+        "nodes=41&shards=8&vnodes=8&replicas=3&theta=0",
+        "nodes=4,5&shards=8&vnodes=8&replicas=3&theta=0",
+        "nodes=4.5&shards=8&vnodes=8&replicas=3&theta=0",
+        "nodes=4&shards=8&vnodes=8&replicas=3&theta=nan",
     };
 
     (void)state;
@@ -65,6 +66,26 @@ static void requests_name_no_files_or_options(void **state)
     answer(404, "GET /../explore/page/page.js", OWN, "");
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++)
         assert_non_null(strstr(answer(400, "POST /placement", OWN, forms[i]), "a number from"));
+}
+
+static void maps_are_limited(void **state)
+{
+    static const char *const cases[][2] = {
+        {"nodes=2", "nodes, a number from 3 to 8"},
+        {"nodes=4&shards=6&vnodes=1&replicas=1&theta=0&changes=&key=", "power of two"},
+        {"nodes=8&shards=8&vnodes=1&replicas=1&theta=0&changes=j&key=", "at most 8 nodes"},
+        {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=dd&key=", "16 shards"},
+        {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=x&key=", "j (join)"},
+        {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=&key=%", "percent-encoded"},
+    };
+    json_t *largest = json_loads(answer(200, "POST /map", OWN, "nodes=3&shards=2&vnodes=32&replicas=3&theta=2&changes=jdjdjdjj&key=%ff"), 0, NULL);
+
+    (void)state;
+    assert_int_equal(json_integer_value(json_object_get(largest, "nodes")), 8);
+    assert_int_equal(json_integer_value(json_object_get(largest, "shards")), 16);
+    json_decref(largest);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_non_null(strstr(answer(400, "POST /map", OWN, cases[i][0]), cases[i][1]));
 }
 
 static void runs_are_limited(void **state)
@@ -76,7 +97,9 @@ static void runs_are_limited(void **state)
         {"cluster shards=64\n", "32 shards"},
         {"cluster\nget key=1\nget key=2\nget key=3\nget key=4\nget key=5\nget key=6\nget key=7\n"
          "get key=8\nget key=9\n",
-         "8 keys"},
+         "line 10: the explorer shows at most 8 keys"},
+{"cluster\nput value=%00 encoded\n", "line 2: in an encoded command"},
+{"cluster\nput value=5% encoded\n", "line 2: in an encoded command"},
         {"cluster\nput key=k\ndamage n1 key=k\n", "line 3: the explorer cannot show corrupt"},
         {"cluster\nput value=\xff\n", "UTF-8"},
         {"gossip\nput key=k\n", "line 2: no such command for a gossip pool: put"},
@@ -97,15 +120,18 @@ static void runs_are_limited(void **state)
 
 static void recording_changes_no_lesson(void **state)
 {
-    json_t *lessons = json_loads(answer(200, "GET /lessons", OWN, ""), 0, NULL);
+    unsigned lessons = 0;
 
     (void)state;
-    assert_true(json_array_size(lessons) >= 7);
-    for (size_t i = 0; i < json_array_size(lessons); i++) {
-        const char *lesson = json_string_value(json_array_get(lessons, i));
-        json_t *recording = json_loads(answer(200, "POST /run", OWN, lesson), 0, NULL);
+    for (const struct site_file *file = site_files; file->name; file++) {
+        const char *lesson = file->text;
         struct buffer plain = {0};
+        json_t *recording;
 
+        if (!site_file_is(file, ".txt"))
+            continue;
+        lessons += 1;
+        recording = json_loads(answer(200, "POST /run", OWN, lesson), 0, NULL);
         assert_true(json_array_size(json_object_get(recording, "frames")) > 10);
         assert_true(scenario_run(slice_of_text(lesson), &plain));
         buffer_add_u8(&plain, 0);
@@ -114,7 +140,7 @@ static void recording_changes_no_lesson(void **state)
         buffer_done(&plain);
         json_decref(recording);
     }
-    json_decref(lessons);
+    assert_true(lessons >= 8);
 }
 
 int main(void)
@@ -122,6 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_its_own_page_is_answered),
         cmocka_unit_test(requests_name_no_files_or_options),
+        cmocka_unit_test(maps_are_limited),
         cmocka_unit_test(runs_are_limited),
         cmocka_unit_test(recording_changes_no_lesson),
     };

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/scenario/explore/site.h"
+
+#include "base/json.h"
+#include "base/text.h"
+#include "gen/explore_files.h"
+#include "node/http/http.h"
+#include "sim/common/number/number.h"
+#include "sim/scenario/explore/compare.h"
+#include "sim/scenario/explore/map.h"
+#include "sim/scenario/story/scenario.h"
+
+// ---- files
+
+bool site_file_is(const struct site_file *file, const char *extension)
+{
+    return strcmp(strrchr(file->name, '.'), extension) == 0;
+}
+
+void site_script(struct slice answers, struct buffer *out)
+{
+    buffer_add_format(out, "const LESSONS = [");
+    for (const struct site_file *file = site_files; file->name; file++) {
+        const char *name;
+
+        if (!site_file_is(file, ".txt"))
+            continue;
+        name = strchr(file->name, '-') + 1; // "/3-siblings.txt" is "siblings"
+        json_open_line(out);
+        json_string(out, "name", slice_of(name, strcspn(name, ".")));
+        json_text(out, "text", file->text);
+        json_close(out, '}');
+    }
+    buffer_add_format(out, "];\nconst ANSWERS = ");
+    buffer_add_slice(out, answers);
+    buffer_add_format(out, ";\n");
+}
+
+// ---- forms
+
+enum field { NODES, SHARDS, VNODES, REPLICAS, THETA, FIELDS };
+
+static const char *const field_names[FIELDS] = {"nodes", "shards", "vnodes", "replicas", "theta"};
+
+static bool field_take(struct slice *form, const char *name, struct slice *out)
+{
+    struct slice found;
+
+    return http_part(form, '&', out) && http_part(out, '=', &found) && slice_is(found, name);
+}
+
+// Takes the numbers that begin both forms. `limits` has the minimum and the maximum of each.
+static bool numbers_take(struct slice *form, const double limits[FIELDS][2], double out[FIELDS], struct buffer *why)
+{
+    for (unsigned i = 0; i < FIELDS; i++) {
+        struct slice text;
+
+        if (field_take(form, field_names[i], &text) && text.size && decimal_read(&text, &out[i]) && !text.size &&
+            out[i] >= limits[i][0] && out[i] <= limits[i][1] && (i == THETA || out[i] == (int)out[i]))
+            continue;
+        buffer_add_format(why, "parameter %u must be %s, a number from %g to %g", i + 1, field_names[i], limits[i][0], limits[i][1]);
+        return false;
+    }
+    return true;
+}
+
+// ---- queries
+
+static bool run_query(struct slice scenario, struct buffer *out)
+{
+    if (text_is_utf8(scenario) && !(scenario.size && memchr(scenario.data, 0, scenario.size)))
+        return scenario_record(scenario, out);
+    buffer_add_format(out, "the scenario is not UTF-8 text");
+    return false;
+}
+
+static bool map_query(struct slice form, struct buffer *out)
+{
+    static const double limits[FIELDS][2] = {{MAP_REPLICAS_MAX, MAP_NODES_MAX}, {2, MAP_SHARDS_MAX}, {1, MAP_VNODES_MAX}, {1, MAP_REPLICAS_MAX}, {0, 2}};
+    double numbers[FIELDS];
+    struct slice changes, encoded;
+    struct buffer key = {0};
+    bool is_answered = false;
+
+    if (!numbers_take(&form, limits, numbers, out))
+        return false;
+    if (!field_take(&form, "changes", &changes) || !field_take(&form, "key", &encoded) || http_decode(encoded, true, &key))
+        buffer_add_format(out, "the last parameters must be changes and a percent-encoded key");
+    else
+        is_answered = map_write(&(struct map_setup){.nodes = (uint32_t)numbers[NODES], .shards = (uint32_t)numbers[SHARDS],
+            .replicas = (uint32_t)numbers[REPLICAS], .vnodes = (uint32_t)numbers[VNODES], .theta = numbers[THETA], .changes = changes, .key = buffer_slice(&key)}, out);
+    buffer_done(&key);
+    return is_answered;
+}
+
+// A request can set only these options, and each only to one number.
+static bool placement_query(struct slice form, struct buffer *out)
+{
+    static const double limits[FIELDS][2] = {{1, 40}, {1, 4096}, {1, 512}, {1, 7}, {0, 2}};
+    double numbers[FIELDS];
+    struct buffer options = {0};
+    bool is_answered;
+
+    if (!numbers_take(&form, limits, numbers, out))
+        return false;
+    for (unsigned i = 0; i < FIELDS; i++)
+        buffer_add_format(&options, " --%s=%g", field_names[i], numbers[i]);
+    is_answered = compare_write(buffer_slice(&options), out);
+    buffer_done(&options);
+    return is_answered;
+}
+
+site_query *site_query_at(struct slice path)
+{
+    if (slice_is(path, "/run"))
+        return run_query;
+    if (slice_is(path, "/map"))
+        return map_query;
+    return slice_is(path, "/placement") ? placement_query : NULL;
+}
