@@ -8,11 +8,13 @@ quorate-sim - simulate quorate clusters and compare placement schemes
 
 # SYNOPSIS
 
-*quorate-sim explore* [*--port* _PORT_]
+*quorate-sim explore* [*--port* _PORT_] [*--bind* _ADDRESS_] [*--export* _FOLDER_]
 
 *quorate-sim placement* [_QUESTION_...] [_OPTION_...]
 
 *quorate-sim cluster* [_OPTION_...]
+
+*quorate-sim gossip* [_OPTION_...]
 
 *quorate-sim forecast* _FILE_ [_OPTION_...]
 
@@ -26,9 +28,7 @@ quorate-sim - simulate quorate clusters and compare placement schemes
 
 *quorate-sim explore* serves an interactive page on 127.0.0.1, prints its address,
 and runs until it is interrupted. The page shows a simulated cluster message by
-message, has guided lessons, and compares placement schemes. *--port* (*-p*)
-chooses the port; the default of 0 takes a free one. The server answers only its
-own page, and reads and writes no files. It exits with 8 if it cannot listen.
+message, has guided lessons, and compares placement schemes. See *EXPLORE* below.
 
 *quorate-sim placement* computes how evenly placement schemes spread keys and load
 over nodes, how much data growth moves, how long requests queue, and how stale
@@ -36,13 +36,16 @@ reads can be. It hashes keys and assigns static shards with the same code as
 *quorate-node*(1).
 
 Each combination of the given values is one experiment, which is repeated with
-different seeds. The output is the answer: a small table of means, and a sentence.
+different seeds. Repetition k has the same seed in every experiment, so all schemes
+see the same keys. The output is the answer: a small table of means, and a sentence.
 *--details* adds the other metrics, with the 5th and 95th percentiles over the
 repetitions. *--format* csv or json gives all results.
 
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
 latency, throughput, staleness, load per node and traffic. See *CLUSTER* below.
+
+*quorate-sim gossip* measures failure detection. See *GOSSIP* below.
 
 *quorate-sim forecast* reads the output of *quorate cluster export*, and forecasts
 the load of that cluster after changes and during outages. See *FORECAST* below.
@@ -59,6 +62,20 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 
 *quorate-sim reproduce* recomputes published results and compares them. See
 *REPRODUCE* below.
+
+# EXPLORE
+
+*--port* _PORT_, *--bind* _ADDRESS_
+	Listen on this port (0, which takes a free one) and IPv4 address (127.0.0.1). The
+	server has no login. It answers only its own page, at an IP address or localhost,
+	and reads and writes no files. It exits with 8 if it cannot listen.
+
+*--export* _FOLDER_
+	Write index.html and its scripts, replacing files of the same names, and exit.
+
+A run may have 64 KiB of commands, 8 keys, 32 shards and 10 simulated minutes. It may
+take 3 seconds of CPU time and record 8 MiB of events. Only the gossip lesson runs the
+real gossip code; the others use a model of membership.
 
 # QUESTIONS
 
@@ -80,10 +97,30 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 	Without *--replicas*, the replication factor is 3, or the smallest number of
 	nodes in any step if that is lower.
 
+	_least_ is the smallest move that keeps any scheme balanced. _takes_ is the time
+	that the busiest node needs to send or receive its data, ignoring other load. That
+	is usually the new node, so moving more data need not take longer. A dash marks an
+	unsupported step. *static-balanced*, *split* and *bounded* adapt at each _hot_ and
+	_drift_ step, but boosted replicas stay until the next _boost_.
+
 *latency*
 	Response times in an open-loop model with one queue per node, at given fractions
 	of the cluster's capacity, and the highest load before the hottest node
-	saturates.
+	saturates (_max-load_).
+
+	Arrivals are a Poisson process, and load counts all replicas. A queue is FIFO, and
+	its speed follows the node's weight. A write goes to all replicas and ends at the
+	Wth reply. A read goes to the first R or to R random replicas (*--reads*), and to one
+	more after the *--hedge* delay. Every request is served, so hedges add load
+	(_extra-requests_), which the load axis and _max-load_ exclude. At a load of 0.6 with
+	R=2 and N=3, a delay of three service times hedges nearly 90% of the reads, and can
+	saturate a node.
+
+	_max-load_ uses expected shares. For *zipf-scrambled*, and *latest* with writes, it
+	uses a sample, which slightly overstates the hottest node. The first tenth of the
+	requests is warm-up, which should exceed 4/(1 - _busiest_)^2 requests per node. If
+	_busiest_ reaches 1, the result reflects only the length of the run. Percentiles
+	take 8 bytes of memory per request.
 
 *cost*
 	Bytes of metadata, and nanoseconds to look up a key and to rebuild the map. The
@@ -94,34 +131,50 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 	last write, as a function of the time between them. Also gives read and write
 	latencies.
 
+	The model is WARS (Bailis et al., VLDB 2012, section 4.1), with one write at a time,
+	no read repair and no failures. _p-consistent_ is that probability t ms after the
+	commit, and _t-visible_ is its quantile. _p-stale-versions_ ignores time: it is the
+	probability that a random read quorum misses the last k write quorums. With
+	*--sites*, each message between two sites gets an extra delay.
+
 *drift*
 	A timer balances the cluster while the hot keys change, *--changes* times per
 	interval (_at_ in CSV and JSON). Gives the busiest node's load as a mean over time
 	and at its worst, and the replicas moved per change.
+
+	The timer samples the load once per interval, and its moves take effect half an
+	interval later. All keys get new ranks at once, at a regular rate that is out of step
+	with the timer. A repetition covers at least eight changes and eight intervals. The
+	load excludes the copying of replicas.
 
 *all*
 	All of these except *drift*.
 
 # SCHEMES
 
+A scheme maps a key to N distinct nodes, in distinct zones where possible. All except
+*modulo*, *multi-probe* and *jump* support weights. A new node receives about its
+share of the data, and little else moves, except where noted.
+
 *static*
 	Hash modulo a power-of-two shard count. quorate's planner assigns the shards.
 
 *static-boost*
-	The same, with extra replicas of the hottest shards.
+	The same, with extra replicas of the hottest shards on the least loaded nodes.
 
 *static-balanced*
-	Static sharding with shards placed by a sample of their load, as *quorate cluster plan balance* does.
+	Static sharding with shards placed by a sample of 300,000 requests, as *quorate cluster plan balance* does.
 
 *modulo*
-	Hash modulo the number of nodes.
+	Hash modulo the number of nodes. A join moves nearly all keys.
 
 *ring*
-	Consistent hashing with virtual nodes (Karger et al. 1997; Dynamo's
-	strategy 1).
+	Consistent hashing with virtual nodes (Karger et al., STOC 1997; strategy 1 of
+	Dynamo, DeCandia et al., SOSP 2007).
 
 *ring-allocated*
-	A ring with Cassandra's token allocation, which minimises imbalance.
+	A ring with Cassandra's token allocation, which minimises imbalance (CASSANDRA-7032).
+	A join examines every token. The first N nodes use random tokens.
 
 *ring-equal*
 	Equal partitions, the same number per node (Dynamo's strategy 3).
@@ -130,29 +183,59 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 	Equal partitions placed by random tokens (Dynamo's strategy 2).
 
 *bounded*
-	Consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam).
+	Consistent hashing with bounded loads (Mirrokni et al., SODA 2018). It skips nodes
+	that have c times their share, so a join also moves their overflow. If too few nodes
+	remain, the least loaded exceed the bound.
 
 *multi-probe*
 	A ring with one token per node and 21 probes per key (Appleton and
-	O'Reilly).
+	O'Reilly, 2015). No node exceeds 1.05 times its share, but one can be nearly empty.
 
 *maglev*
-	A lookup table that nodes fill in turn, each by its own permutation (Eisenbud et
-	al.).
+	A table of prime size that nodes fill in turn, each by its own permutation (Eisenbud et
+	al., NSDI 2016). A join also reassigns 1 to 3% of the entries between other nodes.
 
 *jump*
-	Jump consistent hash (Lamping and Veach).
+	Jump consistent hash (Lamping and Veach, 2014). Removing any node but the last moves
+	twice the minimum.
 
 *rendezvous*
-	Highest random weight (Thaler and Ravishankar), weighted.
+	Highest random weight (Thaler and Ravishankar, 1998), weighted as by Schindelhauer
+	and Schomaker (2005) and Resch (2015). A lookup visits every node.
 
 *split*
-	Ranges that split and move by size and load.
+	Ranges that split and move by size and load, as in CockroachDB.
 
 *custom*
-	Your own table of owners, which *--owners* _FILE_ adds to the comparison. Each line
-	lists the owners of one shard, such as _n1 n4 n7_. docs/reference/placement-models.md
-	describes the file.
+	Your own table of owners, which *--owners* _FILE_ adds to the comparison. See
+	*OWNER TABLES*. A scheme that adapts to load must be written in C, in sim/study/scheme.
+
+# OWNER TABLES
+
+Each line is a shard, and lists its owners in order of preference. The shards divide the
+hash space in the order of their lines.
+
+```
+nodes 3         # optional for a single table
+n1 n2
+n2 n3
+n3 n1 size=2    # twice as much of the hash space
+
+nodes 4         # after a fourth node has joined
+n1 n2
+n2 n3
+n3 n4
+n4 n1
+```
+
+Nodes are numbers from 0 or 1, with or without an n, or else host names. Blanks, commas,
+semicolons, quotes and brackets separate them. A header such as shard,owner1,owner2,size
+allows a first column of consecutive shard numbers, and a last column of sizes. Notes on
+standard error say how the file was read, and warn of nodes that own nothing.
+
+The first table sets the defaults of *--nodes* and *--replicas*. *movement* needs a table
+for each size through which the cluster grows, and cannot remove a node. *growth* is not
+supported. Each repetition hashes the keys again, so a table cannot aim at hot keys.
 
 # OPTIONS
 
@@ -209,7 +292,8 @@ standard error. The following options need more explanation.
 	local legs take no time, and a read asks only R replicas. With the default,
 	apart, the coordinator is not a replica and asks all N, as in the PBS paper. The
 	answer names the model, and the metric p-consistent-replica or
-	p-consistent-apart gives the result of the other model for comparison.
+	p-consistent-apart gives the result of the other model for comparison. At t=0 and
+	R=W=1, apart gives 0.974 and replica 0.333.
 
 *--csv* _FILE_
 	Also write all rows to a CSV file.
@@ -232,7 +316,16 @@ either a key or a record with a key column. Files compressed with *gzip*(1) or
 *zstd*(1) are read directly. A summary on standard error gives the number of
 requests and keys, the share of reads, the time span and an equivalent Zipf theta.
 That is the theta at which two random requests hit the same key as often as in the
-trace.
+trace. It reflects the hottest keys, and can differ from a log-log fit.
+
+The separator is the first of tab, comma, semicolon, | and space that splits the first
+lines consistently. Fields may be quoted. Blank lines, leading comments, a title and
+Excel's sep= line are skipped. Binary data and bare carriage returns are refused. So
+is a table whose key column is unknown, because whole lines would look like uniform
+load. *--layout lines* turns these rules off.
+
+Keys over 2048 bytes are skipped and counted. The limits are 50 million keys, 4 GiB of
+key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a prefix.
 
 *--columns* _LIST_
 	The type of each column, in order: *key*; *time* (seconds, or a date and time),
@@ -240,24 +333,32 @@ trace.
 	a read or a write); *count* (the number of requests that the line represents); or
 	*-* to ignore the column. Further columns are ignored. Several *key* columns are
 	joined to form the key. A header line is skipped, and its names may be used
-	instead of positions: key=url,time=ts.
+	instead of positions: key=url,time=ts. Names match regardless of case and blanks
+	around them. Time zones are ignored, the last non-zero size of a key applies, and
+	*op* may be a SCSI opcode.
 
 *--layout* _NAME_
-	Use the columns of a published trace format: *twitter* (cache-trace), *meta*
-	(kvcache), *oracleGeneral* (binary, from libCacheSim), *cloudphysics*,
-	*wikipedia* (cache requests, 2019), *wikibench* or *pageviews*. With *lines*,
-	each whole line is a key. Most formats are detected from the first lines or the
-	file name. If the lines have columns and the key column cannot be detected, the
-	command fails until you specify it.
+	With *lines*, each whole line is a key. The other names are published formats. All
+	except *pageviews* are detected from the first lines or the file name.
+
+	- *twitter*: time,key,-,size,-,op, where keys may contain commas
+	  (github.com/twitter/cache-trace; Yang, Yue and Rashmi, OSDI 2020)
+	- *meta*: key,op,size,count or time,key,-,op,count,size (CacheLib's kvcache, 2022 and 2024)
+	- *oracleGeneral*: time,key,size in 24 bytes (libCacheSim; github.com/cacheMon/cache_dataset)
+	- *cloudphysics*: -,time,op,size,key (Waldspurger et al., FAST 2015)
+	- *wikipedia*: time,key,-,size or time,key,size (Wikimedia's CDN requests, 2019)
+	- *wikibench*: -,time,key,op (Urdaneta, Pierre and van Steen, Computer Networks 2009)
+	- *pageviews*: key,key,count (dumps.wikimedia.org/other/pageviews)
 
 *--every* _TIME_
 	Run one experiment per time window of the trace, such as 1h or 10m, with the keys
 	requested in that window. The column from_s gives the start of the window, in
 	seconds since the first request. Each window's key count and read share appear in
-	the summary, not in the columns. The file must be sorted by time.
+	the summary, not in the columns. The file must be sorted by time, to within one window.
 
 The trace determines each key's reads, writes and value size. *--read-share* and
-*--value-bytes* override it.
+*--value-bytes* override it. *cluster* first writes every key, and then samples keys by
+their frequency; it ignores the times and sizes.
 
 # OUTPUT
 
@@ -286,8 +387,12 @@ error
 	The standard error of the mean over the repetitions. Two means that are less than
 	three standard errors apart do not differ significantly.
 
+options
+	The given options that change the result and have no column of their own, such as
+	--strict. The Setup line of a table lists them too.
+
 *--each* _FILE_ writes the value of each repetition, for custom plots. It has the
-same labels, followed by unit, repetition, value.
+same labels, followed by unit, repetition, value, options.
 
 *--format* json writes one object: command, seed, and rows with the same keys.
 Labels that do not apply are omitted, and missing values are null.
@@ -351,14 +456,7 @@ script can balance static shards with the event *balance*.
 	rank.
 
 *--script* _FILE_, *--every* _TIME_
-	Run a fault script. A script contains options (without dashes), zones, regions and the
-	delays between them, events (*at 2s restart n1..n3 for=1s apart=5s*), and
-	variants to *compare*. The result is a time series instead of the rows described
-	in *OUTPUT*. It has one row per variant, interval and node, and one for all nodes
-	together. The columns are variant, at, node, zone, up, reads, writes, failed,
-	read_p50, read_p99, write_p50, write_p99, stale, stood_in, handed_over, repaired,
-	moving and siblings. Later releases may append columns.
-	docs/reference/simulator-scripts.md describes the syntax.
+	Run a fault script, and give a time series with this interval (100ms). See *SCRIPTS*.
 
 *--t* _LIST_, *--probes* _COUNT_
 	Probes measure staleness. Each probe writes its own key once, and reads it t ms
@@ -394,6 +492,89 @@ coordinated, replicated, messages: peak/average, min/average, cv, share
 apply, applied, read, object, repair, request, reply, rumour, ...: messages/operation, bytes/operation
 	Traffic by message type. Rumours represent gossip, which is not simulated packet
 	by packet and so has no byte count.
+
+# SCRIPTS
+
+A # starts a comment. Nodes are given as n1, n1..n3, a zone, a region or all. Options in
+*compare* override the command line, which overrides the script.
+
+```
+nodes 9                     any option of cluster, without its dashes
+zone eu n1..n3              assigns nodes to a zone
+region west eu n4           assigns nodes or zones to a region
+delay eu us 40ms            a one-way delay between zones or regions
+compare sloppy, strict r=1  one run for each set of options
+at 2s EVENT                 timed from the start of measurement
+```
+
+An event must begin before the run ends. The events are:
+
+```
+kill n1 for=2s, start n1    kills or starts a process
+restart n1..n3 for=1s apart=5s
+power n1 for=2s             also loses unsynced data
+pause n1 for=1s, resume n1  suspends or resumes a process
+slow n1 factor=10 for=2s    slows a node and its disk
+stall n1 for=1s             stalls a disk
+cut eu, cut n1 | n2 for=2s  partitions from all others, or from n2
+oneway n1 | n2 n3 for=2s    blocks the messages that n1 sends
+heal                        ends all partitions
+join n10, leave n2, double  a new node takes the next free number
+copies 2, copies eu=3,us=2  changes the number of replicas
+balance                     by the requests since the last balance
+rate 20k                    changes the request rate
+```
+
+Scripts have their own defaults: scheme static, theta 0.99, read-share 0.9, rate 2000,
+seconds 10, latency 0.1+exp:20, disk-us 200 and probes 0. A client is in the zone of the
+node that it contacts, and retries only within that node's region.
+
+The table gives totals, and then a line for each period. With a balance, it compares the
+busiest node before the first balance and after the last move. CSV and JSON have a row
+for each variant, interval and node, and one for all nodes. Later releases may append
+columns.
+
+variant, at, node, zone
+	Identify the row. at is the start of the interval, in seconds.
+
+up, reads, writes, failed
+	The nodes that run at the end of the interval, and the finished requests. A request
+	counts for the last node that it contacted.
+
+read_p50, read_p99, write_p50, write_p99
+	Latency in ms, including retries; empty if there were no requests.
+
+stale, stood_in, handed_over, repaired, moving
+	Reads that missed an acknowledged write; writes accepted as a fallback node; keys sent
+	by hinted handoff; keys sent by anti-entropy, shard transfer or read repair; and
+	replicas that the node has yet to take over.
+
+siblings
+	Reads that returned several values. Clients overwrite what the coordinator has, so
+	only concurrent writes cause siblings.
+
+load, options
+	The requests and messages that the node handled; in CSV, the command line's options.
+
+# GOSSIP
+
+For each pool size in *--nodes* and each fraction in *--loss*, a pool forms on a perfect
+network with delays of 1 to 5 ms. The network then starts to lose datagrams. After
+*--seconds* (120), one member crashes. *--profile* selects the timings.
+
+The rows are those of *OUTPUT*, where _at_ is the loss. With the subject udp+tcp, streams
+lose nothing, which is the best case. With udp, they are blocked, which is the worst.
+
+detection
+	Seconds until no member sees the crashed one as alive or suspect. Empty if, in any
+	repetition, that was so before the crash or took over 20 minutes.
+
+false-suspicions, false-deaths
+	Accusations of running members, per node and hour. Each counts once, however many
+	members hear it.
+
+datagrams
+	Sent per node and second.
 
 # EXAMPLES
 
@@ -516,7 +697,7 @@ write reported as not applied must leave no trace.
 Names the busiest node of a live cluster, and forecasts each node's replica
 operations after a plan, with more nodes, with twice the shards, after the loss of
 a node, zone or region, and on a consistent-hashing ring. It also estimates
-staleness and latency at each pair of levels. docs/guide/change.md
+staleness and latency at each pair of levels, for the exported workload. docs/guide/change.md
 describes the model. A _FILE_ of - is standard input. The file may have 64 MiB,
 and the cluster 64 zones.
 
@@ -544,7 +725,8 @@ and the cluster 64 zones.
 Compares published or closed-form results with those that *quorate-sim placement*
 computes. A result matches if it is within the precision of its source plus three
 standard errors. _TABLE_ selects the tables whose names contain it, such as
-dynamo. The default is all tables.
+dynamo. The default is all tables: ring imbalance (Lamping and Veach), Dynamo's
+strategies, staleness (Bailis et al.) and closed forms.
 
 *--quick*
 	Use fewer repetitions. The run takes seconds instead of minutes, with larger

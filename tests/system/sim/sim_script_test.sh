@@ -45,7 +45,7 @@ done
 awk 'FILENAME ~ /txt$/ { if (FNR > 1) want = want ($0 ? "    " : "") $0 "\n"; next }
      { have = have $0 "\n" }
      END { exit !index(have, want) }' "$root/sim/cluster/scripts/lost-zone.txt" \
-    "$root/docs/reference/simulator-scripts.md" || fail 'the page shows another lost-zone.txt'
+    "$root/docs/guide/simulate.md" || fail 'the page shows another lost-zone.txt'
 holds "$(sum lost-zone failed all 2 6 'sloppy') < 20" 'stand-ins take writes'
 holds "$(sum lost-zone handed_over all 6 16 'sloppy') > 0" 'and hand them over'
 holds "$(sum lost-zone failed all 2 6 'strict w=3') > 1000" 'owners alone cannot'
