@@ -459,11 +459,20 @@ static unsigned preamble_of(const struct sample *head, const struct sample *body
     return count;
 }
 
+// Whether only the first field has text, as in a title row that a spreadsheet has saved.
+static bool is_padded(struct slice line, char separator)
+{
+    while (line.size && line.data[line.size - 1] == (uint8_t)separator)
+        line.size -= 1;
+    return separator && (!line.size || columns_of(&(struct sample){&line, 1}, separator) == 1);
+}
+
 int layout_find(const char *columns, const char *name, const struct sample *head,
                 struct layout *out, struct buffer *why)
 {
     struct sample body = body_of(head);
     unsigned preamble = preamble_of(head, &body);
+    size_t before = why->size;
     int err;
 
     *out = (struct layout){0};
@@ -473,8 +482,16 @@ int layout_find(const char *columns, const char *name, const struct sample *head
     }
     if (preamble == LAYOUT_HEAD)
         return option_refuse(why, "the first %d lines are comments: remove them", LAYOUT_HEAD);
-    err = sample_find(columns, name,
-                      (struct sample){head->lines + preamble, head->count - preamble}, out, why);
+    // A padded line could be a request or a header, so it is a title only if it fails as those.
+    for (;; preamble++) {
+        struct sample rest = {head->lines + preamble, head->count - preamble};
+
+        err = sample_find(columns, name, rest, out, why);
+        if (!err || rest.count < 3 || !is_padded(rest.lines[0], separator_of(&body, 2)))
+            break;
+        *out = (struct layout){0};
+        why->size = before;
+    }
     out->preamble = out->separator ? preamble : preamble_of(head, &(struct sample){0});
     // A header, a row of units or any other odd line must not hide the table below it.
     if (!err && !out->separator && body.count > 1 && body.lines >= head->lines + out->preamble)

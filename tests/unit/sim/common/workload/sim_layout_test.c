@@ -293,6 +293,8 @@ static void a_preamble_does_not_hide_a_table(void **state)
         assert_counts((const char *)text.data, "key=url", 40, 2);
         assert_counts((const char *)text.data, "time,key", 40, 2);
     }
+    assert_counts(table_below(&text, "Requests of May,\n,\nat,url\n", 40), "key=url", 40, 2);
+    assert_counts(table_below(&text, "\"May, June\",\nat,url\n", 40), "key=url", 40, 2);
     for (size_t i = 0; i < sizeof odd / sizeof *odd; i++) {
         refused(table_below(&text, odd[i], 6), (struct traces_setup){0}, two);
         refused(table_below(&text, odd[i], 300), (struct traces_setup){0}, two);
