@@ -74,7 +74,7 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 	Write index.html and its scripts, replacing files of the same names, and exit.
 
 A run may have 64 KiB of commands, 8 keys, 32 shards and 10 simulated minutes. It may
-take 3 seconds of CPU time and record 8 MiB of events. Only the gossip lesson runs the
+take 10 seconds of CPU time and record 8 MiB of events. Only the gossip lesson runs the
 real gossip code; the others use a model of membership.
 
 # QUESTIONS
@@ -560,7 +560,7 @@ load, options
 
 For each pool size in *--nodes* and each fraction in *--loss*, a pool forms on a perfect
 network with delays of 1 to 5 ms. The network then starts to lose datagrams. After
-*--seconds* (120), one member crashes. *--profile* selects the timings.
+*--seconds* (60), one member crashes. *--profile* selects the timings.
 
 The rows are those of *OUTPUT*, where _at_ is the loss. With the subject udp+tcp, streams
 lose nothing, which is the best case. With udp, they are blocked, which is the worst.

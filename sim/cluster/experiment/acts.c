@@ -335,7 +335,8 @@ static void sample(void *data, uint64_t interval)
         uint64_t handled = host_handled(play->sim, node);
 
         *series_at(series, us, node, SERIES_up) = host_state(play->sim, node) == HOST_UP;
-        *series_at(series, us, node, SERIES_load) = (double)grown(play->work[node].handled, handled);
+        *series_at(series, us, node, SERIES_load) =
+            (double)grown(play->work[node].handled, handled);
         play->work[node].handled = handled;
     }
     moving_count(play, us);

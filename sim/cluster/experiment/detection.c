@@ -39,7 +39,8 @@ struct measurement {
 static void accusation_count(struct swarm *swarm, size_t observer, const struct swim_action *action)
 {
     struct measurement *measurement = (struct measurement *)swarm;
-    struct accusations *kind = action->notice == SWIM_DEAD ? &measurement->deaths : &measurement->suspicions;
+    struct accusations *kind =
+        action->notice == SWIM_DEAD ? &measurement->deaths : &measurement->suspicions;
     uint64_t *next;
 
     (void)observer;
@@ -89,7 +90,8 @@ static double detection_seconds(struct swarm *swarm)
     return ms > 0 && ms < PATIENCE_MS ? (double)ms / 1000 : __builtin_nan("");
 }
 
-static void measure(const struct trial *trial, uint64_t seed, double loss, bool has_tcp, struct findings *out)
+static void measure(const struct trial *trial, uint64_t seed, double loss, bool has_tcp,
+                    struct findings *out)
 {
     const struct detection_setup *setup = trial->detection;
     const struct finding like = {.subject = has_tcp ? "udp+tcp" : "udp", .at = loss, .curve = true};
@@ -105,7 +107,8 @@ static void measure(const struct trial *trial, uint64_t seed, double loss, bool 
     swarm->noticed = accusation_count;
     swarm->datagrams = 0;
     swarm_run(swarm, setup->seconds * UINT64_C(1000));
-    finding_add(out, like, "false-suspicions", (double)measurement->suspicions.count * 3600 / node_seconds);
+    finding_add(out, like, "false-suspicions",
+                (double)measurement->suspicions.count * 3600 / node_seconds);
     finding_add(out, like, "false-deaths", (double)measurement->deaths.count * 3600 / node_seconds);
     finding_add(out, like, "datagrams", (double)swarm->datagrams / node_seconds);
     finding_add(out, like, "detection", detection_seconds(swarm));
@@ -141,7 +144,8 @@ static int pools_list(struct grid *grid, const struct options *options, struct b
         for (unsigned label = 0; label < LABELS; label++)
             experiment->labels[label] = "";
         experiment->labels[LABEL_QUESTION] = question.name;
-        experiment->labels[LABEL_NODES] = number_text(&grid->texts, experiment->trial.nodes, LABEL_DIGITS);
+        experiment->labels[LABEL_NODES] =
+            number_text(&grid->texts, experiment->trial.nodes, LABEL_DIGITS);
     }
     return 0;
 }
@@ -149,11 +153,16 @@ static int pools_list(struct grid *grid, const struct options *options, struct b
 #define AT(field) OPTION_AT(struct detection_setup, field)
 
 static const struct option_row rows[] = {
-    {"nodes", "LIST", "Sizes of the pool, up to 1000", take_wholes, AT(shared.nodes), "5,20,50", 2, POOL_MAX, .letter = 'n', .repeat = OPTION_LAST},
-    {"loss", "LIST", "Fractions of the datagrams that are lost, in steps of 0.001", take_ascending, AT(loss), "0,0.1,0.3,0.5", 0, 0.9, .repeat = OPTION_LAST},
-    {"seconds", "SECONDS", "How long false accusations are counted before the crash", take_whole, AT(seconds), "120", 1, 86400, .repeat = OPTION_LAST},
-    {"profile", "NAME", "Timings, as in the node's gossip-profile: lan, wan or local", option_word, AT(profile), "lan", .words = swim_profile_words, .repeat = OPTION_LAST},
-    {"repetitions", "COUNT", "Repetitions of each experiment, with different seeds", take_whole, AT(shared.repetitions), "10", 1, 1e6, .repeat = OPTION_LAST},
+    {"nodes", "LIST", "Sizes of the pool, up to 1000", take_wholes, AT(shared.nodes), "8,16,32", 2,
+     POOL_MAX, .letter = 'n', .repeat = OPTION_LAST},
+    {"loss", "LIST", "Fractions of the datagrams that are lost, in steps of 0.001", take_ascending,
+     AT(loss), "0,0.1,0.25,0.5", 0, 0.9, .repeat = OPTION_LAST},
+    {"seconds", "SECONDS", "How long false accusations are counted before the crash", take_whole,
+     AT(seconds), "60", 1, 86400, .repeat = OPTION_LAST},
+    {"profile", "NAME", "Timings, as in the node's gossip-profile: lan, wan or local", option_word,
+     AT(profile), "lan", .words = swim_profile_words, .repeat = OPTION_LAST},
+    {"repetitions", "COUNT", "Repetitions of each experiment, with different seeds", take_whole,
+     AT(shared.repetitions), "5", 1, 1e6, .repeat = OPTION_LAST},
     {0},
 };
 
@@ -162,8 +171,11 @@ int detection_main(int argc, char **argv)
     static struct detection_setup setup;
     const struct option_line line = {
         .program = PROGRAM,
-        .text = "Runs the real gossip code on a virtual network that loses datagrams. Reports how long the pool takes to detect a crash, and how often it declares a running member dead."
-                "\vA LIST is comma-separated numbers. Exit status: 0 success; 2 usage error; 8 a file could not be written.",
+        .text =
+            "Runs the real gossip code on a virtual network that loses datagrams. Reports how long "
+            "the pool takes to detect a crash, and how often it declares a running member dead."
+            "\vA LIST is comma-separated numbers. Exit status: 0 success; 2 usage error; 8 a file "
+            "could not be written.",
         .tables = {{.rows = rows, .into = &setup, .noted = &setup.shared.command},
                    {.rows = sim_run_options, .into = &setup.shared}}};
     int code;

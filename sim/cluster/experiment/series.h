@@ -27,7 +27,7 @@ enum { SERIES_ROWS_MAX = 1000000 };
     X(handed_over, "keys delivered by hinted handoff")                                             \
     X(repaired, "keys delivered by anti-entropy or read repair")                                   \
     X(moving, "replicas assigned to the node, at the end of the interval")                         \
-    X(siblings, "reads that returned several values") \
+    X(siblings, "reads that returned several values")                                              \
     X(load, "requests and messages that the node handled")
 
 enum series_column {

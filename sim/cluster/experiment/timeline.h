@@ -52,7 +52,7 @@ enum curve {
     CURVE_SIBLINGS, // share of reads
     CURVE_REPAIR,   // keys a second, by stand-ins and others
     CURVE_MOVING,   // places, at most
-    CURVE_BUSIEST // load of the busiest node over the average of the running ones
+    CURVE_BUSIEST   // load of the busiest node over the average of the running ones
 };
 struct span {
     uint32_t from;

@@ -36,7 +36,8 @@ static const struct {
     {CURVE_REPAIR, "repair", "Keys sent by hinted handoff and anti-entropy", "per second", "",
      false, false},
     {CURVE_MOVING, "moving", "Shard replicas being moved", "places", "", false, false},
-    {CURVE_BUSIEST, "busiest", "Load of the busiest node", "peak / average (1 is even)", "", false, false},
+    {CURVE_BUSIEST, "busiest", "Load of the busiest node", "peak / average (1 is even)", "", false,
+     false},
 };
 
 enum { CHARTS = sizeof charts / sizeof *charts };

@@ -249,15 +249,19 @@ static const char *balances_told(const struct timeline *timeline, struct arena *
     for (unsigned i = 0; i < timeline->count; i++) {
         const struct variant *variant = &timeline->variants[i];
         const struct series *series = &variant->series;
-        struct span before = {0, (uint32_t)(balance_next_us(&timeline->script, 0) / series->every_us)};
+        struct span before = {0,
+                              (uint32_t)(balance_next_us(&timeline->script, 0) / series->every_us)};
         struct span after = span_balanced(&timeline->script, series);
         const char *result = "and the run ends before the moves do (raise seconds)";
 
         if (after.from < after.to)
-            result = arena_text(arena, "and %s after it, from %.4g s on", answer_number(arena, busiest_of(series, after), ANSWER_RATIO),
+            result = arena_text(arena, "and %s after it, from %.4g s on",
+                                answer_number(arena, busiest_of(series, after), ANSWER_RATIO),
                                 (double)(after.from * series->every_us) / 1e6);
-        text = arena_text(arena, "%s %s before balancing%s%s, %s%c", text, answer_number(arena, busiest_of(series, before), ANSWER_RATIO),
-                          *variant->name ? " with " : "", variant->name, result, i + 1 < timeline->count ? ';' : '.');
+        text = arena_text(arena, "%s %s before balancing%s%s, %s%c", text,
+                          answer_number(arena, busiest_of(series, before), ANSWER_RATIO),
+                          *variant->name ? " with " : "", variant->name, result,
+                          i + 1 < timeline->count ? ';' : '.');
     }
     return text;
 }
@@ -288,7 +292,8 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
     if (has_balance(timeline))
         answer.notes = balances_told(timeline, arena);
     answer.setup = arena_text(arena, "Setup: %" PRIu32 " nodes; %s; a p99 covers %" PRIu64 " ms.",
-        first->series.nodes, show_line(arena, options_of(timeline)), first->options.every_ms);
+                              first->series.nodes, show_line(arena, options_of(timeline)),
+                              first->options.every_ms);
     return answer;
 }
 
@@ -373,7 +378,8 @@ static void columns_add(const struct timeline *timeline, unsigned from, struct a
 {
     const struct series *series = &timeline->variants[0].series;
     uint32_t step = step_of(series);
-    unsigned to = from + beside(timeline) < timeline->count ? from + beside(timeline) : timeline->count;
+    unsigned to =
+        from + beside(timeline) < timeline->count ? from + beside(timeline) : timeline->count;
 
     heads_add(timeline, from, to, out);
     for (uint32_t at = 0; at < series->intervals; at += step) {
@@ -385,7 +391,10 @@ static void columns_add(const struct timeline *timeline, unsigned from, struct a
         for (unsigned i = from; i < to; i++)
             cells_add(&timeline->variants[i].series, span, arena, out);
         if (has_balance(timeline))
-            buffer_add_format(out, " %7s", answer_number(arena, busiest_of(&timeline->variants[from].series, span), ANSWER_RATIO));
+            buffer_add_format(out, " %7s",
+                              answer_number(arena,
+                                            busiest_of(&timeline->variants[from].series, span),
+                                            ANSWER_RATIO));
         buffer_add_u8(out, '\n');
         acts_add(&timeline->script, from_us + 1, span.to * series->every_us, out);
     }

@@ -211,15 +211,30 @@ static const char *loss_name(struct arena *arena, const char *at)
 static void gossip(const struct view *view, struct answer *answer)
 {
     static const struct measure measures[] = {
-        {"UDP and TCP", "detection, s", {.subject = "udp+tcp", .metric = "detection"}, ANSWER_NUMBER, 0},
-        {"UDP and TCP", "false deaths", {.subject = "udp+tcp", .metric = "false-deaths"}, ANSWER_NUMBER, 0},
+        {"UDP and TCP",
+         "detection, s",
+         {.subject = "udp+tcp", .metric = "detection"},
+         ANSWER_NUMBER,
+         0},
+        {"UDP and TCP",
+         "false deaths",
+         {.subject = "udp+tcp", .metric = "false-deaths"},
+         ANSWER_NUMBER,
+         0},
         {"UDP only", "detection, s", {.subject = "udp", .metric = "detection"}, ANSWER_NUMBER, 1},
-        {"UDP only", "false deaths", {.subject = "udp", .metric = "false-deaths"}, ANSWER_NUMBER, 1}};
+        {"UDP only",
+         "false deaths",
+         {.subject = "udp", .metric = "false-deaths"},
+         ANSWER_NUMBER,
+         1}};
     struct comparison comparison = comparison_by(view, &measures[0].spot, LABEL_AT, loss_name);
 
-    answer->heading = "Time until every member has detected a crash, and false deaths per node and hour";
+    answer->heading =
+        "Time until every member has detected a crash, and false deaths per node and hour";
     comparison_list(&comparison, measures, COUNT(measures), &answer->sheet);
-    answer->notes = "A node also probes over TCP. The simulated TCP either loses nothing or is blocked (UDP only), which are the best and the worst case. A dash means that a pool had declared the member dead before its crash, or never did.";
+    answer->notes = "A node also probes over TCP. The simulated TCP either loses nothing or is "
+                    "blocked (UDP only), which are the best and the worst case. A dash means that "
+                    "a pool had declared the member dead before its crash, or never did.";
 }
 
 static const char *sentence_finish(struct arena *arena, const char *text)
@@ -237,7 +252,7 @@ struct answer answer_of(const struct view *view)
         void (*make)(const struct view *view, struct answer *answer);
     } questions[] = {{"balance", balance},          {"movement", movement}, {"growth", growth},
                      {"latency", latency},          {"cost", cost},         {"cluster", cluster},
-                     {"staleness", quorums_answer}, {"drift", drift}, {"gossip", gossip}};
+                     {"staleness", quorums_answer}, {"drift", drift},       {"gossip", gossip}};
     struct answer answer = {"", {.arena = view->arena}, "", "", ""};
     const char *caption = view_caption(view);
 

@@ -472,7 +472,7 @@ static void trade_off(struct figures *figures, const struct figure *figure)
 #define CAPACITY "share of the cluster's capacity"
 #define CERTAIN  "Probability that a read sees the last write"
 #define CHANGES  "changes of the hot keys per timer interval"
-#define LOSS "share of datagrams lost"
+#define LOSS     "share of datagrams lost"
 #define LATER    "t, ms between the write and the read"
 
 #define SPOTS(...)                                                                                 \
@@ -490,7 +490,7 @@ static void trade_off(struct figures *figures, const struct figure *figure)
     SPOTS({.subject = of, .copies = first, .metric = what},                                        \
           {.subject = of, .copies = second, .metric = what})
 #define TRANSPORTS(what) SPOTS(ONE("udp+tcp", what), ONE("udp", what))
-#define NODES(what) SPOTS(ONE("coordinated", what), ONE("replicated", what), ONE("messages", what))
+#define NODES(what)      SPOTS(ONE("coordinated", what), ONE("replicated", what), ONE("messages", what))
 
 static const char *const tails[] = {"p50", "p99", "p99.9", "p50", "p99", "p99.9"};
 static const char *const ways[] = {"reads", "reads", "reads", "writes", "writes", "writes"};
@@ -608,9 +608,18 @@ static const struct {
     {"cluster", figures_timeline,
      FIGURE(METRIC("answered"), NULL, NULL, 1, "cluster-answered", "Successful operations", "s",
             "seconds", "share", .up_to_one = true)},
-    {"gossip", figures_curve, FIGURE(TRANSPORTS("detection"), transports, NULL, 2, "gossip-detection", "Time until every member has detected a crash", "loss", LOSS, "seconds", .ticks_at_points = true)},
-    {"gossip", figures_curve, FIGURE(TRANSPORTS("false-deaths"), transports, NULL, 2, "gossip-false-deaths", "Running members that were declared dead", "loss", LOSS, "per node and hour", .ticks_at_points = true)},
-    {"gossip", figures_curve, FIGURE(TRANSPORTS("false-suspicions"), transports, NULL, 2, "gossip-false-suspicions", "Running members that were suspected", "loss", LOSS, "per node and hour", .ticks_at_points = true)},
+    {"gossip", figures_curve,
+     FIGURE(TRANSPORTS("detection"), transports, NULL, 2, "gossip-detection",
+            "Time until every member has detected a crash", "loss", LOSS, "seconds",
+            .ticks_at_points = true)},
+    {"gossip", figures_curve,
+     FIGURE(TRANSPORTS("false-deaths"), transports, NULL, 2, "gossip-false-deaths",
+            "Running members that were declared dead", "loss", LOSS, "per node and hour",
+            .ticks_at_points = true)},
+    {"gossip", figures_curve,
+     FIGURE(TRANSPORTS("false-suspicions"), transports, NULL, 2, "gossip-false-suspicions",
+            "Running members that were suspected", "loss", LOSS, "per node and hour",
+            .ticks_at_points = true)},
 };
 
 size_t figures_of(const struct view *view, struct chart **out)

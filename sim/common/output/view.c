@@ -158,7 +158,8 @@ size_t view_list(const struct run_result *result, struct arena *arena, struct vi
         for (size_t j = 0; j < count; j++)
             (*out)[j] = views[j];
         views = *out;
-        views[count++] = (struct view){.arena = arena, .question = question, .options = result->options};
+        views[count++] =
+            (struct view){.arena = arena, .question = question, .options = result->options};
     }
     for (size_t i = 0; i < count; i++) {
         group_rows(&views[i], result);
@@ -398,7 +399,8 @@ const char *view_caption(const struct view *view)
         text = arena_text(view->arena, "%s%s%s: %s", text, *text ? "; " : "",
                           view->aliases[2 * i + 1], show_line(view->arena, view->aliases[2 * i]));
     if (view->options)
-        text = arena_text(view->arena, "%s%s%s", text, *text ? "; " : "", show_line(view->arena, view->options));
+        text = arena_text(view->arena, "%s%s%s", text, *text ? "; " : "",
+                          show_line(view->arena, view->options));
     if (view->repetitions > 1)
         text = arena_text(view->arena, "%s%s%u repetitions", text, *text ? "; " : "",
                           view->repetitions);

@@ -33,7 +33,7 @@ struct view {
     const char **aliases; // pairs: a long text that varies, and its short name
     size_t alias_count;
     uint32_t repetitions; // most of any row
-    const char *options; // as in struct run_result
+    const char *options;  // as in struct run_result
 };
 
 // One view for each question, in the order in which they first appear. The arena keeps all.

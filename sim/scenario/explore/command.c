@@ -26,7 +26,7 @@ enum {
     BODY_MAX = 64 << 10,
     READ_BYTES = 16 << 10,
     CONNECTION_SECONDS = 30,
-    CPU_SECONDS = 3
+    CPU_SECONDS = 10
 };
 
 // ---- a worker
@@ -43,9 +43,10 @@ static void give_up(int signal_number)
 
 static void limits_set(void)
 {
-    routes_refuse(HTTP_STATUS_PAYLOAD_TOO_LARGE,
-                  "the run needs more than 3 seconds of CPU time; make it smaller, or use a terminal",
-                  &too_slow);
+    routes_refuse(
+        HTTP_STATUS_PAYLOAD_TOO_LARGE,
+        "the run needs more than 10 seconds of CPU time; make it smaller, or use a terminal",
+        &too_slow);
     (void)signal(SIGXCPU, give_up);
     (void)setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_SECONDS, CPU_SECONDS + 1});
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -137,8 +138,8 @@ static int listen_and_serve(struct in_addr host, uint16_t port)
     if (listener < 0 || setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) ||
         bind(listener, (struct sockaddr *)&address, size) || listen(listener, SOMAXCONN) ||
         getsockname(listener, (struct sockaddr *)&address, &size)) {
-        (void)fprintf(stderr, PROGRAM ": cannot listen on %s:%u: %s; try another %s\n",
-                      name, port, strerror(errno), errno == EADDRNOTAVAIL ? "--bind" : "--port");
+        (void)fprintf(stderr, PROGRAM ": cannot listen on %s:%u: %s; try another %s\n", name, port,
+                      strerror(errno), errno == EADDRNOTAVAIL ? "--bind" : "--port");
         return err_exit(ERR_IO);
     }
     // The first process of a container ignores every signal that it does not handle.
@@ -147,7 +148,9 @@ static int listen_and_serve(struct in_addr host, uint16_t port)
         (void)signal(SIGTERM, interrupted);
     }
     (void)fputs("Open this address in a browser. Ctrl-C stops the server.\n", stderr);
-    if (printf("http://%s:%u/\n", host.s_addr == INADDR_ANY ? "127.0.0.1" : name, ntohs(address.sin_port)) < 0 || fflush(stdout))
+    if (printf("http://%s:%u/\n", host.s_addr == INADDR_ANY ? "127.0.0.1" : name,
+               ntohs(address.sin_port)) < 0 ||
+        fflush(stdout))
         return fail("cannot write to standard output");
     return serve(listener);
 }
@@ -161,15 +164,20 @@ struct explore_options {
 static int read_host(const struct option_row *row, void *at, const char *text, struct buffer *why)
 {
     (void)row;
-    return inet_pton(AF_INET, text, at) == 1 ? 0 : option_refuse(why, "give an IPv4 address without a port, such as 0.0.0.0");
+    return inet_pton(AF_INET, text, at) == 1
+               ? 0
+               : option_refuse(why, "give an IPv4 address without a port, such as 0.0.0.0");
 }
 
 #define AT(field) OPTION_AT(struct explore_options, field)
 
 static const struct option_row rows[] = {
-    {"port", "PORT", "Port to listen on; 0 chooses a free one", option_number, AT(port), "0", 0, UINT16_MAX, .letter = 'p', .repeat = OPTION_LAST},
-    {"bind", "ADDRESS", "Address to listen on; a container needs 0.0.0.0. There is no login", read_host, AT(host), "127.0.0.1", .later = true, .repeat = OPTION_LAST},
-    {"export", "FOLDER", "Write the lessons as static pages, instead of serving them", option_text, AT(folder), .later = true, .repeat = OPTION_ONCE},
+    {"port", "PORT", "Port to listen on; 0 chooses a free one", option_number, AT(port), "0", 0,
+     UINT16_MAX, .letter = 'p', .repeat = OPTION_LAST},
+    {"bind", "ADDRESS", "Address to listen on; a container needs 0.0.0.0. There is no login",
+     read_host, AT(host), "127.0.0.1", .later = true, .repeat = OPTION_LAST},
+    {"export", "FOLDER", "Write the lessons as static pages, instead of serving them", option_text,
+     AT(folder), .later = true, .repeat = OPTION_ONCE},
     {0},
 };
 
@@ -178,8 +186,11 @@ int explore_main(int argc, char **argv)
     struct explore_options options = {0};
     const struct option_line line = {
         .program = PROGRAM,
-        .text = "Serves an interactive page, and prints its address. The page runs the node's code in virtual time, with lessons on sharding, quorums, siblings, repair and gossip. It also compares placement schemes."
-                "\vExit status: 2 usage error; 8 the port could not be opened, or a file could not be written.",
+        .text = "Serves an interactive page, and prints its address. The page runs the node's code "
+                "in virtual time, with lessons on sharding, quorums, siblings, repair and gossip. "
+                "It also compares placement schemes."
+                "\vExit status: 2 usage error; 8 the port could not be opened, or a file could not "
+                "be written.",
         .tables = {{.rows = rows, .into = &options}}};
 
     option_defaults(rows, &options);

@@ -8,7 +8,9 @@
 
 #include <stdlib.h>
 
-#define COMMAND "placement balance movement --scheme=modulo,ring,static,static-balanced --event=add --keys=10k --repetitions=10"
+#define COMMAND                                                                                    \
+    "placement balance movement --scheme=modulo,ring,static,static-balanced --event=add "          \
+    "--keys=10k --repetitions=10"
 
 enum { ARGUMENTS_MAX = 32 };
 
@@ -31,7 +33,8 @@ static bool is_in_verdict(const struct row *row)
 {
     const char *scheme = row->labels[LABEL_SCHEME];
 
-    return strcmp(row->labels[LABEL_QUESTION], "balance") == 0 && (strcmp(scheme, "static") == 0 || strcmp(scheme, "ring") == 0);
+    return strcmp(row->labels[LABEL_QUESTION], "balance") == 0 &&
+           (strcmp(scheme, "static") == 0 || strcmp(scheme, "ring") == 0);
 }
 
 static void rows_keep(struct run_result *result, bool (*is_kept)(const struct row *row))
@@ -47,8 +50,11 @@ static void rows_keep(struct run_result *result, bool (*is_kept)(const struct ro
 
 static void result_write(const struct options *options, struct grid *grid, struct buffer *out)
 {
-    struct run *run = run_new(grid, &(struct run_setup){.seed = options->seed, .repetitions = options->repetitions, .threads = 1});
-    struct run_result result = {.command = (const char *)options->command.data, .seed = options->seed};
+    struct run *run = run_new(grid, &(struct run_setup){.seed = options->seed,
+                                                        .repetitions = options->repetitions,
+                                                        .threads = 1});
+    struct run_result result = {.command = (const char *)options->command.data,
+                                .seed = options->seed};
     struct buffer rows = {0};
     struct view *balance;
 

@@ -13,8 +13,10 @@
 #include <sys/stat.h>
 
 // Every combination is exported. The maps include each step of the first lesson (page/map.js).
-static const char maps[] = "nodes=4&shards=8&vnodes={1,8}&replicas={1,3}&theta={0,1.2}&changes={,j,d,jd,dj,jdj}&key=";
-static const char comparisons[] = "nodes={5,10,20}&shards=256&vnodes={8,128}&replicas=3&theta={0,0.99,1.2}";
+static const char maps[] =
+    "nodes=4&shards=8&vnodes={1,8}&replicas={1,3}&theta={0,1.2}&changes={,j,d,jd,dj,jdj}&key=";
+static const char comparisons[] =
+    "nodes={5,10,20}&shards=256&vnodes=128&replicas=3&theta={0,0.99,1.2}";
 
 static void answer_add(const char *path, const char *body, struct buffer *out)
 {
@@ -91,11 +93,14 @@ int explore_export(const char *program, const char *folder)
     }
     for (const struct site_file *file = site_files; file->name && !code; file++) {
         if (!site_file_is(file, ".txt"))
-            code = deliver_file(program, "cannot write", arena_text(&arena, "%s%s", folder, file->name), slice_of_text(file->text));
+            code = deliver_file(program, "cannot write",
+                                arena_text(&arena, "%s%s", folder, file->name),
+                                slice_of_text(file->text));
     }
     if (!code) {
         script_write(&script);
-        code = deliver_file(program, "cannot write", arena_text(&arena, "%s/site.js", folder), buffer_slice(&script));
+        code = deliver_file(program, "cannot write", arena_text(&arena, "%s/site.js", folder),
+                            buffer_slice(&script));
     }
     if (!code)
         code = deliver_text(program, slice_of_text(arena_text(&arena, "%s/index.html\n", folder)));

@@ -9,7 +9,13 @@
 #include "sim/study/question/trial.h"
 #include "sim/study/scheme/pick.h"
 
-enum { STORED_KEYS = 60, KEYS_MAX = STORED_KEYS + 1, ROWS_MAX = MAP_NODES_MAX * MAP_VNODES_MAX, BITS_SHOWN = 8, RING_SEED = 1 };
+enum {
+    STORED_KEYS = 60,
+    KEYS_MAX = STORED_KEYS + 1,
+    ROWS_MAX = MAP_NODES_MAX * MAP_VNODES_MAX,
+    BITS_SHOWN = 8,
+    RING_SEED = 1
+};
 
 enum map_scheme { MAP_MODULO, MAP_RING, MAP_STATIC, MAP_SCHEMES };
 
@@ -44,7 +50,9 @@ struct map {
 
 static struct scheme *scheme_of(const struct map *map, enum map_scheme which)
 {
-    const struct trial trial = {.kind = scheme_find(scheme_names[which]), .nodes = map->nodes,
+    const struct trial trial = {
+        .kind = scheme_find(scheme_names[which]),
+        .nodes = map->nodes,
         .setup = {.replicas = map->setup->replicas, .vnodes = map->setup->vnodes}};
 
     return trial_scheme_fresh(&trial, RING_SEED);
@@ -52,7 +60,8 @@ static struct scheme *scheme_of(const struct map *map, enum map_scheme which)
 
 static void owners_find(struct scheme *scheme, uint64_t hash, uint16_t *out)
 {
-    scheme_locate(scheme, &(struct scheme_batch){.count = 1, .hash = &hash}, &(struct scheme_places){.owners = out});
+    scheme_locate(scheme, &(struct scheme_batch){.count = 1, .hash = &hash},
+                  &(struct scheme_places){.owners = out});
 }
 
 static void modulo_assign(const struct map *map, struct assignment *out)
@@ -140,7 +149,8 @@ static void scenario_extend(struct map *map, const char *commands)
 
 static void key_add(struct map *map, struct slice name)
 {
-    check(key_make(map->stage->topology->seed, 1, slice_of_text("b"), name, &map->keys[map->key_count]) == 0);
+    check(key_make(map->stage->topology->seed, 1, slice_of_text("b"), name,
+                   &map->keys[map->key_count]) == 0);
     map->key_count += 1;
 }
 
@@ -149,7 +159,9 @@ static void cluster_create(struct map *map)
     const struct map_setup *setup = map->setup;
     struct zipf zipf;
 
-    scenario_extend(map, arena_text(&map->arena, "cluster nodes=%d founders=%u replicas=%u shards=%u\n", MAP_NODES_MAX, setup->nodes, setup->replicas, setup->shards));
+    scenario_extend(map,
+                    arena_text(&map->arena, "cluster nodes=%d founders=%u replicas=%u shards=%u\n",
+                               MAP_NODES_MAX, setup->nodes, setup->replicas, setup->shards));
     zipf_init(&zipf, STORED_KEYS, setup->theta);
     for (uint32_t i = 0; i < STORED_KEYS; i++) {
         const char *name = arena_text(&map->arena, "user:%u", i + 1);
@@ -166,7 +178,8 @@ static void cluster_change(struct map *map, uint8_t change)
 {
     if (change == 'j') {
         map->nodes += 1;
-        scenario_extend(map, arena_text(&map->arena, "start n%u\npass 1s\nplan join n%u\n", map->nodes, map->nodes));
+        scenario_extend(map, arena_text(&map->arena, "start n%u\npass 1s\nplan join n%u\n",
+                                        map->nodes, map->nodes));
     } else {
         scenario_extend(map, "plan double\n");
     }
@@ -185,7 +198,8 @@ static void bits_write(uint64_t value, int count, struct buffer *out)
     json_text(out, "bits", text);
 }
 
-static void owners_write(const struct map *map, const char *name, const uint16_t *owners, struct buffer *out)
+static void owners_write(const struct map *map, const char *name, const uint16_t *owners,
+                         struct buffer *out)
 {
     json_open(out, name, '[');
     for (uint32_t i = 0; i < map->setup->replicas; i++)
@@ -213,13 +227,15 @@ static void shard_write(const struct map *map, uint32_t shard, struct buffer *ou
     const struct assignment *shards = &map->now.schemes[MAP_STATIC];
 
     bits_write(shard, __builtin_ctz(shards->row_count), out);
-    json_number(out, "parent", key_shard(&(struct key){.low = shard}, map->before.schemes[MAP_STATIC].row_count));
+    json_number(out, "parent",
+                key_shard(&(struct key){.low = shard}, map->before.schemes[MAP_STATIC].row_count));
     json_open(out, "purged", '[');
     for (uint32_t node = 0; node < map->nodes; node++) {
         uint32_t purged = 0;
 
         for (uint32_t i = 0; i < STORED_KEYS; i++)
-            purged += shards->row_of[i] == shard && map->before.is_stored[node][i] && !map->now.is_stored[node][i];
+            purged += shards->row_of[i] == shard && map->before.is_stored[node][i] &&
+                      !map->now.is_stored[node][i];
         if (!purged)
             continue;
         json_open(out, NULL, '{');

@@ -32,7 +32,8 @@ static void file_answer(struct slice path, struct buffer *out)
     for (const struct site_file *file = site_files; file->name; file++) {
         const char *type = site_file_is(file, ".html")  ? "text/html; charset=utf-8"
                            : site_file_is(file, ".css") ? "text/css; charset=utf-8"
-                           : site_file_is(file, ".js")  ? SCRIPT : NULL;
+                           : site_file_is(file, ".js")  ? SCRIPT
+                                                        : NULL;
 
         if (slice_is(path, file->name)) {
             respond(HTTP_STATUS_OK, type, slice_of_text(file->text), out);
@@ -49,7 +50,8 @@ void routes_answer(const struct http_request *request, struct buffer *out)
     struct buffer body = {0};
 
     if (!host.size || !http_host_is_local(host) || http_is_cross_site_write(request)) {
-        routes_refuse(HTTP_STATUS_FORBIDDEN, "the explorer answers only its own page, at an IP address or localhost", out);
+        routes_refuse(HTTP_STATUS_FORBIDDEN,
+                      "the explorer answers only its own page, at an IP address or localhost", out);
     } else if (request->method != (query ? HTTP_POST : HTTP_GET)) {
         routes_refuse(HTTP_STATUS_METHOD_NOT_ALLOWED, query ? "use POST" : "use GET", out);
     } else if (query && query(request->body, &body)) {

@@ -50,15 +50,18 @@ static bool field_take(struct slice *form, const char *name, struct slice *out)
 }
 
 // Takes the numbers that begin both forms. `limits` has the minimum and the maximum of each.
-static bool numbers_take(struct slice *form, const double limits[FIELDS][2], double out[FIELDS], struct buffer *why)
+static bool numbers_take(struct slice *form, const double limits[FIELDS][2], double out[FIELDS],
+                         struct buffer *why)
 {
     for (unsigned i = 0; i < FIELDS; i++) {
         struct slice text;
 
-        if (field_take(form, field_names[i], &text) && text.size && decimal_read(&text, &out[i]) && !text.size &&
-            out[i] >= limits[i][0] && out[i] <= limits[i][1] && (i == THETA || out[i] == (int)out[i]))
+        if (field_take(form, field_names[i], &text) && text.size && decimal_read(&text, &out[i]) &&
+            !text.size && out[i] >= limits[i][0] && out[i] <= limits[i][1] &&
+            (i == THETA || out[i] == (int)out[i]))
             continue;
-        buffer_add_format(why, "parameter %u must be %s, a number from %g to %g", i + 1, field_names[i], limits[i][0], limits[i][1]);
+        buffer_add_format(why, "parameter %u must be %s, a number from %g to %g", i + 1,
+                          field_names[i], limits[i][0], limits[i][1]);
         return false;
     }
     return true;
@@ -76,7 +79,11 @@ static bool run_query(struct slice scenario, struct buffer *out)
 
 static bool map_query(struct slice form, struct buffer *out)
 {
-    static const double limits[FIELDS][2] = {{MAP_REPLICAS_MAX, MAP_NODES_MAX}, {2, MAP_SHARDS_MAX}, {1, MAP_VNODES_MAX}, {1, MAP_REPLICAS_MAX}, {0, 2}};
+    static const double limits[FIELDS][2] = {{MAP_REPLICAS_MAX, MAP_NODES_MAX},
+                                             {2, MAP_SHARDS_MAX},
+                                             {1, MAP_VNODES_MAX},
+                                             {1, MAP_REPLICAS_MAX},
+                                             {0, 2}};
     double numbers[FIELDS];
     struct slice changes, encoded;
     struct buffer key = {0};
@@ -84,11 +91,18 @@ static bool map_query(struct slice form, struct buffer *out)
 
     if (!numbers_take(&form, limits, numbers, out))
         return false;
-    if (!field_take(&form, "changes", &changes) || !field_take(&form, "key", &encoded) || http_decode(encoded, true, &key))
+    if (!field_take(&form, "changes", &changes) || !field_take(&form, "key", &encoded) ||
+        http_decode(encoded, true, &key))
         buffer_add_format(out, "the last parameters must be changes and a percent-encoded key");
     else
-        is_answered = map_write(&(struct map_setup){.nodes = (uint32_t)numbers[NODES], .shards = (uint32_t)numbers[SHARDS],
-            .replicas = (uint32_t)numbers[REPLICAS], .vnodes = (uint32_t)numbers[VNODES], .theta = numbers[THETA], .changes = changes, .key = buffer_slice(&key)}, out);
+        is_answered = map_write(&(struct map_setup){.nodes = (uint32_t)numbers[NODES],
+                                                    .shards = (uint32_t)numbers[SHARDS],
+                                                    .replicas = (uint32_t)numbers[REPLICAS],
+                                                    .vnodes = (uint32_t)numbers[VNODES],
+                                                    .theta = numbers[THETA],
+                                                    .changes = changes,
+                                                    .key = buffer_slice(&key)},
+                                out);
     buffer_done(&key);
     return is_answered;
 }

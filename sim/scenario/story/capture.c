@@ -25,7 +25,8 @@ static bool is_recording(const struct stage *stage)
 
 enum { VALUE_SHOWN_MAX = 256, ITEMS_SHOWN_MAX = 8 };
 
-static void clock_member_add(const struct stage *stage, const char *name, const struct clock *clock, struct buffer *out)
+static void clock_member_add(const struct stage *stage, const char *name, const struct clock *clock,
+                             struct buffer *out)
 {
     json_name(out, name);
     buffer_add_u8(out, '"'); // a clock needs no escapes
@@ -42,7 +43,8 @@ static void dot_add(const struct stage *stage, struct dot dot, struct buffer *ou
 }
 
 // Text is recorded as it was typed, and anything else as a scenario shows it.
-static void versions_add(const struct stage *stage, const struct version *versions, uint32_t count, struct buffer *out)
+static void versions_add(const struct stage *stage, const struct version *versions, uint32_t count,
+                         struct buffer *out)
 {
     json_open(out, "versions", '[');
     for (const struct version *one = NULL; (one = say_next_version(stage, versions, count, one));) {
@@ -326,17 +328,23 @@ void capture_request(struct stage *stage, const struct asked *asked, const struc
 }
 
 // Describes the successful get, put or delete of a recorded key.
-static void outcome_add(struct stage *stage, struct asked *asked, const struct reply *reply, struct buffer *out)
+static void outcome_add(struct stage *stage, struct asked *asked, const struct reply *reply,
+                        struct buffer *out)
 {
     struct recording *recording = stage->recording;
     struct clock context = clock_in(&recording->arena);
-    const struct history_entry entry = {
-        .ticket = asked->ticket, .key = (uint32_t)recording_key(recording, &asked->words),
-        .began_us = asked->began_us, .ended_us = sim_now_us(stage->sim),
-        .replicas = reply->method == METHOD_GET ? reply->kv.replies : reply->kv.acks,
-        .is_strict = phrase_flag(&asked->words, "strict"), .dot = reply->kv.dot, .has_value = reply->method == METHOD_PUT};
+    const struct history_entry entry = {.ticket = asked->ticket,
+                                        .key = (uint32_t)recording_key(recording, &asked->words),
+                                        .began_us = asked->began_us,
+                                        .ended_us = sim_now_us(stage->sim),
+                                        .replicas = reply->method == METHOD_GET ? reply->kv.replies
+                                                                                : reply->kv.acks,
+                                        .is_strict = phrase_flag(&asked->words, "strict"),
+                                        .dot = reply->kv.dot,
+                                        .has_value = reply->method == METHOD_PUT};
 
-    if (token_decode(reply->kv.token, slice_of_text("b"), buffer_slice(&recording->keys[entry.key]), &context))
+    if (token_decode(reply->kv.token, slice_of_text("b"), buffer_slice(&recording->keys[entry.key]),
+                     &context))
         return;
     json_number(out, "replicas", entry.replicas);
     clock_member_add(stage, "context", &context, out);

@@ -27,11 +27,13 @@ struct history {
 
 // Adds the write, and appends two JSON members with the tickets of the puts that were current:
 // "replaced" has those that its context covers, and "concurrent" the others.
-void history_write(struct history *history, const struct history_entry *write, const struct clock *context, struct buffer *out);
+void history_write(struct history *history, const struct history_entry *write,
+                   const struct clock *context, struct buffer *out);
 
 // If the read's context lacks a write that was current when it began, appends the JSON members
 // "missed", the ticket of the newest such write, and "cause". That is "small" if the two quorums
 // need not overlap among `n` replicas, else "sloppy" if either may count fallback nodes, else "lost".
-void history_read(const struct history *history, const struct history_entry *read, const struct clock *context, uint32_t n, struct buffer *out);
+void history_read(const struct history *history, const struct history_entry *read,
+                  const struct clock *context, uint32_t n, struct buffer *out);
 
 #endif

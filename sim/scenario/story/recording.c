@@ -50,7 +50,8 @@ static struct slice key_of(struct phrase *words)
 {
     static const char *const requests[] = {"put", "get", "del", NULL};
 
-    if (!is_one_of(words, requests) || phrase_flag(words, "typed") || strcmp(phrase_value(words, "bucket", "b"), "b") != 0)
+    if (!is_one_of(words, requests) || phrase_flag(words, "typed") ||
+        strcmp(phrase_value(words, "bucket", "b"), "b") != 0)
         return (struct slice){0};
     return slice_of_text(phrase_value(words, "key", "k"));
 }

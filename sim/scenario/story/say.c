@@ -93,8 +93,8 @@ void say_clock(const struct stage *stage, const struct clock *clock, struct buff
     buffer_add_format(out, "}");
 }
 
-const struct version *say_next_version(const struct stage *stage, const struct version *list, uint32_t count,
-                                          const struct version *last)
+const struct version *say_next_version(const struct stage *stage, const struct version *list,
+                                       uint32_t count, const struct version *last)
 {
     const struct version *next = NULL;
 

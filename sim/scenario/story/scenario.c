@@ -58,7 +58,8 @@ static command *command_find(const char *name)
 static bool word_decode(char *word)
 {
     struct buffer plain = {0};
-    bool is_valid = http_decode(slice_of_text(word), false, &plain) == 0 && !memchr(plain.data, 0, plain.size);
+    bool is_valid =
+        http_decode(slice_of_text(word), false, &plain) == 0 && !memchr(plain.data, 0, plain.size);
 
     buffer_add_u8(&plain, 0);
     if (is_valid)
@@ -72,7 +73,8 @@ static bool word_decode(char *word)
 static bool words_decode(struct phrase *words)
 {
     for (uint32_t i = 1; i < words->count; i++) {
-        if (strchr(words->items[i], '=') && phrase_flag(words, "encoded") && !word_decode(words->items[i]))
+        if (strchr(words->items[i], '=') && phrase_flag(words, "encoded") &&
+            !word_decode(words->items[i]))
             return false;
     }
     return true;
@@ -154,7 +156,8 @@ static void line_run(struct stage *stage, struct slice line, struct buffer *outp
 {
     size_t before = output->size;
     struct phrase words;
-    const char *refusal = stage->recording ? recording_command(stage->recording, line, words_of(line, &words)) : NULL;
+    const char *refusal =
+        stage->recording ? recording_command(stage->recording, line, words_of(line, &words)) : NULL;
 
     if (refusal)
         stage_wrong(stage, "%s", refusal);

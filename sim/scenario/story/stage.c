@@ -61,7 +61,8 @@ uint64_t stage_time(struct stage *stage, const char *word)
         return stage_number(stage, digits, UINT32_MAX);
     }
     if (!word || text_read_ms(word, &ms))
-        stage_wrong(stage, "not a time: %s; give a whole number and a unit, such as 1500ms or 2s", word ? word : "(none given)");
+        stage_wrong(stage, "not a time: %s; give a whole number and a unit, such as 1500ms or 2s",
+                    word ? word : "(none given)");
     return ms * 1000;
 }
 
@@ -275,7 +276,10 @@ void stage_note_life(struct stage *stage, uint32_t node)
     for (uint32_t i = 0; i < stage->life_count; i++)
         letter = (char)(letter + (stage->lives[i].node == node));
     if (stage->life_count == NAMED_LIVES_MAX || letter > 'z') {
-        stage_wrong(stage, "n%" PRIu32 " cannot start again: a run allows 26 starts of one node, and %d in all; begin a new run", node + 1, NAMED_LIVES_MAX);
+        stage_wrong(stage,
+                    "n%" PRIu32 " cannot start again: a run allows 26 starts of one node, and %d "
+                                "in all; begin a new run",
+                    node + 1, NAMED_LIVES_MAX);
         return;
     }
     store_totals(host_store(stage->sim, node), &totals);

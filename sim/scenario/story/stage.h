@@ -148,7 +148,8 @@ void say_versions(const struct stage *stage, const struct version *versions, uin
                   struct buffer *out);
 
 // The version after `last` (NULL: the first) in the order in which they are shown, or NULL.
-const struct version *say_next_version(const struct stage *stage, const struct version *list, uint32_t count, const struct version *last);
+const struct version *say_next_version(const struct stage *stage, const struct version *list,
+                                       uint32_t count, const struct version *last);
 
 // Puts the lines behind `from` that differ only in the numbers of nodes in the order of these.
 void say_calmly(struct buffer *out, size_t from);

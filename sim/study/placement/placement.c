@@ -282,7 +282,8 @@ static int grid_run(const char *program, const struct options *options, struct g
                               .progress = options->progress ? progress_show : NULL,
                               .context = &progress};
     struct run_result result = {.command = (const char *)options->command.data,
-                                .seed = options->seed, .options = effects_unlabelled(options, &grid->texts)};
+                                .seed = options->seed,
+                                .options = effects_unlabelled(options, &grid->texts)};
     struct run *run = run_new(grid, &setup);
     int code;
 

@@ -38,7 +38,7 @@ struct trial {
     const struct drifting_rates *drifting;
     const struct latency_setup *latency;
     const struct staleness_setup *staleness;
-    const struct cluster_setup *cluster; // of `quorate-sim cluster`
+    const struct cluster_setup *cluster;     // of `quorate-sim cluster`
     const struct detection_setup *detection; // of `quorate-sim gossip`
     // A clock in nanoseconds for what is measured (cost); a question must not take it elsewhere.
     uint64_t (*clock_ns)(void);

@@ -48,7 +48,8 @@ static const char *custom_refuse(const struct scheme_setup *setup)
 
 static void custom_build(struct scheme *scheme)
 {
-    const struct owner_table *table = owner_table_find(scheme->setup.tables, scheme->setup.node_count);
+    const struct owner_table *table =
+        owner_table_find(scheme->setup.tables, scheme->setup.node_count);
     const double *sizes = (const double *)(const void *)table->sizes.data;
     struct ranges *ranges = ranges_new(owner_table_shards(table), scheme->width);
     double total = 0, sum = 0;

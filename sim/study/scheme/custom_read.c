@@ -144,7 +144,9 @@ static int header_read(struct reading *reading, struct slice line)
         else if (is_title(word, " size "))
             reading->has_size_column = true;
         else if (!has_owners || !is_number(word, &number))
-            return word_refuse(reading->why, word, "unknown column; a header has the form shard,owner1,owner2,size, where shard and size are optional");
+            return word_refuse(reading->why, word,
+                               "unknown column; a header has the form shard,owner1,owner2,size, "
+                               "where shard and size are optional");
     }
     return 0;
 }
@@ -189,20 +191,28 @@ static int owner_add(struct reading *reading, struct slice word, struct shard_li
     struct owner_table *table = &reading->tables->list[reading->tables->count - 1];
     uint32_t number = UINT32_MAX;
     enum spelling spelling = spelling_of(word, &number);
-    uint32_t node = spelling == SPELLING_NAME ? name_index(reading, word) : number - reading->first_node;
+    uint32_t node =
+        spelling == SPELLING_NAME ? name_index(reading, word) : number - reading->first_node;
 
     reading->met_zero = number < reading->first_node;
     reading->has_numbered_nodes |= spelling != SPELLING_NAME;
     if (node >= SCHEME_NODES_MAX)
-        return word_refuse(reading->why, word, "expected one of at most 1024 nodes, such as 3, n3 or a host name");
+        return word_refuse(reading->why, word,
+                           "expected one of at most 1024 nodes, such as 3, n3 or a host name");
     if (shard->count && spelling != shard->spelling)
-        return word_refuse(reading->why, word, "the line mixes numbers and names; if its first column is the shard, " HEADER_HINT);
+        return word_refuse(
+            reading->why, word,
+            "the line mixes numbers and names; if its first column is the shard, " HEADER_HINT);
     if (reading->name_count && reading->has_numbered_nodes)
-        return word_refuse(reading->why, word, "the file mixes host names and numbered nodes; to name the columns, " HEADER_HINT);
+        return word_refuse(
+            reading->why, word,
+            "the file mixes host names and numbered nodes; to name the columns, " HEADER_HINT);
     if (reading->is_declared && node >= table->nodes)
         return word_refuse(reading->why, word, "the table has fewer nodes");
     if (row_has(shard->owners, shard->count, (uint16_t)node))
-        return word_refuse(reading->why, word, "the node owns this shard twice; if the first column is the shard, " HEADER_HINT);
+        return word_refuse(
+            reading->why, word,
+            "the node owns this shard twice; if the first column is the shard, " HEADER_HINT);
     if (shard->count == SCHEME_REPLICAS_MAX)
         return option_refuse(reading->why, "a shard has at most %d owners", SCHEME_REPLICAS_MAX);
     table->nodes = node >= table->nodes ? node + 1 : table->nodes;
@@ -225,11 +235,14 @@ static int cells_read(struct reading *reading, struct slice line, struct shard_l
         struct slice rest = line, next = word_take(&rest);
         size_t label = word.size >= 5 && memcmp(word.data, "size=", 5) == 0 ? 5 : 0;
         bool is_size = label || (reading->has_size_column && !next.size);
-        bool may_begin_size = reading->has_size_column && has_other_separator && !word_take(&rest).size;
+        bool may_begin_size =
+            reading->has_size_column && has_other_separator && !word_take(&rest).size;
 
         if (shard->count && (label || may_begin_size) && has_decimal_comma(line))
-            return word_refuse(reading->why, slice_of(word.data, word.size + 1 + next.size), "write the size with a decimal point, not a comma");
-        if (is_size && !(is_number(slice_of(word.data + label, word.size - label), &shard->size) && shard->size > 0 && shard->size < 1e30))
+            return word_refuse(reading->why, slice_of(word.data, word.size + 1 + next.size),
+                               "write the size with a decimal point, not a comma");
+        if (is_size && !(is_number(slice_of(word.data + label, word.size - label), &shard->size) &&
+                         shard->size > 0 && shard->size < 1e30))
             return word_refuse(reading->why, word, "the size must be a number above 0");
         if (!is_size && owner_add(reading, word, shard))
             return ERR_INVALID;
@@ -240,20 +253,25 @@ static int cells_read(struct reading *reading, struct slice line, struct shard_l
 static int shard_read(struct reading *reading, struct slice line)
 {
     struct owner_tables *tables = reading->tables;
-    struct owner_table *table = tables->count ? &tables->list[tables->count - 1] : table_add(tables, 0);
+    struct owner_table *table =
+        tables->count ? &tables->list[tables->count - 1] : table_add(tables, 0);
     struct shard_line shard = {.size = 1};
 
     if (reading->has_shard_column) {
         struct slice word = word_take(&line);
         double expected = reading->last_shard + 1;
 
-        if (!is_number(word, &reading->last_shard) || (owner_table_shards(table) && reading->last_shard != expected))
-            return word_refuse(reading->why, word, "the shards must be numbered consecutively, with one line for each");
+        if (!is_number(word, &reading->last_shard) ||
+            (owner_table_shards(table) && reading->last_shard != expected))
+            return word_refuse(reading->why, word,
+                               "the shards must be numbered consecutively, with one line for each");
     }
     if (cells_read(reading, line, &shard))
         return ERR_INVALID;
     if (tables->replicas && shard.count != tables->replicas)
-        return option_refuse(reading->why, "every shard needs %u owners, as the first one has, not %u", tables->replicas, shard.count);
+        return option_refuse(reading->why,
+                             "every shard needs %u owners, as the first one has, not %u",
+                             tables->replicas, shard.count);
     if (owner_table_shards(table) == SCHEME_PARTITIONS_MAX)
         return option_refuse(reading->why, "a table has at most %d shards", SCHEME_PARTITIONS_MAX);
     tables->replicas = shard.count;
@@ -305,9 +323,13 @@ static void table_review(const struct reading *reading, const struct owner_table
     for (size_t shard = 0; shard < shards; shard++)
         counts_lines &= owners[shard * tables->replicas] == owners[0] + shard;
     if (idle)
-        buffer_add_format(&tables->notes, "--owners: warning: %u of the %u nodes own nothing, but count towards the average; number the nodes without gaps\n", idle, table->nodes);
+        buffer_add_format(&tables->notes,
+                          "--owners: warning: %u of the %u nodes own nothing, but count towards "
+                          "the average; number the nodes without gaps\n",
+                          idle, table->nodes);
     if (counts_lines && owned[owners[0] + shards - 1] == 1)
-        buffer_add_format(&tables->notes, "--owners: warning: the first column was read as an owner; if it is the shard, " HEADER_HINT "\n");
+        buffer_add_format(&tables->notes, "--owners: warning: the first column was read as an "
+                                          "owner; if it is the shard, " HEADER_HINT "\n");
 }
 
 static void numbering_note(const struct reading *reading)
@@ -347,5 +369,7 @@ int owner_tables_read(struct slice text, struct owner_tables *out, struct buffer
             return option_refuse(why, "the table for %u nodes has no shards", out->list[i].nodes);
         table_review(&reading, &out->list[i]);
     }
-    return out->count ? 0 : option_refuse(why, "no shards found: give the owners of one shard per line");
+    return out->count
+               ? 0
+               : option_refuse(why, "no shards found: give the owners of one shard per line");
 }

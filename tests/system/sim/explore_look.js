@@ -261,6 +261,15 @@ async function twoClientsMakeSiblings() {
     await compareWithStory();
 }
 
+async function freePlayRunsGossip() {
+    await page.choose('lesson', 'free');
+    await perform('partition', {'setup-gossip': true, settle: false});
+    assert.deepStrictEqual((await compareWithStory()).log.map(([command]) => command),
+        ['gossip nodes=7 founders=5', 'cut n1 n2 | n3 n4 n5']);
+    await page.look('free-gossip');
+    await page.choose('setup-gossip', false);
+}
+
 async function textStaysAsTyped() {
     await page.choose('lesson', 'free');
     for (const value of ['a;b', '{"a": "\\1"}', ' 100%  n1a:9=x strict ', '']) {
@@ -429,7 +438,7 @@ async function main() {
     const tests = [...placementTests, lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
         actionsInterruptRequests, freePlayMatchesStory, twoClientsMakeSiblings, textStaysAsTyped,
         messagesOpen, runsSurviveNavigation, releasedScenariosOpen, savedRunsReplay,
-        exportNeedsNoServer, serverLimitsRuns];
+        freePlayRunsGossip, exportNeedsNoServer, serverLimitsRuns];
 
     try {
         await page.start(simulator, process.env.PICTURES && folder);

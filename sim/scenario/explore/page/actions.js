@@ -9,8 +9,11 @@ const SPARE_NODES = 2;
 
 function freePlay() {
     const nodes = Number($('setup-founders').value);
+    const size = `nodes=${nodes + SPARE_NODES} founders=${nodes}`;
 
-    return `# Free play\n\ncluster nodes=${nodes + SPARE_NODES} founders=${nodes} ` +
+    if ($('setup-gossip').checked)
+        return `# Free play\n\ngossip ${size}\n`;
+    return `# Free play\n\ncluster ${size} ` +
         `replicas=${Math.min($('setup-replicas').value, nodes)} ` +
         `shards=${$('setup-shards').value}\n`;
 }
@@ -142,8 +145,8 @@ function connectActions() {
         $(id).onclick = () => act(commandsOf);
     for (const client of ['Alice', 'Bob'])
         $(`as-${client.toLowerCase()}`).onclick = () => choose(client);
-    for (const select of $('setup').querySelectorAll('select'))
-        select.onchange = () => go({lesson: 'free', run: freePlay()});
+    for (const control of $('setup').querySelectorAll('select, input'))
+        control.onchange = () => go({lesson: 'free', run: freePlay()});
     ['node', 'other', 'key'].forEach((id) => $(id).oninput = drawControls);
     $('value').onkeydown = (event) => void (event.key === 'Enter' && $('put').click());
 }

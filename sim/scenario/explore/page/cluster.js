@@ -40,8 +40,12 @@ async function showCluster() {
     }
     $('setup').hidden = address.lesson !== 'free';
     if (address.lesson === 'free') {
-        for (const name of ['founders', 'replicas', 'shards'])
-            $(`setup-${name}`).value = state.run.commands[0].options.get(name);
+        amend({run: scenario});
+        $('setup-gossip').checked = state.run.isGossip;
+        for (const [name, value] of state.run.commands[0].options) {
+            if ($(`setup-${name}`))
+                $(`setup-${name}`).value = value;
+        }
     }
     moveTo(Math.max(0, Math.min(parseInt(address.at) || 0, lastIndex())));
 }

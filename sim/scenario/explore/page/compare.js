@@ -21,7 +21,7 @@ const SLIDERS = [
 const SCHEMES = [
     ['modulo', 'Hash modulo nodes', 'The remainder of a key\'s hash selects the node.'],
     ['ring', 'Consistent hashing', 'A key belongs to the nodes that follow its hash on a ring.'],
-    ['static', 'Static sharding', 'Every node owns about as many shards. This is the default.'],
+    ['static', 'Static sharding', 'A table deals equal shards to the nodes, as quorate does.'],
     ['static-balanced', 'Balanced shards', 'The same shards, assigned by their measured load.'],
 ];
 

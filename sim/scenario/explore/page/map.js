@@ -6,37 +6,38 @@
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(mapView|connectMap)"}] */
 'use strict';
 
-// Each step has the settings that differ from the previous one, the label of the button that leads
-// to it, and its paragraphs. ../export.c must cover these settings.
+// Each step has the settings that differ from the previous one, and its paragraphs.
+// ../export.c must cover these settings.
 const MAP_LESSON = {name: 'sharding', title: 'Where a key lives', steps: [
-    [{nodes: 4, shards: 8, vnodes: 1, replicas: 1, theta: 0, changes: ''}, '',
+    [{nodes: 4, shards: 8, vnodes: 1, replicas: 1, theta: 0, changes: ''},
         'Every node must find a key\'s owner without asking. So it hashes the key, and applies a ' +
         'rule to the hash. Here are three such rules.',
-        'The first divides by the number of nodes. The second walks clockwise around a ring to ' +
-        'the next node. quorate takes the last bits as a shard, and looks it up in a table.',
+        'The simplest divides by the number of nodes. Consistent hashing walks clockwise to the ' +
+        'next node on a ring. quorate takes the last bits as a shard, and looks it up in a table.',
         'Type a key, or click a dot.'],
-    [{vnodes: 8}, 'Even out the ring',
+    [{vnodes: 8},
         'Nodes take random places on the ring, so their arcs differed widely. Now each node has ' +
         'eight places, called virtual nodes, and long and short arcs tend to cancel out.',
         'The table needs no luck: it deals two equal shards to each node.'],
-    [{changes: 'j'}, 'Add a node',
+    [{changes: 'j'},
         'n5 has joined. Dividing by five changes most remainders, so most keys move, even ' +
         'between the old nodes.',
         'On the ring, only keys on n5\'s new arcs move. In the table, n5 takes over a whole ' +
         'shard. The old owner purges that shard once n5 has all of its keys.'],
-    [{changes: 'jd'}, 'Double the shards',
-        'Eight shards cannot be shared evenly by five nodes, so quorate doubles them.',
+    [{changes: 'jd'},
+        'Eight shards cannot be shared evenly by five nodes, so the operator doubles them.',
         'One more bit of the hash, marked in yellow, splits each shard in two. Both halves stay ' +
         'with their owner, so no key moves.'],
-    [{changes: 'jdj'}, 'Add another node',
-        'With smaller shards, the table can give every node nearly the same share: two or three ' +
+    [{changes: 'jdj'},
+        'n6 has joined. With smaller shards, every node gets nearly the same share: two or three ' +
         'shards each. A node purges only the shards that it hands over.',
         'A real cluster starts with 256 shards.'],
-    [{theta: 1.2}, 'Make some keys hot',
-        'Real load is skewed. Under this Zipfian load, a few keys get most of the requests.',
+    [{theta: 1.2, changes: ''},
+        'Here are the first four nodes again. Real load is skewed: under this Zipfian load, a ' +
+        'few keys get most of the requests.',
         'No hash helps here: whichever node owns the hottest key is overloaded, under all three ' +
         'rules. But a table can be edited, so quorate can move that node\'s other shards away.'],
-    [{replicas: 3}, 'Add replicas',
+    [{replicas: 3},
         'Normally each key has three owners, which share its reads. They are the next three ' +
         'distinct nodes on the ring, or three entries in the table.',
         'These few keys are only one sample. The Comparison view averages over many, and says ' +
@@ -115,7 +116,7 @@ function shardTable(map) {
     const shards = [...map.static.rows.entries()].sort(([, a], [, b]) => a.parent - b.parent);
 
     return tableOf('Shard', shards.map(([shard, {bits, purged}]) => tableRow(map, map.static, shard,
-        [shardBits(map, bits), ` ${shard}`],
+        [shardBits(map, bits), ` = ${shard}`],
         purged.map(({node, keys}) => `n${node} purges ${keys}`).join(', '))),
     map.change === 'd' ? 'split' : '');
 }
@@ -157,7 +158,7 @@ function ringPicture(map) {
         'aria-label': `A ring with ${rows.length} virtual nodes`}, ...arcs,
     shape('path', {class: 'walk',
         d: `M${ringPoint(key.position, 58)} L${ringArc(key.position, target.end, radius + 9)}`}),
-    ...dots, shape('text', {y: -8}, countOf(rows.length / map.nodes, 'place')),
+    ...dots, shape('text', {y: -8}, countOf(rows.length / map.nodes, 'virtual node')),
     shape('text', {y: 8}, 'for each node'));
 }
 
@@ -200,7 +201,7 @@ function drawMap(map) {
             [shardBits(map, bits), ` = shard ${shard}`], shardTable(map)));
     update('map-legend', 'A dot is a key, sized by its requests and coloured by its first owner. ' +
         (map.change === 'j' ? 'Pale keys did not move. ' : '') +
-        'Bars show load over the average.');
+        'Bars show each node\'s load; 1 is average.');
 }
 
 function drawMapControls(map, settings) {
@@ -214,7 +215,8 @@ function drawMapControls(map, settings) {
         drawGuide([`The cluster now has ${map.nodes} nodes and ${map.shards} shards. The ` +
             'browser\'s Back button undoes a change.'], 'Back to the lesson');
     } else {
-        drawGuide(steps[step - 1].slice(2), steps[step]?.[1], `${step} of ${steps.length}`);
+        drawGuide(steps[step - 1].slice(1), steps[step] && 'Next step',
+            `${step} of ${steps.length}`);
     }
 }
 

@@ -112,15 +112,19 @@ function newestEpoch(nodes) {
     return Math.max(1, ...nodes.map((node) => node.epoch || 0));
 }
 
-// A routine message that has an effect was not routine after all. If it is a clock that starts a
-// repair, its departure is a step too.
-function promoteArrival(frame, run) {
-    const {arrived} = frame, departure = run.frames[arrived.sent];
+// A routine message that has an effect was not routine after all. Nor was the clock that made a
+// replica ask for missing writes, so its departure becomes a step.
+function promoteCauses(frame, run) {
+    if (frame.arrived?.weight === 'routine' && frame.weight !== 'routine')
+        frame.arrived.weight = 'effective';
+    for (const request of frame.sent.filter(({kind}) => kind === 'sync')) {
+        const clock = run.messages.findLast(({kind, from, to, arrived, clocks}) =>
+            kind === 'offer' && from === request.to && to === request.from && arrived &&
+            clocks.length);
 
-    arrived.weight = 'effective';
-    if (arrived.kind === 'offer' && departure?.weight === 'routine' &&
-        frame.sent.some((message) => message.kind === 'sync'))
-        departure.weight = 'major';
+        if (clock)
+            clock.weight = run.frames[clock.sent].weight = 'major';
+    }
 }
 
 function readRun(recording) {
@@ -147,8 +151,7 @@ function readRun(recording) {
         if (frame.index && newestEpoch(frame.nodes) > newestEpoch(frame.before))
             frame.decided = newestEpoch(frame.nodes);
         frame.weight = frameWeight(frame, run);
-        if (frame.arrived?.weight === 'routine' && frame.weight !== 'routine')
-            promoteArrival(frame, run);
+        promoteCauses(frame, run);
         nodes = frame.nodes;
         run.frames.push(frame);
     }

@@ -200,7 +200,7 @@ function explainWrite({client, options, reply}) {
     return [replaced && `It replaces ${replaced}, which ` + (hasContext
         ? `${client} had seen and passed back in the causal context.` : 'the coordinator found.'),
     concurrent && `It is concurrent with ${concurrent}, because ` + (hasContext
-        ? `${client}'s causal context lacks that.` : 'it was sent without a causal context.'),
+        ? `${client} had not seen that.` : 'it was sent without a causal context.'),
     ].filter(Boolean).join(' ');
 }
 
@@ -288,7 +288,7 @@ function deedsOf(frame, run, isShown) {
     const add = (number, phrases) => deeds.set(number, [...deeds.get(number) || [], ...phrases]);
     const {arrived} = frame;
 
-    if (arrived?.to && !frame.decided)
+    if (arrived?.to && !frame.decided && isShown(arrived))
         add(arrived.to, [`receives ${nounOf(arrived)} from ${nameOf(arrived.from, arrived)}`]);
     frame.before.forEach((before, i) => {
         const node = frame.nodes[i];

@@ -47,7 +47,7 @@ static void csv_text(void **state)
             "question,scheme,nodes,replicas,r,w,shards,vnodes,partitions,bound,boost,workload,"
             "theta,keys,operations,read_share,zones,weights,legs,event,subject,copies,metric,at,"
             "unit,mean,p5,p50,p95,repetitions,seed,note,rate,clients,service_us,from_s,error,"
-"options\n"
+            "options\n"
             "latency,static,10,,,,,,,,,,,,,,,,,,,,p99,0.7,"
             "ms,1.5,,inf,0.333333333,2,42,\"say \"\"hi\"\", twice\",,16,,,0.25,\"--kill 1,2@1\"\n");
     buffer_done(&out);

@@ -78,7 +78,10 @@ static void maps_are_limited(void **state)
         {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=x&key=", "j (join)"},
         {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=&key=%", "percent-encoded"},
     };
-    json_t *largest = json_loads(answer(200, "POST /map", OWN, "nodes=3&shards=2&vnodes=32&replicas=3&theta=2&changes=jdjdjdjj&key=%ff"), 0, NULL);
+    json_t *largest =
+        json_loads(answer(200, "POST /map", OWN,
+                          "nodes=3&shards=2&vnodes=32&replicas=3&theta=2&changes=jdjdjdjj&key=%ff"),
+                   0, NULL);
 
     (void)state;
     assert_int_equal(json_integer_value(json_object_get(largest, "nodes")), 8);
@@ -98,8 +101,8 @@ static void runs_are_limited(void **state)
         {"cluster\nget key=1\nget key=2\nget key=3\nget key=4\nget key=5\nget key=6\nget key=7\n"
          "get key=8\nget key=9\n",
          "line 10: the explorer shows at most 8 keys"},
-{"cluster\nput value=%00 encoded\n", "line 2: in an encoded command"},
-{"cluster\nput value=5% encoded\n", "line 2: in an encoded command"},
+        {"cluster\nput value=%00 encoded\n", "line 2: in an encoded command"},
+        {"cluster\nput value=5% encoded\n", "line 2: in an encoded command"},
         {"cluster\nput key=k\ndamage n1 key=k\n", "line 3: the explorer cannot show corrupt"},
         {"cluster\nput value=\xff\n", "UTF-8"},
         {"gossip\nput key=k\n", "line 2: no such command for a gossip pool: put"},
