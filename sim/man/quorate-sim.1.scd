@@ -389,7 +389,7 @@ error
 
 options
 	The given options that change the result and have no column of their own, such as
-	--strict. The Setup line of a table lists them too.
+	*--strict*. The Setup line of a table lists them too.
 
 *--each* _FILE_ writes the value of each repetition, for custom plots. It has the
 same labels, followed by unit, repetition, value, options.

@@ -489,8 +489,9 @@ static void trade_off(struct figures *figures, const struct figure *figure)
 #define COPIES(first, second, of, what)                                                            \
     SPOTS({.subject = of, .copies = first, .metric = what},                                        \
           {.subject = of, .copies = second, .metric = what})
+#define NODES(what) SPOTS(ONE("coordinated", what), ONE("replicated", what), ONE("messages", what))
+
 #define TRANSPORTS(what) SPOTS(ONE("udp+tcp", what), ONE("udp", what))
-#define NODES(what)      SPOTS(ONE("coordinated", what), ONE("replicated", what), ONE("messages", what))
 
 static const char *const tails[] = {"p50", "p99", "p99.9", "p50", "p99", "p99.9"};
 static const char *const ways[] = {"reads", "reads", "reads", "writes", "writes", "writes"};
@@ -610,7 +611,7 @@ static const struct {
             "seconds", "share", .up_to_one = true)},
     {"gossip", figures_curve,
      FIGURE(TRANSPORTS("detection"), transports, NULL, 2, "gossip-detection",
-            "Time until every member has detected a crash", "loss", LOSS, "seconds",
+            "Time until every member has detected a crash", "loss", LOSS, "seconds", .log_y = true,
             .ticks_at_points = true)},
     {"gossip", figures_curve,
      FIGURE(TRANSPORTS("false-deaths"), transports, NULL, 2, "gossip-false-deaths",

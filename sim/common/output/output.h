@@ -19,12 +19,12 @@ void output_tables(const struct run_result *result, const struct table_setup *se
 
 // RFC 4180 with a header line, but lines end as Unix tools want them, with a line feed: every
 // label, then unit, mean, p5, p50, p95, repetitions, seed, note; labels that came later; error, the
-// standard error of the mean; options. Columns are only ever added, at the end. Numbers with up to 9
-// significant digits; a value that does not exist is empty, an infinite one "inf". UTF-8.
+// standard error of the mean; options. Columns are only ever added, at the end. Numbers with up to
+// 9 significant digits; a value that does not exist is empty, an infinite one "inf". UTF-8.
 void output_csv(const struct run_result *result, struct buffer *out);
 
-// The same of each repetition by itself: every label, unit, repetition, value, options. Rows that have no
-// such values are left out.
+// The same of each repetition by itself: every label, unit, repetition, value, options. Rows that
+// have no such values are left out.
 void output_each(const struct run_result *result, struct buffer *out);
 
 // One object: {"command":..., "seed":..., "rows":[{...}]}; the keys of the CSV; labels that do not

@@ -7,8 +7,8 @@
 #include "base/buffer.h"
 
 // `options` are valid options of `placement`, each after one blank. Appends {"verdict", "result"}:
-// the command's sentence on static sharding against the ring, and the rows of its JSON that the page
-// draws. If the options do not fit together, returns false and appends the reason.
+// the command's sentence on static sharding against the ring, and the rows of its JSON that the
+// page draws. If the options do not fit together, returns false and appends the reason.
 bool compare_write(struct slice options, struct buffer *out);
 
 #endif

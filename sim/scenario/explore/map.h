@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The data of the Placement view: where a few dozen keys live under three schemes, and what the last
-// change of the cluster has moved. The shard table and the purged keys are read from simulated nodes
-// that have stored the keys and executed the changes. The ring and the modulo scheme are those of
-// the placement study, applied to the same hashes.
+// The data of the Placement view: where a few dozen keys live under three schemes, and what the
+// last change of the cluster has moved. The shard table and the purged keys are read from simulated
+// nodes that have stored the keys and executed the changes. The ring and the modulo scheme are
+// those of the placement study, applied to the same hashes.
 #ifndef SIM_SCENARIO_EXPLORE_MAP_H
 #define SIM_SCENARIO_EXPLORE_MAP_H
 
@@ -22,11 +22,11 @@ struct map_setup {
 //
 //   nodes, shards    after the changes
 //   scenario         the commands that create and change this cluster
-//   keys             [{name, hash, bits, position, share}]: the lowest bits of the hash, its place on
+//   keys             [{name, hash, bits, position, share}]: the hash's lowest bits, its place on
 //                    the ring from 0 to 1, and the key's share of the requests
 //   modulo, ring, static
 //     rows           [{owners}]: the remainders, arcs or shards. An arc has its `end`. A shard has
-//                    its `bits`, the `parent` that had its keys before, and `purged`: [{node, keys}].
+//                    its `bits`, the `parent` that it was part of, and `purged`: [{node, keys}].
 //     keys           [{row, before, moved}], with the owners before the last change
 //     loads          of each node, over the average
 bool map_write(const struct map_setup *setup, struct buffer *out);

@@ -32,7 +32,8 @@ void history_write(struct history *history, const struct history_entry *write,
 
 // If the read's context lacks a write that was current when it began, appends the JSON members
 // "missed", the ticket of the newest such write, and "cause". That is "small" if the two quorums
-// need not overlap among `n` replicas, else "sloppy" if either may count fallback nodes, else "lost".
+// need not overlap among `n` replicas, else "sloppy" if either may count fallback nodes, else
+// "lost".
 void history_read(const struct history *history, const struct history_entry *read,
                   const struct clock *context, uint32_t n, struct buffer *out);
 

@@ -6,10 +6,10 @@
 //
 //   prose, command, result   "text": a line of the scenario, or a command's output
 //   sent, arrived            a message; an arrival pairs with the oldest departure of its "id"
-//   request, reply           a client's request, and how it ended; both have its "ticket" (history.h)
+//   request, reply           a client's request, and how it ended; both have its "ticket"
 //   node                     the state of one node, whenever it has changed
 //
-// Nodes are numbered from 1, and 0 is the client.
+// Nodes are numbered from 1, and 0 is a client. A reply also has the members of history.h.
 #ifndef SIM_SCENARIO_STORY_RECORDING_H
 #define SIM_SCENARIO_STORY_RECORDING_H
 

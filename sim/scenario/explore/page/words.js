@@ -173,7 +173,10 @@ function describeReply({reply}) {
 
     if (reply.versions)
         return `${valuesOf(reply) ?? 'not found'}, from ${replicas}`;
-    return reply.dot ? `written to ${replicas} as ${reply.dot}` : reply.text.split('\n')[0];
+    if (reply.dot)
+        return `written to ${replicas} as ${reply.dot}`;
+    // The advice at the end of an error is about the command line.
+    return reply.text.split(reply.failed ? /; try again|\n/ : '\n')[0];
 }
 
 function writeOf({verb, options, reply}) {

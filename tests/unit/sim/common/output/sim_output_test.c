@@ -104,7 +104,7 @@ static unsigned label_of_column(unsigned column)
         return column;
     if (column < LABELS - late)
         return column + late;
-    if (column < LABELS - late + 8 || column == LABELS + 8)
+    if (column < LABELS - late + 8 || column >= LABELS + 8)
         return LABELS;
     return column - (LABELS - late + 8) + LABEL_LATE_FIRST;
 }
@@ -123,13 +123,13 @@ static void csv_loses_nothing(void **state)
     buffer_add_u8(&out, 0);
     at = strstr((const char *)out.data, "\n") + 1;
     for (size_t i = 0; i < rows.result.count; i++) {
-        for (unsigned j = 0; j < LABELS + 9; j++) {
+        for (unsigned j = 0; j < LABELS + 10; j++) {
             unsigned number = label_of_column(j);
             struct buffer label = {0};
             char field[512];
 
             at = csv_field(at, field, sizeof field);
-            assert_int_equal(*at, j + 1 == LABELS + 9 ? '\n' : ',');
+            assert_int_equal(*at, j + 1 == LABELS + 10 ? '\n' : ',');
             at += 1;
             show_utf8(&label, number < LABELS ? rows.result.rows[i].labels[number] : "");
             if (number < LABELS)
