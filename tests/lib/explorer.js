@@ -58,6 +58,8 @@ class Explorer extends Browser {
     async load(url) {
         await this.go('about:blank'); // a new fragment alone would not load the page
         await this.go(url);
+        // A full history first drops the entries that no real click has made, even recent ones.
+        await this.call('Page.resetNavigationHistory');
         await this.choose('speed', 'Infinity');
     }
 

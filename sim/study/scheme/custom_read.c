@@ -114,7 +114,7 @@ static bool is_title(struct slice word, const char *titles)
             letters[size++] = (char)(word.data[i] | ' ');
     }
     letters[size] = ' ';
-    return strstr(titles, letters) != NULL;
+    return memmem(titles, strlen(titles), letters, size + 1) != NULL;
 }
 
 // If the next line begins with a title too, these are the names of nodes, such as "replica1".
