@@ -697,7 +697,8 @@ write reported as not applied must leave no trace.
 Names the busiest node of a live cluster, and forecasts each node's replica
 operations after a plan, with more nodes, with twice the shards, after the loss of
 a node, zone or region, and on a consistent-hashing ring. It also estimates
-staleness and latency at each pair of levels, for the exported workload. docs/guide/change.md
+staleness and latency at each pair of levels, for the exported workload.
+sim/study/forecast/README.md
 describes the model. A _FILE_ of - is standard input. The file may have 64 MiB,
 and the cluster 64 zones.
 
