@@ -258,7 +258,7 @@ static void a_version_expires(void **state)
     query_expect(world, 1, "k", "short-lived");
     world_run(world, 1000000); // until the nodes know each other's clocks
     world_set_wall_ahead(world, 61000);
-    query_expect(world, 1, "k", "short-lived"); // for all that n2 knows its clock alone has jumped
+    query_expect(world, 1, "k", ""); // n2 first asks whether the other clocks have jumped too
     world_run(world, 2000000);
     query_expect(world, 1, "k", "");
     world_free(world);
