@@ -41,7 +41,7 @@ sessions_start() {
     cluster_start sessions 3 "${settings[@]}"
     sleep 3
     quorate bench --keys 1000 --load-only read >/dev/null 2>&1 || bench_fail 'cannot load the keys'
-    writer=(redis-benchmark -p "$(port redis)" -q -r 2000000000 -c "${CLIENTS:-32}" -P "${DEPTH:-8}")
+    writer=(redis-benchmark -p "$(port redis)" --csv -n 2000000000 -r 2000000000 -c "${CLIENTS:-32}" -P "${DEPTH:-8}")
 }
 
 # reader SECONDS: prints its p99 in microseconds.
@@ -56,12 +56,26 @@ interval() {
     writes=$(commands) cpu=$(cpu_us) began=$(now_ms)
     p99_us=$("$@")
     writes=$(($(commands) - writes))
+    ((writes > 10)) || bench_fail 'the writer has failed' "$bench_dir/writer"
     rate=$((writes * 1000 / ($(now_ms) - began))) cost_ns=$((($(cpu_us) - cpu) * 1000 / writes))
-    kill -0 "$bench_pid" 2>/dev/null || bench_fail 'the writer has failed' "$bench_dir/writer"
 }
 
-# writer_start ARGUMENT...: new sessions, without end.
-writer_start() { bench_spawn "$bench_dir/writer" "${writer[@]}" -n 2000000000 "${session[@]}" "$@"; }
+# redis-benchmark exits at the first error reply, which must not end a long measurement.
+write_forever() {
+    trap 'kill $!; exit' TERM
+    while sleep 0.05; do
+        "${writer[@]}" "${session[@]}" "$@" &
+        wait $!
+    done
+}
+
+writer_start() { bench_spawn "$bench_dir/writer" write_forever "$@"; }
+
+writer_stop() {
+    bench_stop "$bench_pid"
+    awk '/^Error/ { count++; last = $0 } END { if (count) print "The writer restarted " count " times. " last }' \
+        "$bench_dir/writer"
+}
 
 # cost_measure NAME BESIDE ARGUMENT...
 cost_measure() {
@@ -69,7 +83,7 @@ cost_measure() {
     writer_start "${@:3}"
     "$2" 1 >/dev/null
     interval "$2" "${DURATION:-10}"
-    bench_stop "$bench_pid"
+    writer_stop
     cluster_stop
     echo "$cost_ns" >>"$bench_dir/$1"
     echo "| $1 | $rate | $cost_ns | $p99_us |"
@@ -108,8 +122,8 @@ churn() {
         echo "| $((i + 1)) | $rate | $cost_ns | $p99_us | $live | $stored | ${memories[i]} | ${disks[i]}:" \
             "$(cd "$cluster_dir/n1" && du -sm tree log index feed 2>/dev/null | xargs) |"
     done
-    bench_stop "$bench_pid"
     echo
+    writer_stop
     grep -hiE 'warn|alarm' "$cluster_dir"/n?.log | tail -n 5
     cluster_stop
     bound 'Stored to live keys, at most' "$(peak "${percents[@]}") / 100" '< 2'
