@@ -346,11 +346,14 @@ static uint64_t survey_period_ms(const struct sweep_round *sweep)
     return period_ms > RECHECK_MS ? period_ms : RECHECK_MS;
 }
 
-// The logarithm of the number of cells that the shard should have.
+// The logarithm of the number of cells that the shard should have. A run also passes the keys that
+// were removed since the last checkpoint, which outnumber the others if TTLs are short.
 static uint8_t cell_bits(const struct store *store, const struct replica *replica)
 {
     uint64_t cells_max = store->settings.memtable_bytes / CELLS_SHARE / sizeof(uint64_t) + 1;
-    uint64_t cells = replica->keys / (CELL_KEYS_MIN + store->writes->sweep.keys / cells_max);
+    uint64_t recent = memtable_keys(store->active) / store->shards;
+    uint64_t keys = replica->keys > recent ? replica->keys : recent;
+    uint64_t cells = keys / (CELL_KEYS_MIN + store->writes->sweep.keys / cells_max);
 
     return (uint8_t)(63 - __builtin_clzll((cells < cells_max ? cells : cells_max) | 1));
 }
