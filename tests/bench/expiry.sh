@@ -142,7 +142,7 @@ load() {
 
 # removal EXPIRING PERMANENT SECONDS
 removal() {
-    local deadline cpu left
+    local deadline cpu left cluster_init=(--replicas 1)
     cluster_start idle 1 "${settings[@]}"
     (($2 == 0)) || load permanent "$2"
     deadline=$(($(now_ms) + ttl * 1000 + $1 / 20))

@@ -4,6 +4,9 @@
 // than the fastest that the flow has had. Requests that wait for a distant region, a lock or a
 // silent peer do not raise that minimum, so they do not throttle their flow.
 //
+// A batch looks like a queue too, but its requests share system calls and log writes, and cost
+// several times as much without it. A flow therefore keeps one batch, as long as that is fast.
+//
 // The fastest request may itself have met a queue that other nodes keep up. So, as in BBR, all
 // flows drain for one round every DRAIN_MS, at the same cluster time.
 #include "node/core/runtime/share.h"
@@ -27,6 +30,8 @@ enum {
     HEAVY_DEMAND = 256,   // without a flow that asks for so much, no request is delayed
     BUSY_REQUESTS = 4096, // between upkeeps; they need no memory if they are answered at once
     QUEUE_US = 500,       // of delay that is never a standing queue
+    BATCH_COST = 128,
+    BATCH_US = 20000, // the mean latency up to which a batch is fast
     DRAIN_MS = 2048,
     CONTENDED_US = 1000000, // how long heavy flows yield after a request of a light one
     REMEMBER_US = 5000000   // how long the node counts as busy
@@ -47,7 +52,8 @@ struct flow {
     uint32_t running;    // the cost of those in progress
     uint32_t window;
     uint64_t round_began_us;
-    uint64_t period; // of cluster time, in which the flow last drained
+    uint64_t round_total_us; // the latencies measured in this round, each times its cost
+    uint64_t period;         // of cluster time, in which the flow last drained
     bool is_draining;
     struct minimum minima[2];
     bool has_shrunk; // until then, the window grows fast
@@ -272,9 +278,22 @@ static uint32_t window_fit(const struct flow *flow, const struct minimum *minimu
     return (uint32_t)(flow->window * target_us / minimum->round_us * 7 / 8);
 }
 
+// The part of a batch that the flow completes within BATCH_US at the round's throughput. The
+// slower the disks or links, the less it needs, because their latency fills batches by itself.
+static uint32_t window_least(const struct flow *flow)
+{
+    uint64_t mean_us = flow->round_total_us / (flow->minima[0].cost + flow->minima[1].cost);
+    uint64_t slow_us = 5 * flow->minima[flow->minima[1].cost > 0].base_us;
+    uint64_t window = slow_us < BATCH_US ? flow->window * (BATCH_US - slow_us) / mean_us : 0;
+
+    if (window < WINDOW_MIN)
+        return WINDOW_MIN;
+    return window < BATCH_COST ? (uint32_t)window : BATCH_COST;
+}
+
 static void window_adapt(struct flow *flow)
 {
-    uint32_t window = flow->window;
+    uint32_t window = flow->window, least = window_least(flow);
 
     for (struct minimum *minimum = flow->minima; minimum < flow->minima + 2; minimum++) {
         uint32_t fit = window_fit(flow, minimum);
@@ -288,12 +307,13 @@ static void window_adapt(struct flow *flow)
         flow->has_shrunk = true;
     else if (flow->waiting.first)
         window += flow->has_shrunk ? window / 8 : window / 2;
-    flow->window = window > WINDOW_MIN ? window : WINDOW_MIN;
+    flow->window = window > least ? window : least;
 }
 
 static void round_begin(const struct node *node, struct flow *flow, bool is_draining)
 {
     flow->minima[0].cost = flow->minima[1].cost = 0;
+    flow->round_total_us = 0;
     flow->round_began_us = node->now_us;
     flow->is_draining = is_draining;
     flow->period = node->wall_ms / DRAIN_MS;
@@ -317,6 +337,7 @@ void share_measure(struct node *node, const struct origin *origin, enum method m
     if (!minimum->cost || took_us < minimum->round_us)
         minimum->round_us = took_us;
     minimum->cost += origin->cost;
+    flow->round_total_us += took_us * origin->cost;
     if (flow->minima[0].cost + flow->minima[1].cost < window_of(flow))
         return;
     if (!flow->is_draining)

@@ -78,6 +78,42 @@ static void a_client_that_has_stopped_is_not_heavy(void **state)
     assert_false(requests_arrive(*state, "next", 1));
 }
 
+// ---- windows ------------------------------------------------------------------------------------
+
+// The heavy client fills its window again and again, beside a light one. Each batch takes a
+// millisecond, and request_us for each request. Returns the mean size of a batch.
+static uint64_t batches_run(struct world *world, uint64_t request_us)
+{
+    enum { BATCHES = 100 };
+    struct node *node = node_of(world);
+    struct request request;
+    uint64_t total = 0;
+
+    request_init(&request, METHOD_PUT);
+    request.bucket = slice_of_text("heavy");
+    for (int batch = 0; batch < BATCHES; batch++) {
+        struct origin origin = {.kind = ORIGIN_CLIENT, .since_us = node->now_us};
+        uint64_t size = 0;
+
+        assert_true(requests_arrive(world, "light", 1));
+        share_assign(node, &(struct event){0}, &request, &origin);
+        for (; !share_queue(node, &origin, &request); size++)
+            share_count(node, &origin, 1);
+        node->now_us += 1000 + size * request_us;
+        for (total += size; size > 0; size--) {
+            share_measure(node, &origin, METHOD_PUT);
+            share_count(node, &origin, -1);
+        }
+    }
+    return total / BATCHES;
+}
+
+static void a_heavy_client_keeps_its_batches_while_they_are_fast(void **state)
+{
+    assert_in_range(batches_run(*state, 40), 120, 128);
+    assert_in_range(batches_run(*state, 1000), 10, 15);
+}
+
 // ---- taking turns -------------------------------------------------------------------------------
 
 struct client {
@@ -190,6 +226,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(one_light_request_counts_for_a_second, setup, teardown),
         cmocka_unit_test_setup_teardown(a_heavy_client_does_not_yield_to_itself, setup, teardown),
         cmocka_unit_test_setup_teardown(a_client_that_has_stopped_is_not_heavy, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_heavy_client_keeps_its_batches_while_they_are_fast, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_pipeline_waits_only_on_a_contended_node, setup, teardown),
     };
 
