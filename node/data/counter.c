@@ -14,6 +14,10 @@ struct series {
     struct slice merged; // the origins of the series that its first sum replaced
 };
 
+// An actor has two independent sequences of series: those of its plain increments, and those of its
+// commits (core/overlay/seal.c). The latter have odd timestamps, and this bit in a reset's counter.
+#define SEEN_OF_COMMITS (UINT64_C(1) << 62)
+
 // What a put or delete has seen of one series.
 struct seen {
     struct dot origin;
@@ -286,7 +290,9 @@ static struct version reset_make(struct arena *arena, const struct counter_remov
         if (!series_read(version, &series) || !clock_contains(context, version->dot) ||
             (removal->adder && sum_is_own(removal->adder, version)))
             continue;
-        at = bytes_put_varint(dot_put(at, series.origin), version->dot.counter);
+        at =
+            bytes_put_varint(dot_put(at, series.origin),
+                             version->dot.counter | (series.first_stamp % 2 ? SEEN_OF_COMMITS : 0));
         bytes_put_u64(at, (uint64_t)series.sum.amount);
         at += 8;
     }
@@ -302,7 +308,7 @@ static bool entry_is_superseded(const struct seen *old, const struct version *re
     struct seen entry;
 
     for (struct reader at = entries_of(reset); entry_next(&at, &entry);) {
-        if (entry.counter >= old->counter &&
+        if (entry.counter >= old->counter && !((entry.counter ^ old->counter) & SEEN_OF_COMMITS) &&
             (is_fallback ? dot_compare(entry.origin, old->origin) == 0
                          : era_actor_is_of(entry.origin.actor, old->origin.actor)))
             return true;

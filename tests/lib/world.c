@@ -92,6 +92,7 @@ static void configure_node(void *data, struct node_settings *node)
     node_settings_init(node);
     node->self = simulated.self;
     node->update = simulated.update;
+    node->execute = simulated.execute;
     node->seed = rng_u64(&((struct world *)data)->rng);
     node->finalizes = settings->finalizes;
     node->feeds = settings->feed_bytes > 0;

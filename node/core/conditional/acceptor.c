@@ -74,7 +74,8 @@ static bool proposal_is_valid(struct node *node, const struct open_write *propos
     while (written_next(&commit, &node->arena, &written)) {
         if (key_locate(node, written.bucket, written.key, &key) ||
             !open_write_may_have(proposal, key.low) ||
-            (key.low != proposal->low && !bucket_class_of(key.bucket)->has_kinds))
+            ((key.low != proposal->low || reader_left(&commit)) &&
+             !bucket_class_of(key.bucket)->has_kinds))
             return false;
     }
     return !commit.failed;

@@ -34,6 +34,8 @@ struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
 
     check(written_next(&commit, &node->arena, &written));
     check(key_locate(node, written.bucket, written.key, &key) == 0);
+    key.low = write->low; // with more shards than slots, the first record can be in another shard
+    key.shard = key_shard(&key, node->topology->shards);
     batch = batch_new(node, form, &key);
     batch->is_recovered = true;
     batch->number = write->number;
@@ -45,8 +47,8 @@ struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
 void batch_end(struct node *node, struct batch *batch)
 {
     check(!batch_first(batch));
-    node->conditional->terms_changed |= batch->unguarded.queue != NULL;
-    queue_remove(&batch->unguarded);
+    node->conditional->terms_changed |= batch->bars_others;
+    queue_remove(&batch->open);
     room_leave(node, batch);
     line_leave(node, batch);
     poll_end(node, &batch->poll);
@@ -60,7 +62,7 @@ void batch_shrunk(struct node *node, struct batch *batch)
         room_leave(node, batch);
         op_look_at(node, &batch->poll.op, node->now_us + 1);
     } else if (batch->number) {
-        batch_unguard(node, batch);
+        batch->has_lost_task = true;
     }
 }
 
@@ -211,22 +213,34 @@ struct leading *batch_term(const struct node *node, const struct batch *batch)
     return leading && term_compare(batch->term, leading->term) == 0 ? leading : NULL;
 }
 
-void batch_unguard(struct node *node, struct batch *batch)
+void batch_note_open(struct node *node, struct batch *batch)
 {
-    struct leading *leading = batch_term(node, batch);
+    check(batch->number && !batch->open.queue);
+    if (bucket_class_of(batch->poll.key.bucket)->has_kinds)
+        queue_append(&batch_term(node, batch)->open, &batch->open, &batch->poll.op);
+}
 
-    check(batch->number);
-    if (leading && !batch->unguarded.queue && bucket_class_of(batch->poll.key.bucket)->has_kinds)
-        queue_append(&leading->unguarded, &batch->unguarded, &batch->poll.op);
+static bool holds_locks(const struct batch *batch)
+{
+    const struct task *task = batch_first(batch);
+
+    while (task && task->poll.op.origin.kind != ORIGIN_NONE)
+        task = task_next(task);
+    return !task && !batch->is_recovered && !batch->has_lost_task;
 }
 
 bool batch_is_barred(const struct leading *leading, const struct batch *batch)
 {
-    for (const struct waiter *at = leading->unguarded.first; at; at = at->next) {
-        const struct batch *open = (const struct batch *)at->op;
+    const struct key *key = &batch->poll.key;
 
-        if (open != batch && line_name(&open->poll.key, true) == line_name(&batch->poll.key, true))
+    for (const struct waiter *at = leading->open.first; at; at = at->next) {
+        struct batch *open = (struct batch *)at->op;
+
+        if (open->poll.key.low % SLOTS == key->low % SLOTS && !holds_locks(open) &&
+            slice_equal(open->poll.key.bucket, key->bucket)) {
+            open->bars_others = true;
             return true;
+        }
     }
     return false;
 }

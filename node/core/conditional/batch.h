@@ -27,7 +27,9 @@ struct batch {
     struct waiter turn;      // in the key's line
     struct waiter room;      // in the term's queue, while too many proposals are open
     size_t room_size;        // the bytes that it waits for there
-    struct waiter unguarded; // see batch_unguard
+    struct waiter open;      // in the term's queue; see batch_is_barred
+    bool has_lost_task;      // since it made its proposal
+    bool bars_others;
     bool runs_programs;
     bool is_recovered;  // it applies a proposal of an earlier term, and has no tasks
     bool was_finalized; // the cluster, when the read began (complete.c)
@@ -79,9 +81,9 @@ void room_leave(struct node *node, struct batch *batch);
 struct leading *batch_term(const struct node *node, const struct batch *batch);
 
 // Programs and other requests for a Redis key are in different lines, and the key's lock keeps them
-// apart. It does not guard a proposal that was recovered or that has outlived one of its tasks.
-// No batch of its slot starts until such a proposal has been applied.
-void batch_unguard(struct node *node, struct batch *batch);
+// apart. It does not guard a proposal that was recovered, or one of whose tasks has timed out or
+// was cancelled. No batch of its slot starts until such a proposal has been applied.
+void batch_note_open(struct node *node, struct batch *batch);
 bool batch_is_barred(const struct leading *leading, const struct batch *batch);
 
 // The proposal has taken effect: the tasks that were evaluated for it get their replies.

@@ -24,7 +24,6 @@ enum evaluation_stop {
     STOP_NONE,
     STOP_FULL,      // the remaining tasks belong in another proposal or another step
     STOP_FORWARDER, // the next task awaits forwarder_confirms
-    STOP_REPLICA,   // the local replica cannot answer the next program yet
     STOP_ROOM       // the next task's write needs batch->room_size bytes in the term
 };
 

@@ -20,7 +20,8 @@ struct executing {
     struct batch *batch;
     struct overlay *overlay;
     struct identity who;
-    uint32_t runs; // on this overlay
+    bool has_space; // on the disks of a majority
+    uint32_t runs;  // on this overlay
     uint64_t steps, us;
     size_t result_bytes;
 };
@@ -63,6 +64,27 @@ bool execute_was_decided(struct node *node, const struct batch *batch)
     for (uint32_t i = batch->dot.counter ? diffs_decode(node, batch, diffs) : 0; i-- > 0;) {
         if (clock_contains(&diffs[i].clock, batch->dot))
             return true;
+    }
+    return false;
+}
+
+static bool has_space(struct node *node, const struct batch *batch)
+{
+    struct diff diffs[ANSWERS_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t i = diffs_decode(node, batch, diffs); i-- > 0;)
+        count += !diffs[i].is_full;
+    return count >= batch->poll.quorum.needed;
+}
+
+bool execute_awaits_space(struct node *node, const struct batch *batch)
+{
+    for (uint32_t rank = 0; rank < batch->poll.answer_count; rank++) {
+        enum answer_state state = batch->poll.answers[rank].state;
+
+        if (state == ANSWER_UNASKED || state == ANSWER_WAITING)
+            return !batch_only_reads(batch) && !has_space(node, batch);
     }
     return false;
 }
@@ -145,8 +167,7 @@ static bool lacks_space(const struct executing *self, const struct program *prog
 {
     const struct overlay_run *run = overlay_run(self->overlay);
 
-    return run->has_stored ? program->is_over_quota
-                           : run->has_written && store_refusal(self->node->store) == ERR_DISK_FULL;
+    return run->has_stored ? program->is_over_quota : run->has_written && !self->has_space;
 }
 
 static struct reply *result_reply(struct node *node, enum method method,
@@ -188,16 +209,22 @@ static enum evaluation_stop task_execute(struct executing *self, struct task *ta
 
     program_run(self, task, &program);
     end = self->execution.end;
-    if (run->err || (end == EXECUTION_COMMITS && lacks_space(self, &program)))
+    if (run->err)
+        end = run->err == ERR_TOO_LARGE ? EXECUTION_DECLINED : EXECUTION_POSTPONED;
+    if (end == EXECUTION_COMMITS && run->has_stored && !self->has_space) {
+        overlay_roll_back(self->overlay);
+        task_reply_error(self->node, task, ERR_DISK_FULL,
+                         "too many owners of the key have a full disk: nothing was written");
+        return STOP_NONE;
+    }
+    if (end == EXECUTION_COMMITS && lacks_space(self, &program))
         end = EXECUTION_DECLINED;
     if (end != EXECUTION_COMMITS || method == METHOD_GET)
         overlay_roll_back(self->overlay);
-    else if (!store_refusal(self->node->store))
+    else if (self->has_space)
         overlay_purge(self->overlay, &self->execution);
 
-    if (run->err && run->err != ERR_TOO_LARGE)
-        return STOP_REPLICA;
-    if (run->err && self->runs > 1) // it may fit into an overlay of its own
+    if (run->err == ERR_TOO_LARGE && self->runs > 1) // it may fit into an overlay of its own
         return STOP_FULL;
     if (end == EXECUTION_DECLINED)
         task_reply(self->node, task, reply_new(self->node, method));
@@ -239,7 +266,7 @@ static void proposal_make(struct node *node, struct batch *batch, struct overlay
 
 enum evaluation_stop execute(struct node *node, struct batch *batch)
 {
-    struct executing self = {.node = node, .batch = batch};
+    struct executing self = {.node = node, .batch = batch, .has_space = has_space(node, batch)};
     enum evaluation_stop stop = STOP_NONE;
     struct diff diffs[ANSWERS_MAX];
 

@@ -166,6 +166,7 @@ static void accept_begin(struct node *node, struct batch *batch)
     room_leave(node, batch);
     batch->number = term_open(batch_term(node, batch), batch->proposal.size);
     batch->state = BATCH_ACCEPTS;
+    batch_note_open(node, batch);
     round_begin(node, &batch->poll);
     accept_ask(node, batch, false);
 }
@@ -238,19 +239,15 @@ static void room_await(struct node *node, struct batch *batch)
 // A batch that stays in BATCH_READS is evaluated again at its next look.
 static void evaluation_end(struct node *node, struct batch *batch, enum evaluation_stop stop)
 {
-    enum { REPLICA_PAUSE_US = 5000 };
-
     check(batch->state == BATCH_READS);
     if (batch->dot.counter)
         accept_begin(node, batch);
     else if (stop == STOP_ROOM)
         room_await(node, batch);
-    else if (stop == STOP_FORWARDER || stop == STOP_REPLICA)
+    else if (stop == STOP_FORWARDER)
         room_leave(node, batch);
     else
         batch_shrunk(node, batch);
-    if (stop == STOP_REPLICA && batch->state == BATCH_READS)
-        op_look_at(node, &batch->poll.op, node->now_us + REPLICA_PAUSE_US);
 }
 
 static void read_end(struct node *node, struct batch *batch)
@@ -285,6 +282,10 @@ static void diff_end(struct node *node, struct batch *batch)
         return;
     }
     batch_void(batch);
+    if (execute_awaits_space(node, batch)) {
+        read_ask(node, batch, UINT32_MAX);
+        return;
+    }
     stop = execute(node, batch);
     if (batch->dot.counter || !batch_first(batch) || !batch_first(batch)->held.size) {
         evaluation_end(node, batch, stop);
@@ -523,7 +524,7 @@ static void recovered_apply(struct node *node, struct leading *leading)
 
         batch->term = leading->term;
         line_prepend(node, batch);
-        batch_unguard(node, batch);
+        batch_note_open(node, batch);
         apply_begin(node, batch);
     }
 }

@@ -62,8 +62,8 @@ static void waiters_dismiss(struct node *node, struct op *op)
     (void)node;
     while (leading->waiting.first)
         queue_remove(leading->waiting.first);
-    while (leading->unguarded.first)
-        queue_remove(leading->unguarded.first);
+    while (leading->open.first)
+        queue_remove(leading->open.first);
 }
 
 static const struct op_form leading_form; // at the end of this file

@@ -42,13 +42,13 @@ struct leading {
     uint64_t told_settled;       // the same as the owners know it
     uint8_t done[OPENS_MAX / 8]; // a bit by number modulo that: one before it is not settled yet
     size_t open_bytes;
-    struct wait_queue waiting;   // batches whose writes do not fit among the open ones yet
-    struct wait_queue unguarded; // batches; see batch_unguard
-    bool wanted;                 // somebody waits for it since it last asked
-    uint64_t used_us;            // when it last had something to do
-    uint64_t asked_us;           // when it last asked for promises
-    uint64_t led_us;             // when it last began to lead
-    uint64_t pause_us;           // the shortest one when it yields once more
+    struct wait_queue waiting; // batches whose writes do not fit among the open ones yet
+    struct wait_queue open;    // batches with a proposal for Redis keys
+    bool wanted;               // somebody waits for it since it last asked
+    uint64_t used_us;          // when it last had something to do
+    uint64_t asked_us;         // when it last asked for promises
+    uint64_t led_us;           // when it last began to lead
+    uint64_t pause_us;         // the shortest one when it yields once more
     struct completeness completeness;
 };
 

@@ -26,6 +26,7 @@ struct diff {
     struct clock clock;  // of the shard
     bool is_same;        // as the clock in the question
     bool is_ahead;       // the leader may lack writes of this slot
+    bool is_full;        // the owner's disk, so it would refuse a proposal
     struct slice groups; // encoded
 };
 

@@ -6,7 +6,7 @@
 // Writes to other keys never delay a program, and the leader need not catch up with them first.
 //
 //      question    clock, then a u64 for each group, in ascending order
-//      answer      clock, u8 is_same, u8 is_ahead, and for each differing group: u64 low, u8 scope,
+//      answer      clock, a u8 for each flag, and for each differing group: u64 low, u8 scope,
 //                  varint count, and for each record: u64 high, varint size, name, object
 #include "node/core/overlay/diff.h"
 
@@ -99,6 +99,7 @@ int diff_decode(struct slice answer, struct arena *arena, struct diff *out)
         return ERR_PROTOCOL;
     diff.is_same = reader_u8(&reader);
     diff.is_ahead = reader_u8(&reader);
+    diff.is_full = reader_u8(&reader);
     diff.groups = slice_of(reader.at, reader_left(&reader));
     for (struct diff_group group; diff_group_next(&reader, arena, &group);)
         ;
@@ -256,6 +257,7 @@ int diff_answer(struct node *node, const struct key *key, struct slice question,
     clock_encode(own, &self.out);
     buffer_add_u8(&self.out, clock_equal(own, &asked));
     buffer_add_u8(&self.out, is_ahead);
+    buffer_add_u8(&self.out, store_refusal(node->store) == ERR_DISK_FULL);
     while (!err && reader_left(&reader) && (is_ahead || self.is_behind)) {
         uint64_t low = reader_u64(&reader);
 

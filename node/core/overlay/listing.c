@@ -58,7 +58,7 @@ static uint32_t page_size(struct extent *extent)
 
 static void page_load(struct overlay *overlay, struct group *group, const struct store_page *page)
 {
-    for (uint32_t i = 0; i < page->count; i++) {
+    for (uint32_t i = 0; i < page->count && !overlay->run.err; i++) {
         const struct store_item *item = &page->items[i];
 
         if (slice_equal(item->bucket, overlay->bucket))

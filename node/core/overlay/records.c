@@ -293,6 +293,7 @@ static void record_load(struct overlay *overlay, struct record *record, struct o
     overlay->run.steps += LOAD_STEPS;
     overlay->loaded_bytes += record->was.bytes.size;
     if (overlay->records.count > LOADED_MAX ||
+        overlay->node->arena.total > overlay->arena_bytes_max ||
         (overlay->records.count > 1 && overlay->loaded_bytes > LOADED_BYTES_MAX))
         overlay_fail(overlay, ERR_TOO_LARGE);
 }
@@ -365,9 +366,9 @@ struct group *overlay_group(struct overlay *overlay, const struct key *record)
     table_set(&overlay->by_name, key.low ^ key.high, group);
     for (const struct remote *at = table_find(&overlay->remotes, key.low); at; at = at->next) {
         overlay_fail(overlay, at->group.scope == DIFF_UNKNOWN ? ERR_TOO_LARGE : 0);
-        group->may_linger |= at->group.scope == DIFF_CHANGES;
+        group->may_linger = true;
         group->is_disputed |= at->group.scope == DIFF_WHOLE;
-        for (uint32_t i = 0; i < at->group.count; i++)
+        for (uint32_t i = 0; i < at->group.count && !overlay->run.err; i++)
             remote_load(overlay, group, &at->group.records[i]);
     }
     return group;

@@ -62,7 +62,7 @@ struct group {
     uint32_t present[KINDS]; // loaded records that have a value
     struct record *sample;   // the last one that got a value
     bool is_whole;           // all records are loaded
-    bool may_linger;         // another owner may store records that are deleted here
+    bool may_linger;         // a majority may not have the deletes of its absent records
     bool is_disputed;        // the diffs may change records that are not loaded
     bool had_members;
     struct extent extents[ORDERS];

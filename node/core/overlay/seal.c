@@ -80,6 +80,7 @@ static bool sum_make(struct overlay *overlay, const struct record *record, struc
     found.sum = addition.sum;
     found.folded = (struct object){.versions = found.left.versions + found.left.count,
                                    .count = count - found.left.count};
+    version.stamp |= 1; // see SEEN_OF_COMMITS in counter.c
     addition_join(node, &found, &version, delta);
     if (record->kind == GROUP_TEXT && record->was.bytes.size &&
         version.expires_ms != record->was.expires_ms) {

@@ -115,7 +115,7 @@ static void delete_serve(struct overlay *overlay, struct record *record,
                          const struct request *request)
 {
     bool is_of_key = request->removes == REMOVES_KEY ||
-                     (record->kind == GROUP_TEXT && !request->write.has_token);
+                     (record->kind == GROUP_TEXT && !request_write(request)->has_token);
 
     if (record->is.bytes.size || record->group->may_linger)
         record_remove(overlay, record);
@@ -163,7 +163,7 @@ static void expire_serve(struct overlay *overlay, struct group *group, uint64_t 
 
 // ---- requests -----------------------------------------------------------------------------------
 
-// DEL begins with a blind delete of the string, and learns from ERR_KIND that there is more.
+// As in found_look, a blind delete of a string fails if the key has other records too.
 static bool is_other_kind(struct overlay *overlay, const struct record *record,
                           const struct request *request)
 {
@@ -227,14 +227,16 @@ static void key_serve(struct overlay *overlay, const struct key *key, const stru
 
     if (request->method == METHOD_GROUP) {
         group_list(overlay, group, request, reply);
-        if (request->removes && !reply->scan.item_count)
-            effect_note(overlay, key,
-                        (struct program_effect){.replaces = true, .removes_others = true});
-    } else if ((record = group_record(overlay, group, key->key, NULL))) {
-        record_serve(overlay, record, request, reply);
-    } else {
-        overlay_fail(overlay, ERR_TOO_LARGE); // the hashes of two keys collide
+        if (!request->removes || reply->scan.item_count)
+            return;
     }
+    record = group_record(overlay, group, key->key, NULL);
+    if (!record) // the hashes of two keys collide
+        overlay_fail(overlay, ERR_TOO_LARGE);
+    else if (request->method == METHOD_GROUP) // a DEL has found nothing, and ends with this read
+        delete_serve(overlay, record, request);
+    else
+        record_serve(overlay, record, request, reply);
 }
 
 static bool is_overfull(const struct overlay *overlay)

@@ -87,10 +87,10 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
         return (struct neighbour){0};
     if ((page.count > 1 || page.more) && !deadlines_read(node, key, &stored))
         lifetime = lifetime_decode(&node->arena, &stored.object);
-    // Expired records may precede the live ones until the sweep removes them.
-    for (;;) {
+    // Expired records and resets may precede the live ones until the sweep removes them.
+    for (bool is_glance = true;; is_glance = false) {
         neighbour = page_look(node, key, &lifetime, &page);
-        if (neighbour.found || !page.more || !is_thorough)
+        if (neighbour.found || !page.more || !(is_thorough || is_glance))
             return neighbour;
         memcpy(after, page.reached, sizeof after);
         if (store_scan_group(node->store, &scan, tree_key, &node->arena, &page))

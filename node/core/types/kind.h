@@ -13,7 +13,7 @@ struct neighbour {
     enum group_kind kind;
     uint64_t expires_ms; // 0: never
 };
-// A thorough look, which a write needs, continues past expired records.
+// A thorough look, which a write needs, continues past any number of expired records.
 struct neighbour neighbour_look(struct node *node, const struct key *key, bool is_thorough);
 
 // What the versions of a record amount to, those apart that have expired.

@@ -177,7 +177,8 @@ static void round_end(struct task *task)
                task->session->all->now_ms - self->since_ms > POSTPONED_MS_MAX) {
         say_failure(
             task, ERR_OVERLOADED,
-            slice_of_text("the key's leader is busy with long scripts: nothing was written"));
+            slice_of_text(
+                "the key's leader is busy with long scripts or a repair: nothing was written"));
     } else {
         self->progress = PROGRESS_SENT;
         task->session->is_paused = true;

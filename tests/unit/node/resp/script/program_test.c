@@ -145,6 +145,15 @@ static void a_failed_script_undoes_nothing_else_in_its_block(void **state)
            ":2\r\n$1\r\n2\r\n");
 }
 
+// Only one commit can do this, so the test fails if the leader declines programs.
+static void a_watched_block_swaps_keys(void **state)
+{
+    expect(*state,
+           "mset {t}a 1 {t}b 2|watch {t}a|multi|rename {t}a {t}c|rename {t}b {t}a|rename {t}c "
+           "{t}b|exec|get {t}a",
+           "$1\r\n2\r\n");
+}
+
 static void a_script_may_use_one_of_unrelated_keys(void **state)
 {
     expect(*state, "eval return(redis.call('incr',KEYS[2])) 2 a b|get b", ":1\r\n$1\r\n1\r\n");
@@ -187,6 +196,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_script_may_use_one_of_unrelated_keys, begin, end),
         cmocka_unit_test_setup_teardown(a_failed_script_undoes_nothing_else_in_its_block, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_watched_block_swaps_keys, begin, end),
         cmocka_unit_test_setup_teardown(watch_sees_commits, begin, end),
         cmocka_unit_test_setup_teardown(a_block_beyond_the_commit_limit_runs_once, begin, end),
     };
