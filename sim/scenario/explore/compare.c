@@ -8,9 +8,11 @@
 
 #include <stdlib.h>
 
-#define COMMAND                                                                                    \
-    "placement balance movement --scheme=modulo,ring,static,static-balanced --event=add "          \
-    "--keys=10k --repetitions=10"
+static const char *const commands[] = {
+    [COMPARE_MEANS] = "placement balance movement --scheme=modulo,ring,static,static-balanced "
+                      "--event=add --keys=10k --repetitions=10",
+    [COMPARE_SAMPLE] = "placement balance movement --scheme=static,ring,static-balanced "
+                       "--event=add --keys=100k --repetitions=1 --threads=1 --format=json"};
 
 enum { ARGUMENTS_MAX = 32 };
 
@@ -48,31 +50,41 @@ static void rows_keep(struct run_result *result, bool (*is_kept)(const struct ro
     result->count = kept;
 }
 
-static void result_write(const struct options *options, struct grid *grid, struct buffer *out)
+static void means_write(struct run_result *result, struct grid *grid, struct buffer *out)
 {
-    struct run *run = run_new(grid, &(struct run_setup){.seed = options->seed,
-                                                        .repetitions = options->repetitions,
-                                                        .threads = 1});
-    struct run_result result = {.command = (const char *)options->command.data,
-                                .seed = options->seed};
     struct buffer rows = {0};
     struct view *balance;
 
-    result.rows = run_rows(run, &result.count);
-    rows_keep(&result, is_drawn);
-    output_json(&result, &rows);
-    rows_keep(&result, is_in_verdict);
-    check(view_list(&result, &grid->texts, &balance) == 1);
+    rows_keep(result, is_drawn);
+    output_json(result, &rows);
+    rows_keep(result, is_in_verdict);
+    check(view_list(result, &grid->texts, &balance) == 1);
     buffer_add_u8(out, '{');
     json_text(out, "verdict", answer_of(balance).sentence);
     json_name(out, "result");
     buffer_add_slice(out, buffer_slice(&rows));
     json_close(out, '}');
     buffer_done(&rows);
+}
+
+static void result_write(enum compare_kind kind, const struct options *options, struct grid *grid,
+                         struct buffer *out)
+{
+    struct run *run = run_new(grid, &(struct run_setup){.seed = options->seed,
+                                                        .repetitions = options->repetitions,
+                                                        .threads = 1});
+    struct run_result result = {.command = (const char *)options->command.data,
+                                .seed = options->seed};
+
+    result.rows = run_rows(run, &result.count);
+    if (kind == COMPARE_MEANS)
+        means_write(&result, grid, out);
+    else
+        output_json(&result, out);
     run_free(run);
 }
 
-bool compare_write(struct slice options, struct buffer *out)
+bool compare_write(enum compare_kind kind, struct slice options, struct buffer *out)
 {
     struct options *parsed = memory_new(sizeof *parsed);
     char *argv[ARGUMENTS_MAX + 1] = {0};
@@ -80,7 +92,7 @@ bool compare_write(struct slice options, struct buffer *out)
     struct grid grid = {0};
     int argc = 0, err;
 
-    buffer_add_format(&line, COMMAND);
+    buffer_add_format(&line, "%s", commands[kind]);
     buffer_add_slice(&line, options);
     buffer_add_u8(&line, 0);
     for (char *rest = (char *)line.data; rest; argc++) {
@@ -90,7 +102,7 @@ bool compare_write(struct slice options, struct buffer *out)
     sim_options_read(parsed, argc, argv);
     err = grid_make(&grid, parsed, out);
     if (!err)
-        result_write(parsed, &grid, out);
+        result_write(kind, parsed, &grid, out);
     grid_done(&grid);
     sim_options_done(parsed);
     free(parsed);

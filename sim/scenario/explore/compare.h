@@ -6,9 +6,15 @@
 
 #include "base/buffer.h"
 
-// `options` are valid options of `placement`, each after one blank. Appends {"verdict", "result"}:
-// the command's sentence on static sharding against the ring, and the rows of its JSON that the
-// page draws. If the options do not fit together, returns false and appends the reason.
-bool compare_write(struct slice options, struct buffer *out);
+enum compare_kind {
+    // {"verdict", "result"}: the command's sentence on static sharding against the ring, and the
+    // rows of its JSON that the page draws
+    COMPARE_MEANS,
+    COMPARE_SAMPLE // the command's whole JSON for one sample
+};
+
+// `options` are valid options of `placement`, each after one blank. Appends the JSON. If the
+// options do not fit together, returns false and appends the reason.
+bool compare_write(enum compare_kind kind, struct slice options, struct buffer *out);
 
 #endif

@@ -75,7 +75,7 @@ static void script_write(struct buffer *out)
     }
     json_close(&answers, '}');
     forms_answer("/map", maps, &answers);
-    forms_answer("/placement", comparisons, &answers);
+    forms_answer("/comparison", comparisons, &answers);
     json_close(&answers, '}');
     site_script(buffer_slice(&answers), out);
     buffer_done(&answers);

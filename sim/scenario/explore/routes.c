@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/scenario/explore/routes.h"
 
+#include "base/json.h"
 #include "sim/scenario/explore/site.h"
 
 static const char SCRIPT[] = "text/javascript; charset=utf-8";
@@ -27,7 +28,7 @@ void routes_refuse(int status, const char *why, struct buffer *out)
 
 static void file_answer(struct slice path, struct buffer *out)
 {
-    if (slice_is(path, "/"))
+    if (slice_is(path, "/") || slice_is(path, "/page.html"))
         path = slice_of_text("/index.html");
     for (const struct site_file *file = site_files; file->name; file++) {
         const char *type = site_file_is(file, ".html")  ? "text/html; charset=utf-8"
@@ -41,6 +42,16 @@ static void file_answer(struct slice path, struct buffer *out)
         }
     }
     routes_refuse(HTTP_STATUS_NOT_FOUND, "no such page", out);
+}
+
+static void lessons_write(struct buffer *out)
+{
+    json_open(out, NULL, '[');
+    for (const struct site_file *file = site_files; file->name; file++) {
+        if (site_file_is(file, ".txt"))
+            json_text(out, NULL, file->text);
+    }
+    json_close(out, ']');
 }
 
 void routes_answer(const struct http_request *request, struct buffer *out)
@@ -61,6 +72,9 @@ void routes_answer(const struct http_request *request, struct buffer *out)
     } else if (slice_is(request->path, "/site.js")) {
         site_script(slice_of_text("null"), &body);
         respond(HTTP_STATUS_OK, SCRIPT, buffer_slice(&body), out);
+    } else if (slice_is(request->path, "/lessons")) {
+        lessons_write(&body);
+        respond(HTTP_STATUS_OK, "application/json", buffer_slice(&body), out);
     } else {
         file_answer(request->path, out);
     }

@@ -38,9 +38,10 @@ void site_script(struct slice answers, struct buffer *out)
 
 // ---- forms
 
-enum field { NODES, SHARDS, VNODES, REPLICAS, THETA, FIELDS };
+enum field { NODES, SHARDS, VNODES, REPLICAS, THETA, SEED, FIELDS };
 
-static const char *const field_names[FIELDS] = {"nodes", "shards", "vnodes", "replicas", "theta"};
+static const char *const field_names[FIELDS] = {"nodes",    "shards", "vnodes",
+                                                "replicas", "theta",  "seed"};
 
 static bool field_take(struct slice *form, const char *name, struct slice *out)
 {
@@ -49,22 +50,19 @@ static bool field_take(struct slice *form, const char *name, struct slice *out)
     return http_part(form, '&', out) && http_part(out, '=', &found) && slice_is(found, name);
 }
 
-// Takes the numbers that begin both forms. `limits` has the minimum and the maximum of each.
-static bool numbers_take(struct slice *form, const double limits[FIELDS][2], double out[FIELDS],
-                         struct buffer *why)
+// `limits` has the minimum and the maximum.
+static bool number_take(struct slice *form, enum field field, const double limits[2], double *out,
+                        struct buffer *why)
 {
-    for (unsigned i = 0; i < FIELDS; i++) {
-        struct slice text;
+    struct slice text;
 
-        if (field_take(form, field_names[i], &text) && text.size && decimal_read(&text, &out[i]) &&
-            !text.size && out[i] >= limits[i][0] && out[i] <= limits[i][1] &&
-            (i == THETA || out[i] == (int)out[i]))
-            continue;
-        buffer_add_format(why, "parameter %u must be %s, a number from %g to %g", i + 1,
-                          field_names[i], limits[i][0], limits[i][1]);
-        return false;
-    }
-    return true;
+    if (field_take(form, field_names[field], &text) && text.size && decimal_read(&text, out) &&
+        !text.size && *out >= limits[0] && *out <= limits[1] &&
+        (field == THETA || *out == (int)*out))
+        return true;
+    buffer_add_format(why, "parameter %u must be %s, a number from %g to %g", field + 1,
+                      field_names[field], limits[0], limits[1]);
+    return false;
 }
 
 // ---- queries
@@ -89,8 +87,10 @@ static bool map_query(struct slice form, struct buffer *out)
     struct buffer key = {0};
     bool is_answered = false;
 
-    if (!numbers_take(&form, limits, numbers, out))
-        return false;
+    for (enum field i = NODES; i <= THETA; i++) {
+        if (!number_take(&form, i, limits[i], &numbers[i], out))
+            return false;
+    }
     if (!field_take(&form, "changes", &changes) || !field_take(&form, "key", &encoded) ||
         http_decode(encoded, true, &key))
         buffer_add_format(out, "the last parameters must be changes and a percent-encoded key");
@@ -108,20 +108,30 @@ static bool map_query(struct slice form, struct buffer *out)
 }
 
 // A request can set only these options, and each only to one number.
-static bool placement_query(struct slice form, struct buffer *out)
+static bool compare(enum compare_kind kind, struct slice form, struct buffer *out)
 {
-    static const double limits[FIELDS][2] = {{1, 40}, {1, 4096}, {1, 512}, {1, 7}, {0, 2}};
-    double numbers[FIELDS];
+    static const double limits[FIELDS][2] = {{1, 40}, {1, 4096}, {1, 512},
+                                             {1, 7},  {0, 2},    {1, 1000}};
+    enum field last = kind == COMPARE_SAMPLE ? SEED : THETA, i;
     struct buffer options = {0};
     bool is_answered;
+    double number;
 
-    if (!numbers_take(&form, limits, numbers, out))
-        return false;
-    for (unsigned i = 0; i < FIELDS; i++)
-        buffer_add_format(&options, " --%s=%g", field_names[i], numbers[i]);
-    is_answered = compare_write(buffer_slice(&options), out);
+    for (i = NODES; i <= last && number_take(&form, i, limits[i], &number, out); i++)
+        buffer_add_format(&options, " --%s=%g", field_names[i], number);
+    is_answered = i > last && compare_write(kind, buffer_slice(&options), out);
     buffer_done(&options);
     return is_answered;
+}
+
+static bool comparison_query(struct slice form, struct buffer *out)
+{
+    return compare(COMPARE_MEANS, form, out);
+}
+
+static bool placement_query(struct slice form, struct buffer *out)
+{
+    return compare(COMPARE_SAMPLE, form, out);
 }
 
 site_query *site_query_at(struct slice path)
@@ -130,5 +140,7 @@ site_query *site_query_at(struct slice path)
         return run_query;
     if (slice_is(path, "/map"))
         return map_query;
+    if (slice_is(path, "/comparison"))
+        return comparison_query;
     return slice_is(path, "/placement") ? placement_query : NULL;
 }

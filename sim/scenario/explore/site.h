@@ -25,7 +25,8 @@ typedef bool site_query(struct slice body, struct buffer *out);
 //
 //   /run         a scenario; see scenario_record
 //   /map         nodes=4&shards=8&vnodes=4&replicas=1&theta=0&changes=jd&key=cart; see map.h
-//   /placement   nodes=10&shards=256&vnodes=128&replicas=3&theta=0.99; see compare.h
+//   /comparison  nodes=10&shards=256&vnodes=128&replicas=3&theta=0.99; see compare.h
+//   /placement   the same and &seed=1, for programs that want one sample
 site_query *site_query_at(struct slice path);
 
 #endif

@@ -74,7 +74,7 @@ function drawComparison({verdict, result: {command, rows}}) {
 }
 
 function sliderValues(name) {
-    return offered('placement', name, SLIDERS.find((slider) => slider[0] === name)[2]);
+    return offered('comparison', name, SLIDERS.find((slider) => slider[0] === name)[2]);
 }
 
 // Moves the sliders to the values in the address, and returns those.
@@ -119,7 +119,7 @@ async function showComparison() {
 
     if (form !== comparedForm) {
         $('results').classList.add('stale');
-        drawComparison(await ask('placement', form));
+        drawComparison(await ask('comparison', form));
         comparedForm = form;
     }
     $('results').classList.remove('stale');

@@ -68,6 +68,20 @@ static void requests_name_no_files_or_options(void **state)
         assert_non_null(strstr(answer(400, "POST /placement", OWN, forms[i]), "a number from"));
 }
 
+static void released_routes_are_answered(void **state)
+{
+    const char *form = "nodes=4&shards=8&vnodes=8&replicas=3&theta=0&seed=7";
+    json_t *sample = json_loads(answer(200, "POST /placement", OWN, form), 0, NULL);
+    json_t *lessons = json_loads(answer(200, "GET /lessons", OWN, ""), 0, NULL);
+
+    (void)state;
+    assert_true(json_array_size(json_object_get(sample, "rows")) > 0);
+    assert_true(json_is_string(json_array_get(lessons, 6)));
+    answer(200, "GET /page.html", OWN, "");
+    json_decref(sample);
+    json_decref(lessons);
+}
+
 static void maps_are_limited(void **state)
 {
     static const char *const cases[][2] = {
@@ -151,6 +165,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_its_own_page_is_answered),
         cmocka_unit_test(requests_name_no_files_or_options),
+        cmocka_unit_test(released_routes_are_answered),
         cmocka_unit_test(maps_are_limited),
         cmocka_unit_test(runs_are_limited),
         cmocka_unit_test(recording_changes_no_lesson),
