@@ -22,6 +22,8 @@ groups:
       - alert: QuorateShardsWithoutQuorum
         expr: quorate_shards_without_quorum > 0
         for: 1m
+      - alert: QuorateExpiryBehind
+        expr: quorate_expiry_lag_seconds > 300
       - alert: QuorateDiskStalled
         expr: quorate_disk_stalled > 0
         for: 1m
