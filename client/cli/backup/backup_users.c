@@ -153,8 +153,8 @@ static void plan_report(const struct backup_users *users)
         if (present && (present->is_gone || !slice_equal(present->secret, entry->secret)))
             complain("restore: user %.*s %s", (int)entry->user.size, (const char *)entry->user.data,
                      present->is_gone ? "was removed from this cluster, and is left out"
-                                      : "has another password here, and gets none of the old "
-                                        "grants or API keys");
+                                      : "has a separately set password here, and gets none of the "
+                                        "old grants or API keys");
     }
     if (users->saved.count)
         complain("restore: %u users to add; access control %s", count,

@@ -259,7 +259,7 @@ done
 says 0 --user root user remove app
 echo other | "$quorate" --user root user add app >/dev/null || fail 'user add'
 says 0 --user root restore b --overwrite --cluster-key old.key
-has 'user app has another password here'
+has 'user app has a separately set password here'
 says 0 --user root user list
 [[ $out != *key1* ]] || fail "a new user got the grants of an old one: $out"
 [ "$failures" = 0 ]
