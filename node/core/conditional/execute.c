@@ -209,6 +209,8 @@ static enum evaluation_stop task_execute(struct executing *self, struct task *ta
 
     program_run(self, task, &program);
     end = self->execution.end;
+    if (run->err == ERR_DAMAGED)
+        buffer_add_slice(&self->node->conditional->corrupt, program.groups);
     if (run->err)
         end = run->err == ERR_TOO_LARGE ? EXECUTION_DECLINED : EXECUTION_POSTPONED;
     if (end == EXECUTION_COMMITS && run->has_stored && !self->has_space) {

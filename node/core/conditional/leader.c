@@ -663,6 +663,17 @@ void leader_step(struct node *node)
     }
 }
 
+bool leader_take_corrupt(struct node *node, uint64_t *out_low)
+{
+    struct buffer *groups = &node->conditional->corrupt;
+
+    if (!groups->size)
+        return false;
+    groups->size -= sizeof *out_low;
+    *out_low = bytes_u64(groups->data + groups->size);
+    return true;
+}
+
 static const struct op_form task_form = {
     .kind = OP_TASK,
     .size = sizeof(struct task),

@@ -481,6 +481,7 @@ void terms_done(struct node *node)
     for (size_t at = 0; (line = table_next(&node->conditional->lines, &at));)
         free(line);
     buffer_done(&node->conditional->turns);
+    buffer_done(&node->conditional->corrupt);
     buffer_done(&node->conditional->provisional);
     table_done(&node->conditional->terms);
     table_done(&node->conditional->lines);

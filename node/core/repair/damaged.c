@@ -178,6 +178,30 @@ void damaged_continue(struct node *node)
     window_fill(node);
 }
 
+void damaged_rebuild_group(struct node *node, uint64_t low)
+{
+    struct key key = {.low = low};
+    struct damaged damaged = {.shard = key_shard(&key, node->topology->shards),
+                              .asked_us = node->now_us};
+    uint8_t after[TREE_KEY_SIZE];
+
+    if (!repair_ready(node) || !own_copy_find(node, damaged.shard) ||
+        !copy_is_rebuilt(node, damaged.shard))
+        return;
+    key_tree(&key, after);
+    for (uint32_t i = 0; i < DAMAGED_MIN; i++) {
+        if (!store_unknown_next(node->store, damaged.shard, after, damaged.tree_key) ||
+            key_locate_tree(node, damaged.tree_key).low != low)
+            return;
+        memcpy(after, damaged.tree_key, TREE_KEY_SIZE);
+        if (name_recover(node, after, &key))
+            rebuild_start(node, &key);
+        else if (!window_is_full(node->repair) &&
+                 !damaged_find(node->repair, slice_of(after, TREE_KEY_SIZE)))
+            key_take(node, &damaged);
+    }
+}
+
 static void dictionaries_report(struct node *node, const struct store_totals *totals)
 {
     struct repair *repair = node->repair;

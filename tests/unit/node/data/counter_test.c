@@ -92,11 +92,52 @@ static void resets_do_not_pile_up(void **state)
 
     (void)state;
     for (uint64_t round = 1; round <= 100; round++, stored.count = 2) {
-        versions[0] = series_of(&arena, (struct dot){1, round}, round, 5);
+        versions[0] = series_of(&arena, (struct dot){1, round}, 2 * round, 5);
         left = deleted(&arena, &stored, (struct dot){2, round});
         assert_int_equal(left.count, 1);
         versions[1] = *left.versions;
     }
+    arena_done(&arena);
+}
+
+// The actor has missed both deletes, and continues its plain series.
+static void a_reset_of_a_committed_sum_keeps_that_of_a_plain_one(void **state)
+{
+    struct arena arena = {0};
+    struct version plain = series_of(&arena, (struct dot){1, 10}, 10, 100), versions[3];
+    const struct object before = {.versions = &plain, .count = 1};
+    struct object left;
+
+    (void)state;
+    versions[0] = series_of(&arena, (struct dot){1, 20}, 21, 5);
+    versions[1] = *deleted(&arena, &before, (struct dot){2, 1}).versions;
+    left = deleted(&arena, &(struct object){.versions = versions, .count = 2}, (struct dot){2, 2});
+    memcpy(versions + 1, left.versions, left.count * sizeof *versions);
+    versions[0] = (struct version){.dot = {1, 30}, .stamp = 30};
+    versions[0].value =
+        counter_continue(&arena, &(struct typed_sum){.node = 1, .amount = 101}, &before, versions);
+    total_expect(&arena, (struct object){.versions = versions, .count = 1 + left.count}, 1);
+    arena_done(&arena);
+}
+
+// Releases before 0.5 gave odd timestamps to plain sums too.
+static void a_released_sum_is_plain_whatever_its_timestamp(void **state)
+{
+    struct arena arena = {0};
+    struct buffer bytes = {0};
+    struct version old = {.dot = {1, 7}, .stamp = 11}, versions[2];
+    const struct object before = {.versions = &old, .count = 1},
+                        after = {.versions = versions, .count = 2};
+
+    (void)state;
+    typed_write_sum(&(struct typed_sum){.node = 1, .amount = 100}, &bytes);
+    old.value = buffer_slice(&bytes);
+    versions[1] = *deleted(&arena, &before, (struct dot){2, 1}).versions;
+    versions[0] = series_of(&arena, (struct dot){1, 9}, 20, 1);
+    assert_int_equal(deleted(&arena, &after, (struct dot){2, 2}).count, 1);
+    versions[0] = series_of(&arena, (struct dot){1, 9}, 21, 1);
+    assert_int_equal(deleted(&arena, &after, (struct dot){2, 2}).count, 2);
+    buffer_done(&bytes);
     arena_done(&arena);
 }
 
@@ -121,6 +162,8 @@ int main(void)
         cmocka_unit_test(released_sums_keep_their_totals),
         cmocka_unit_test(a_released_sum_can_be_reset),
         cmocka_unit_test(resets_do_not_pile_up),
+        cmocka_unit_test(a_reset_of_a_committed_sum_keeps_that_of_a_plain_one),
+        cmocka_unit_test(a_released_sum_is_plain_whatever_its_timestamp),
         cmocka_unit_test(a_copied_sum_in_another_bucket_keeps_its_own_expiry),
     };
 

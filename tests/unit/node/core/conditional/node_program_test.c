@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Programs in a cluster of three nodes and one shard, whose replicas differ.
+#include "node/data/typed.h"
 #include "node/resp/script/code.h"
+#include "node/store/engine.h"
+#include "node/store/tree/tree_memory.h"
 #include "tests/lib/world.h"
 
 #include <setjmp.h>
@@ -141,12 +144,78 @@ static void a_cancelled_program_still_excludes_compare_and_set(void **state)
     assert_int_equal(refusals, NODES);
 }
 
+static struct key record_key(struct world *world, const char *name)
+{
+    const struct topology *topology = node_topology(world_node(world, 0)->turn.node);
+    struct key key;
+
+    assert_int_equal(
+        key_make(topology->seed, 1, slice_of_text("$redis.0"), slice_of_text(name), &key), 0);
+    return key;
+}
+
+// GET reads the record by its name, and TYPE finds it in a scan.
+static void a_program_starts_the_rebuild_of_a_corrupt_record(void **state)
+{
+    static const char *const reads[][2] = {{"get k", "value\r\n"}, {"type k", "+string\r\n"}};
+
+    (void)state;
+    for (uint32_t i = 0; i < 2 * NODES; i++) {
+        struct world *world = begin();
+        struct host *host = world_node(world, i % NODES);
+        const struct key key = record_key(world, "\1k");
+        const char *const *read = reads[i / NODES];
+        uint8_t tree_key[TREE_KEY_SIZE];
+
+        expect(world, 0, "set k value", "+OK\r\n");
+        store_checkpoint(host->turn.store);
+        world_run(world, SETTLE_US);
+        key_tree(&key, tree_key);
+        assert_true(
+            tree_memory_flip(host->tree, TREE_OBJECTS, slice_of(tree_key, sizeof tree_key), 24));
+        (void)submit(world, 0, read[0]);
+        world_run(world, 5000);
+        expect(world, 0, read[0], read[1]);
+        world_free(world);
+    }
+}
+
+// SEEN_OF_COMMITS in counter.c relies on this, also for forwarded increments.
+static void only_committed_sums_have_odd_timestamps(void **state)
+{
+    struct world *world = begin();
+    const struct key key = record_key(world, "\1k");
+    struct request add = request_of(METHOD_ADD);
+    struct arena arena = {0};
+
+    (void)state;
+    add.write.amount = 1;
+    expect(world, 0, "incrby k 100", ":100\r\n");
+    for (uint32_t node = 0; node < NODES; node++) {
+        struct store_view view;
+        struct typed_sum sum;
+
+        assert_int_equal(world_wait(world, world_request(world, node, &add)).err, 0);
+        world_run(world, 10000);
+        assert_int_equal(store_read(world_node(world, 0)->turn.store, &key, &arena, &view), 0);
+        assert_true(view.object.count > 1);
+        for (uint32_t i = 0; i < view.object.count; i++) {
+            assert_int_equal(typed_read_sum(view.object.versions[i].value, &sum), 0);
+            assert_int_equal(view.object.versions[i].stamp % 2, sum.amount == 100);
+        }
+    }
+    arena_done(&arena);
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lagging_leader_sees_all_commits),
         cmocka_unit_test(a_delete_of_nothing_reaches_a_majority),
         cmocka_unit_test(a_cancelled_program_still_excludes_compare_and_set),
+        cmocka_unit_test(a_program_starts_the_rebuild_of_a_corrupt_record),
+        cmocka_unit_test(only_committed_sums_have_odd_timestamps),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
