@@ -371,7 +371,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	It waits until the sample covers 10 seconds.++
 *move* SHARD FROM TO: move one replica, and pin it to the member TO.++
 *unpin* SHARD|all: undo *move* and *balance*.++
-*double*: double the number of shards, except from 16384 in a finalized cluster. No data moves until a later step spreads them.++
+*double*: double the number of shards. No data moves until a later step spreads them.++
 *fold*: compact the clocks, which removes retired actors from clocks and causal contexts once every member is up.++
 *show*: show the staged steps, what will move, and the estimated duration.++
 *commit* [*--plan* ID] [*--wait*]: apply the plan, which a majority of the members must accept. Rebalancing then runs in

@@ -11,7 +11,6 @@
 
 #include "base/check.h"
 #include "node/data/era.h"
-#include "node/data/group.h"
 #include "node/data/key.h"
 #include "node/data/process.h"
 
@@ -341,10 +340,6 @@ bool next_double(struct topology *next)
     uint32_t count = next->handover_count;
 
     if (next->shards * 2 > SHARDS_MAX)
-        return false;
-    // Since 0.6, a commit on several keys of a slot can be open at any time, and one shard must
-    // decide it. A cluster that already has more shards than slots makes no such commits.
-    if (next->shards == SLOTS && next->finalized > FINALIZED_0_5)
         return false;
     next->owners = twice(next->owners, places * sizeof *next->owners);
     next->since = twice(next->since, places * sizeof *next->since);

@@ -78,7 +78,7 @@ bool next_resize(struct topology *next);
 bool next_may_resize(const struct topology *next);
 
 // Shards i and i + S have the owners, heirs, needs and pins of shard i, and half its load.
-// False: there are SHARDS_MAX, or the doubling could split a commit.
+// False: there are SHARDS_MAX.
 bool next_double(struct topology *next);
 
 // A new era begins, unless the one before the present is still to be folded. False: the last has.

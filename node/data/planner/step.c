@@ -7,7 +7,6 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/hash.h"
-#include "node/data/key.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/regional.h"
 #include "node/data/planner/sample.h"
@@ -376,12 +375,9 @@ static int step_copies(struct applying *applying, const struct words *words)
 static int step_double(struct applying *applying, const struct words *words)
 {
     (void)words;
-    if (next_double(applying->next))
-        return 0;
-    return refuse(applying,
-                  applying->next->shards == SHARDS_MAX
-                      ? "the cluster has the maximum number of shards"
-                      : "doubling past 16384 shards would separate the keys of a hash tag");
+    return next_double(applying->next)
+               ? 0
+               : refuse(applying, "the cluster has the maximum number of shards");
 }
 
 static int step_fold(struct applying *applying, const struct words *words)

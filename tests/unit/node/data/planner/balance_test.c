@@ -254,22 +254,6 @@ static void impossible_steps_are_refused(void **state)
     assert_int_equal(balance(), -1);
 }
 
-static void a_doubling_never_splits_the_keys_of_a_commit(void **state)
-{
-    (void)state;
-    cluster_make(PLAIN, 1);
-    while (cluster->shards < 8192)
-        assert_int_equal(commit("double"), 0);
-    assert_refused("double\ndouble", "hash tag");
-    assert_int_equal(commit("double"), 0);
-    assert_refused("double", "hash tag");
-    cluster->finalized = FINALIZED_0_5;
-    assert_int_equal(commit("double"), 0);
-    cluster->finalized = FINALIZED_RELEASE;
-    assert_int_equal(commit("double"), 0);
-    assert_refused("double", "maximum number");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,7 +262,6 @@ int main(void)
         cmocka_unit_test(noise_and_full_disks_attract_no_moves),
         cmocka_unit_test(a_moved_replica_stays),
         cmocka_unit_test(impossible_steps_are_refused),
-        cmocka_unit_test(a_doubling_never_splits_the_keys_of_a_commit),
     };
 
     return cmocka_run_group_tests(tests, NULL, cluster_end);
