@@ -48,12 +48,24 @@ static int refusal(void *client, const struct request *request, const char **out
     return err;
 }
 
+// Loading the pages of a large key costs steps, but none of the script's own processor time.
+static void store_ask(struct executor *self, const struct request *request, struct reply *out)
+{
+    bool is_refunded = request->method == METHOD_GROUP && self->execution->may_run_long &&
+                       self->budget.us_max != UINT64_MAX;
+    uint64_t before_us = is_refunded ? budget_elapsed_us(&self->budget) : 0;
+
+    self->serving = self->execution->serve(self->execution, request, out);
+    if (is_refunded)
+        self->budget.us_max += budget_elapsed_us(&self->budget) - before_us;
+}
+
 static void serve(struct executor *self, const struct request *request, struct reply *out)
 {
     size_t bytes = request->key.size + request_write(request)->value.size;
 
     if (may_continue(self)) {
-        self->serving = self->execution->serve(self->execution, request, out);
+        store_ask(self, request, out);
         self->written_bytes += method_writes(request->method) ? bytes : 0;
         (void)budget_spend(&self->budget, REQUEST_STEPS + self->execution->steps +
                                               (bytes + reply_values_size(out)) / BUDGET_STEP_BYTES);
