@@ -7,15 +7,22 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/netns.sh
 . tests/lib/netns.sh
-need redis-cli
+need curl redis-cli
 net_begin 3 c
 
-start() { net_node "$@" --redis "10.77.0.$1:6379"; }
+start() { net_node "$@" --redis "10.77.0.$1:6379" --http "10.77.0.$1:8080"; }
 redis() { net_in c redis-cli -h "10.77.0.$node" "$@"; }
 says() { [ "$(redis "${@:2}")" = "$1" ]; }
 quorate() { net_in c "$QUORATE_BIN/quorate" -e 10.77.0.3:7400 "$@"; }
 routes() { for n in $via $third; do net_in "$first" ip route "$1" blackhole "10.77.0.$n"; done; }
 has_ttl() { [ "$(redis TTL renewed)" -gt 0 ]; }
+reads() { net_in c curl -s --noproxy '*' 10.77.0.{1,2,3}:8080/metrics | grep ^quorate_replica_reads; }
+
+# A new coordinator reads before each write. It would thus notice the cut below, and store nothing.
+writes_without_reading() {
+    local before
+    before=$(reads) && says OK SET a b && [ "$(reads)" = "$before" ]
+}
 
 for n in 1 2 3; do start $n; done
 net_wait 'cluster init' 60 quorate cluster init --nodes 3 --shards 1 --if-absent
@@ -28,6 +35,7 @@ third=$((via % 3 + 1))
 node=$via
 net_wait 'a first write' 60 says OK MSET string first renewed first
 printf '%s\n' 'HSET hash a 1' 'SADD block a' 'SADD retyped a' | redis
+net_wait 'a settled coordinator' 60 writes_without_reading
 
 # The first owner still receives the writes, but can send nothing.
 echo 0 | net_in "$first" tee /proc/sys/net/ipv4/conf/{all,e0}/rp_filter
