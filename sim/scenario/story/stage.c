@@ -278,7 +278,7 @@ void stage_note_life(struct stage *stage, uint32_t node)
     if (stage->life_count == NAMED_LIVES_MAX || letter > 'z') {
         stage_wrong(stage,
                     "n%" PRIu32 " cannot start again: a run allows 26 starts of one node, and %d "
-                                "in all; begin a new run",
+                    "in all; begin a new run",
                     node + 1, NAMED_LIVES_MAX);
         return;
     }

@@ -2,8 +2,8 @@
 // A node is asked to compact its tree: it does so for itself alone, goes on answering, and tells
 // how it stands to whoever asks.
 #include "base/err.h"
-#include "node/store/tree/tree_memory.h"
 #include "node/data/status.h"
+#include "node/store/tree/tree_memory.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
