@@ -109,7 +109,7 @@ class Operation {
         this.member = options.member; // the id of the node that must answer; others relay to it
         this.request = this.member && { params, options };
         this.isRelayed = false;
-        this.hasLostLogin = false;
+        this.lostLogins = null; // the nodes that have asked for a new login
         this.startedAt = performance.now();
         this.timeout = timeoutOf(options);
         this.bytes = pack(method, params, options, this.isTimed, cluster.valueMax);
@@ -272,8 +272,9 @@ class Operation {
             site.failed();
         if (isLoginLost)
             link.retire();
-        if (isLoginLost && !this.hasLostLogin) { // the node did nothing; a new connection logs in
-            this.hasLostLogin = true;
+        if (isLoginLost && !this.lostLogins?.has(site)) {
+            // The node did nothing, and a new connection logs in.
+            this.lostLogins = new Set(this.lostLogins).add(site);
             this.try(performance.now(), site);
         } else if (isOld || this.isRelayed && code === 'CLOSED') {
             this.failure = new Failure('CONNECT', `${site.address} cannot relay: ${text}`, {});
