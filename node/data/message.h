@@ -267,6 +267,7 @@ struct request {
         struct {
             uint32_t nodes; // that gossip must see, exactly
             uint32_t shards, replicas;
+            uint32_t partners;    // per node at most; 0: no limit
             struct slice regions; // the replica counts by region, or empty
         } init;
         struct {

@@ -17,6 +17,7 @@ enum {
     REGION_SIZE_MAX = 31,       // bytes of the name of a region
     ADDRESS_SIZE_MAX = 79,      // bytes of "host:port"
     NEEDS_MAX = 14,             // members whose word one owner waits for
+    PARTNERS_MAX = 64,          // the highest limit on the partners of a node
     MEMBER_NONE = UINT16_MAX
 };
 
@@ -76,7 +77,8 @@ struct pin {
     uint64_t from, to; // member ids
 };
 
-enum { FINALIZED_0_4 = 4, FINALIZED_0_5 = 5, FINALIZED_RELEASE = 6, FIRST_PERCENT_MAX = 1000 };
+enum { FINALIZED_0_4 = 4, FINALIZED_0_5 = 5, FINALIZED_0_6 = 6, FINALIZED_RELEASE = FINALIZED_0_6 };
+enum { FIRST_PERCENT_MAX = 1000 };
 
 struct topology {
     uint64_t epoch;         // from 1; 0: none
@@ -106,6 +108,12 @@ struct topology {
     uint32_t pin_count;
     uint32_t *loads;        // by shard: requests to each replica in the last sample; NULL: none
     uint32_t first_percent; // how much more work a first owner did than the others
+    // How many other nodes of its region a node may share shards with (planner/copysets.h); 0: any
+    // number. A limit requires FINALIZED_0_6.
+    uint32_t partners;
+    // An input of plan_table that is never encoded: move every shard into its lane
+    // (planner/lanes.c), however many replicas that takes.
+    bool aligns_lanes;
 };
 
 // A copy on the heap.
@@ -179,7 +187,7 @@ bool topology_valid(const struct topology *topology);
 //          u8 copies; per member: region
 //   5: u8 5, a topology of layout 1 to 4, then its extension: u8 finalized, varint pins, per pin:
 //          varint shard, u8 manual, u64 from, u64 to; u8 0 or 1, then with 1: varint first
-//          percent, per shard: varint load
+//          percent, per shard: varint load; varint partners, unless that is 0
 void topology_encode(const struct topology *topology, struct buffer *out);
 
 // The two parts of layout 4. Clients get them separately, because older ones know only the first.
@@ -190,6 +198,7 @@ int topology_decode_regions(struct slice bytes, struct topology *topology);
 
 // The same for the extension of layout 5.
 // The extension for clients always says FINALIZED_0_4, because those of 0.4 refuse other values.
+// It omits `partners` for the same reason.
 void topology_encode_extension(const struct topology *topology, struct buffer *out);
 int topology_decode_extension(struct slice bytes, struct topology *topology);
 
@@ -211,7 +220,7 @@ uint64_t topology_digest(const struct topology *topology);
 // topology->owners (in the caller's memory, S x N). ERR_INVALID when fewer members with weight
 // than replicas. Hosts: fewer distinct hosts than replicas is allowed (copies then share hosts as
 // evenly as possible) and reported in `out_shared_hosts` (may be NULL): how many shards have two
-// copies on one host.
+// copies on one host. With a limit on `partners`, balance and movement are only approximate.
 int plan_table(struct topology *topology, const uint16_t *old, uint32_t *out_shared_hosts);
 
 #endif
