@@ -229,6 +229,25 @@ struct store_range {
 int store_range(struct store *store, const struct store_range *range, struct arena *arena,
                 struct store_page *out);
 
+// Members of a sorted set, without those that have expired by `wall_ms`.
+struct store_rank {
+    uint64_t seed;         // of the keys' hash
+    const struct key *key; // of the group's record with the empty rest
+    struct key_span span;  // has both bounds; `from` begins with GROUP_ALIAS or GROUP_SORTED
+    uint64_t limit;
+    uint64_t wall_ms;
+};
+
+struct store_ranked {
+    uint64_t count;    // at most the limit
+    struct slice next; // the position of the span's next member; empty if there is none
+};
+
+// Counts the members of a span in its direction. The first calls for a large set read it in parts,
+// and later ones take logarithmic time. Errors are those of store_tally and store_range.
+int store_rank(struct store *store, const struct store_rank *ask, struct arena *arena,
+               struct store_ranked *out);
+
 // The damaged key of the shard behind `after` (NULL: the first). False when there is none. Those
 // for which there was no room in memory are not listed, only counted.
 bool store_unknown_next(const struct store *store, uint32_t shard, const uint8_t *after,

@@ -220,6 +220,7 @@ struct list_params {
     struct slice after;          // the cursor from the previous reply, or empty
     struct slice prefix, behind; // keys, sizes: only names with this prefix, greater than `behind`
     struct slice from, to;       // group: bounds of positions (span.h)
+    uint64_t skip;               // group, in an overlay only: members to pass over
     uint32_t items_max;          // 0: SCAN_ITEMS_MAX
     uint32_t shard;              // scan, held, replicas: where the listing begins
     uint32_t shards;             // the shard count that `shard` refers to; 0: the initial one
