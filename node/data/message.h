@@ -594,7 +594,8 @@ enum {
     X(DISK, "disk", NONE, false)                 /* IO: the sender's disk is stalled */            \
     X(APPLY_ALL, "apply_all", REPLICA, false)    /* apply the records of this commit (term.h) */   \
     X(DIFF, "diff", REPLICA, false)              /* what does the leader lack of these keys? */    \
-    X(DIFFED, "diffed", PAYLOAD, true)           /* those records */
+    X(DIFFED, "diffed", PAYLOAD, true)           /* those records */                               \
+    X(SUCCESSION, "succession", PAYLOAD, false)  /* a new leader (core/kv/succession.c) */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };

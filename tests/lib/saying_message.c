@@ -180,12 +180,13 @@ static void repair_message(struct saying *saying, enum message_kind kind, struct
 
 bool saying_to_the_end(enum message_kind kind)
 {
-    return kind == MESSAGE_TOPOLOGY || kind == MESSAGE_PREPARE || kind == MESSAGE_COMMIT ||
-           kind == MESSAGE_ACCEPT || kind == MESSAGE_PROMISED || kind == MESSAGE_LEAD ||
-           kind == MESSAGE_LED || kind == MESSAGE_DECIDE || kind == MESSAGE_ACCESS ||
-           kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED || kind == MESSAGE_FEED ||
-           kind == MESSAGE_FED || kind == MESSAGE_USAGE || kind == MESSAGE_EXTEND ||
-           kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED || kind == MESSAGE_DIFFED;
+    return kind == MESSAGE_SUCCESSION || kind == MESSAGE_TOPOLOGY || kind == MESSAGE_PREPARE ||
+           kind == MESSAGE_COMMIT || kind == MESSAGE_ACCEPT || kind == MESSAGE_PROMISED ||
+           kind == MESSAGE_LEAD || kind == MESSAGE_LED || kind == MESSAGE_DECIDE ||
+           kind == MESSAGE_ACCESS || kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED ||
+           kind == MESSAGE_FEED || kind == MESSAGE_FED || kind == MESSAGE_USAGE ||
+           kind == MESSAGE_EXTEND || kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED ||
+           kind == MESSAGE_DIFFED;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)

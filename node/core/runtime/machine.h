@@ -136,6 +136,7 @@ struct claim_event {
     uint64_t claim;
     bool was_pending;
     bool is_answered;
+    bool withdraws; // the request gives up its claim, and will restart
 };
 
 enum op_kind {
@@ -245,7 +246,8 @@ struct node {
     uint64_t agreed_ms; // wall_ms if it comes from the members' clocks, and otherwise 0
     bool seals;         // set by auth/: causal contexts in replies are signed
     bool draining;
-    enum release release;        // the oldest that any member runs (release.c)
+    bool is_restarting;   // peers still avoid this node after its graceful restart (kv/shutdown.c)
+    enum release release; // the oldest that any member runs (release.c)
     enum release release_stored; // the same, as the disk has it
 
     struct topology *topology; // NULL: none

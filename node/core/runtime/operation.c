@@ -124,7 +124,7 @@ void op_origin_done(struct node *node, struct op *op)
 // No reply will tell the request's lock that the request is over.
 static void origin_left(struct node *node, struct op *op)
 {
-    struct claim_event event = {op->origin.claim, !op->origin.is_applied, true};
+    struct claim_event event = {op->origin.claim, !op->origin.is_applied, true, false};
 
     if (event.claim)
         buffer_add(&node->claim_events, &event, sizeof event);

@@ -75,7 +75,7 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
     if (origin_is_slow(node, origin))
         reply = node->on_slow(node, origin, reply);
     if (origin->claim) {
-        struct claim_event event = {origin->claim, !origin->is_applied, true};
+        struct claim_event event = {origin->claim, !origin->is_applied, true, false};
 
         buffer_add(&node->claim_events, &event, sizeof event);
     }
