@@ -186,7 +186,7 @@ bool saying_to_the_end(enum message_kind kind)
            kind == MESSAGE_ACCESS || kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED ||
            kind == MESSAGE_FEED || kind == MESSAGE_FED || kind == MESSAGE_USAGE ||
            kind == MESSAGE_EXTEND || kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED ||
-           kind == MESSAGE_DIFFED;
+           kind == MESSAGE_DIFFED || kind == MESSAGE_READY;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)
@@ -221,7 +221,7 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
 {
     *out = (struct message){.kind = kind, .op = number(saying)};
     out->err = coin(saying) ? -1 - (int)below(saying, 29) : 0;
-    if (kind == MESSAGE_NAME || kind == MESSAGE_NAMED)
+    if (message_has(out, BODY_NAME))
         out->name.tree_key = slice_of("0123456789abcdef", TREE_KEY_SIZE);
     if (kind == MESSAGE_NAMED && out->err == ERR_NOT_FOUND) {
         out->name.seen = some_clock(saying);
