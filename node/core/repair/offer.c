@@ -491,6 +491,9 @@ static void report_take(struct node *node, uint64_t from, const struct offers *o
     report->guests = offers->guests;
     report->lost_fill = offers->lost_fill;
     if (offers->epoch) { // not every message says it
+        if (report->epoch != offers->epoch || report->word.sum != offers->word.sum ||
+            report->word.balance != offers->word.balance)
+            report->word_since_us = node->now_us;
         report->epoch = offers->epoch;
         report->word = offers->word;
         report->word_us = node->now_us;

@@ -264,6 +264,11 @@ struct era_word era_word(const struct node *node)
     return node->shards->era.is_steady ? node->shards->era.word : (struct era_word){0};
 }
 
+uint64_t era_word_since_us(const struct node *node)
+{
+    return node->shards->era.word_us;
+}
+
 bool era_words_agree(const struct node *node, const struct era_word *words)
 {
     uint64_t lives = lives_sum(node);

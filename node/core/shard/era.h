@@ -32,6 +32,7 @@ const char *era_hindrance(struct node *node, uint32_t shard);
 
 // What offers carry; sum 0: none is given.
 struct era_word era_word(const struct node *node);
+uint64_t era_word_since_us(const struct node *node); // when this node began to give it
 
 // Whether the words of all members, in their order, say that owners have the same.
 bool era_words_agree(const struct node *node, const struct era_word *words);

@@ -132,10 +132,11 @@ struct member_report {
     struct life before;
     uint64_t guests;
     bool lost_fill;
-    uint64_t epoch;       // of the record that it follows; 0: not said, it is the first
-    uint64_t received_us; // when it last said how many
-    struct era_word word; // given under `epoch`
-    uint64_t word_us;     // when it came
+    uint64_t epoch;         // of the record that it follows; 0: not said, it is the first
+    uint64_t received_us;   // when it last said how many
+    struct era_word word;   // given under `epoch`
+    uint64_t word_us;       // when it last came
+    uint64_t word_since_us; // when it first came
 };
 
 #endif
