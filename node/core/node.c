@@ -162,6 +162,7 @@ void node_free(struct node *node)
     waits_done(node);
     unsent_done(node);
     peers_done(node);
+    stand_ins_forget(node);
     subsystems_done(node);
     topology_free(node->topology);
     buffer_done(&node->scratch);

@@ -124,13 +124,12 @@ static void guests_discount(const struct node *node, struct poll *poll)
 
 // ---- choosing and counting ----------------------------------------------------------------------
 
-// The first stand-in not used yet, 0: none; how many there are in *out_count.
-static uint64_t stand_in_first(const struct node *node, const struct poll *poll,
+// The first unused fallback node, or 0. Counts the unused ones, up to `wanted`.
+static uint64_t stand_in_first(struct node *node, const struct poll *poll, uint32_t wanted,
                                uint32_t *out_count)
 {
-    uint64_t order[MEMBERS_MAX];
+    const uint16_t *order = stand_ins_list(node, poll->key.shard);
     uint32_t room = ANSWERS_MAX - poll->answer_count;
-    uint32_t count = stand_ins_list(node, poll->key.shard, order);
     bool by_host = hosts_matter(node, poll);
     bool anywhere = poll->op.form->kind == OP_REBUILD;
     struct hosts hosts = {0};
@@ -141,12 +140,13 @@ static uint64_t stand_in_first(const struct node *node, const struct poll *poll,
         if (poll->answers[rank].state != ANSWER_FAILED)
             (void)hosts_add(node, &hosts, poll->answers[rank].node);
     }
-    for (uint32_t i = 0; i < count && found < room; i++) {
-        if (!node_reachable(node, order[i]) || poll_rank(poll, order[i]) >= 0 ||
-            (!anywhere && member_is_remote(node, order[i])) ||
-            (by_host && !hosts_add(node, &hosts, order[i])))
+    for (; *order != MEMBER_NONE && found < room && found < wanted; order++) {
+        uint64_t id = member_at(node, *order);
+
+        if (!node_reachable(node, id) || poll_rank(poll, id) >= 0 ||
+            (!anywhere && member_is_remote(node, id)) || (by_host && !hosts_add(node, &hosts, id)))
             continue;
-        first = found ? first : order[i];
+        first = found ? first : id;
         found += 1;
     }
     *out_count = found;
@@ -156,16 +156,16 @@ static uint64_t stand_in_first(const struct node *node, const struct poll *poll,
 int guest_take(struct node *node, struct poll *poll)
 {
     uint32_t left;
-    uint64_t id = poll->sloppy ? stand_in_first(node, poll, &left) : 0;
+    uint64_t id = poll->sloppy ? stand_in_first(node, poll, 1, &left) : 0;
 
     return id ? (int)guest_join(poll, id) : -1;
 }
 
 // Who could stand in is only counted where it decides: while all are well nobody looks.
-enum quorum_verdict poll_verdict(const struct node *node, struct poll *poll)
+enum quorum_verdict poll_verdict(struct node *node, struct poll *poll)
 {
     enum quorum_verdict verdict;
-    uint32_t left, wanted;
+    uint32_t left;
 
     if (poll->answer_count > poll->owner_count && !poll_reads(poll) && hosts_matter(node, poll))
         guests_discount(node, poll);
@@ -173,9 +173,8 @@ enum quorum_verdict poll_verdict(const struct node *node, struct poll *poll)
     verdict = quorum_verdict(&poll->quorum);
     if (verdict != QUORUM_IMPOSSIBLE || !poll->sloppy)
         return verdict;
-    stand_in_first(node, poll, &left);
-    wanted = guests_wanted(node, poll);
-    quorum_set_spare(&poll->quorum, left < wanted ? left : wanted);
+    stand_in_first(node, poll, guests_wanted(node, poll), &left);
+    quorum_set_spare(&poll->quorum, left);
     return quorum_verdict(&poll->quorum);
 }
 

@@ -23,7 +23,7 @@ uint32_t guests_wanted(const struct node *node, const struct poll *poll);
 int guest_take(struct node *node, struct poll *poll);
 
 // The quorum's verdict; nothing is impossible for r or w while others could stand in.
-enum quorum_verdict poll_verdict(const struct node *node, struct poll *poll);
+enum quorum_verdict poll_verdict(struct node *node, struct poll *poll);
 
 // 0, or ERR_OVERLOADED: this node cannot keep more writes of a shard that it does not own.
 int guest_refusal(const struct node *node);

@@ -282,6 +282,7 @@ struct node {
     uint64_t stamp_alarm_us; // when a stamp far ahead was last reported; 0: never
 
     uint64_t next_upkeep_us;
+    struct table stand_ins; // by shard: the cached order of its fallback nodes (owners.c)
 
     struct buffer claim_events; // of this step
 

@@ -3,6 +3,8 @@
 
 #include "node/data/region.h"
 
+#include <stdlib.h>
+
 bool member_is(const struct node *node, uint64_t id)
 {
     return node->topology && topology_member(node->topology, id) >= 0;
@@ -121,14 +123,29 @@ bool owner_is_missing(const struct node *node, uint32_t shard)
     return false;
 }
 
-uint32_t stand_ins_list(const struct node *node, uint32_t shard, uint64_t out[MEMBERS_MAX])
+const uint16_t *stand_ins_list(struct node *node, uint32_t shard)
 {
-    uint16_t order[MEMBERS_MAX];
-    uint32_t count = topology_stand_ins(node->topology, shard, order);
+    enum { CACHE_BYTES = 256 << 10, ENTRY_BYTES = 48 };
+    uint16_t *order = table_find(&node->stand_ins, shard);
+    size_t size = (members_count(node) + 1) * sizeof *order;
 
-    for (uint32_t i = 0; i < count; i++)
-        out[i] = member_at(node, order[i]);
-    return count;
+    if (order)
+        return order;
+    if (node->stand_ins.count * (size + ENTRY_BYTES) >= CACHE_BYTES)
+        stand_ins_forget(node);
+    order = memory_new(size);
+    order[topology_stand_ins(node->topology, shard, order)] = MEMBER_NONE;
+    table_set(&node->stand_ins, shard, order);
+    return order;
+}
+
+void stand_ins_forget(struct node *node)
+{
+    uint16_t *order;
+
+    for (size_t at = 0; (order = table_next(&node->stand_ins, &at));)
+        free(order);
+    table_done(&node->stand_ins);
 }
 
 uint32_t shard_name(const struct node *node, uint32_t shard)

@@ -66,8 +66,10 @@ bool owner_takes_over(const struct node *node, uint32_t shard, uint64_t id);
 // The epoch in which the shard last got another owner: both sides of a request must agree about it.
 uint64_t owners_generation(const struct node *node, uint32_t shard);
 
-// Who stands in for them, the first one first: all members that own none of it.
-uint32_t stand_ins_list(const struct node *node, uint32_t shard, uint64_t out[MEMBERS_MAX]);
+// The fallback nodes of a shard in order, as member indices that end with MEMBER_NONE. The list is
+// cached, and valid until the next call of either function.
+const uint16_t *stand_ins_list(struct node *node, uint32_t shard);
+void stand_ins_forget(struct node *node);
 
 // An owner was declared dead, and nobody has followed yet: what it once had may be nowhere else.
 bool owner_is_missing(const struct node *node, uint32_t shard);

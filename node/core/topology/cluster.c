@@ -27,6 +27,7 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/machine.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
@@ -116,6 +117,7 @@ static void topology_take(struct node *node, struct topology *topology)
     check(!node->topology || topology->epoch > node->topology->epoch); // never back
     left_note(node, topology);
     topology_free(node->topology);
+    stand_ins_forget(node);
     node->topology = topology;
     node->topology_digest = topology_digest(topology);
     node->cluster->fold.warn_us = 0;
