@@ -172,6 +172,18 @@ int store_scan_group(struct store *store, const struct store_scan *scan,
                      const uint8_t tree_key[TREE_KEY_SIZE], struct arena *arena,
                      struct store_page *out);
 
+struct store_distinct {
+    struct store_scan scan; // `items_max` counts only the records that have a value
+    uint64_t seed;          // of the keys' hash
+    struct slice bucket;    // of a class that has kinds
+    uint64_t wall_ms;       // decides what has expired
+};
+
+// As store_scan, but for one bucket and without expiry registers. It leaves each group at its first
+// member that has a value, and marks that place with an item whose bucket is empty.
+int store_scan_distinct(struct store *store, const struct store_distinct *ask, struct arena *arena,
+                        struct store_page *out);
+
 // The first records of a group, without proof that the tree hides none: a hint, cheap to have.
 enum { STORE_GLANCE_ITEMS = 4, STORE_GLANCE_BYTES = 4096 };
 int store_glance(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct arena *arena,

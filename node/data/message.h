@@ -225,6 +225,7 @@ struct list_params {
     uint32_t shard;              // scan, held, replicas: where the listing begins
     uint32_t shards;             // the shard count that `shard` refers to; 0: the initial one
     bool counts;                 // group: asks only for the number of fields or members
+    bool distinct;               // group without a key: one record of each group is enough
     bool ordered, reverse;       // group: `reverse`, `from` and `to` imply `ordered`
     bool recount;                // sizes: an earlier count is not good enough
 };
@@ -628,6 +629,7 @@ struct replica_params {
     bool guest;               // the receiver acts as a fallback node
     bool is_survey;           // read of bucket properties: any member answers with what it knows
     bool is_clock_only;       // read: the answer has the shard clock and no versions
+    bool distinct;            // range: the page may come from store_scan_distinct
     uint32_t items_max;       // range
     struct slice after;       // range: a tree key, or empty
     uint64_t generation;      // of the shard, as the sender knows it; 0 is 1

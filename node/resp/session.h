@@ -77,6 +77,7 @@ struct sessions {
     size_t output_pause;   // bytes of output above which commands wait; 0: none waits for memory
     bool may_flush;        // FLUSHDB and FLUSHALL
     bool is_cluster;       // SCAN, KEYS and DBSIZE speak of what this node is the master of
+    bool refuses_cluster;  // CLUSTER fails as on a standalone Redis
     uint64_t self;         // this node, as in a topology
     uint32_t shards;       // that a scan counts by; 0: no cluster yet
     uint32_t replicas;     // the replication factor

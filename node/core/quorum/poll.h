@@ -29,6 +29,7 @@ struct answer {
 struct range {
     uint32_t items_max; // 0: one key is asked for, and no group
     bool has_after;
+    bool distinct;   // of a whole bucket: one record of each group is enough
     bool lists_gone; // also records that are deleted or expired, but still on some replica
     uint8_t after[TREE_KEY_SIZE]; // the page begins behind this key
     struct slice question;        // of an ordered read, encoded (data/span.h); otherwise empty
