@@ -89,8 +89,7 @@ struct sessions {
     uint64_t now_ms;      // since 1970
     int64_t ahead_ms;     // the error of now_ms, if the members outvote this clock
     uint64_t expiry_ms;   // the cluster time that decides expiry; 0: unknown
-    // Only in the session that runs a program at the leader (sorted/api.h); otherwise NULL.
-    struct sorted_run *sorted_run;
+    bool has_ranks;       // an overlay answers, so requests can count a span and skip within it
     uint64_t started_ms;
     uint32_t clients;
     bool requires_isolation; // what would run without it is refused
