@@ -104,6 +104,9 @@ struct quorate_status {
     uint64_t expiry_lag_ms; /* by which the removal of expired keys is behind */
     /* "none" below 30 s; otherwise "time", "command", "disk", "scan", "renewals" or "owners" */
     char expiry_lag_cause[16];
+    uint64_t pass_lag_ms; /* by which the slowest background pass is behind schedule */
+    /* "none" below 5 minutes; otherwise "scrub", "index", "index-check", "count" or "sizes" */
+    char lagging_pass[16];
 };
 
 #endif

@@ -632,6 +632,9 @@ struct sweep_status {
 
 const struct sweep_status *store_sweep_status(const struct store *store);
 
+// The schedule of the background passes (data/pacing/passes.h), which the core shares.
+struct passes *store_passes(struct store *store);
+
 // Asks for a compaction of the tree: beside reads and writes all of it is copied into a file
 // without holes, which takes the place of the old one. A checkpoint comes first. Does nothing while
 // a requested one runs, and restarts an automatic one.

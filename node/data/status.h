@@ -96,7 +96,9 @@
     X(compaction_failures, TOTAL, "", NONE, "failed compactions of the data file")                 \
     X(expiring_keys, U64, "", NODE, "stored keys with an expiry time, past or future")             \
     X(expiry_lag_ms, U64, "ms", NODE, "by which the removal of expired keys is behind")            \
-    X(expiry_lag_cause, WORD, "", NODE, "cause of an expiry lag of 30 seconds or more, or none")
+    X(expiry_lag_cause, WORD, "", NODE, "cause of an expiry lag of 30 seconds or more, or none")   \
+    X(pass_lag_ms, U64, "ms", NODE, "by which the slowest background pass is behind schedule")     \
+    X(lagging_pass, WORD, "", NODE, "background pass that is 5 minutes or more behind, or none")
 
 enum { STATUS_PING = 6 };
 

@@ -312,6 +312,7 @@ struct node {
     struct repair *repair;
     struct observe_state *observe;
     struct kv_state *kv;
+    struct bases *bases; // feed/
     struct admin_state *admin;
     struct gate *gate; // fetch/
 

@@ -71,6 +71,9 @@ struct feed_page {
     struct feed_event *events;
     uint32_t count;
     uint64_t time_ms; // when the reply was made, since 1970
+    // If not empty, the next request to the same node may pass this in place of the cursor. Its
+    // reply then has a patch (patch.h) in place of the next cursor.
+    struct slice handle;
 };
 
 // The first 16 bits of a tree key. Every shard is one range of these numbers.

@@ -20,11 +20,12 @@ struct store_settings {
     uint64_t map_bytes;      // LMDB: size of the map at first
     uint64_t ballast_bytes;  // reserve for a full disk: both memtables fit into it
     uint32_t retry_ms;       // how often a full disk is tried again
-    uint32_t recount_ms;     // how long after a round of recount.h the next one begins
+    uint32_t recount_ms;     // the period of the scrub and of other background passes
     bool indexed;            // has an index of names (index.h)
     int index_folder;        // for its files; -1: it goes with the process
     bool index_no_sync;      // tests only
     uint32_t sum_pieces;     // in which sums.h keeps its blocks, a power of two up to 256
+    uint32_t chunk_blocks;   // the most blocks in a chunk of such a piece; at least 4
     uint64_t feed_bytes;     // bound of the change log; 0: there is none
     struct feed_files *feed_files; // its files, which outlive the store; NULL only without one
 

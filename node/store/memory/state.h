@@ -60,6 +60,7 @@ struct store {
     // Makes older releases refuse the directory; may be NULL.
     int (*mark_finalized)(void *owner, uint32_t format);
     void *owner;
+    uint32_t format; // that the data directory is marked with; 0 until store_finalize
 
     struct log log;
     uint64_t id;             // of the store: in segments and tree
@@ -88,6 +89,7 @@ struct store {
     struct checkpoint_status checkpoint;
     struct room room;
 
+    struct passes *passes;
     struct read_state *reads;
     struct dictionaries *dictionaries;
     struct index *index;

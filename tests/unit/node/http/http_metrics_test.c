@@ -40,6 +40,7 @@ static const struct status full = {
     .durability = WORD("sync"),
     .clock_by = WORD("members"),
     .expiry_lag_cause = WORD("none"),
+    .lagging_pass = WORD("none"),
     .clock_ahead_ms = 5,
 };
 
