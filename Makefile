@@ -355,6 +355,9 @@ $(B)/obj/tests/unit/%.o: private FLAGS += \
     $(if $(filter asan release,$(CFG)),-O0 -U_FORTIFY_SOURCE -Wno-maybe-uninitialized)
 $(foreach f,client net node/io node/http node/report sim/common/output sim/study/forecast,$(B)/obj/$f/%.o): \
     private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
+# With sanitizers, -Og compiles a third faster than -O1, and tests spend little of their time in these.
+$(foreach f,gossip node/core node/dynamo node/resp sim/scenario sim/cluster/experiment tests/lib,$(B)/obj/$f/%.o): \
+    private FLAGS += $(if $(filter asan,$(CFG)),-Og -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-overflow)
 
 $(B)/obj/%.o: %.c $(B)/flags | $(GENERATED)
 	@mkdir -p $(@D)

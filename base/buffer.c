@@ -11,7 +11,8 @@ enum { BUFFER_MIN = 64, DOUBLED_MAX = 1 << 20, SLACK = 4 << 10 };
 
 void buffer_done(struct buffer *buffer)
 {
-    free(buffer->data);
+    if (buffer->data) // most are empty, and the sanitizers record a stack even for free(NULL)
+        free(buffer->data);
     *buffer = (struct buffer){0};
 }
 

@@ -240,6 +240,12 @@ summarize() {
         [ ! -s "$results/failed" ]
 }
 
+# The wrapper of a version manager such as pyenv takes longer than most of the scripts that it starts.
+python_unwrap() {
+    [ "$(head -c 2 "$(command -v python3)" 2>/dev/null)" = '#!' ] || return
+    PATH=$(dirname "$(python3 -c 'import sys; print(sys.executable)')"):$PATH
+}
+
 run_all() {
     local before=() meanwhile=() long=() short=() sockets=() waiting=() alone=() groups=() i
     while :; do
@@ -251,6 +257,7 @@ run_all() {
         shift 3
     done
     choose_lanes "$@"
+    python_unwrap
     mkdir -p build
     results=$(mktemp -d build/results.XXXXXX) || exit 1
     touch "$results"/{counts,failed,times}

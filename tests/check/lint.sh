@@ -24,7 +24,8 @@ named() {
 bad=0
 headers=$(named h "$@" | paste -sd '|')
 named sh "$@" | xargs -r shellcheck --external-sources --format gcc || bad=1
-named c "$@" | xargs -r -I {} clang-tidy --quiet --header-filter="/(${headers:-none})\$" {} -- \
+mapfile -t sources < <(named c "$@")
+((${#sources[@]})) && clang-tidy --quiet --header-filter="/(${headers:-none})\$" "${sources[@]}" -- \
     -std=c17 -w -D_GNU_SOURCE -DQUORATE_VERSION='"0"' -I. -Iclient -Ibuild/gen \
     -isystem /usr/share/include/llhttp -isystem /usr/include/lua5.1 2>&1 |
     grep -v ' generated\.$' && bad=1
