@@ -56,6 +56,16 @@ void store_expect(const struct store *store, const struct key *keys, size_t coun
 int store_apply(struct store *store, const struct key *key, const struct delta *delta,
                 struct arena *arena, uint64_t *out_position);
 
+struct store_write {
+    struct key key;
+    struct delta delta;
+};
+
+// As store_apply, for distinct named records of one shard. It applies all of them or none, and a
+// crash keeps all of them or none.
+int store_apply_all(struct store *store, const struct store_write *writes, uint32_t count,
+                    struct arena *arena, uint64_t *out_position);
+
 // 0, or the error with which puts of whatever key are refused now: ERR_DISK_FULL, ERR_OVERLOADED,
 // ERR_IO.
 int store_refusal(const struct store *store);

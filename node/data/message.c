@@ -187,7 +187,7 @@ void request_init(struct request *request, enum method method)
 // The offsets of the slices in each member of the union. Each list ends with 0.
 #define AT(member) offsetof(struct request, member)
 static const uint16_t param_slices[PARAMS_COUNT][6] = {
-    [PARAMS_WRITE] = {AT(write.value), AT(write.token)},
+    [PARAMS_WRITE] = {AT(write.value), AT(write.token), AT(write.others)},
     [PARAMS_LIST] = {AT(list.after), AT(list.prefix), AT(list.behind), AT(list.from), AT(list.to)},
     [PARAMS_FEED] = {AT(feed.cursor), AT(feed.prefix)},
     [PARAMS_PLAN] = {AT(plan.steps)},

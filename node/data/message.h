@@ -198,6 +198,7 @@ struct write_params {
     // valid only while the request is admitted, and may be NULL.
     const struct slice *prepares;
     uint64_t read_expires_ms; // 0: none
+    struct slice others;      // records that are written together with this one (plain_commit.h)
 };
 
 // A read-modify-write that the shard's leader runs. Only the front end understands the program.
@@ -255,8 +256,8 @@ struct request {
     struct lock_use lock;
     struct premise premise;
     union { // selected by method_row.params; the largest is first, so that initializers clear all
-        struct list_params list;
         struct write_params write;
+        struct list_params list;
         struct feed_options feed;
         struct {
             struct bucket_properties properties;

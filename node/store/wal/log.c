@@ -115,8 +115,8 @@ static int next_grow(struct log *log, size_t size)
     return err;
 }
 
-int log_append(struct log *log, const struct log_record *record, enum log_use use,
-               uint64_t *out_position)
+int log_append_all(struct log *log, const struct log_record *records, uint32_t count,
+                   enum log_use use, uint64_t *out_positions)
 {
     size_t size = log->filling.size;
     size_t at = log->group_at;
@@ -127,7 +127,10 @@ int log_append(struct log *log, const struct log_record *record, enum log_use us
         return log->fatal;
     group_open(log);
     added = log->filling.size;
-    log_record_encode(record, &log->filling);
+    for (uint32_t i = 0; i < count; i++) {
+        log_record_encode(&records[i], &log->filling);
+        out_positions[i] = filling_end(log);
+    }
     added = log->filling.size - added;
     err = added > log->record_max ? next_grow(log, added) : 0;
     if (!err && log_pending(log) + GROUP_ALIGN > log_room(log, use))
@@ -137,10 +140,20 @@ int log_append(struct log *log, const struct log_record *record, enum log_use us
         log->group_at = at;
         return err;
     }
-    *out_position = filling_end(log);
     if (log->filling.size - log->group_at >= log->group_bytes)
         group_close(log);
     return 0;
+}
+
+int log_append(struct log *log, const struct log_record *record, enum log_use use,
+               uint64_t *out_position)
+{
+    uint64_t position;
+    int err = log_append_all(log, record, 1, use, &position);
+
+    if (!err)
+        *out_position = position;
+    return err;
 }
 
 uint64_t log_cut(struct log *log)

@@ -123,6 +123,11 @@ enum log_use {
 int log_append(struct log *log, const struct log_record *record, enum log_use use,
                uint64_t *out_position);
 
+// The same for several records, with a position for each. They share a group, whose checksum makes
+// recovery replay all of them or none.
+int log_append_all(struct log *log, const struct log_record *records, uint32_t count,
+                   enum log_use use, uint64_t *out_positions);
+
 // Whether the prepared segments have no room for a group of puts.
 bool log_is_short(const struct log *log);
 

@@ -65,10 +65,8 @@ uint64_t store_dots_room(const struct store *store)
     return kept < store->dot_log.count_max ? store->dot_log.count_max - kept : 0;
 }
 
-static bool dots_fit(const struct store *store, const struct change *change)
+static bool dots_fit(const struct store *store, const struct change *change, uint64_t new)
 {
-    uint64_t new = clock_size(&change->dots);
-
     return !replica_keeps_dots(replica_of(store, change->tree_key)) ||
            store->dot_log.count + new <= store->dot_log.count_max || new <= store_dots_room(store);
 }
@@ -94,7 +92,7 @@ static int apply_admit(const struct store *store, const struct change *change,
     if (clock_size(&change->dots) > DELTA_DOTS_MAX ||
         context_too_large(store, change, &delta->context))
         return ERR_TOO_LARGE;
-    if (!dots_fit(store, change))
+    if (!dots_fit(store, change, clock_size(&change->dots)))
         return ERR_OVERLOADED;
     err = delta_deletes(delta) ? 0 : room_refusal(store); // also what comes from other owners
     if (err)
@@ -116,6 +114,20 @@ static int append_refusal(const struct store *store, int err)
     bool soon = store->checkpoint.state != CHECKPOINT_WAITING;
 
     return err == ERR_DISK_FULL && soon ? ERR_OVERLOADED : err;
+}
+
+static void apply_logged(struct store *store, struct change *change,
+                         const struct log_record *record, uint64_t position)
+{
+    const struct key *key = &record->key;
+    const struct delta *delta = &record->delta;
+
+    if (store->settings.watch)
+        store->settings.watch(store->settings.watch_data, key, delta);
+    change_apply(store, change, delta, position);
+    if (delta->count)
+        room_count(&store->room, key->bucket, key->key.size + delta->versions[0].value.size);
+    check(position > store->covered && position <= log_end(&store->log));
 }
 
 int store_apply(struct store *store, const struct key *key, const struct delta *delta,
@@ -142,13 +154,76 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
     err = log_append(&store->log, &record, append_use(store, use), &position);
     if (err)
         return append_refusal(store, err);
-    if (store->settings.watch)
-        store->settings.watch(store->settings.watch_data, key, delta);
-    change_apply(store, &change, delta, position);
-    if (delta->count)
-        room_count(&store->room, key->bucket, key->key.size + delta->versions[0].value.size);
-    check(position > store->covered && position <= log_end(&store->log));
+    apply_logged(store, &change, &record, position);
     *out_position = position;
+    return 0;
+}
+
+// The records of a commit that are new to this replica.
+struct admitted {
+    struct log_record *records;
+    uint32_t count;
+    uint64_t dots;
+    enum log_use use;
+};
+
+static int commit_admit(struct store *store, const struct store_write *write, struct arena *arena,
+                        struct admitted *admitted)
+{
+    enum log_use use = delta_use(&write->delta);
+    struct change change;
+    int err = change_begin(store, &write->key, arena, &change);
+
+    if (err)
+        return err;
+    change_new_dots(store, &change, &write->delta);
+    if (change_is_nothing(store, &change, &write->delta))
+        return 0;
+    admitted->records[admitted->count++] =
+        (struct log_record){.type = LOG_APPLY, .key = write->key, .delta = write->delta};
+    admitted->dots += clock_size(&change.dots);
+    if (use == LOG_USE_PUT)
+        admitted->use = use;
+    err = apply_admit(store, &change, &write->delta, use);
+    return err || dots_fit(store, &change, admitted->dots) ? err : ERR_OVERLOADED;
+}
+
+// The record is read again, because those before it have changed the shard clock. If it has become
+// unreadable since its admission, it is left to repair, as in a replay.
+static void commit_apply(struct store *store, const struct log_record *record, struct arena *arena,
+                         uint64_t position)
+{
+    struct change change;
+
+    if (change_begin_anyway(store, &record->key, arena, &change))
+        return;
+    change_new_dots(store, &change, &record->delta);
+    if (change.damaged)
+        dots_enter(store, &change, position);
+    else
+        apply_logged(store, &change, record, position);
+}
+
+int store_apply_all(struct store *store, const struct store_write *writes, uint32_t count,
+                    struct arena *arena, uint64_t *out_position)
+{
+    struct admitted admitted = {.records = arena_alloc(arena, count * sizeof *admitted.records),
+                                .use = LOG_USE_RESERVE};
+    uint64_t *positions = arena_alloc(arena, count * sizeof *positions);
+    int err = 0;
+
+    for (uint32_t i = 0; i < count && !err; i++) {
+        check(key_is_named(&writes[i].key) && writes[i].key.shard == writes->key.shard);
+        err = commit_admit(store, &writes[i], arena, &admitted);
+    }
+    if (!err && admitted.count)
+        err = append_refusal(store, log_append_all(&store->log, admitted.records, admitted.count,
+                                                   append_use(store, admitted.use), positions));
+    if (err)
+        return err;
+    for (uint32_t i = 0; i < admitted.count; i++)
+        commit_apply(store, &admitted.records[i], arena, positions[i]);
+    *out_position = log_end(&store->log);
     return 0;
 }
 
