@@ -134,6 +134,7 @@ rollback=0,empty=0,hide=0"
         echo "redis=8,$small,$healthy,seconds=10"
         ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
+    redis-commit-*) echo "redis=1,redis-tags=1,finalized=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
     redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;
     redis-sorted-*) echo redis=1,redis-sorted=1,finalized=1,old=0,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
     redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,old=0,nodes=3,native=0,$healthy" ;;

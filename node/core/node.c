@@ -222,9 +222,7 @@ static void phase_message(struct node *node, uint64_t from, const struct message
 
 static void apply_message(struct node *node, uint64_t from, const struct message *message)
 {
-    if (message->kind == MESSAGE_APPLY_ALL)
-        replica_apply_all(node, from, message);
-    else if (replica_apply(node, from, message) == ERR_OVERLOADED)
+    if (replica_apply(node, from, message) == ERR_OVERLOADED)
         gate_keep_write(node, from, message);
 }
 

@@ -34,6 +34,7 @@
 #include "node/core/topology/cluster_init.h"
 #include "node/core/types/api.h"
 #include "node/core/types/typed.h"
+#include "node/data/plain_commit.h"
 #include "node/data/program.h"
 
 #include <inttypes.h>
@@ -111,6 +112,19 @@ static int data_refusal(struct node *node, const struct request *request, const 
         return ERR_INVALID;
     }
     return 0;
+}
+
+static int commit_refusal(struct node *node, const struct request *request, const char **out_text)
+{
+    struct request_records records = request_records(request);
+    int err = 0;
+
+    while (!err && request_records_next(&records)) {
+        err = data_refusal(node, &records.record, out_text);
+        if (!err)
+            err = typed_refusal(node, &records.record, out_text);
+    }
+    return err;
 }
 
 static bool is_typed(const struct request *request)
@@ -230,7 +244,8 @@ static void data_request(struct node *node, const struct origin *origin,
     int err = data_refusal(node, request, &text);
 
     if (!err && is_typed(request))
-        err = typed_refusal(node, request, &text);
+        err = request_is_commit(request) ? commit_refusal(node, request, &text)
+                                         : typed_refusal(node, request, &text);
     if (!err) {
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;

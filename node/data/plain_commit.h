@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A plain commit writes several records of one Redis slot in the single round of a put. Each replica
+// A plain commit writes several records of one Redis slot in the one round of a put. Each replica
 // applies and logs all of them or none. Anti-entropy moves single records, so under faults the
 // commit is atomic only once the replicas have converged.
 //

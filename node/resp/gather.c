@@ -2,6 +2,7 @@
 #include "node/resp/gather.h"
 
 #include "base/err.h"
+#include "node/data/plain_commit.h"
 #include "node/data/sorted/score.h"
 
 #include <stdlib.h>
@@ -10,7 +11,7 @@ enum { SORTED_MAX = 512 };
 
 static struct slice key_at(const struct task *task, uint32_t at)
 {
-    return task->args[task->gather->arg + at];
+    return task->args[task->gather->arg + at * (1 + task->gather->gap)];
 }
 
 static void read_make(struct task *task, uint32_t part, struct request *out)
@@ -23,7 +24,7 @@ static void read_make(struct task *task, uint32_t part, struct request *out)
     out->list.items_max = gather->groups[at].more ? 0 : gather->items_max;
     out->removes = gather->removes ? REMOVES_KEY : 0;
     if (!out->lock.mode) // for this page only, so that a long read does not stop the writers
-        out->lock.mode = LOCK_SHARED;
+        out->lock.mode = gather->fills_commit ? LOCK_EXCLUSIVE : LOCK_SHARED;
 }
 
 static void keep_text(struct task *task, const struct typed_view *view, struct record *record)
@@ -51,6 +52,8 @@ static void add_record(struct task *task, struct gathered *group, const struct s
     }
     record = arena_new(&task->pages, sizeof *record);
     record->rest = arena_copy(&task->pages, rest);
+    record->counter = item->version_count ? item->versions->dot.counter : 0;
+    task->gather->total += 1;
     keep_text(task, &view, record);
     if (task->gather->wants_tokens)
         record->token = arena_copy(&task->pages, item->token);
@@ -98,6 +101,8 @@ static int written_first(const void *a, const void *b)
 
     if (one->view.stamp != other->view.stamp)
         return one->view.stamp < other->view.stamp ? -1 : 1;
+    if (one->counter != other->counter)
+        return one->counter < other->counter ? -1 : 1;
     return slice_compare(one->rest, other->rest);
 }
 
@@ -133,12 +138,14 @@ void gathered_sort(struct gathered *group)
 static void read_end(struct task *task)
 {
     struct gather *gather = task->gather;
+    bool wants_more =
+        gather->is_whole || (gather->fills_commit && gather->total < PLAIN_COMMIT_RECORDS_MAX);
     uint32_t parts = 0;
 
     for (uint32_t i = 0; i < gather->count; i++) {
         const struct gathered *group = &gather->groups[i];
 
-        if (group->more && (gather->is_whole || !group->first || group->count < gather->least))
+        if (group->more && (wants_more || !group->first || group->count < gather->least))
             gather->asked[parts++] = i;
     }
     if (parts) {

@@ -10,6 +10,7 @@ struct record {
     struct slice rest; // kind and name; empty: the text
     struct typed_view view;
     struct slice token;
+    uint64_t counter; // of its dot, which orders the records of a plain commit
     struct record *next;
 };
 
@@ -27,15 +28,18 @@ struct gathered {
 struct gather {
     uint32_t arg; // the first key
     uint32_t count;
+    uint32_t gap;       // arguments between two keys
     uint32_t items_max; // of a page; 0: as many as there is room for
     bool is_whole;      // all pages; otherwise up to the first that has a record
     uint32_t least;     // without is_whole: reads on until it has so many records
+    bool fills_commit;  // or until all keys together have enough for a plain commit
     struct slice after; // with one key: where to go on
     bool wants_values;
     bool wants_tokens;
     bool removes; // the command deletes the key, and is done if this read finds nothing
     void (*then)(struct task *task);
     enum group_kind only;    // a hash or a set is wanted, and other records are passed over
+    uint32_t total;          // records of all keys, including those that are gone
     struct gathered *groups; // by key
     uint32_t *asked;         // keys that this round asks for
 };

@@ -3,6 +3,7 @@
 
 #include "node/resp/lanes.h"
 #include "node/resp/lock.h"
+#include "node/resp/replace.h"
 #include "node/resp/rewrite.h"
 
 const char *key_type_name(int kind)
@@ -67,6 +68,12 @@ void key_delete_one(struct task *task)
         rewrite_start(task, &wish);
 }
 
+static void delete_by_keys(struct task *task)
+{
+    lanes_start(task, &(struct lanes_job){task->args + 1, 1, task->count - 1, key_delete_one,
+                                          answer_erased});
+}
+
 void key_del(struct task *task)
 {
     task_drop_repeated(task, 1, 1);
@@ -79,6 +86,5 @@ void key_del(struct task *task)
             return;
     }
     task_keep_args(task);
-    lanes_start(task, &(struct lanes_job){task->args + 1, 1, task->count - 1, key_delete_one,
-                                          answer_erased});
+    replace_at_once(task, 1, delete_by_keys);
 }

@@ -9,6 +9,7 @@
 #include "node/resp/rewrite.h"
 
 #include "node/data/key.h"
+#include "node/resp/plain_commit.h"
 
 struct rewriting {
     struct rewrite wish;
@@ -93,7 +94,10 @@ static void page_write(struct task *task)
     for (const struct record *gone = page->gone; gone && !wish->expires; gone = gone->next)
         records[count++] = gone;
     task->rewriting->records = records;
-    task_ask(task, &write_round, renews ? count > 0 : count);
+    if (wish->expires)
+        task_ask(task, &write_round, renews ? count > 0 : count);
+    else
+        task_ask_commit(task, &write_round, count);
     task->is_last_round = wish->is_last && (renews || !page->more);
 }
 
@@ -106,6 +110,7 @@ static void page_read(struct task *task, struct slice after)
                                 .items_max = task->rewriting->renews,
                                 .wants_values = task->rewriting->wish.expires,
                                 .wants_tokens = true,
+                                .fills_commit = !all->expires && task_may_commit(task),
                                 .removes =
                                     all->is_last && !all->approve && !all->spares && !all->expires,
                                 .then = page_write};

@@ -620,4 +620,5 @@ void sessions_done(struct sessions *all)
     resp_args_done(&all->args);
     buffer_done(&all->key);
     buffer_done(&all->value);
+    buffer_done(&all->others);
 }

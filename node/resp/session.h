@@ -96,7 +96,7 @@ struct sessions {
 
     struct resp_args args; // of the command that is being begun
     struct buffer key;     // of the request that is being made
-    struct buffer value;
+    struct buffer value, others;
     struct task *spare; // tasks to be used again
     uint32_t spares;
     size_t held;

@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "node/resp/lock.h"
+#include "node/resp/plain_commit.h"
 
 void single_make(struct task *task, enum method method, uint32_t at, struct request *out)
 {
@@ -177,7 +178,8 @@ void single_write(struct task *task, enum group_kind kind, uint32_t width,
             return;
         task_keep_args(task);
     }
-    ask(task, kind, round, (task->count - 2) / width);
+    task->kind = kind;
+    task_ask_commit(task, round, (task->count - 2) / width);
     task->is_last_round = true;
 }
 

@@ -80,13 +80,14 @@ struct task {
     int err;                  // the first of this round
     int fault; // its failure, unless its arguments, the data or a permission caused it
     struct slice why;
-    struct buffer answer;        // while an earlier command is not answered
-    struct arena arena;          // until the end
-    struct arena pages;          // of what was gathered last
-    size_t held;                 // bytes of both that are counted
-    struct gather *gather;       // groups that were read (gather.h)
-    struct rewriting *rewriting; // rewrite.h
-    void *state;                 // the command's own, as what follows
+    struct buffer answer;          // while an earlier command is not answered
+    struct arena arena;            // until the end
+    struct arena pages;            // of what was gathered last
+    size_t held;                   // bytes of both that are counted
+    struct gather *gather;         // groups that were read (gather.h)
+    struct rewriting *rewriting;   // rewrite.h
+    struct committing *committing; // plain_commit.h
+    void *state;                   // the command's own, as what follows
     enum group_kind kind;
     int64_t number;
     uint64_t ttl_ms;     // of what the command writes; 0: none

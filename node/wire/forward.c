@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/bucket_class.h"
+#include "node/data/plain_commit.h"
 #include "node/data/program.h"
 #include "node/wire/client.h"
 #include "node/wire/envelope.h"
@@ -133,18 +134,40 @@ static struct premise premise_read(struct reader *reader, uint8_t *out_flags)
 // In a cluster that is finalized for 0.6, a program follows the lease. Its frame has no value.
 //
 //      u8 0xc1, u8 PROGRAM, varint size, program
-enum { PROGRAM = 8 }; // has no lock mode
+//
+// The other records of a plain commit take the same place, marked with OTHERS.
+enum { PROGRAM = 8, OTHERS = 12 }; // they have no lock mode
 
-static struct slice program_read(struct reader *reader)
+static void attachment_write(uint8_t kind, struct slice bytes, struct buffer *out)
+{
+    buffer_add_u8(out, MARK);
+    buffer_add_u8(out, kind);
+    write_sized(bytes, out);
+}
+
+static struct slice attachment_read(struct reader *reader, uint8_t kind)
 {
     struct slice bytes;
 
-    if (reader_left(reader) < 2 || reader->at[0] != MARK || reader->at[1] != PROGRAM)
+    if (reader_left(reader) < 2 || reader->at[0] != MARK || reader->at[1] != kind)
         return (struct slice){0};
     (void)reader_slice(reader, 2);
     bytes = reader_slice(reader, reader_varint(reader));
-    reader->failed |= program_decode(bytes, &(struct program){0}) != 0;
+    reader->failed |= !bytes.size;
     return bytes;
+}
+
+// Returns false if the records are malformed, or if the request cannot be a plain commit.
+static bool others_attach(struct slice others, struct request *request)
+{
+    uint32_t count;
+
+    if ((request->method != METHOD_PUT && request->method != METHOD_DELETE) ||
+        request_is_led(request) || !bucket_class_of(request->bucket)->has_kinds)
+        return false;
+    request->write.others = others;
+    count = request_record_count(request);
+    return count && count <= PLAIN_COMMIT_RECORDS_MAX;
 }
 
 // Returns false if the request cannot carry a program.
@@ -152,6 +175,7 @@ static bool program_attach(struct slice program, struct request *request)
 {
     if ((request->method != METHOD_GET && request->method != METHOD_PUT) ||
         !request_is_led(request) || request->lock.is_bare ||
+        program_decode(program, &(struct program){0}) ||
         !bucket_class_of(request->bucket)->has_kinds)
         return false;
     request->write.value = program;
@@ -180,12 +204,12 @@ void forward_encode(const struct message *message, struct buffer *out)
     if (message->lease_end_us)
         lease_write(message->lease_end_us, out);
     if (request_is_program(request)) {
-        buffer_add_u8(out, MARK);
-        buffer_add_u8(out, PROGRAM);
-        write_sized(request->write.value, out);
+        attachment_write(PROGRAM, request->write.value, out);
         bare = *request;
         bare.write.value.size = 0;
         request = &bare;
+    } else if (request_is_commit(request)) {
+        attachment_write(OTHERS, request->write.others, out);
     }
     if (request->premise.id || request->lock.is_urgent || request->lock.discards)
         premise_write(request, out);
@@ -199,7 +223,8 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
 {
     struct wire_request *read = arena_new(&decoder->arena, sizeof *read);
     uint64_t lease_end_us = lease_read(reader);
-    struct slice program = program_read(reader);
+    struct slice program = attachment_read(reader, PROGRAM);
+    struct slice others = attachment_read(reader, OTHERS);
     uint8_t lock_flags = 0;
     struct premise premise = premise_read(reader, &lock_flags);
     struct reader prefix = *reader;
@@ -225,7 +250,8 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
     read->request.lock.discards = lock_flags & DISCARDS;
     if (out->request->lock.is_set && out->request->method != METHOD_GET)
         return ERR_PROTOCOL;
-    if (program.size && !program_attach(program, &read->request))
+    if ((program.size && !program_attach(program, &read->request)) ||
+        (others.size && !others_attach(others, &read->request)))
         return ERR_PROTOCOL;
     return follows == follows_flag(out->request) ? 0 : ERR_PROTOCOL;
 }

@@ -142,7 +142,8 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     if (role > ROLES || (role & ROLE_GENERATION && out->replica.generation < 2) ||
         (role & ROLE_TERM &&
          (!out->replica.term.number || (out->kind != MESSAGE_READ && out->kind != MESSAGE_DIFF))) ||
-        (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY) ||
+        (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY &&
+         out->kind != MESSAGE_APPLY_ALL) ||
         (role & (ROLE_SURVEY | ROLE_CLOCK) && out->kind != MESSAGE_READ) ||
         (role & ROLE_RELAYED && (role & ROLE_RELAY || !out->replica.coordinator)))
         reader->failed = true;

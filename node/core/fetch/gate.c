@@ -32,6 +32,7 @@
 #include "node/core/types/api.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/message.h"
+#include "node/data/plain_commit.h"
 #include "node/data/program.h"
 
 #include <stdlib.h>
@@ -247,6 +248,17 @@ static uint64_t program_fetch(struct node *node, struct slice groups)
     return ticket;
 }
 
+static uint64_t records_fetch(struct node *node, const struct request *request)
+{
+    struct request_records records = request_records(request);
+    uint64_t ticket = 0;
+    struct key key;
+
+    while (request_records_next(&records) && !request_locate(node, &records.record, &key))
+        ticket = ticket_join(ticket, key_fetch(node, &key));
+    return ticket;
+}
+
 // `key` is NULL for a scan, a listing or a count.
 static uint64_t request_fetch(struct node *node, const struct request *request,
                               const struct key *key)
@@ -258,6 +270,8 @@ static uint64_t request_fetch(struct node *node, const struct request *request,
     if (!key)
         return request->method == METHOD_KEYS ? keys_fetch(node, request)
                                               : scan_fetch(node, request);
+    if (request_is_commit(request))
+        return records_fetch(node, request);
     if (request_is_program(request))
         return program_fetch(node, program_of(request).groups);
     return request->method == METHOD_GROUP ? group_fetch(node, request, key) : key_fetch(node, key);
@@ -555,10 +569,11 @@ const struct message *gate_next(struct node *node, uint64_t *out_from)
 void gate_keep_write(struct node *node, uint64_t from, const struct message *message)
 {
     uint64_t coordinator = message->replica.coordinator ? message->replica.coordinator : from;
+    bool is_repair = message->kind == MESSAGE_APPLY && !message->replica.delta.dots.count;
     struct message kept = *message;
     struct hold *hold;
 
-    if (message->op || !message->replica.delta.dots.count || !member_is_remote(node, coordinator) ||
+    if (message->op || is_repair || !member_is_remote(node, coordinator) ||
         node->memory >= node->settings.memory_max / ROOM_MEMORY_SHARE)
         return;
     kept.replica.relay_count = 0; // it has been passed on

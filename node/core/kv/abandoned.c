@@ -24,6 +24,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/effect.h"
 #include "node/core/kv/lease.h"
 #include "node/core/kv/retract.h"
 #include "node/core/kv/state.h"
@@ -32,15 +33,16 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/first.h"
 #include "node/core/shard/reports.h"
 #include "node/core/time/api.h"
+#include "node/data/counter.h"
 #include "node/data/era.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/hash.h"
+#include "node/data/plain_commit.h"
 #include "node/data/program.h"
 
 #include <stdlib.h>
@@ -64,6 +66,8 @@ struct abandoned {
     uint64_t since_ms, until_stamp; // when the request was in flight
     struct dot later; // the first dot that this process gave to a later write of the key
     struct fate fate;
+    uint64_t
+        index; // in its plain commit, and so the distance from the dot that the coordinator names
     // The rest is not stored, except for the names in the key.
     struct key key;
     uint64_t number;   // the order of the reports
@@ -149,7 +153,7 @@ static void list_save(struct node *node)
 
         for (size_t k = 0; fields[k]; k++)
             buffer_add_varint(&bytes, *fields[k]);
-        buffer_add_varint(&bytes, put->key.bucket.size);
+        buffer_add_varint(&bytes, put->index << 8 | put->key.bucket.size); // 0 before format 6
         buffer_add_slice(&bytes, put->key.bucket);
         buffer_add_varint(&bytes, put->key.key.size);
         buffer_add_slice(&bytes, put->key.key);
@@ -174,10 +178,13 @@ void abandoned_load(struct node *node)
         struct abandoned put = {0};
         uint64_t *fields[] = STORED_FIELDS(&put);
         struct slice bucket, name;
+        uint64_t packed;
 
         for (size_t k = 0; fields[k]; k++)
             *fields[k] = reader_varint(&reader);
-        bucket = reader_slice(&reader, reader_varint(&reader));
+        packed = reader_varint(&reader);
+        put.index = packed >> 8;
+        bucket = reader_slice(&reader, packed & UINT8_MAX);
         name = reader_slice(&reader, reader_varint(&reader));
         if (!reader.failed && !key_locate(node, bucket, name, &put.key))
             list_append(node, &put);
@@ -196,21 +203,55 @@ static uint64_t stamp_bound(const struct node *node, uint64_t coordinator, uint6
     return clocks_stamp_bound(node, coordinator);
 }
 
-void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordinator, struct dot dot,
-                   struct slice value)
+static bool is_tracked(const struct poll *poll)
 {
-    const struct op *op = &poll->op;
+    return poll->op.origin.kind == ORIGIN_CLIENT &&
+           write_stores_value(poll->op.method, poll->key.bucket);
+}
 
-    if (op->origin.kind != ORIGIN_CLIENT || !write_stores_value(op->method, poll->key.bucket))
+static struct abandoned entry_of(const struct node *node, const struct poll *poll,
+                                 uint64_t coordinator, struct dot dot)
+{
+    return (struct abandoned){.op = poll->op.id,
+                              .coordinator = coordinator,
+                              .dot = dot,
+                              .since_ms = node->wall_ms - op_age_us(node, &poll->op) / 1000,
+                              .until_stamp = stamp_bound(node, coordinator, dot.actor),
+                              .key = poll->key};
+}
+
+void abandoned_add_own(struct node *node, const struct put *put)
+{
+    struct abandoned entry = entry_of(node, &put->poll, node->settings.self.id, put->dot);
+    struct reader commit = reader_of(buffer_slice(&put->delta));
+
+    if (!is_tracked(&put->poll))
         return;
-    list_append(node,
-                &(struct abandoned){.op = op->id,
-                                    .coordinator = coordinator,
-                                    .dot = dot,
-                                    .value_hash = op->method == METHOD_PUT ? hash_64(value) : 0,
-                                    .since_ms = node->wall_ms - op_age_us(node, op) / 1000,
-                                    .until_stamp = stamp_bound(node, coordinator, dot.actor),
-                                    .key = poll->key});
+    if (!put->is_commit)
+        list_append(node, &entry);
+    for (struct written at; put->is_commit && written_next(&commit, &node->arena, &at);) {
+        entry.dot.counter = at.delta.dots.runs->first;
+        if (!delta_deletes(&at.delta) && !record_is_lifetime(at.bucket, at.key) &&
+            !key_locate(node, at.bucket, at.key, &entry.key))
+            list_append(node, &entry);
+    }
+    list_save(node);
+}
+
+void abandoned_add_forwarded(struct node *node, const struct forward *forward, uint64_t coordinator)
+{
+    struct abandoned entry =
+        entry_of(node, &forward->poll, coordinator, (struct dot){.actor = forward->life});
+    struct request_records records = request_records(&forward->request);
+
+    if (!is_tracked(&forward->poll))
+        return;
+    for (const struct request *at = &records.record; request_records_next(&records);
+         entry.index++) {
+        entry.value_hash = at->method == METHOD_PUT ? hash_64(at->write.value) : 0;
+        if (at->method != METHOD_DELETE && !key_locate(node, at->bucket, at->key, &entry.key))
+            list_append(node, &entry);
+    }
     list_save(node);
 }
 
@@ -307,65 +348,24 @@ static bool reply_hold(struct node *node, const struct origin *origin, const str
 
 // ---- later writes -------------------------------------------------------------------------------
 
-// What a request does if it succeeds.
-struct effect {
-    bool to_record;       // it gives its own record this deadline
-    uint64_t deadline_ms; // FATE_DELETED if it removes or replaces the value
-    bool to_others;       // it leaves the key without its other records
+struct target {
+    uint64_t low, high; // the record's hash
+    struct effect effect;
 };
 
 struct watch {
-    struct op op;
-    struct effect effect;
-    uint64_t low, high; // the record's hash
-    bool is_program;    // its reply lists the effects and their records
+    struct op op;    // its bytes are a struct target for each record whose key may be in the list
+    bool is_program; // its reply lists the effects and their records
     uint64_t ticket, stamp;
     uint64_t added; // the puts that were reported later are concurrent with it
 };
 
-static bool changes_expiry(const struct request *request, bool states_expiry)
+// Returns NULL after the last one.
+static const struct target *target_at(const struct watch *watch, size_t index)
 {
-    if (request->method == METHOD_ADD)
-        return request->write.follows_read && request->write.value.size && states_expiry;
-    return request->method == METHOD_EXPIRE ||
-           (bucket_is_typed(request->bucket) && slice_is(request->write.value, RENEWAL_REQUEST));
-}
+    const struct target *targets = (const void *)watch->op.bytes.data;
 
-// A client that passes a causal context, or whose bucket keeps siblings, asks to keep what it has
-// not seen. The expiry register of a set or hash covers unseen members by itself.
-static struct effect effect_of(const struct node *node, const struct request *request)
-{
-    const struct bucket_properties *properties = bucket_last_known(node, request->bucket);
-    const struct write_params *write = request_write(request);
-    bool is_redis = bucket_class_of(request->bucket)->has_kinds;
-    bool is_string = is_redis && group_kind_of(request->key) == GROUP_TEXT;
-    bool is_lww = !bucket_is_typed(request->bucket) && properties->conflict == CONFLICT_LWW;
-    bool is_blind = !write->has_token && !write->condition;
-    bool is_moment = request->set & PUT_SET_EXPIRES;
-    uint64_t deadline_ms = write->ttl_ms ? node->begin_ms + write->ttl_ms : 0;
-
-    deadline_ms = is_moment ? write->expires_ms : deadline_ms;
-    if (request->removes)
-        return (struct effect){true, FATE_DELETED, request->removes == REMOVES_KEY};
-    if (changes_expiry(request, deadline_ms || is_moment))
-        return (struct effect){is_lww || (is_redis && (is_string || !write->follows_read) &&
-                                          cluster_finalized(node, RELEASE_0_4)),
-                               deadline_ms, false};
-    if (request->method == METHOD_DELETE)
-        return (struct effect){is_blind, FATE_DELETED, is_blind && is_string};
-    if (request->method != METHOD_PUT)
-        return (struct effect){0};
-    return (struct effect){(deadline_ms || properties->ttl_ms) &&
-                               (is_lww || (is_redis && (is_blind || write->condition))),
-                           FATE_DELETED, is_blind && is_string};
-}
-
-// The read of a DEL is its last request if it finds nothing.
-static bool has_taken_effect(const struct reply *reply)
-{
-    if (reply->method == METHOD_GROUP)
-        return !reply->err && !reply->scan.item_count && !reply->more;
-    return !reply->err && (reply->method != METHOD_EXPIRE || reply->kv.found);
+    return index < watch->op.bytes.size / sizeof *targets ? &targets[index] : NULL;
 }
 
 // Whether this can be the dot of a put whose dot is not known.
@@ -377,14 +377,14 @@ static bool may_have_dot(const struct abandoned *put, struct dot dot)
 
 // Returns whether the reply must wait until the list is durable.
 static bool fates_note(struct abandoned_list *list, const struct watch *watch,
-                       const struct reply *reply)
+                       const struct target *target, const struct reply *reply)
 {
     bool has_changed = false;
 
     for (uint32_t i = 0; i < list->count; i++) {
         struct abandoned *put = list->puts[i];
 
-        if (put->key.low != watch->low || put->number > watch->added)
+        if (put->key.low != target->low || put->number > watch->added)
             continue;
         if (reply->method == METHOD_PUT && may_have_dot(put, reply->kv.dot)) {
             put->later = reply->kv.dot;
@@ -392,9 +392,9 @@ static bool fates_note(struct abandoned_list *list, const struct watch *watch,
             has_changed |= put->fate.stamp != 0;
         }
         if (put->fate.deadline_ms == FATE_DELETED ||
-            !(put->key.high == watch->high ? watch->effect.to_record : watch->effect.to_others))
+            !(put->key.high == target->high ? target->effect.to_record : target->effect.to_others))
             continue;
-        put->fate = (struct fate){watch->stamp, watch->effect.deadline_ms};
+        put->fate = (struct fate){watch->stamp, target->effect.deadline_ms};
         put->position = UINT64_MAX;
         put->read = put->due_us = 0;
         put->is_waiting = false;
@@ -414,12 +414,13 @@ static bool program_fates_note(struct abandoned_list *list, struct watch *watch,
         return false;
     for (struct reader effects = reader_of(result.effects);
          program_effect_next(&effects, &effect);) {
-        watch->effect = (struct effect){true, effect.replaces ? FATE_DELETED : effect.deadline_ms,
-                                        effect.removes_others};
-        watch->low = effect.low;
-        watch->high = effect.high;
+        const struct target target = {
+            effect.low,
+            effect.high,
+            {true, effect.replaces ? FATE_DELETED : effect.deadline_ms, effect.removes_others}};
+
         if (*filter_at(list, &(struct key){.low = effect.low}))
-            has_changed |= fates_note(list, watch, reply);
+            has_changed |= fates_note(list, watch, &target, reply);
     }
     return has_changed;
 }
@@ -432,11 +433,15 @@ static bool watched_reply(struct node *node, const struct origin *origin, const 
 
     if (!watch)
         return false;
-    if (reply->method == METHOD_EXPIRE && reply->kv.expires_ms)
-        watch->effect.deadline_ms = reply->kv.expires_ms;
-    if (has_taken_effect(reply))
-        has_changed = watch->is_program ? program_fates_note(list, watch, reply)
-                                        : fates_note(list, watch, reply);
+    if (watch->is_program && has_taken_effect(reply))
+        has_changed = program_fates_note(list, watch, reply);
+    for (size_t i = 0; !watch->is_program && has_taken_effect(reply) && target_at(watch, i); i++) {
+        struct target target = *target_at(watch, i);
+
+        if (reply->method == METHOD_EXPIRE && reply->kv.expires_ms)
+            target.effect.deadline_ms = reply->kv.expires_ms;
+        has_changed |= fates_note(list, watch, &target, reply);
+    }
     op_end(node, &watch->op);
     return has_changed && reply_hold(node, origin, reply);
 }
@@ -450,26 +455,39 @@ static void watch_ended(struct node *node, struct op *op)
         table_remove(watches, name);
 }
 
+// Lists them in the node's scratch buffer, and returns whether there are any.
+static bool targets_find(struct node *node, const struct request *request)
+{
+    struct request_records records = request_records(request);
+    struct key key;
+
+    node->scratch.size = 0;
+    while (request_records_next(&records) &&
+           !key_locate(node, request->bucket, records.record.key, &key)) {
+        if (*filter_at(node->kv->abandoned, &key))
+            buffer_add(&node->scratch,
+                       &(struct target){key.low, key.high, effect_of(node, &records.record)},
+                       sizeof(struct target));
+    }
+    return node->scratch.size;
+}
+
 void abandoned_watch(struct node *node, struct origin *origin, const struct request *request)
 {
     static const struct op_form form = {
         .kind = OP_WATCH, .size = sizeof(struct watch), .ended = watch_ended, .timed_out = op_end};
     struct abandoned_list *list = node->kv->abandoned;
     struct watch *watch;
-    struct key key;
 
     if (!list || !list->count || !node->topology || !method_has_key(request->method) ||
         !(method_writes(request->method) || request->removes) ||
-        key_locate(node, request->bucket, request->key, &key) ||
-        !(*filter_at(list, &key) || request_is_program(request)))
+        !(targets_find(node, request) || request_is_program(request)))
         return;
     watch = (struct watch *)op_new(node, &form, NULL, request->method, 0);
     op_expire_at(node, &watch->op, // if the client has left
                  origin->lease_end_us + (may_be_prolonged(request) ? PROLONGED_US_MAX : RETRY_US));
-    watch->effect = effect_of(node, request);
+    buffer_add_slice(&watch->op.bytes, buffer_slice(&node->scratch));
     watch->is_program = request_is_program(request);
-    watch->low = key.low;
-    watch->high = key.high;
     watch->stamp = stamp_next(&node->stamp, node->stamp_us);
     watch->added = list->added;
     watch->ticket = origin->id;
@@ -504,12 +522,14 @@ static const struct version *version_find(const struct abandoned *put, const str
 // Whether a later put of the record has yet to report its dot.
 static bool is_being_replaced(const struct abandoned_list *list, const struct abandoned *put)
 {
+    const struct target *target;
     const struct watch *watch;
 
     for (size_t at = 0; (watch = table_next(&list->watches, &at));) {
-        if (watch->op.method == METHOD_PUT && watch->low == put->key.low &&
-            watch->high == put->key.high)
-            return true;
+        for (size_t i = 0; watch->op.method == METHOD_PUT && (target = target_at(watch, i)); i++) {
+            if (target->low == put->key.low && target->high == put->key.high)
+                return true;
+        }
     }
     return false;
 }
@@ -675,19 +695,19 @@ void abandoned_named(struct node *node, uint64_t from, const struct message *mes
     struct reader reader = reader_of(message->payload);
     uint64_t actor = reader_u64(&reader), counter = reader_u64(&reader);
 
-    for (uint32_t i = 0; list && node->topology && i < list->count; i++) {
+    // The loop runs backwards, because a step can drop its own put.
+    for (uint32_t i = list && node->topology ? list->count : 0; i-- > 0;) {
         struct abandoned *put = list->puts[i];
 
         if (put->op != message->op || put->coordinator != from || put->known_us)
             continue;
         put->known_us = node->now_us;
-        put->dot = reader.failed ? put->dot : (struct dot){actor, counter};
+        put->dot = reader.failed ? put->dot : (struct dot){actor, counter + put->index};
         list->has_changed = true;
         if (!put->dot.actor)
             list_drop(list, i);
         else if (put->fate.stamp && has_spare_operations(node))
             fate_pursue(node, put);
-        return;
     }
 }
 

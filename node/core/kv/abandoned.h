@@ -3,12 +3,14 @@
 #ifndef NODE_CORE_KV_ABANDONED_H
 #define NODE_CORE_KV_ABANDONED_H
 
-#include "node/core/quorum/poll.h"
+#include "node/core/kv/put_send.h"
+#include "node/core/kv/relay.h"
 
-// The client of an unconditional write is told that its outcome is unknown. If only the coordinator
-// knows the dot, `dot` has just the actor of its process, and the write's value is needed.
-void abandoned_add(struct node *node, const struct poll *poll, uint64_t coordinator, struct dot dot,
-                   struct slice value);
+// The client of an unconditional write is told that its outcome is unknown. The coordinator was
+// this node, or another one that alone knows the dot.
+void abandoned_add_own(struct node *node, const struct put *put);
+void abandoned_add_forwarded(struct node *node, const struct forward *forward,
+                             uint64_t coordinator);
 
 // A client's request arrives. Sets origin->is_watched if it may concern an abandoned put.
 void abandoned_watch(struct node *node, struct origin *origin, const struct request *request);

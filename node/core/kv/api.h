@@ -100,7 +100,7 @@ void put_start_derived(struct node *node, const struct origin *origin,
 
 // ---- replica.c ----------------------------------------------------------------------------------
 
-// Handles MESSAGE_APPLY, and returns the error of its answer.
+// Handles MESSAGE_APPLY and MESSAGE_APPLY_ALL, and returns the error of the answer.
 int replica_apply(struct node *node, uint64_t from, const struct message *message);
 
 // Whether this operation is the background read for an abandoned put. No request waits for it.

@@ -25,6 +25,9 @@
 // A typed write needs the record itself, to reset a counter's sums and to report what it replaced.
 // The repair cannot replace the join: it changes nothing if only the contexts differ.
 //
+// A plain commit reads as its last record would, and all its records share that context. Only if
+// the local replica is still behind does it then read the other records too.
+//
 // For a write at `local`, all of this concerns only the owners in the region.
 #include "node/core/kv/behind.h"
 
@@ -45,6 +48,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
+#include "node/data/plain_commit.h"
 
 #include <stdlib.h>
 
@@ -71,6 +75,7 @@ struct line {
     uint64_t started_us;
     struct internal_read read;
     struct wait_queue parked;
+    bool is_for_others; // a commit has started it for one of its other records
     // The outcome of the read.
     bool has_majority, has_timed_out;
     int repair_err;
@@ -135,6 +140,47 @@ static bool read_suffices(const struct poll *poll, int err)
     return read > owners / 2 || (!bucket_is_typed(poll->key.bucket) && read + corrupt == owners);
 }
 
+static struct line *line_start(struct node *node, const struct request *request,
+                               const struct key *key, struct internal_read read);
+
+// Starts a read for each record of a commit that has none. The commit waits when it restarts.
+static void others_read(struct node *node, const struct parked *commit, struct internal_read read)
+{
+    struct request_records records = request_records(&commit->request);
+    struct key key;
+
+    check(!read.is_clock_only);
+    read.timeout_ms = 1 + (uint32_t)(op_left_us(node, &commit->op) / 1000 / READ_SHARE);
+    while (request_records_next(&records) &&
+           !key_locate(node, records.record.bucket, records.record.key, &key)) {
+        uint64_t name = line_name(&key, read.is_local);
+        struct line *line;
+
+        if (table_find(&node->kv->behind, name))
+            continue;
+        line = line_start(node, &records.record, &key, read);
+        line->is_for_others = true;
+        if (line->state == LINE_ENDED)
+            free(table_remove(&node->kv->behind, name));
+    }
+}
+
+// The line of the last record that has one, because reads tend to end in order; or NULL.
+static struct line *others_line(struct node *node, const struct request *commit, bool is_local)
+{
+    struct request_records records = request_records(commit);
+    struct line *last = NULL;
+    struct key key;
+
+    while (node->kv->behind.count && request_records_next(&records) &&
+           !key_locate(node, commit->bucket, records.record.key, &key)) {
+        struct line *line = table_find(&node->kv->behind, line_name(&key, is_local));
+
+        last = line ? line : last;
+    }
+    return last;
+}
+
 // A removal carries the read's context in its unused token, which survives any further wait.
 static void line_wake(struct node *node, struct line *line, struct slice context)
 {
@@ -155,6 +201,8 @@ static void line_wake(struct node *node, struct line *line, struct slice context
         origin->removal_read = REMOVAL_READ_NONE;
         origin->read_timed_out = line->has_timed_out;
         origin->repair_err = (int8_t)line->repair_err;
+        if (context.size && !line->is_for_others && request_is_commit(&parked->request))
+            others_read(node, parked, line->read);
         op_wake(node, &parked->op, 0, NULL);
     }
 }
@@ -355,13 +403,21 @@ static enum removal_read removal_read_of(const struct node *node, const struct r
 // A delete can reset only the sums that its coordinator has (node/data/counter.h).
 static bool lacks_deleted(struct node *node, const struct request *request, const struct key *key)
 {
-    struct clock seen = clock_in(&node->arena);
+    if (!bucket_class_of(key->bucket)->has_kinds || !cluster_finalized(node, RELEASE_0_5) ||
+        !node_holds(node, key->shard))
+        return false;
+    for (struct request_records all = request_records(request); request_records_next(&all);) {
+        const struct request *record = &all.record;
+        enum group_kind kind = group_kind_of(record->key);
+        struct clock seen = clock_in(&node->arena);
 
-    return request->method == METHOD_DELETE && cluster_finalized(node, RELEASE_0_5) &&
-           bucket_class_of(key->bucket)->has_kinds && group_kind_of(key->key) != GROUP_SET &&
-           group_kind_of(key->key) != GROUP_SORTED && node_holds(node, key->shard) &&
-           !token_decode(request->write.token, key->bucket, key->key, &seen) &&
-           !clock_covers(store_clock(node->store, key->shard), &seen);
+        if (record->method == METHOD_DELETE && record->write.has_token && kind != GROUP_SET &&
+            kind != GROUP_SORTED &&
+            !token_decode(record->write.token, key->bucket, record->key, &seen) &&
+            !clock_covers(store_clock(node->store, key->shard), &seen))
+            return true;
+    }
+    return false;
 }
 
 bool behind_read_first(struct node *node, const struct origin *origin,
@@ -372,14 +428,15 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     struct locality locality;
     enum removal_read removal;
     struct line *line;
-    bool is_refused;
+    bool is_commit = request_is_commit(request), is_refused;
 
     if (origin->repair_err) {
         write_divert(node, origin, request, key, properties);
         return true;
     }
     // A token says itself what was seen.
-    if (request->write.has_token && (origin->has_read || !lacks_deleted(node, request, key)))
+    if (request->write.has_token &&
+        (origin->has_read ? !is_commit : !lacks_deleted(node, request, key)))
         return false;
     removal = removal_read_of(node, request, key, properties);
     if (!bucket_is_typed(key->bucket) && removal == REMOVAL_READ_NONE && !node->kv->behind.count)
@@ -391,13 +448,17 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     }
     locality = locality_of(node, request, key->shard);
     read.is_local = locality.allowed != RANKS_ALL;
-    line = table_find(&node->kv->behind, line_name(key, read.is_local));
+    line = is_commit && origin->has_read
+               ? others_line(node, request, read.is_local)
+               : table_find(&node->kv->behind, line_name(key, read.is_local));
     if (origin->has_read)
         removal = REMOVAL_READ_NONE;
     if (!line && origin->has_read)
         return false;
     if (!line) {
-        bool needs_record = request->write.has_token || wants_read(node, key, properties, locality);
+        bool needs_record = request->write.has_token ||
+                            wants_read(node, key, properties, locality) ||
+                            (is_commit && lacks_deleted(node, request, key));
 
         if (removal == REMOVAL_READ_NONE && !needs_record)
             return false;

@@ -251,11 +251,8 @@ static struct answer *forward_awaited(struct forward *forward)
 static void outcome_note(struct node *node, const struct forward *forward, uint64_t coordinator,
                          int err)
 {
-    const struct request *request = &forward->request;
-
-    if (err_outcome_unknown(err) && !request_is_led(request))
-        abandoned_add(node, &forward->poll, coordinator, (struct dot){.actor = forward->life},
-                      request_write(request)->value);
+    if (err_outcome_unknown(err) && !request_is_led(&forward->request))
+        abandoned_add_forwarded(node, forward, coordinator);
 }
 
 // The coordinator has refused an expired lease. A new lease cannot outlast the request's own.

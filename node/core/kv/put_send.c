@@ -41,17 +41,22 @@ enum {
 // when it is needed, once a step.
 static void delta_again(struct node *node, const struct put *put, struct message *delta)
 {
+    struct slice encoded;
     struct reader reader;
 
     if (delta->op)
         return;
-    *delta = (struct message){.kind = MESSAGE_APPLY,
+    *delta = (struct message){.kind = put->is_commit ? MESSAGE_APPLY_ALL : MESSAGE_APPLY,
                               .op = op_asking(&put->poll.op),
                               .replica.generation = put->poll.generation,
                               .replica.bucket = arena_copy(&node->arena, put->poll.key.bucket),
                               .replica.key = arena_copy(&node->arena, put->poll.key.key)};
-    reader = reader_of(arena_copy(&node->arena, buffer_slice(&put->delta)));
-    check(delta_decode(&reader, &node->arena, &delta->replica.delta) == 0);
+    encoded = arena_copy(&node->arena, buffer_slice(&put->delta));
+    reader = reader_of(encoded);
+    if (put->is_commit)
+        delta->payload = encoded;
+    else
+        check(delta_decode(&reader, &node->arena, &delta->replica.delta) == 0);
 }
 
 static void delta_send_to(struct node *node, struct put *put, uint32_t rank, struct message *delta)
@@ -211,7 +216,9 @@ void put_send(struct node *node, struct put *put, const struct key *key, const s
     uint32_t remote;
 
     // The action outlives this function: what the delta points to must as well.
-    if (delta->count)
+    if (put->is_commit)
+        message.op = 0; // see delta_again
+    else if (delta->count)
         message.replica.delta.versions =
             memcpy(arena_alloc(&node->arena, bytes), delta->versions, bytes);
     remote = regions_send(node, put, &message);

@@ -12,6 +12,7 @@ struct put {
     uint64_t expires_ms;      // 0: never
     bool deletes;             // it leaves no value
     bool replaced;            // typed buckets: there was a value
+    bool is_commit;           // `delta` has several records (term.h), and `dot` is the first
     bool is_doubtful;         // see retract_note_doubtful
     int64_t total;            // add: what the key now holds
     put_completed *completed; // NULL: none
@@ -22,6 +23,7 @@ struct put {
 };
 
 // To all owners that can be reached, and where that is allowed to others instead of the rest.
+// A commit is sent from put->delta instead of `delta`.
 void put_send(struct node *node, struct put *put, const struct key *key, const struct delta *delta);
 void put_replace_failed(struct node *node, struct put *put);
 

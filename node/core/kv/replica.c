@@ -74,10 +74,76 @@ static void relay_on(struct node *node, uint64_t from, const struct message *mes
     }
 }
 
+static void applied_note(struct node *node, const struct delta *delta)
+{
+    node->counts.replica_writes += delta->dots.count > 0;
+    for (uint32_t i = 0; i < delta->count; i++)
+        node_see_stamp(node, delta->versions[i].stamp);
+}
+
+static int delta_apply(struct node *node, const struct key *key, const struct message *message,
+                       uint64_t *out_position)
+{
+    const struct delta *delta = &message->replica.delta;
+    int err;
+
+    if (era_is_late(node, key->shard, delta))
+        return ERR_AGAIN; // repair may bring it
+    err = !message->op && !delta->dots.count
+              ? minted_repair(node, key, delta)
+              : store_apply(node->store, key, delta, &node->arena, out_position);
+    if (err == ERR_DAMAGED)
+        rebuild_start(node, key);
+    check_slow(err || clock_covers(store_clock(node->store, key->shard), &delta->dots));
+    if (!err)
+        applied_note(node, delta);
+    return err;
+}
+
+// Appends a struct store_write for each record of a commit.
+static int records_decode(struct node *node, uint32_t shard, struct reader commit,
+                          struct buffer *out)
+{
+    for (struct written written; written_next(&commit, &node->arena, &written);) {
+        struct store_write write = {.delta = written.delta};
+
+        if (key_locate(node, written.bucket, written.key, &write.key))
+            return ERR_INVALID;
+        if (write.key.shard != shard)
+            return ERR_STALE;
+        if (era_is_late(node, shard, &write.delta))
+            return ERR_AGAIN;
+        buffer_add(out, &write, sizeof write);
+    }
+    return commit.failed || !out->size ? ERR_INVALID : 0;
+}
+
+// Applies all records of a commit, or none.
+static int records_apply(struct node *node, uint32_t shard, struct slice commit,
+                         uint64_t *out_position)
+{
+    struct buffer list = {0};
+    int err = records_decode(node, shard, reader_of(commit), &list);
+    const struct store_write *writes = (const void *)list.data;
+    uint32_t count = (uint32_t)(list.size / sizeof *writes);
+    struct store_view view;
+
+    if (!err)
+        err = store_apply_all(node->store, writes, count, &node->arena, out_position);
+    for (uint32_t i = 0; i < count; i++) {
+        if (!err)
+            applied_note(node, &writes[i].delta);
+        else if (err == ERR_DAMAGED &&
+                 store_read(node->store, &writes[i].key, &node->arena, &view) == ERR_DAMAGED)
+            rebuild_start(node, &writes[i].key);
+    }
+    buffer_done(&list);
+    return err;
+}
+
 int replica_apply(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
-    const struct delta *delta = &message->replica.delta;
     struct key key;
     uint64_t position = 0;
     bool guest;
@@ -91,47 +157,15 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
         answer.err = guest_refusal(node);
     if (!answer.err && node->wait_count >= WAITS_MAX)
         answer.err = ERR_OVERLOADED;
-    if (!answer.err && era_is_late(node, key.shard, delta))
-        answer.err = ERR_AGAIN; // repair may bring it
     if (!answer.err)
-        answer.err = !message->op && !delta->dots.count
-                         ? minted_repair(node, &key, delta)
-                         : store_apply(node->store, &key, delta, &node->arena, &position);
-    node->counts.replica_writes += !answer.err && delta->dots.count;
-    if (answer.err == ERR_DAMAGED)
-        rebuild_start(node, &key);
-    check_slow(answer.err || clock_covers(store_clock(node->store, key.shard), &delta->dots));
-    for (uint32_t i = 0; i < delta->count && !answer.err; i++)
-        node_see_stamp(node, delta->versions[i].stamp);
+        answer.err = message->kind == MESSAGE_APPLY
+                         ? delta_apply(node, &key, message, &position)
+                         : records_apply(node, key.shard, message->payload, &position);
     if (!answer.err && !guest && !takeover_acknowledges(node, key.shard))
         answer.err = ERR_AGAIN; // it is here, but who had the place before may still count
     if (message->op)            // a repair is not answered
         answer_when_durable(node, from, &answer, position_entered(node, position));
     return answer.err;
-}
-
-// A replica acknowledges a commit only if it has applied every record. Until a majority has, the
-// proposal stays open, so its leader or the next one completes a partial attempt.
-void replica_apply_all(struct node *node, uint64_t from, const struct message *message)
-{
-    struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
-    struct message one = {.kind = MESSAGE_APPLY, .replica.generation = message->replica.generation};
-    struct reader commit = reader_of(message->payload);
-    struct written written;
-
-    while (written_next(&commit, &node->arena, &written)) {
-        int err;
-
-        one.replica.bucket = written.bucket;
-        one.replica.key = written.key;
-        one.replica.delta = written.delta;
-        err = replica_apply(node, from, &one);
-        answer.err = answer.err ? answer.err : err;
-        if (err && err != ERR_AGAIN && err != ERR_DAMAGED)
-            break;
-    }
-    if (!commit.failed)
-        answer_when_durable(node, from, &answer, store_end(node->store));
 }
 
 static void diff_read(struct node *node, uint64_t from, const struct message *message)

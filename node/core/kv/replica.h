@@ -7,6 +7,4 @@
 
 void replica_read(struct node *node, uint64_t from, const struct message *message);
 
-void replica_apply_all(struct node *node, uint64_t from, const struct message *message);
-
 #endif

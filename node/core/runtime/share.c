@@ -130,7 +130,8 @@ static struct flow *flow_take(struct shares *shares, uint64_t id, uint64_t bucke
 
 static uint8_t cost_of(const struct request *request)
 {
-    size_t cost = 1 + request_write(request)->value.size / COST_BYTES;
+    const struct write_params *write = request_write(request);
+    size_t cost = 1 + (write->value.size + write->others.size) / COST_BYTES;
 
     return cost < COST_MAX ? (uint8_t)cost : COST_MAX;
 }

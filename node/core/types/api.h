@@ -66,6 +66,11 @@ bool prolong_close_version(struct node *node, struct lifetime *lifetime, uint64_
 // write, otherwise 0 or an error of the store.
 int prolong_close(struct node *node, const struct key *record, uint64_t stamp);
 
+// Whether the `stored` register would give a new version of a member another deadline. If so, *out
+// becomes the register's closed version, without a dot.
+bool prolong_must_close(struct node *node, const struct key *member, const struct object *stored,
+                        struct version version, struct version *out);
+
 // Call it before a version of a member gets its dot. Closes the register if that would give the
 // version another deadline. After an error, the version must not be written.
 int prolong_admit(struct node *node, const struct key *member, struct version version);

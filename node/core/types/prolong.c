@@ -145,18 +145,30 @@ int prolong_close(struct node *node, const struct key *record, uint64_t stamp)
     return err ? err : 1;
 }
 
-// The closing write precedes the member in the log and on each link. A fallback node closes
-// nothing, because it cannot tell a deleted key from one whose members it never had.
-int prolong_admit(struct node *node, const struct key *member, struct version version)
+// A fallback node closes nothing, because it cannot tell a deleted key from one whose members it
+// never had.
+bool prolong_must_close(struct node *node, const struct key *member, const struct object *stored,
+                        struct version version, struct version *out)
 {
-    struct store_view stored;
-    int err = deadlines_read(node, member, &stored);
-    struct lifetime lifetime = lifetime_decode(&node->arena, &stored.object);
+    struct lifetime lifetime = lifetime_decode(&node->arena, stored);
     const struct object alone = {.versions = &version, .count = 1};
 
     version.dot = store_mint(node->store, member->shard);
-    if (lifetime_deadline(&lifetime, &alone, &version) != version.expires_ms &&
-        owner_is_self(node, member->shard))
-        err = prolong_close(node, member, version.stamp);
-    return err < 0 ? err : 0;
+    return lifetime_deadline(&lifetime, &alone, &version) != version.expires_ms &&
+           owner_is_self(node, member->shard) &&
+           prolong_close_version(node, &lifetime, version.stamp,
+                                 store_clock(node->store, member->shard), out);
+}
+
+// The closing write precedes the member in the log and on each link.
+int prolong_admit(struct node *node, const struct key *member, struct version version)
+{
+    struct key key = lifetime_key(&node->arena, member);
+    struct version closed = {0};
+    struct store_view stored;
+    int err = deadlines_read(node, member, &stored);
+
+    if (err || !prolong_must_close(node, member, &stored.object, version, &closed))
+        return err;
+    return minted_put(node, &key, &stored.object, closed);
 }

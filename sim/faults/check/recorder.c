@@ -91,6 +91,18 @@ static void fallback_read_note(struct recorder *recorder, const struct replica_p
         note_key(recorder, INCIDENT_DISTURBED, &key);
 }
 
+static void fallback_commit_note(struct recorder *recorder, struct reader commit)
+{
+    struct arena arena = {0};
+    struct key key;
+
+    for (struct written at; written_next(&commit, &arena, &at);) {
+        if (at.delta.count && !key_make(recorder->incidents.hash_seed, 1, at.bucket, at.key, &key))
+            note_key(recorder, INCIDENT_FALLBACK, &key);
+    }
+    arena_done(&arena);
+}
+
 void recorder_message(struct recorder *recorder, uint32_t from, uint32_t to,
                       const struct message *message)
 {
@@ -103,6 +115,8 @@ void recorder_message(struct recorder *recorder, uint32_t from, uint32_t to,
              key_make(recorder->incidents.hash_seed, 1, message->replica.bucket,
                       message->replica.key, &key) == 0)
         note_key(recorder, INCIDENT_FALLBACK, &key);
+    else if (message->kind == MESSAGE_APPLY_ALL && message->replica.guest)
+        fallback_commit_note(recorder, reader_of(message->payload));
     else if ((message->kind == MESSAGE_READ || message->kind == MESSAGE_RANGE) &&
              message->replica.guest)
         fallback_read_note(recorder, &message->replica);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "sim/cluster/world/host.h"
+#include "sim/faults/redis/committers.h"
 #include "sim/faults/redis/keys.h"
 #include "sim/faults/redis/optimists.h"
 #include "sim/faults/redis/players.h"
@@ -70,6 +71,7 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_tagged_start(run->tagged);
     redis_optimists_start(run->optimists);
     redis_renewers_start(run->renewers);
+    redis_committers_start(run->committers);
 }
 
 static void setup_answer(void *data, uint64_t node, const struct reply *reply)
@@ -204,6 +206,7 @@ static void *create(struct frontend *frontend)
     run->tagged = redis_tagged_new(run);
     run->optimists = redis_optimists_new(run);
     run->renewers = redis_renewers_new(run);
+    run->committers = redis_committers_new(run);
     return run;
 }
 
@@ -217,6 +220,7 @@ static void destroy(void *data)
     redis_tagged_free(run->tagged);
     redis_optimists_free(run->optimists);
     redis_renewers_free(run->renewers);
+    redis_committers_free(run->committers);
     redis_ports_done(&run->ports);
     for (uint32_t i = 0; i < REDIS_KEYS_MAX; i++)
         buffer_done(&run->targets[i].key.ops);

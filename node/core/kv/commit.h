@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// The coordinator's part of a plain commit (node/data/plain_commit.h). put.c does all that a commit
+// shares with the write of one record: quorums, fallback nodes, waits and replies.
+#ifndef NODE_CORE_KV_COMMIT_H
+#define NODE_CORE_KV_COMMIT_H
+
+#include "node/core/kv/put_send.h"
+#include "node/core/kv/write.h"
+
+// Returns a write for each record of a validated request, in the arena.
+struct write *commit_split(struct node *node, const struct write *whole, uint32_t *out_count);
+
+// As write_validate, for all records.
+int commit_validate(struct node *node, struct write *writes, uint32_t count, const char **out_text);
+
+// Applies the writes, which have their versions, to the local replica. Leaves the encoded commit
+// and its result in `put`. Errors are those of store_apply.
+int commit_apply(struct node *node, struct put *put, struct write *writes, uint32_t count,
+                 uint64_t *out_position);
+
+#endif
