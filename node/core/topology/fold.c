@@ -19,7 +19,8 @@
 
 enum {
     COUNT_US = 5000000, // between two looks at how many lives the clocks have
-    FRESH_US = 500000   // words that count together have come within this: they are of one moment
+    SKEW_US = 500000,   // a report that arrived this long before a moment still counts for it
+    FRESH_US = 10000000 // older reports do not count
 };
 #define WARN_US UINT64_C(3600000000) // between two warnings
 
@@ -124,22 +125,38 @@ static void era_begin(struct node *node)
 
 // ---- those before it are folded -----------------------------------------------------------------
 
-static struct era_word word_of(const struct node *node, uint32_t member)
+// The reports must all have been true at one moment, which is when the last of them changed. A
+// member that reported earlier confirms its report by repeating it, however slow its link is.
+static uint64_t words_moment_us(const struct node *node)
+{
+    uint64_t moment_us = era_word_since_us(node);
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (report_at(node, i)->word_since_us > moment_us)
+            moment_us = report_at(node, i)->word_since_us;
+    }
+    return moment_us;
+}
+
+static struct era_word word_of(const struct node *node, uint32_t member, uint64_t moment_us)
 {
     const struct member_report *report = report_at(node, member);
 
     if ((int)member == node->self)
         return era_word(node);
-    return node->now_us < report->word_us + FRESH_US ? report->word : (struct era_word){0};
+    if (moment_us >= report->word_us + SKEW_US || node->now_us >= report->word_us + FRESH_US)
+        return (struct era_word){0};
+    return report->word;
 }
 
 static void words_collect(struct node *node)
 {
     struct era_word *words = arena_alloc(&node->arena, members_count(node) * sizeof *words);
+    uint64_t moment_us = words_moment_us(node);
     struct topology *next;
 
     for (uint32_t i = 0; i < members_count(node); i++)
-        words[i] = word_of(node, i);
+        words[i] = word_of(node, i, moment_us);
     if (!era_words_agree(node, words) || register_running(node))
         return;
     next = topology_next(node->topology);
