@@ -53,6 +53,7 @@
 #include "node/core/topology/fold.h"
 #include "node/core/topology/moves.h"
 #include "node/core/topology/past.h"
+#include "node/core/topology/proposer.h"
 #include "node/core/topology/register.h"
 #include "node/core/types/typed.h"
 
@@ -108,6 +109,7 @@ static void subsystems_done(struct node *node)
     disk_watch_done(node);
     clocks_done(node);
     auth_done(node);
+    proposer_done(node);
     cluster_done(node);
     typed_done(node);
     terms_done(node);
@@ -220,6 +222,16 @@ static void phase_message(struct node *node, uint64_t from, const struct message
         locks_hand_over(node);
 }
 
+static void topology_message(struct node *node, uint64_t from, const struct message *message)
+{
+    if (message->kind == MESSAGE_PROMISE || message->kind == MESSAGE_ACCEPT)
+        register_asked(node, from, message);
+    else if (message->kind == MESSAGE_READY)
+        proposer_reported(node, from, message);
+    else
+        cluster_message(node, from, message);
+}
+
 static void apply_message(struct node *node, uint64_t from, const struct message *message)
 {
     if (replica_apply(node, from, message) == ERR_OVERLOADED)
@@ -249,10 +261,6 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_LEAD:
     case MESSAGE_DECIDE:
         acceptor_asked(node, from, message);
-        break;
-    case MESSAGE_PROMISE:
-    case MESSAGE_ACCEPT:
-        register_asked(node, from, message);
         break;
     case MESSAGE_FORWARD:
         forwarded_step(node, from, message);
@@ -291,7 +299,7 @@ static void message_step(struct node *node, uint64_t from, const struct message 
         if (message_rows[message->kind].is_answer)
             op_answered(node, from, message);
         else if (!forward_message(node, from, message))
-            cluster_message(node, from, message);
+            topology_message(node, from, message);
         break;
     }
 }
@@ -347,6 +355,7 @@ static void upkeep(struct node *node)
     buckets_save(node);
     release_store(node);
     moves_upkeep(node);
+    proposer_upkeep(node);
     fold_upkeep(node, batches_have_old_write(node));
     leftover_upkeep(node);
     observe_upkeep(node);

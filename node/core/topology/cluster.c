@@ -46,6 +46,7 @@
 
 enum {
     LEARN_EVERY_US = 1000000,
+    ASKS_MAX = 4,      // peers that are asked for a newer topology in that time
     ACCEPTED_MAX = 64, // undecided records that a disk will accept
 };
 
@@ -121,6 +122,7 @@ static void topology_take(struct node *node, struct topology *topology)
     node->topology = topology;
     node->topology_digest = topology_digest(topology);
     node->cluster->fold.warn_us = 0;
+    node->cluster->asks = 0;
     node->self = topology_member(topology, node->settings.self.id);
     release_update(node, RELEASE_UNKNOWN);
     clocks_joined(node);
@@ -402,15 +404,23 @@ static void record_send(struct node *node, uint64_t to, uint64_t op, struct slic
     node_send(node, to, &message);
 }
 
-void cluster_tell(struct node *node)
+void cluster_publish(struct node *node, struct topology *topology, struct slice record)
 {
-    struct slice record = cluster_record(node, node->topology);
+    uint64_t *ids =
+        arena_alloc(&node->arena, (topology->member_count + members_count(node)) * sizeof *ids);
+    uint32_t count = 0;
 
-    for (uint32_t i = 0; i < node->topology->member_count; i++) {
-        uint64_t id = node->topology->members[i].id;
-
-        if ((int)i != node->self && node_reachable(node, id))
-            record_send(node, id, 0, record);
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        ids[count++] = topology->members[i].id;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (topology_member(topology, member_at(node, i)) < 0)
+            ids[count++] = member_at(node, i);
+    }
+    if (cluster_adopt(node, topology, record))
+        return;
+    for (uint32_t i = 0; i < count; i++) {
+        if (ids[i] != node->settings.self.id && node_reachable(node, ids[i]))
+            record_send(node, ids[i], 0, record);
     }
 }
 
@@ -515,8 +525,13 @@ void cluster_learn(struct node *node, struct peer *peer)
     if (!peer->linked || !peer->cluster || peer->view.epoch <= epoch ||
         (node->topology && peer->cluster != node->topology->cluster))
         return;
-    if (node_once_in(node, &peer->topology_asked_us, LEARN_EVERY_US))
-        node_send(node, peer->id, &ask);
+    if (node_once_in(node, &node->cluster->asks_us, LEARN_EVERY_US))
+        node->cluster->asks = 0;
+    if (node->cluster->asks == ASKS_MAX ||
+        !node_once_in(node, &peer->topology_asked_us, LEARN_EVERY_US))
+        return;
+    node->cluster->asks += 1;
+    node_send(node, peer->id, &ask);
 }
 
 // Once per start: settings that count only when a node joins may have been edited since.
@@ -534,7 +549,8 @@ static void labels_warn(struct node *node)
     buffer_done(&text);
 }
 
-// Asks again whoever is ahead of us, by id: the table's order must not show.
+// Asks the peers that are ahead again. They are sorted, so that the table's order does not show,
+// and the first one changes, so that silent peers cannot use up all requests.
 void cluster_upkeep(struct node *node)
 {
     uint64_t epoch = node->topology ? node->topology->epoch : 0;
@@ -549,8 +565,9 @@ void cluster_upkeep(struct node *node)
             ahead[count++] = peer->id;
     }
     ids_sort(ahead, count, sizeof *ahead);
+    at = count > ASKS_MAX ? rng_mix(node->now_us) % count : 0;
     for (size_t i = 0; i < count; i++)
-        cluster_learn(node, peer_find(node, ahead[i]));
+        cluster_learn(node, peer_find(node, ahead[(at + i) % count]));
 }
 
 void cluster_new(struct node *node)

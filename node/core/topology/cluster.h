@@ -17,7 +17,8 @@ void cluster_message(struct node *node, uint64_t from, const struct message *mes
 void cluster_learn(struct node *node, struct peer *peer); // gossip says its epoch
 void cluster_upkeep(struct node *node);
 
-void cluster_tell(struct node *node); // our record to all members, at once
+// Adopts a topology that this node has decided, and sends it to the old and new members.
+void cluster_publish(struct node *node, struct topology *topology, struct slice record);
 
 void cluster_new(struct node *node);
 void cluster_done(struct node *node);

@@ -12,6 +12,7 @@
 #include "node/core/shard/repair_state.h"
 #include "node/core/shard/reports.h"
 #include "node/core/topology/api.h"
+#include "node/core/topology/register.h"
 #include "node/core/topology/state.h"
 #include "node/data/planner/next.h"
 
@@ -118,7 +119,7 @@ static void era_begin(struct node *node)
                      lives);
     } else if (!repair_all_follow(node, true)) {
         repair_ask_all(node); // a life that we have not heard of counts as ended
-    } else if (!register_running(node)) {
+    } else if (!register_is_busy(node)) {
         era_propose(node);
     }
 }
@@ -157,7 +158,7 @@ static void words_collect(struct node *node)
 
     for (uint32_t i = 0; i < members_count(node); i++)
         words[i] = word_of(node, i, moment_us);
-    if (!era_words_agree(node, words) || register_running(node))
+    if (!era_words_agree(node, words) || register_is_busy(node))
         return;
     next = topology_next(node->topology);
     next->fold = next->era;

@@ -9,8 +9,8 @@
 //     holds nothing                                        to go from the record
 //     who gets a place more, or gives up its own           that its part of that is done
 //
-// All of them at one time go into one record. A shard changes one place at a time: in the moment in
-// which a new owner takes over, the others answer.
+// The node reports all its due steps to the proposer (proposer.c). A shard changes one place at a
+// time, so that the other owners answer while a new one takes over.
 #include "node/core/topology/moves.h"
 
 #include "node/core/runtime/owners.h"
@@ -19,16 +19,15 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/topology/api.h"
+#include "node/core/topology/proposer.h"
 #include "node/core/topology/register.h"
 #include "node/core/topology/state.h"
 #include "node/data/planner/next.h"
 #include "node/data/process.h"
 
 enum {
-    DOTS_LEFT = 1000,         // that an heir may lack: the moment in which it takes over is short
-    PAUSE_US = 1000000,       // between two records that we ask for
-    PAUSE_RANDOM_US = 300000, // others ask as well
-    SETTLE_US = 1000000       // for so long a place may say that it needs a word that it has
+    DOTS_LEFT = 1000,   // that an heir may lack: the moment in which it takes over is short
+    SETTLE_US = 1000000 // for so long a place may say that it needs a word that it has
 };
 
 // ---- what is due --------------------------------------------------------------------------------
@@ -43,21 +42,6 @@ static bool lacks_little(struct node *node, uint32_t shard, const struct peer_co
     clock_subtract(&missing, store_clock(node->store, shard));
     return !missing.count || (clock_size(&missing) < DOTS_LEFT && other->has_synced &&
                               !other->below && !other->offer.unknown);
-}
-
-// Nobody is taking over. One that is dead never will: who follows it needs those words in its
-// place.
-static bool shard_is_quiet(const struct node *node, uint32_t shard)
-{
-    const struct topology *topology = node->topology;
-
-    for (uint32_t rank = 0; rank < topology->replicas; rank++) {
-        const struct handover *handover = topology_handover(topology, shard, rank);
-
-        if (handover && handover->need_count && !topology_is_orphan(topology, handover->place))
-            return false;
-    }
-    return true;
 }
 
 static bool is_there(const struct node *node, const struct peer_copy *other)
@@ -180,39 +164,14 @@ static bool may_leave(const struct node *node)
            !process_count_others(node->topology, (uint32_t)node->self, ROLE_LEAVING);
 }
 
-// ---- the record that is asked for ---------------------------------------------------------------
-
-struct due {
-    bool places; // some heir may follow
-    bool settled;
-    bool disk;
-    bool leaves;
-    bool rows;
-};
+// ---- the report ---------------------------------------------------------------------------------
 
 static bool heir_may_follow(struct node *node, const struct handover *handover)
 {
     uint32_t shard = handover->place / node->topology->replicas;
 
-    return handover->heir == node->self && shard_is_quiet(node, shard) &&
+    return handover->heir == node->self && next_is_quiet(node->topology, shard) &&
            heir_is_ready(node, shard);
-}
-
-static struct due due_look(struct node *node)
-{
-    struct due due = {.disk = disk_is_full(node), .leaves = may_leave(node)};
-
-    if (member_is_dead(node, node->settings.self.id))
-        return due;
-    for (uint32_t i = 0; i < node->topology->handover_count; i++) {
-        const struct handover *handover = &node->topology->handovers[i];
-
-        due.settled |= place_is_settled(node, handover);
-        due.places |= !due.places && heir_may_follow(node, handover);
-    }
-    for (uint32_t shard = 0; node->topology->rows && shard < node->topology->shards; shard++)
-        due.rows |= !due.rows && row_is_due(node, shard);
-    return due;
 }
 
 // All are ready, and only other places were changing hands: one of us says that it is time.
@@ -226,36 +185,55 @@ static bool may_resize(const struct node *node)
     return owners[first] == node->self && next_may_resize(node->topology);
 }
 
-static void rows_change(struct node *node, struct topology *next)
+// Adds the steps of this node's replicas, except READY_SETTLE.
+static void moves_add(struct node *node, struct buffer *steps)
 {
-    for (uint32_t shard = 0; next->rows && shard < next->shards; shard++) {
-        if (row_is_due(node, shard))
-            next_ready(next, shard);
+    const struct topology *topology = node->topology;
+
+    for (uint32_t i = 0; i < topology->handover_count; i++) {
+        if (heir_may_follow(node, &topology->handovers[i]))
+            ready_add(steps, READY_SWITCH, topology->handovers[i].place);
     }
-    // The next copy more, or less, is planned at once, unless too few members are left for it.
-    if (next_resize(next) && next->copies && next_plan(next, NULL))
-        next_set_copies(next, next->replicas);
+    for (uint32_t shard = 0; topology->rows && shard < topology->shards; shard++) {
+        if (row_is_due(node, shard))
+            ready_add(steps, READY_ROW, shard);
+    }
 }
 
-static struct topology *record_due(struct node *node)
+// No request waits for these steps, so they wait a moment for others to share their topology.
+static void settled_add(struct node *node, struct buffer *steps)
 {
-    const struct topology *present = node->topology;
-    struct topology *next = topology_next(present);
+    uint64_t *due_us = &node->cluster->settle_due_us;
+    bool is_alone = !steps->size;
 
-    next->members[node->self].disk =
-        disk_is_full(node) ? disk_id(node) : next->members[node->self].disk;
-    for (uint32_t i = 0; i < present->handover_count; i++) {
-        const struct handover *handover = &present->handovers[i];
-
-        if (place_is_settled(node, handover))
-            next_settle(next, handover->place);
-        else if (heir_may_follow(node, handover))
-            (void)next_switch(next, handover->place);
+    for (uint32_t i = 0; i < node->topology->handover_count; i++) {
+        if (place_is_settled(node, &node->topology->handovers[i]))
+            ready_add(steps, READY_SETTLE, node->topology->handovers[i].place);
     }
-    rows_change(node, next);
+    if (!is_alone || !steps->size)
+        *due_us = 0;
+    else if (!*due_us)
+        *due_us = node->now_us + SETTLE_US;
+    if (node->now_us < *due_us)
+        steps->size = 0;
+}
+
+static void steps_report(struct node *node)
+{
+    struct buffer steps = {0};
+
+    if (disk_is_full(node))
+        ready_add(&steps, READY_DISK, disk_id(node));
     if (may_leave(node))
-        (void)next_remove(next, (uint16_t)node->self);
-    return next;
+        ready_add(&steps, READY_LEAVE, 0);
+    if (may_resize(node))
+        ready_add(&steps, READY_RESIZE, 0);
+    if (!member_is_dead(node, node->settings.self.id)) {
+        moves_add(node, &steps);
+        settled_add(node, &steps);
+    }
+    proposer_report(node, buffer_slice(&steps));
+    buffer_done(&steps);
 }
 
 // A member leaves when its owners have all that it held. What a disk of one that has left shows,
@@ -274,9 +252,8 @@ static void remains_erase(struct node *node)
 // change, and where there are two members.
 static void vote_regain(struct node *node)
 {
-    if (!node->topology || node->self < 0 || register_remembers(node) ||
-        node->now_us < node->cluster->moves_due_us || register_running(node) ||
-        !repair_ready(node) || !disk_is_full(node))
+    if (!node->topology || node->self < 0 || register_remembers(node) || !repair_ready(node) ||
+        !disk_is_full(node))
         return;
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
@@ -284,8 +261,8 @@ static void vote_regain(struct node *node)
         if (id != node->settings.self.id && !member_is_dead(node, id) && !peer_is_linked(node, id))
             return;
     }
-    node->cluster->moves_due_us = node->now_us + PAUSE_US + rng_below(&node->rng, PAUSE_RANDOM_US);
-    register_learn(node);
+    if (proposer_take_turn(node))
+        register_learn(node);
 }
 
 void moves_want_disk(struct node *node)
@@ -295,24 +272,11 @@ void moves_want_disk(struct node *node)
 
 void moves_upkeep(struct node *node)
 {
-    struct due due;
-
     vote_regain(node);
     if (!node->topology || (cluster_may_return_to_0_1(node) && !node->cluster->disk_is_wanted))
         return;
     if (node->self < 0)
         remains_erase(node);
-    if (node->self < 0 || !repair_ready(node) || node->now_us < node->cluster->moves_due_us ||
-        register_running(node))
-        return;
-    due = due_look(node);
-    if (!due.settled || due.places)
-        node->cluster->settle_due_us = 0;
-    else if (!node->cluster->settle_due_us)
-        node->cluster->settle_due_us = node->now_us + SETTLE_US;
-    if (!due.places && !due.disk && !due.leaves && !due.rows && !may_resize(node) &&
-        (!due.settled || node->now_us < node->cluster->settle_due_us))
-        return;
-    node->cluster->moves_due_us = node->now_us + PAUSE_US + rng_below(&node->rng, PAUSE_RANDOM_US);
-    register_propose(node, record_due(node), NULL, NULL);
+    else if (repair_ready(node))
+        steps_report(node);
 }

@@ -15,6 +15,9 @@
 // it has one when so many others have promised it theirs that no decision can have passed by them
 // all, or when all have been asked: then nobody can know of one. One that was declared dead has
 // none either.
+//
+// A round costs time in proportion to the members, and competing rounds slow each other down. All
+// waits therefore grow with the cluster, and double with each ballot that an epoch has needed.
 #include "node/core/topology/register.h"
 
 #include "node/core/runtime/action.h"
@@ -34,7 +37,10 @@
 enum {
     PROPOSE_TIMEOUT_MS = 5000,
     UNDECIDED_US = 3000000, // after that what was accepted is proposed again
-    GIVE_WAY_US = 10000
+    GIVE_WAY_US = 10000,
+    MEMBER_US = 10000, // of backoff for each member
+    DOUBLINGS_MAX = 4,
+    INFORMERS = 4 // the voters that send their topology to a proposer that is behind
 };
 
 static const char vote_meta[] = "vote";
@@ -51,6 +57,8 @@ struct proposal {
     bool learning;        // nothing is proposed
     bool gives_way;       // to somebody with a higher ballot: it asks anew after a while
     uint64_t asked_us;    // when it began to ask under this ballot
+    uint64_t again_us;    // when it asks the silent members again
+    uint32_t asks;        // in this phase
     uint32_t forgotten;   // members that remember nothing, either
     uint32_t count;       // of those who have answered so far
     uint8_t answered[MEMBERS_MAX / 8];
@@ -128,7 +136,10 @@ static void vote_renew(struct node *node)
 // 0 when the asker follows the record that we follow.
 static int asker_differs(struct node *node, uint64_t from, uint64_t epoch, uint64_t digest)
 {
-    if (epoch != node->topology->epoch)
+    uint32_t asker = (uint32_t)topology_member(node->topology, from);
+    uint32_t distance = ((uint32_t)node->self + members_count(node) - asker) % members_count(node);
+
+    if (epoch > node->topology->epoch || (epoch < node->topology->epoch && distance <= INFORMERS))
         cluster_differs(node, from, epoch < node->topology->epoch);
     return epoch == node->topology->epoch && digest == node->topology_digest ? 0 : ERR_AGAIN;
 }
@@ -147,6 +158,8 @@ static void on_promise(struct node *node, uint64_t from, const struct message *m
         answer.err = ERR_STALE;
         answer.ballot = node->cluster->vote.promised;
     } else {
+        if (message->ballot > node->cluster->vote.promised)
+            node->cluster->vote.active_us = node->now_us;
         node->cluster->vote.promised = message->ballot;
         answer.err = vote_store(node, &position);
         answer.ballot = node->cluster->vote.accepted;
@@ -174,6 +187,8 @@ static void on_accept(struct node *node, uint64_t from, const struct message *me
     } else if (message->ballot < node->cluster->vote.promised) {
         answer.err = ERR_STALE;
     } else {
+        if (message->ballot > node->cluster->vote.accepted)
+            node->cluster->vote.active_us = node->now_us;
         node->cluster->vote.promised = node->cluster->vote.accepted = message->ballot;
         node->cluster->vote.record.size = 0;
         buffer_add_slice(&node->cluster->vote.record, message->payload);
@@ -214,6 +229,37 @@ uint64_t register_running(const struct node *node)
     return proposal ? proposal->op.id : 0;
 }
 
+uint64_t register_backoff_us(const struct node *node, uint64_t doublings)
+{
+    return (uint64_t)members_count(node) * MEMBER_US
+           << (doublings < DOUBLINGS_MAX ? doublings : DOUBLINGS_MAX);
+}
+
+// The upper half of a ballot counts the attempts of all proposers (ballot_draw).
+static uint64_t contention_us(const struct node *node)
+{
+    const struct vote *vote = &node->cluster->vote;
+
+    if (vote->epoch != node->topology->epoch || !vote->promised)
+        return 0;
+    return register_backoff_us(node, vote->promised >> 32);
+}
+
+bool register_is_busy(const struct node *node)
+{
+    const struct vote *vote = &node->cluster->vote;
+    uint64_t wait_us = contention_us(node);
+    uint64_t jitter_us = rng_mix(vote->promised ^ node->settings.self.id) % (wait_us + 1);
+
+    return register_running(node) || node->now_us < vote->active_us + wait_us + jitter_us;
+}
+
+static uint32_t round_timeout_ms(const struct node *node)
+{
+    return PROPOSE_TIMEOUT_MS +
+           (uint32_t)((register_backoff_us(node, 2) + contention_us(node)) / 1000);
+}
+
 static bool has_answered(const struct proposal *proposal, uint32_t member)
 {
     return proposal->answered[member / 8] >> member % 8 & 1;
@@ -228,6 +274,7 @@ static void proposal_ask(struct node *node, struct proposal *proposal)
                               .base.epoch = proposal->epoch,
                               .base.digest = proposal->digest};
 
+    proposal->again_us = node->now_us + register_backoff_us(node, proposal->asks++);
     if (proposal->accepting)
         message.payload = arena_copy(&node->arena, buffer_slice(&proposal->record));
     for (uint32_t i = 0; i < members_count(node); i++) {
@@ -249,15 +296,15 @@ static void proposal_begin(struct node *node, struct proposal *proposal)
     proposal->ballot = ballot_draw(node);
     proposal->asked_us = node->now_us;
     proposal->accepting = proposal->gives_way = false;
-    proposal->count = 0;
+    proposal->count = proposal->asks = 0;
     memset(proposal->answered, 0, sizeof proposal->answered);
     proposal_ask(node, proposal);
 }
 
 void register_learn(struct node *node)
 {
-    struct proposal *proposal =
-        (struct proposal *)op_new(node, &proposal_form, NULL, METHOD_TOPOLOGY, PROPOSE_TIMEOUT_MS);
+    struct proposal *proposal = (struct proposal *)op_new(node, &proposal_form, NULL,
+                                                          METHOD_TOPOLOGY, round_timeout_ms(node));
 
     vote_renew(node);
     proposal->learning = true;
@@ -283,7 +330,7 @@ void register_propose(struct node *node, struct topology *next, const struct ori
                       const struct request *request)
 {
     enum method method = request ? request->method : METHOD_TOPOLOGY;
-    uint32_t timeout_ms = request ? request->timeout_ms : PROPOSE_TIMEOUT_MS;
+    uint32_t timeout_ms = request ? request->timeout_ms : round_timeout_ms(node);
     struct op *op = op_new(node, &proposal_form, origin, method, timeout_ms);
     struct proposal *proposal = (struct proposal *)op;
 
@@ -328,8 +375,7 @@ static void proposal_decided(struct node *node, struct proposal *proposal)
     struct topology *topology = NULL;
 
     check(topology_decode(record, &topology) == 0 && topology->epoch == node->topology->epoch + 1);
-    if (cluster_adopt(node, topology, record) == 0)
-        cluster_tell(node);
+    cluster_publish(node, topology, record);
     proposal_end(node, proposal);
 }
 
@@ -354,7 +400,7 @@ static void proposal_count(struct node *node, struct proposal *proposal, uint32_
         return;
     }
     proposal->accepting = true;
-    proposal->count = 0;
+    proposal->count = proposal->asks = 0;
     memset(proposal->answered, 0, sizeof proposal->answered);
     proposal_ask(node, proposal);
 }
@@ -429,13 +475,17 @@ static void register_timed_out(struct node *node, struct op *op)
     op_end(node, op);
 }
 
-// What was accepted here may be decided: nothing else can follow before that is known.
+// What was accepted here may be decided: nothing else can follow before that is known. The
+// members step in by groups that double in size, so that the first round usually has no rival.
 static void undecided_propose(struct node *node)
 {
     struct topology *topology = NULL;
+    uint64_t wait_us = UNDECIDED_US;
 
+    for (int group = node->self; group; group /= 2)
+        wait_us += contention_us(node);
     if (!node->cluster->vote.accepted || node->cluster->vote.epoch != node->topology->epoch ||
-        node->now_us < node->cluster->vote.since_us + UNDECIDED_US ||
+        node->now_us < node->cluster->vote.since_us + wait_us || register_is_busy(node) ||
         topology_decode(buffer_slice(&node->cluster->vote.record), &topology))
         return;
     node->cluster->vote.since_us = node->now_us + rng_below(&node->rng, UNDECIDED_US);
@@ -452,7 +502,7 @@ void register_upkeep(struct node *node)
         undecided_propose(node);
     else if (proposal->epoch != node->topology->epoch)
         proposal_end(node, proposal);
-    else if (!proposal->gives_way)
+    else if (!proposal->gives_way && node->now_us >= proposal->again_us)
         proposal_ask(node, proposal);
 }
 

@@ -13,6 +13,12 @@ void register_forget(struct node *node);
 // Asks the others what they promised and accepted: afterwards it has a vote again.
 void register_learn(struct node *node);
 
+// The time that a round may need in a cluster of this size, doubled a limited number of times.
+uint64_t register_backoff_us(const struct node *node, uint64_t doublings);
+
+// Whether this node is proposing, or should leave another proposer time to finish.
+bool register_is_busy(const struct node *node);
+
 void register_asked(struct node *node, uint64_t from, const struct message *message); // as a voter
 void register_upkeep(struct node *node);
 

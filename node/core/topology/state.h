@@ -24,8 +24,18 @@ struct vote {
     uint64_t promised; // ballot
     uint64_t accepted; // ballot; 0: nothing
     struct buffer record;
-    uint64_t since_us; // when it was accepted
-    bool known;        // what this node has promised is remembered
+    uint64_t since_us;  // when it was accepted
+    uint64_t active_us; // when the latest ballot began either phase here
+    bool known;         // what this node has promised is remembered
+};
+
+// The steps that members have reported under the topology of `epoch` (proposer.c).
+struct proposer {
+    uint64_t epoch;
+    struct ready_report *reports; // by member
+    uint32_t report_count;
+    uint64_t gathered_us; // when they are to be proposed; 0: there are none
+    uint64_t attempts;    // how often this node has reported its own
 };
 
 // The timers of clock compaction (fold.c).
@@ -41,12 +51,15 @@ struct cluster_state {
     uint64_t *accepted;     // digests of all records ever accepted on this disk; heap
     uint32_t accepted_count;
     uint64_t bootstrap_tried_us, bootstrap_reported_us, bootstrap_warned_us;
+    uint64_t asks_us;    // since when `asks` counts
+    uint32_t asks;       // requests for a newer topology
     bool labels_checked; // zone, host and weight were compared with the topology
 
     struct vote vote;       // about the next record (register.c)
     uint64_t moves_due_us;  // when we may ask for the next record again
     bool disk_is_wanted;    // a feed needs the topology to name our new disk
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
+    struct proposer proposer;
     struct past past;
     struct fold fold;
     struct life early_life; // the latest lost one that was reported too early (past_heard_early)

@@ -148,6 +148,17 @@ void next_set_heir(struct topology *next, uint32_t place, uint16_t heir)
     handover_tidy(next, place);
 }
 
+bool next_is_quiet(const struct topology *next, uint32_t shard)
+{
+    for (uint32_t rank = 0; rank < next->replicas; rank++) {
+        const struct handover *handover = topology_handover(next, shard, rank);
+
+        if (handover && handover->need_count && !topology_is_orphan(next, handover->place))
+            return false;
+    }
+    return true;
+}
+
 bool next_switch(struct topology *next, uint32_t place)
 {
     const struct handover *handover = handover_find(next, place);

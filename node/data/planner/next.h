@@ -14,6 +14,9 @@ struct topology *topology_next(const struct topology *present);
 // Who is to follow at the place; MEMBER_NONE: nobody. Owns none of the shard yet.
 void next_set_heir(struct topology *next, uint32_t place, uint16_t heir);
 
+// Whether no owner of the shard is taking over. A dead owner does not count, because it never will.
+bool next_is_quiet(const struct topology *next, uint32_t shard);
+
 // The heir becomes the owner. It needs the word of the one before and of all whose word that one
 // still needed; in the place of a dead one those of all other owners of the shard. False, and
 // nothing changed: these are too many, or there is no heir.
