@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A quota applies to the whole cluster, but no request waits for another node. Instead, each node
 // reports its usage at every upkeep: how many requests it has received, and how many bytes it
-// stores.
+// stores. A report goes to all members, so a node omits a negligible one (is_negligible).
 //
 // Each node fills a token bucket with the part of the rate that corresponds to its part of the
 // demand (Raghavan et al., "Cloud Control with Distributed Rate Limiting", 2007). Tokens arrive
@@ -353,23 +353,50 @@ static void peers_sum(struct node *node, struct meter *meter)
     meter->replicas = 2 * covered >= replicas_count(node) ? covered : replicas_count(node);
 }
 
+// While half of a quota is unused, the members together may leave an eighth of it unreported.
+static bool is_negligible(const struct node *node, double own, double total, double limit)
+{
+    return 2 * total < limit && 8 * own * members_count(node) < limit;
+}
+
+static bool rate_needs_report(const struct node *node, const struct meter *meter, double requests)
+{
+    return requests > 0 && meter->max_rate > 0 &&
+           !is_negligible(node, meter->own.per_s, meter->own.per_s + meter->others.per_s,
+                          meter->max_rate);
+}
+
+static bool size_needs_report(const struct node *node, const struct meter *meter, uint64_t bytes,
+                              uint64_t max_bytes)
+{
+    uint64_t last = meter->reported_bytes;
+    uint64_t change = bytes > last ? bytes - last : last - bytes;
+    double size = ((double)bytes + (double)meter->peer_bytes) / meter->replicas;
+
+    if (max_bytes && node->now_us >= meter->report_due_us)
+        return true;
+    return change && !is_negligible(node, (double)change,
+                                    (double)bytes > size ? (double)bytes : size, (double)max_bytes);
+}
+
 static void meter_upkeep(struct node *node, struct meter *meter, double seconds,
                          struct buffer *report)
 {
     const struct quota *known = bucket_quota(node, meter_name(meter));
     struct quota quota = known ? *known : (struct quota){0};
     uint64_t bytes = quota.max_bytes ? census_stored(node, meter_name(meter)) : 0;
+    double requests = meter->own.requests;
 
-    if (meter->own.requests > 0 || bytes != meter->reported_bytes ||
-        (quota.max_bytes && node->now_us >= meter->report_due_us)) {
+    tokens_add(meter, (double)quota.max_rate, seconds);
+    if (rate_needs_report(node, meter, requests) ||
+        size_needs_report(node, meter, bytes, quota.max_bytes)) {
         buffer_add_u8(report, meter->name_size);
         buffer_add_slice(report, meter_name(meter));
-        buffer_add_varint(report, (uint64_t)meter->own.requests);
+        buffer_add_varint(report, (uint64_t)requests);
         buffer_add_varint(report, bytes);
         meter->reported_bytes = bytes;
         meter->report_due_us = node->now_us + REPORT_US;
     }
-    tokens_add(meter, (double)quota.max_rate, seconds);
     peers_sum(node, meter);
     if (!quota.max_bytes && meter->spent <= meter->max_rate + 1 &&
         node->now_us - meter->used_us > IDLE_US)
