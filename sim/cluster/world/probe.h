@@ -40,6 +40,7 @@
     X(SET_BACK, "a node found out that its disk had gone back")                                    \
     X(EMPTIED, "a disk was emptied")                                                               \
     X(ALL_DOWN, "all processes were down at once")                                                 \
+    X(PROPOSER_DIED, "the proposer of a topology died")                                            \
     X(CORE_SERVED, "a healed quorum had to serve")                                                 \
     X(ROLLED, "no request was allowed to fail during a graceful restart")                          \
     X(ABANDONED, "a key was read back after a write of it had been abandoned")                     \

@@ -451,6 +451,41 @@ static void end_suspend(struct faults *faults, const struct fault *fault)
              faults->liar);
 }
 
+// ---- proposers ----------------------------------------------------------------------------------
+
+static void proposer_kill(void *data, uint64_t number)
+{
+    struct faults *faults = data;
+    const struct fault *fault = &faults->list[number / SIM_NODES_MAX];
+    uint32_t node = number % SIM_NODES_MAX;
+    uint64_t now_us = sim_now_us(faults->sim);
+
+    if (faults->ended || now_us < faults->calm_until_us)
+        return;
+    sim_tell(faults->sim, (int)node, "dies as the proposer");
+    probe_hit(faults->sim, PROBE_PROPOSER_DIED);
+    take_down(faults, node, fault->draw >> 8 & 1 ? HOST_KILLED : HOST_POWER_OFF,
+              now_us + fault->length_us);
+}
+
+// The proposer dies while it gathers reports, in either phase of Paxos, or as it decides.
+void faults_message(struct faults *faults, uint32_t from, uint32_t to,
+                    const struct message *message)
+{
+    static const enum message_kind moments[] = {MESSAGE_READY, MESSAGE_PROMISE, MESSAGE_ACCEPT,
+                                                MESSAGE_ACCEPTED};
+    const struct fault *fault = faults->ambush;
+    bool is_sender = message->kind == MESSAGE_PROMISE || message->kind == MESSAGE_ACCEPT;
+    uint64_t delay_us;
+
+    if (!fault || message->kind != moments[fault->draw % 4] || to >= faults->nodes)
+        return;
+    faults->ambush = NULL;
+    delay_us = 1 + (fault->draw >> 16) % (3 * faults->setup.knobs->at[KNOB_DELAY_US] + 1);
+    sim_call(faults->sim, sim_now_us(faults->sim) + delay_us, proposer_kill, faults,
+             (uint64_t)(fault - faults->list) * SIM_NODES_MAX + (is_sender ? from : to));
+}
+
 // ---- happening ----------------------------------------------------------------------------------
 
 static void begin_process(struct faults *faults, const struct fault *fault, uint32_t node)
@@ -530,6 +565,8 @@ static void begin(struct faults *faults, struct fault *fault)
         begin_process(faults, fault, node);
     } else if (fault->kind == FAULT_SUSPEND) {
         begin_suspend(faults, fault);
+    } else if (fault->kind == FAULT_PROPOSER) {
+        faults->ambush = fault;
     } else if (fault->kind == FAULT_LATE) {
         packets_hold(faults, fault, node);
     } else if (fault->kind <= FAULT_RING || fault->kind == FAULT_WAN_CUT ||

@@ -68,6 +68,7 @@ struct faults {
     uint64_t overtime_us; // for which faults go on after all clients but the watchers have stopped
     uint64_t upgraded;    // the nodes that run the current release from their next start
     uint64_t hung;        // the node whose disk hangs, as a bit
+    const struct fault *ambush; // the FAULT_PROPOSER that waits for a proposer; NULL: none
     bool ended;
     uint64_t happened;
     uint64_t down_until_us[SIM_NODES_MAX];
@@ -113,6 +114,10 @@ bool faults_is_victim(const struct faults *faults, uint32_t node);
 // The world's calls: a process has ended; a node has found out that its disk was set back.
 void faults_closed(struct faults *faults, uint32_t node);
 void faults_set_back(struct faults *faults, uint32_t node);
+
+// Sees each message that a node sends, to find the proposer of a topology.
+void faults_message(struct faults *faults, uint32_t from, uint32_t to,
+                    const struct message *message);
 
 // A node reports that corruption has destroyed the only replica of a write.
 void faults_write_lost(struct faults *faults, uint32_t node);

@@ -2,7 +2,7 @@
 // Draws the list of faults before a run begins.
 #include "sim/faults/check/faults.h"
 
-enum { SECOND_US = 1000000 };
+enum { SECOND_US = 1000000, PROPOSER_GAP_MS = 8000 };
 
 // Times as long between two of this kind, by its weight, as between any two of the others.
 enum { HIDE_RARER = 10, WAN_CUT_RARER = 6, REGION_DOWN_RARER = 20, RESTART_RARER = 15 };
@@ -134,4 +134,7 @@ void faults_draw(struct faults *faults)
     if (at[KNOB_FAULT_HANG] && faults->count < FAULTS_MAX)
         hang_draw(faults, &rng);
     long_faults_draw(faults, FAULT_SUSPEND, LONG_PAUSE_US_MAX / 4 * 3);
+    rng_init(&rng, rng_mix(rng_mix(faults->setup.seed) ^ 0x9409));
+    if (at[KNOB_FAULT_PROPOSER])
+        series_draw(faults, &rng, PROPOSER_GAP_MS / at[KNOB_FAULT_PROPOSER], 0, FAULT_PROPOSER);
 }

@@ -132,6 +132,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return rng_below(&rng, 4) == 0;
     if (knob == KNOB_FAULT_SUSPEND) // it turns off the checks that need right clocks
         return rng_below(&rng, 8) ? 0 : 1 + rng_below(&rng, 3);
+    if (knob == KNOB_FAULT_PROPOSER) // only half of the runs have proposers
+        return rng_below(&rng, 4);
     if (rows[knob].fault)
         return rng_below(&rng, 2) ? 1 + rng_below(&rng, 3) : 0;
     switch (knob) {
@@ -247,7 +249,7 @@ static void reconcile(struct knobs *knobs)
     releases_reconcile(at);
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
     if (!at[KNOB_MOVES_MS])
-        at[KNOB_BURY] = at[KNOB_BALANCE] = 0;
+        at[KNOB_BURY] = at[KNOB_BALANCE] = at[KNOB_FAULT_PROPOSER] = 0;
     if (!at[KNOB_BALANCE])
         at[KNOB_COMPRESS_MS] = 0;
     if (!at[KNOB_WATCHERS])
@@ -426,7 +428,8 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_THIN_KIB,         KNOB_BALANCE,    KNOB_REDIS_WATCH,
                                       KNOB_COMPRESS_MS,      KNOB_FINALIZED,  KNOB_RETRIERS,
                                       KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE, KNOB_FAULT_HANG,
-                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS, KNOB_FAULT_SUSPEND};
+                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS, KNOB_FAULT_SUSPEND,
+                                      KNOB_FAULT_PROPOSER};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

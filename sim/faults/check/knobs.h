@@ -135,7 +135,8 @@
     X(LATE, "late", "a node's packets are held for 1 to 6 s, and then arrive")                     \
     X(CUT_OFF, "cut-off", "for over 15 s, a node reaches its clients but no peer")                 \
     X(HANG, "hang", "a disk hangs, or only its checkpoints do, until all else is healed")          \
-    X(SUSPEND, "suspend", "a machine, or all, stop for up to 9 s together with their clocks")
+    X(SUSPEND, "suspend", "a machine, or all, stop for up to 9 s together with their clocks")      \
+    X(PROPOSER, "proposer", "the next proposer of a topology dies during its round")
 
 #define KNOB_OF_FAULT(name, text, what) KNOB_FAULT(name, text, what)
 

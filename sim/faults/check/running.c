@@ -334,6 +334,8 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     see_asked(run, message);
     see_unborn(run, from, message);
     folds_message(&run->folds, run->sim, from, message, &run->verdict);
+    if (run->faults)
+        faults_message(run->faults, from, to, message);
 }
 
 static void on_topology(void *data, const struct topology *topology)
