@@ -207,7 +207,7 @@ static void forwarded_step(struct node *node, uint64_t from, const struct messag
 // Somebody wants to know what the key of a hash is called, or has said it.
 static void name_message(struct node *node, uint64_t from, const struct message *message)
 {
-    if (message->kind == MESSAGE_NAME)
+    if (message->kind != MESSAGE_NAMED)
         damaged_asked(node, from, message);
     else
         damaged_named(node, from, message);
@@ -282,6 +282,7 @@ static void message_step(struct node *node, uint64_t from, const struct message 
         break;
     case MESSAGE_NAME:
     case MESSAGE_NAMED:
+    case MESSAGE_SEARCH:
         name_message(node, from, message);
         break;
     case MESSAGE_OFFER:

@@ -5,6 +5,7 @@
 //     store: unknown tree key ──▶ NAME ──▶ the other owners
 //     one has it   ──▶ NAMED bucket, key ──▶ rebuild.c: a read by name of all who may know
 //     one that knows all that we know holds nothing ──▶ the key is empty here too
+//     none can read it, and a transfer waits ──▶ inquiry.c: SEARCH ──▶ all members
 //
 // The keys pass through a window, which each finished rebuild refills within the repair budget.
 // Once a second the window is emptied, so that stuck keys do not block the others.
@@ -29,6 +30,7 @@ enum { DAMAGED_US = 1000000 };
 
 static bool nothing_judge(struct node *node, const struct damaged *damaged,
                           const struct clock *seen);
+static void members_ask(struct node *node, struct damaged *damaged, bool owner_is_intact);
 
 // ---- asking -------------------------------------------------------------------------------------
 
@@ -102,9 +104,10 @@ static void key_take(struct node *node, const struct damaged *damaged)
 {
     struct repair *repair = node->repair;
     bool is_alone = copy_is_alone(node, damaged->shard);
+    struct damaged *entry = &repair->damaged[repair->damaged_count++];
     struct key key;
 
-    repair->damaged[repair->damaged_count++] = *damaged;
+    *entry = *damaged;
     if (is_alone && node_once_in(node, &repair->key_warned_us, ALARM_US))
         node_log(node, LOG_ALARM,
                  "shard %" PRIu32 ": %s is corrupt and has no other replica; check the disk, "
@@ -115,7 +118,8 @@ static void key_take(struct node *node, const struct damaged *damaged)
         repair->damaged_extra)
         return;
     name_ask(node, damaged);
-    nothing_judge(node, damaged, NULL); // there may be no other owner to answer
+    if (!nothing_judge(node, damaged, NULL)) // there may be no other owner to answer
+        members_ask(node, entry, false);
 }
 
 static bool window_is_full(const struct repair *repair)
@@ -278,19 +282,20 @@ static int name_find(struct node *node, const struct key *key, const uint8_t *tr
 
 void damaged_asked(struct node *node, uint64_t from, const struct message *message)
 {
-    struct message answer = {.kind = MESSAGE_NAMED, .name.tree_key = message->name.tree_key};
+    struct message answer = {
+        .kind = MESSAGE_NAMED, .op = message->op, .name.tree_key = message->name.tree_key};
     struct store_item item;
     struct store_view view;
     struct key key, proposed;
 
     if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
-    if (message->op) {
+    if (message->kind == MESSAGE_NAME && message->op) {
         inquiry_asked(node, from, message);
         return;
     }
     key = key_locate_tree(node, message->name.tree_key.data);
-    if (!owner_is_self(node, key.shard))
+    if (message->kind == MESSAGE_NAME && !owner_is_self(node, key.shard))
         return; // (a copy that is not complete tells exactly what it has seen, little as it may be)
     answer.err = store_read(node->store, &key, &node->arena, &view); // damaged here as well?
     if (!answer.err)
@@ -379,13 +384,32 @@ static void corruption_warn(struct node *node, uint64_t from, const struct key *
              hashed->shard, corrupt_title(node, tree_key), node_name_of(node, from));
 }
 
+static bool may_search(struct node *node, const struct damaged *damaged)
+{
+    struct key hashed = key_locate_tree(node, damaged->tree_key), named;
+
+    return owners_have_answered(node, damaged) && rebuild_is_awaited(node, damaged->shard) &&
+           !rebuild_claims_since(node, damaged->shard, damaged->asked_us) &&
+           !write_is_in_flight(node, &hashed) && !name_recover(node, damaged->tree_key, &named);
+}
+
+// Asking all members is quicker than waiting until none can have hinted writes.
+static void members_ask(struct node *node, struct damaged *damaged, bool owner_is_intact)
+{
+    struct key key;
+
+    if (owner_is_intact && name_recover(node, damaged->tree_key, &key))
+        rebuild_start(node, &key);
+    else if (may_search(node, damaged))
+        search_begin(node, damaged);
+}
+
 // Nothing of the key (`seen`: by then), or nothing whole (NULL). That is enough from somebody who
 // had seen all that our record may hold.
 static void nothing_reported(struct node *node, uint64_t from, struct damaged *damaged,
                              const struct clock *seen)
 {
     int rank = owner_rank(node, damaged->shard, from);
-    struct key key;
 
     if (rank < 0)
         return;
@@ -393,9 +417,21 @@ static void nothing_reported(struct node *node, uint64_t from, struct damaged *d
     damaged->nothing |= seen && rebuild_counts(node, damaged->shard, from);
     if (seen && claims_known(node, damaged->shard, seen))
         damaged_empty(node, damaged, seen);
-    else if (!nothing_judge(node, damaged, seen) && seen &&
-             name_recover(node, damaged->tree_key, &key))
-        rebuild_start(node, &key); // which can ask all members instead of waiting
+    else if (!nothing_judge(node, damaged, seen))
+        members_ask(node, damaged, seen != NULL);
+}
+
+// Without corruption elsewhere, the inquiry decides: it can tell a lost write from a deleted one.
+static void search_answered(struct node *node, uint64_t from, struct damaged *damaged, int err)
+{
+    struct clock none = clock_in(&node->arena);
+
+    damaged->is_corrupt_elsewhere |= err == ERR_DAMAGED;
+    if ((err != ERR_DAMAGED && err != ERR_NOT_FOUND) || !search_missed(node, damaged, from) ||
+        !damaged->is_corrupt_elsewhere || !may_search(node, damaged))
+        return;
+    rebuild_lost(node, &(struct key){.shard = damaged->shard});
+    damaged_empty(node, damaged, &none);
 }
 
 void damaged_named(struct node *node, uint64_t from, const struct message *message)
@@ -407,19 +443,21 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
 
     if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
-    if (message->op) {
+    damaged = damaged_find(node->repair, message->name.tree_key);
+    if (message->op && (!damaged || damaged->search.op != message->op)) {
         inquiry_answered(node, from, message);
         return;
     }
     // An inquiry also brings names that were not asked for. Reading a hidden key marks it corrupt.
-    damaged = damaged_find(node->repair, message->name.tree_key);
     key = key_locate_tree(node, message->name.tree_key.data);
     if ((message->err && !damaged) ||
         store_read(node->store, &key, &node->arena, &view) != ERR_DAMAGED)
         return; // it has been rebuilt meanwhile
     if (message->err == ERR_DAMAGED)
         corruption_warn(node, from, &key, damaged->tree_key);
-    if (message->err == ERR_NOT_FOUND || message->err == ERR_DAMAGED)
+    if (message->op)
+        search_answered(node, from, damaged, message->err);
+    else if (message->err == ERR_NOT_FOUND || message->err == ERR_DAMAGED)
         nothing_reported(node, from, damaged,
                          message->err == ERR_NOT_FOUND ? &message->name.seen : NULL);
     if (message->err || key_locate(node, message->name.bucket, message->name.key, &key))

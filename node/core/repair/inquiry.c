@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // An inquiry asks every member which dots of a shard it has, so it needs no key names. It has two
 // rounds, because a fallback node may hand a write over and erase it between two answers.
+//
+// A clock also lists the writes that are corrupt, so it cannot show that a write is lost on several
+// replicas. If the key's name is known, rebuild.c reads the key from each member on which the
+// inquiry found any dots. Otherwise a search asks all members for the key's hash, again twice.
 #include "node/core/repair/inquiry.h"
 
 #include "node/core/quorum/poll.h"
-#include "node/core/repair/state.h"
+#include "node/core/repair/rebuild.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/reports.h"
@@ -17,7 +22,9 @@
 enum { ROUNDS = 2, INQUIRY_US = 3000000, KEYS_MAX = 64 };
 
 struct inquiry {
-    struct clock dots; // that no answer has had so far
+    struct clock dots;                // that no answer has had so far
+    struct clock claims;              // of this replica when the inquiry began
+    uint8_t holders[MEMBERS_MAX / 8]; // the members that have any dots
     uint64_t epoch;
     uint64_t begun_us;
     uint64_t until_us; // when the round is abandoned, or the result is too old
@@ -35,6 +42,7 @@ void inquiry_free(struct node *node, uint32_t shard)
         return;
     table_remove(&node->repair->inquiries, shard);
     clock_done(&inquiry->dots);
+    clock_done(&inquiry->claims);
     free(inquiry);
 }
 
@@ -126,6 +134,7 @@ static struct inquiry *inquiry_new(struct node *node, uint32_t shard)
     clock_copy(&inquiry->dots, store_clock(node->store, shard));
     proposals_report(node, shard, node->settings.self.id, &proposed);
     clock_subtract(&inquiry->dots, &proposed);
+    rebuild_claims(node, shard, &inquiry->claims);
     inquiry->epoch = node->topology->epoch;
     inquiry->begun_us = node->now_us;
     inquiry->until_us = node->now_us + 2 * (uint64_t)AGAIN_US_MAX; // outlasts a caller's backoff
@@ -143,18 +152,41 @@ static bool some_are_unreadable(struct node *node, uint32_t shard, const struct 
            (effects.unknown || effects.below_floor);
 }
 
-bool inquiry_join(struct node *node, uint32_t shard, struct clock *out)
+// A recent, complete inquiry. Otherwise this starts or continues one, and returns NULL.
+static const struct inquiry *inquiry_result(struct node *node, uint32_t shard)
 {
     struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
 
     if (!all_can_answer(node))
-        return false;
+        return NULL;
     if (!inquiry || node->now_us >= inquiry->until_us ||
         (inquiry->rounds < ROUNDS && inquiry->epoch != node->topology->epoch))
         inquiry = inquiry_new(node, shard);
     if (!inquiry->op && !has_older_write(node, shard, inquiry->begun_us))
         round_send(node, shard, inquiry);
-    if (inquiry->rounds < ROUNDS || !some_are_unreadable(node, shard, &inquiry->dots))
+    return inquiry->rounds < ROUNDS ? NULL : inquiry;
+}
+
+bool inquiry_found_on(const struct node *node, uint32_t shard, uint32_t member)
+{
+    const struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+
+    return inquiry && inquiry->epoch == node->topology->epoch &&
+           inquiry->holders[member / 8] >> member % 8 & 1;
+}
+
+const struct clock *inquiry_scope(struct node *node, uint32_t shard)
+{
+    const struct inquiry *inquiry = inquiry_result(node, shard);
+
+    return inquiry && inquiry->epoch == node->topology->epoch ? &inquiry->claims : NULL;
+}
+
+bool inquiry_join(struct node *node, uint32_t shard, struct clock *out)
+{
+    const struct inquiry *inquiry = inquiry_result(node, shard);
+
+    if (!inquiry || !some_are_unreadable(node, shard, &inquiry->dots))
         return false;
     clock_join(out, &inquiry->dots);
     return true;
@@ -184,6 +216,8 @@ void inquiry_answered(struct node *node, uint64_t from, const struct message *me
     if (!inquiry || inquiry->op != message->op || inquiry->epoch != node->topology->epoch ||
         member < 0 || !inquiry->awaits[member] || message->err != ERR_NOT_FOUND)
         return;
+    if (message->name.seen.count)
+        inquiry->holders[member / 8] |= (uint8_t)(1u << member % 8);
     inquiry->awaits[member] = false;
     clock_subtract(&inquiry->dots, &message->name.seen);
     if (--inquiry->waiting)
@@ -192,4 +226,45 @@ void inquiry_answered(struct node *node, uint64_t from, const struct message *me
         round_send(node, shard, inquiry);
     else if (inquiry->dots.count) // broken blocks need not wait for their backoff
         own_copy_take(node, shard)->blocks_us = node->repair->blocks.next_us = node->now_us;
+}
+
+// ---- searches -----------------------------------------------------------------------------------
+
+static void search_send(struct node *node, struct damaged *damaged)
+{
+    struct search *search = &damaged->search;
+    struct message message = {
+        .kind = MESSAGE_SEARCH,
+        .op = node->next_op++,
+        .name.tree_key = arena_copy(&node->arena, slice_of(damaged->tree_key, TREE_KEY_SIZE))};
+
+    search->op = message.op;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (!must_answer(node, i))
+            continue;
+        search->awaits[i / 8] |= (uint8_t)(1u << i % 8);
+        search->waiting += 1;
+        if (peer_has(node, member_at(node, i), FEATURE_0_6))
+            node_send(node, member_at(node, i), &message);
+    }
+}
+
+void search_begin(struct node *node, struct damaged *damaged)
+{
+    if (!damaged->search.op && cluster_runs(node, RELEASE_0_6) && all_can_answer(node))
+        search_send(node, damaged);
+}
+
+// A new topology empties the window of corrupt keys, so the member indices are still valid.
+bool search_missed(struct node *node, struct damaged *damaged, uint64_t from)
+{
+    struct search *search = &damaged->search;
+    int member = topology_member(node->topology, from);
+
+    if (member < 0 || !(search->awaits[member / 8] >> member % 8 & 1))
+        return false;
+    search->awaits[member / 8] &= (uint8_t) ~(1u << member % 8);
+    if (--search->waiting == 0 && ++search->rounds < ROUNDS)
+        search_send(node, damaged);
+    return search->rounds == ROUNDS;
 }

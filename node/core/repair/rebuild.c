@@ -128,12 +128,34 @@ static int leaver_take(const struct node *node, struct poll *poll)
     return -1;
 }
 
+// A poll has no room for all members of a large cluster, so those that have data come first.
+static int holder_take(const struct node *node, struct poll *poll)
+{
+    for (uint32_t i = 0; i < members_count(node) && poll->answer_count < ANSWERS_MAX; i++) {
+        uint64_t id = member_at(node, i);
+
+        if (inquiry_found_on(node, poll->key.shard, i) && node_reachable(node, id) &&
+            poll_rank(poll, id) < 0)
+            return (int)guest_join(poll, id);
+    }
+    return -1;
+}
+
+static int other_take(struct node *node, struct poll *poll)
+{
+    int rank = members_count(node) >= ANSWERS_MAX ? holder_take(node, poll) : -1;
+
+    if (rank < 0)
+        rank = guest_take(node, poll);
+    return rank < 0 ? leaver_take(node, poll) : rank;
+}
+
 static void rebuild_ask_guests(struct node *node, struct poll *poll, struct message *message)
 {
     int rank;
 
     message->replica.guest = true;
-    while ((rank = guest_take(node, poll)) >= 0 || (rank = leaver_take(node, poll)) >= 0) {
+    while ((rank = other_take(node, poll)) >= 0) {
         poll->answers[rank].state = ANSWER_WAITING;
         poll->answers[rank].asked_us = node->now_us;
         node_send(node, poll->answers[rank].node, message);
@@ -500,8 +522,7 @@ bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner)
            (owner_is_complete(node, shard, owner) && repair_no_other_guest(node));
 }
 
-// A write that this node still coordinates may yet reach another replica, and be acknowledged.
-static bool write_is_in_flight(struct node *node, const struct key *key)
+bool write_is_in_flight(struct node *node, const struct key *key)
 {
     size_t count;
     const uint64_t *ids = ops_of(node, OP_PUT, &count);
@@ -544,13 +565,31 @@ static bool all_owners_answered(const struct node *node, const struct poll *poll
     return count == poll->owner_count;
 }
 
+static bool holders_answered(const struct node *node, const struct poll *poll)
+{
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        int rank = poll_rank(poll, member_at(node, i));
+
+        if (inquiry_found_on(node, poll->key.shard, i) &&
+            (rank < 0 || !is_given(&poll->answers[rank])))
+            return false;
+    }
+    return true;
+}
+
 // For a cluster whose members are too many to be asked for the key.
-static bool inquiry_covers(struct node *node, const struct key *key, const struct object *merged)
+static bool inquiry_covers(struct node *node, const struct poll *poll, const struct object *merged)
 {
     struct clock known = clock_in(&node->arena), claims = clock_in(&node->arena);
+    const struct key *key = &poll->key;
+    const struct clock *scope;
 
-    if (members_count(node) < ANSWERS_MAX || !repair_ready(node) ||
-        !inquiry_join(node, key->shard, &known))
+    if (members_count(node) < ANSWERS_MAX || !repair_ready(node))
+        return false;
+    scope = inquiry_scope(node, key->shard);
+    if (scope && holders_answered(node, poll))
+        clock_copy(&known, scope);
+    else if (!inquiry_join(node, key->shard, &known))
         return false;
     clock_join(&known, &merged->rest);
     rebuild_claims(node, key->shard, &claims);
@@ -571,7 +610,7 @@ static bool damage_is_final(struct node *node, const struct rebuild *rebuild,
         return rebuild->round == ROUND_REREAD || !write_is_in_flight(node, &poll->key);
     return all_owners_answered(node, poll) &&
            (complete_one_answered(node, poll) || may_discard(node, rebuild)) &&
-           (rebuild_is_last(node, poll->key.shard) || inquiry_covers(node, &poll->key, merged));
+           (rebuild_is_last(node, poll->key.shard) || inquiry_covers(node, poll, merged));
 }
 
 static void reread_begin(struct node *node, struct rebuild *rebuild)

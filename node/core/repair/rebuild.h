@@ -26,4 +26,7 @@ bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner);
 bool rebuild_claims_since(const struct node *node, uint32_t shard, uint64_t asked_us);
 void rebuilds_claim_more(struct node *node, uint32_t shard); // after a page of a fill
 
+// A write that this node still coordinates may yet reach another replica, and be acknowledged.
+bool write_is_in_flight(struct node *node, const struct key *key);
+
 #endif

@@ -37,6 +37,14 @@ struct pull {
     uint8_t after[TREE_KEY_SIZE];
 };
 
+// The question to all members whether they have a key (inquiry.c).
+struct search {
+    uint64_t op;     // of the current round; 0: not begun
+    uint32_t rounds; // completed
+    uint32_t waiting;
+    uint8_t awaits[MEMBERS_MAX / 8];
+};
+
 // A damaged key whose name is being asked for.
 struct damaged {
     uint32_t shard;
@@ -44,6 +52,8 @@ struct damaged {
     uint64_t asked_us;
     uint32_t answered; // by rank: owners that hold nothing of it, or nothing whole
     bool nothing;      // one of them holds nothing, and its copy is complete
+    bool is_corrupt_elsewhere;
+    struct search search;
 };
 
 // Broken blocks of one shard, and how far the other owners have been asked what they have there.
