@@ -9,11 +9,12 @@
 // turn, including itself. Paxos keeps several proposers safe.
 //
 // A report counts only for the topology that its digest names. It is thus no different from a
-// proposal of its sender that was delayed.
+// proposal of its sender that was delayed. It replaces the sender's earlier report.
 //
 // The payload is a u64 digest, then for each step a u8 kind and a varint argument.
 #include "node/core/topology/proposer.h"
 
+#include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
@@ -21,6 +22,7 @@
 #include "node/core/topology/api.h"
 #include "node/core/topology/register.h"
 #include "node/core/topology/state.h"
+#include "node/data/hash.h"
 #include "node/data/planner/next.h"
 #include "node/data/process.h"
 
@@ -123,15 +125,25 @@ static void report_store(struct node *node, int member, struct slice steps, uint
 
     report->steps.size = 0;
     buffer_add_slice(&report->steps, steps);
-    report->until_us = node->now_us + REPORT_US + register_backoff_us(node, 0);
+    report->until_us = node->now_us + REPORT_US + register_backoff_us(node, UINT64_MAX);
     if (!proposer->gathered_us)
         proposer->gathered_us = node->now_us + gather_us;
 }
 
+// All members send to one node, which must not fall behind however slow it is. An unchanged report
+// is therefore repeated ever more rarely.
 static void report_send(struct node *node, uint64_t to, struct slice steps)
 {
+    struct proposer *proposer = proposer_of(node);
     struct message message = {.kind = MESSAGE_READY};
+    uint64_t sum = hash_64(steps) + to;
+    uint64_t repeats = sum == proposer->sent_sum ? proposer->repeats + 1 : 0;
 
+    if ((repeats && !steps.size) ||
+        !node_once_in(node, &proposer->sent_us, register_backoff_us(node, repeats)))
+        return;
+    proposer->sent_sum = sum;
+    proposer->repeats = repeats;
     node->scratch.size = 0;
     buffer_add_u64(&node->scratch, node->topology_digest);
     buffer_add_slice(&node->scratch, steps);
@@ -142,16 +154,17 @@ static void report_send(struct node *node, uint64_t to, struct slice steps)
 void proposer_report(struct node *node, struct slice steps)
 {
     struct proposer *proposer = proposer_of(node);
-    uint64_t turn_upkeeps = (TURN_US + register_backoff_us(node, 2)) / UPKEEP_US;
+    uint64_t turn_upkeeps = (TURN_US + register_backoff_us(node, 3)) / UPKEEP_US;
     uint64_t candidates[MEMBERS_MAX], to;
     uint32_t count;
 
-    proposer->reports[node->self].until_us = 0;
-    if (!steps.size)
+    if (!steps.size && !proposer->waited_upkeeps)
         return;
     count = candidates_list(node, candidates);
     check(count > 0);
-    to = candidates[proposer->attempts++ / turn_upkeeps % count];
+    to = candidates[proposer->waited_upkeeps / turn_upkeeps % count];
+    proposer->waited_upkeeps += steps.size > 0;
+    proposer->reports[node->self].steps.size = 0;
     if (to == node->settings.self.id)
         report_store(node, node->self, steps, count > 1 ? register_backoff_us(node, 1) : 0);
     else
@@ -170,7 +183,9 @@ void proposer_reported(struct node *node, uint64_t from, const struct message *m
 
 static bool report_is_valid(const struct node *node, uint32_t member)
 {
-    return node->now_us < node->cluster->proposer.reports[member].until_us &&
+    const struct ready_report *report = &node->cluster->proposer.reports[member];
+
+    return report->steps.size && node->now_us < report->until_us &&
            node_reachable(node, member_at(node, member));
 }
 

@@ -274,7 +274,7 @@ static void proposal_ask(struct node *node, struct proposal *proposal)
                               .base.epoch = proposal->epoch,
                               .base.digest = proposal->digest};
 
-    proposal->again_us = node->now_us + register_backoff_us(node, proposal->asks++);
+    proposal->again_us = node->now_us + register_backoff_us(node, ++proposal->asks);
     if (proposal->accepting)
         message.payload = arena_copy(&node->arena, buffer_slice(&proposal->record));
     for (uint32_t i = 0; i < members_count(node); i++) {

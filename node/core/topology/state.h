@@ -35,7 +35,11 @@ struct proposer {
     struct ready_report *reports; // by member
     uint32_t report_count;
     uint64_t gathered_us; // when they are to be proposed; 0: there are none
-    uint64_t attempts;    // how often this node has reported its own
+    // This node's own report.
+    uint64_t waited_upkeeps; // in which it had steps
+    uint64_t sent_us;
+    uint64_t sent_sum; // of the last steps and their receiver
+    uint64_t repeats;  // how often these were sent again
 };
 
 // The timers of clock compaction (fold.c).
