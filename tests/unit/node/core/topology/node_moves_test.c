@@ -3,8 +3,9 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/core/shard/copies.h"
+#include "node/store/tree/tree_memory.h"
 #include "sim/cluster/world/host.h"
-#include "sim/cluster/world/sim.h"
+#include "sim/cluster/world/inside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -149,7 +150,7 @@ static const struct topology *newest(const struct play *play)
 {
     const struct topology *newest = NULL;
 
-    for (uint32_t i = 0; i < NODES; i++) {
+    for (uint32_t i = 0; i < sim_nodes(play->sim); i++) {
         const struct topology *topology =
             host_node(play->sim, i) ? node_topology(host_node(play->sim, i)) : NULL;
 
@@ -351,12 +352,89 @@ static void dead_member_comes_back(void **state)
     end(&play);
 }
 
+// Six nodes with four processes each.
+static void begin_large(struct play *play, uint32_t shards)
+{
+    struct sim_settings settings;
+
+    sim_settings_init(&settings);
+    settings.nodes = 24;
+    settings.host_labels = 6;
+    settings.has_processes = true;
+    settings.calm_us = 70 * SECOND;
+    settings.data = play;
+    settings.calls.reply = on_reply;
+    *play = (struct play){.sim = sim_new(&settings)};
+    assert_int_equal(sim_init(play->sim, shards, 3), 0);
+}
+
+static void until_left(struct play *play, uint32_t seconds)
+{
+    while (newest(play)->member_count > 20 && seconds--)
+        sim_run(play->sim, sim_now_us(play->sim) + SECOND);
+    assert_int_equal(newest(play)->member_count, 20);
+}
+
+// In the second run, each node can handle only 50 messages a second.
+static void a_leave_takes_few_epochs(void **state)
+{
+    (void)state;
+    for (uint32_t service_us = 0; service_us <= 20000; service_us += 20000) {
+        const struct sim_traffic *traffic;
+        struct play play;
+
+        begin_large(&play, 64);
+        commit(&play, 0, "leave n2");
+        play.sim->settings.service_us = service_us;
+        until_left(&play, 60);
+        traffic = sim_counts(play.sim)->traffic;
+        assert_in_range(newest(&play)->epoch, 5, 12);
+        assert_in_range(traffic[MESSAGE_ACCEPT].count + traffic[MESSAGE_TOPOLOGY].count, 0,
+                        60 * 24);
+        end(&play);
+    }
+}
+
+// The cluster has more members than a rebuild can read from. The flipped bit is in the key's name,
+// and then in its version.
+static void a_lost_write_delays_no_transfer(void **state)
+{
+    (void)state;
+    for (size_t offset = 10; offset <= 20; offset += 10) {
+        struct play play;
+        char step[32] = "";
+
+        begin_large(&play, 1);
+        put(&play, 0, 0, 0);
+        sim_run(play.sim, sim_now_us(play.sim) + 2 * SECOND);
+        for (uint32_t node = 0; node < sim_nodes(play.sim); node++)
+            store_checkpoint(host_store(play.sim, node));
+        sim_run(play.sim, sim_now_us(play.sim) + SECOND);
+        for (uint32_t node = 0; node < sim_nodes(play.sim); node++) {
+            struct tree *tree = play.sim->hosts[node].tree;
+            struct slice record[2] = {0};
+
+            if (tree->calls->next(tree, TREE_OBJECTS, record[0], record))
+                continue;
+            assert_true(tree_memory_flip(tree, TREE_OBJECTS, record[0], offset));
+            snprintf(step, sizeof step, "leave n%u", node % 6 + 1);
+        }
+        commit(&play, 0, step);
+        until_left(&play, 25);
+        assert_true(sim_counts(play.sim)->alarms > 0);
+        end(&play);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(joins_and_leaves), cmocka_unit_test(taking_over_waits_for_no_fill),
-        cmocka_unit_test(taking_over_leaves_no_debt), cmocka_unit_test(one_node_becomes_three),
-        cmocka_unit_test(dead_member_comes_back)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(joins_and_leaves),
+                                       cmocka_unit_test(taking_over_waits_for_no_fill),
+                                       cmocka_unit_test(taking_over_leaves_no_debt),
+                                       cmocka_unit_test(one_node_becomes_three),
+                                       cmocka_unit_test(dead_member_comes_back),
+                                       cmocka_unit_test(a_leave_takes_few_epochs),
+                                       cmocka_unit_test(a_lost_write_delays_no_transfer)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
