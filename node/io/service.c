@@ -64,6 +64,7 @@ struct service {
     struct admission admission;
     struct member self;
     struct node_meta meta;
+    uint64_t announce_ms; // when gossip is to get the changed meta; 0: it has it
     struct hello hello;
     struct table strangers;
     struct exposures exposures;
@@ -115,13 +116,37 @@ static void describe_cluster(struct service *service, const struct topology *top
     replace_note(&service->known, topology, &service->self, service->settings);
 }
 
+static void announce(struct service *service)
+{
+    service->announce_ms = 0;
+    ring_set_meta(&service->ring, &service->meta);
+}
+
+// If all members of a large cluster announced each epoch of a plan, gossip would cost more than the
+// plan. A few are enough for a node that has missed the topology, and they take turns.
+static bool announcement_may_wait(const struct topology *topology, uint64_t self)
+{
+    enum { ANNOUNCERS = 9 };
+    int index = topology_member(topology, self);
+    uint64_t turn = (index < 0 ? self : (uint64_t)index) + topology->epoch * ANNOUNCERS;
+    bool is_changing = topology->handover_count || topology->copies;
+
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        is_changing |= topology->members[i].role == ROLE_LEAVING;
+    return is_changing && turn % topology->member_count >= ANNOUNCERS;
+}
+
 static void on_topology(void *data, const struct topology *topology)
 {
+    enum { ANNOUNCE_MS = 15000 }; // unless another topology follows
     struct service *service = data;
     uint64_t cluster = service->meta.cluster;
 
     describe_cluster(service, topology);
-    ring_set_meta(&service->ring, &service->meta);
+    if (cluster == topology->cluster && announcement_may_wait(topology, service->self.id))
+        service->announce_ms = service->loop.hub.now_ms + ANNOUNCE_MS;
+    else
+        announce(service);
     if (cluster != topology->cluster)
         ring_tell_all(&service->ring); // who belongs to another one is known only now
 }
@@ -218,7 +243,7 @@ static void announce_disk(struct service *service)
     if (!node || service->meta.disk_stalled == node_disk_is_stalled(node))
         return;
     service->meta.disk_stalled = node_disk_is_stalled(node);
-    ring_set_meta(&service->ring, &service->meta);
+    announce(service);
 }
 
 static void on_sweep(void *data)
@@ -227,6 +252,8 @@ static void on_sweep(void *data)
 
     inbound_sweep(&service->inbound);
     announce_disk(service);
+    if (service->announce_ms && service->loop.hub.now_ms >= service->announce_ms)
+        announce(service);
     ring_sweep(&service->ring);
     admin_sweep(&service->admin);
     access_keys_sweep(&service->logins.keys);

@@ -426,12 +426,13 @@ void cluster_publish(struct node *node, struct topology *topology, struct slice 
 
 void cluster_differs(struct node *node, uint64_t id, bool older)
 {
-    enum { AGAIN_SOON_US = 50000 };
+    enum { AGAIN_SOON_US = 50000 }; // for every ten members, which may all differ at once
+    uint64_t again_us = (1 + (uint64_t)members_count(node) / 10) * AGAIN_SOON_US;
     struct peer *peer = peer_find(node, id);
     struct message message = {.kind = MESSAGE_TOPOLOGY_GET};
     uint64_t *last_us = peer ? (older ? &peer->topology_sent_us : &peer->topology_asked_us) : NULL;
 
-    if (!peer || !node_once_in(node, last_us, AGAIN_SOON_US))
+    if (!peer || !node_once_in(node, last_us, again_us))
         return;
     if (older)
         record_send(node, id, 0, cluster_record(node, node->topology));
