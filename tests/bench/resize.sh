@@ -13,7 +13,7 @@ QUORATE_BIN=${QUORATE_BIN:-build/release/bin}
 # shellcheck source=tests/lib/resize.sh
 . tests/lib/resize.sh
 TMPDIR=$(mktemp -d -p "${BENCH_DIR:-${TMPDIR:-/tmp}}") || exit 1
-trap 'supervisors_end; rm -rf "$TMPDIR"' EXIT
+trap 'supervisors_end 2>/dev/null; rm -rf "$TMPDIR"' EXIT
 
 sent() { awk '$1 == "lo:" { print $10 }' /proc/net/dev; }
 

@@ -9,6 +9,7 @@
 
 #include "node/core/quorum/poll.h"
 #include "node/core/repair/rebuild.h"
+#include "node/core/repair/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"

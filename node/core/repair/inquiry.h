@@ -3,7 +3,9 @@
 #ifndef NODE_CORE_REPAIR_INQUIRY_H
 #define NODE_CORE_REPAIR_INQUIRY_H
 
-#include "node/core/repair/state.h"
+#include "node/core/runtime/machine.h"
+
+struct damaged;
 
 // Adds the dots that a recent inquiry found only on this node. Without such a result, it starts an
 // inquiry if all members are reachable, and returns false.
