@@ -204,8 +204,8 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 *redis-flush* _yes|no_
 	Allow FLUSHDB and FLUSHALL, which delete all Redis keys. Default: no.
 
-*redis-cluster* _yes|no_
-	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots. Default: no.
+*redis-cluster* _yes|no|never_
+	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; never also refuses CLUSTER. Default: no.
 
 *redis-isolated-only* _yes|no_
 	Refuse MULTI blocks that cannot run in isolation. Default: no.

@@ -280,5 +280,8 @@ void cluster_command(struct task *task)
                                              {"keyslot", 3, 3, answer_keyslot},
                                              {NULL, 0, 0, NULL}};
 
-    task_subcommand(task, list);
+    if (task->session->all->refuses_cluster)
+        say_error(task, "ERR This instance has cluster support disabled");
+    else
+        task_subcommand(task, list);
 }

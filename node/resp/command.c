@@ -84,6 +84,7 @@ const struct command commands[] = {
     {"incrbyfloat", 3, 1, 1, 1, CHANGES, winner_incrbyfloat},
     {"info", -1, 0, 0, 0, 0, info_info},
     {"keys", 2, 0, 0, 0, ALL, scan_keys},
+    {"memory", -2, 2, 2, 1, KEEPS, key_memory},
     {"mget", -2, 1, -1, 1, 0, text_mget},
     {"mset", -3, 1, -1, 2, CHANGES, text_mset},
     {"multi", 1, 0, 0, 0, NOW, connection_multi},

@@ -142,6 +142,8 @@ static void read_end(struct task *task)
         gather->is_whole || (gather->fills_commit && gather->total < PLAIN_COMMIT_RECORDS_MAX);
     uint32_t parts = 0;
 
+    if (gather->wanted)
+        gather->least = gather->wanted(task);
     for (uint32_t i = 0; i < gather->count; i++) {
         const struct gathered *group = &gather->groups[i];
 
@@ -165,15 +167,6 @@ void gather_place(struct task *task, struct slice rest, uint8_t out[TREE_KEY_SIZ
     task_record(task, METHOD_GET, task->args[1], rest, &request);
     (void)key_make(task->session->all->seed, 1, request.bucket, request.key, &key);
     key_tree(&key, out);
-}
-
-uint32_t gather_count(const struct gather *gather)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < gather->count; i++)
-        count += gather->groups[i].count;
-    return count;
 }
 
 void gather_start(struct task *task, const struct gather *wish)

@@ -38,6 +38,8 @@ struct gather {
     bool wants_tokens;
     bool removes; // the command deletes the key, and is done if this read finds nothing
     void (*then)(struct task *task);
+    // If set, it gives `least` after each round of pages.
+    uint32_t (*wanted)(const struct task *task);
     enum group_kind only;    // a hash or a set is wanted, and other records are passed over
     uint32_t total;          // records of all keys, including those that are gone
     struct gathered *groups; // by key
@@ -63,9 +65,6 @@ static inline struct slice record_name(const struct record *record)
 
 // Where a record of the command's first key lies in the order in which groups are read.
 void gather_place(struct task *task, struct slice rest, uint8_t out[TREE_KEY_SIZE]);
-
-// Records of all keys.
-uint32_t gather_count(const struct gather *gather);
 
 // Puts the records of a small group into the order in which they were written, or by score.
 void gathered_sort(struct gathered *group);

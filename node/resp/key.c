@@ -5,6 +5,7 @@
 #include "node/resp/lock.h"
 #include "node/resp/replace.h"
 #include "node/resp/rewrite.h"
+#include "node/resp/size.h"
 
 const char *key_type_name(int kind)
 {
@@ -87,4 +88,69 @@ void key_del(struct task *task)
     }
     task_keep_args(task);
     replace_at_once(task, 1, delete_by_keys);
+}
+
+// ---- MEMORY USAGE -------------------------------------------------------------------------------
+
+enum {
+    SAMPLES_DEFAULT = 5,
+    RECORD_BYTES = 64 // roughly: the tree key, bucket, dot, timestamp and checksum
+};
+
+struct sample {
+    int64_t records, bytes;
+};
+
+static void answer_usage(struct task *task)
+{
+    const struct sample *sample = task->state;
+
+    if (task->number)
+        say_number(task, sample->bytes * task->number / sample->records);
+    else
+        say_null(task);
+}
+
+static void sample_measure(struct task *task)
+{
+    const struct gathered *group = &task->gather->groups[0];
+    struct sample *sample = task->state = arena_new(&task->arena, sizeof *sample);
+    char memory[VIEW_DIGITS];
+
+    for (const struct record *record = group->first; record; record = record->next)
+        sample->bytes += (int64_t)(RECORD_BYTES + task->args[1].size + record->rest.size +
+                                   view_text(&record->view, memory).size);
+    task->number = sample->records = group->count;
+    if (group->more && gathered_kind(group) > GROUP_TEXT) {
+        task->kind = (enum group_kind)gathered_kind(group);
+        size_count(task, answer_usage);
+    } else {
+        answer_usage(task);
+    }
+}
+
+// MEMORY USAGE key [SAMPLES count]. The sample is at most one page.
+static void usage_start(struct task *task)
+{
+    struct gather wish = {.arg = 1, .count = 1, .wants_values = true, .then = sample_measure};
+    int64_t samples = SAMPLES_DEFAULT;
+
+    for (uint32_t at = 3; at < task->count && !task->is_done; at += 2) {
+        if (at + 1 == task->count || !word_is(task->args[at], "samples") ||
+            (task_integer(task, at + 1, &samples) && samples < 0))
+            say_syntax(task);
+    }
+    if (task->is_done)
+        return;
+    task_keep_args(task);
+    task->args[1] = task->args[2]; // where size_count expects the key
+    wish.items_max = samples < SCAN_ITEMS_MAX ? (uint32_t)samples : 0;
+    gather_start(task, &wish);
+}
+
+void key_memory(struct task *task)
+{
+    static const struct subcommand list[] = {{"usage", 3, UINT32_MAX, usage_start}, {0}};
+
+    task_subcommand(task, list);
 }

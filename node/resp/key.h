@@ -13,4 +13,7 @@ void key_delete_one(struct task *task); // the key in the first argument
 // "string", "hash", "set", "zset" or "none", of gathered_kind.
 const char *key_type_name(int kind);
 
+// MEMORY USAGE: an estimate of the bytes that one replica stores for a key, before compression.
+void key_memory(struct task *task);
+
 #endif

@@ -52,6 +52,7 @@ struct scan {
     struct slice type;          // without data: all
     uint32_t match;             // the argument with the pattern; 0: none
     int64_t met;
+    int64_t shards; // whose end it has reached
     struct names names;
 };
 
@@ -163,6 +164,18 @@ static uint64_t take_in_order(struct task *task, struct walk *walk, struct scan 
     return bytes_u64_big(first);
 }
 
+// Estimates how many shards hold the keys that the reply still lacks. The first shard does not
+// count, because the cursor may have been near its end.
+static uint32_t shards_needed(const struct walk *walk, struct scan *scan)
+{
+    int64_t missing = scan->count - scan->met, shards;
+
+    for (uint32_t i = 0; i < walk->count && walk->stretches[i].is_over; i++)
+        scan->shards += 1;
+    shards = (missing < INT32_MAX ? missing : INT32_MAX) * (scan->shards - 1) / (scan->met + 1);
+    return shards < 1 ? 1 : shards < WALK_SHARDS ? (uint32_t)shards : WALK_SHARDS;
+}
+
 static void scan_on(struct task *task)
 {
     struct walk *walk = task->state;
@@ -174,8 +187,7 @@ static void scan_on(struct task *task)
         answer_scan(task, scan, cursor);
         return;
     }
-    if (walk->stretches[0].is_over) // a shard has few: several at a time
-        walk->shards = WALK_SHARDS;
+    walk->shards = shards_needed(walk, scan);
     walk_begin(task, at);
     walk_on(task);
 }

@@ -531,10 +531,12 @@ static void add_fraction(struct task *task, enum group_kind kind)
 
     winner->judge = fraction_judge;
     task->kind = kind;
-    if (read_fraction(task->args[task->count - 1], &amount))
-        winner_start(task);
-    else
+    if (!read_fraction(task->args[task->count - 1], &amount))
         say_error(task, "ERR value is not a valid float");
+    else if (kind == GROUP_HASH && !isfinite(amount))
+        say_error(task, "ERR value is NaN or Infinity");
+    else
+        winner_start(task);
 }
 
 void winner_incrbyfloat(struct task *task)

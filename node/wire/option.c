@@ -61,6 +61,7 @@ static const struct option options[] = {
     OPTION("after", BIN, list.after, 0, M(SCAN) | M(HELD) | M(KEYS) | M(GROUP)),
     OPTION("items", U32, list.items_max, SCAN_ITEMS_MAX, M(SCAN) | LOCAL_LISTS | M(GROUP)),
     OPTION("count", BOOL, list.counts, 0, M(GROUP)),
+    OPTION("distinct", BOOL, list.distinct, 0, M(GROUP)),
     OPTION("ordered", BOOL, list.ordered, 0, M(GROUP)),
     OPTION("from", BIN, list.from, 0, M(GROUP)),
     OPTION("to", BIN, list.to, 0, M(GROUP)),

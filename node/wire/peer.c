@@ -27,7 +27,7 @@
 //      offer                       offers
 //      sync, fill                  need
 //      range                       role, bucket, key, count (varint), u8 flags, with 1 a tree key,
-//                                  with 2 a question of node/data/span_question.h
+//                                  with 2 a question of node/data/span_question.h; 16: distinct
 //      synced, filled, ranged      page, unless err says why there is none
 //      clock                       milliseconds since 1970 (varint)
 //      access                      digest (u64), list of users or nothing, to the end
@@ -158,7 +158,7 @@ static void write_bucket(struct slice bucket, struct buffer *out)
     buffer_add_slice(out, bucket);
 }
 
-enum { RANGE_AFTER = 1, RANGE_ORDERED = 2 };
+enum { RANGE_AFTER = 1, RANGE_ORDERED = 2, RANGE_DISTINCT = 16 };
 
 static void write_replica(const struct message *message, struct buffer *out)
 {
@@ -175,7 +175,8 @@ static void write_replica(const struct message *message, struct buffer *out)
         return;
     buffer_add_varint(out, replica->items_max);
     buffer_add_u8(out, (replica->after.size ? RANGE_AFTER : 0) |
-                           (message->payload.size ? RANGE_ORDERED : 0));
+                           (message->payload.size ? RANGE_ORDERED : 0) |
+                           (replica->distinct ? RANGE_DISTINCT : 0));
     buffer_add_slice(out, replica->after);
     buffer_add_slice(out, message->payload);
 }
@@ -420,9 +421,11 @@ static int read_range(struct reader *reader, struct arena *arena, struct message
     uint8_t flags = reader_u8(reader);
     struct span_question question;
 
-    if (items_max < 1 || items_max > SCAN_ITEMS_MAX || flags > (RANGE_AFTER | RANGE_ORDERED))
+    if (items_max < 1 || items_max > SCAN_ITEMS_MAX ||
+        flags & ~(RANGE_AFTER | RANGE_ORDERED | RANGE_DISTINCT))
         return ERR_PROTOCOL;
     out->replica.items_max = (uint32_t)items_max;
+    out->replica.distinct = flags & RANGE_DISTINCT;
     out->replica.after = reader_slice(reader, flags & RANGE_AFTER ? TREE_KEY_SIZE : 0);
     out->payload = slice_of(reader->at, reader_left(reader));
     return flags & RANGE_ORDERED ? span_question_decode(reader, arena, &question) : 0;

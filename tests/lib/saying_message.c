@@ -213,6 +213,7 @@ static void record_message(struct saying *saying, enum message_kind kind, struct
 static void range_message(struct saying *saying, struct message *out)
 {
     out->replica.items_max = 1 + below(saying, SCAN_ITEMS_MAX);
+    out->replica.distinct = out->replica.items_max % 2;
     if (coin(saying))
         out->replica.after = slice_of("0123456789abcdef", TREE_KEY_SIZE);
 }

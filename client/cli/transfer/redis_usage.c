@@ -16,7 +16,8 @@ static const char served[] =
     " evalsha evalsha_ro exec exists expire expireat expiretime flushall flushdb get getdel"
     " getex getrange getset hdel hello hexists hget hgetall hincrby hincrbyfloat hkeys hlen"
     " hmget hmset host: hrandfield hscan hset hsetnx hstrlen hvals incr incrby incrbyfloat info"
-    " keys mget mset multi persist pexpire pexpireat pexpiretime ping post psetex pttl quit"
+    " keys memory memory|usage"
+    " mget mset multi persist pexpire pexpireat pexpiretime ping post psetex pttl quit"
     " quorate readonly readwrite rename renamenx reset role sadd scan scard script script|exists"
     " script|flush script|kill script|load sdiff select set setex setnx setrange sinter"
     " sintercard sismember slowlog slowlog|get slowlog|len slowlog|reset smembers smismember"
@@ -26,7 +27,7 @@ static const char served[] =
     "zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore ";
 
 // Replicas, redis-cli and the copy itself send these.
-static const char incidental[] = " command|docs memory memory|usage psync replconf sync ";
+static const char incidental[] = " command|docs psync replconf sync ";
 
 static const struct {
     const char *names; // NULL: those that are not served

@@ -173,6 +173,8 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
         message.kind = MESSAGE_TALLY;
     } else if (poll->range.items_max) {
         message.kind = MESSAGE_RANGE;
+        message.replica.distinct =
+            poll->range.distinct && peer_has(node, answer->node, FEATURE_0_6);
         message.replica.items_max = poll->range.items_max;
         message.replica.after = arena_copy(
             &node->arena, slice_of(poll->range.after, poll->range.has_after * TREE_KEY_SIZE));

@@ -144,10 +144,13 @@ static void group_reply(struct node *node, struct get *get)
         get_renewed(node, &poll->op);
         return;
     }
-    if (poll->counts)
+    if (poll->counts) {
         tally_merge(node, poll, reply);
-    else if (!poll->range.question.size)
-        range_merge(node, poll, node->expiry_ms, reply);
+    } else if (!poll->range.question.size && !range_merge(node, poll, node->expiry_ms, reply)) {
+        poll->range.distinct = false;
+        get_renewed(node, &poll->op);
+        return;
+    }
     if ((poll->counts || items_may_have_expired(node, reply)) && time_await(node, get))
         return;
     mark_fallback_only(node, poll, reply);
@@ -726,6 +729,7 @@ static struct range range_of(const struct request *request)
     // A Redis command that removes: one key under its lock, or all keys in a walk.
     range.lists_gone =
         request->lock.mode == LOCK_EXCLUSIVE || (request->lock.mode && !request->key.size);
+    range.distinct = request->list.distinct && !range.lists_gone;
     if (range.items_max == 0 || range.items_max > SCAN_ITEMS_MAX)
         range.items_max = SCAN_ITEMS_MAX;
     if (range.has_after)
@@ -806,8 +810,8 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;
-        get->poll.levels[0] = LEVEL_ALL;
-        quorum = replicas_count(node);
+        get->poll.levels[0] = read.is_majority ? LEVEL_QUORUM : LEVEL_ALL;
+        quorum = (uint32_t)level_resolve(get->poll.levels[0], replicas_count(node));
     }
     *out_id = get->poll.op.id;
     get_begin(node, get, quorum, 0);

@@ -195,6 +195,7 @@ static void group_read(struct node *node, uint64_t from, const struct message *m
     struct message answer = {.kind = counts ? MESSAGE_TALLIED : MESSAGE_RANGED, .op = message->op};
     struct range range = {.items_max = message->replica.items_max,
                           .has_after = message->replica.after.size,
+                          .distinct = message->replica.distinct,
                           .question = message->payload};
     uint64_t position = 0;
     struct key key;

@@ -286,6 +286,7 @@ void overlay_purge(struct overlay *overlay, struct execution *execution)
             execution->refusal(execution, &request, &why))
             continue;
         record_remove(overlay, record);
-        purged += 1;
+        if (++purged == PURGED_MAX)
+            reused_note(overlay->node, &record->key);
     }
 }

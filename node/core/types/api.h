@@ -99,8 +99,9 @@ int range_scan(struct node *node, const struct key *key, struct store_scan *scan
 int group_scan(struct node *node, const struct key *key, const struct store_scan *scan,
                struct store_page *out);
 
-// Merges what has been answered, without the versions that have expired by wall_ms.
-void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
+// Merges what has been answered, without the versions that have expired by wall_ms. Returns false
+// if the result depends on records that a distinct page has left out.
+bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
 // ---- resets.c -----------------------------------------------------------------------------------
 
@@ -110,6 +111,22 @@ bool resets_add(struct node *node, const struct key *key, struct counter_removal
 
 // Deletes the resets of a record that can no longer be needed. Returns whether there were any.
 bool resets_reap(struct node *node, const struct key *key);
+
+// ---- reused.c -----------------------------------------------------------------------------------
+
+// A key that a client has written while at least REUSED_EXPIRED_MIN of its members had expired.
+struct reused {
+    uint64_t low; // of its hash
+    uint64_t noted_us;
+};
+enum { REUSED_EXPIRED_MIN = 256 };
+
+// Queues the key of a record for kv/purge.c, unless it is queued or the queue is full.
+void reused_note(struct node *node, const struct key *record);
+
+// The oldest entry, or NULL.
+const struct reused *reused_first(const struct node *node);
+void reused_drop_first(struct node *node);
 
 // ---- settled.c ----------------------------------------------------------------------------------
 

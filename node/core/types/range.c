@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pages of a group. Each replica ends its page where it has enough; the merged page ends at the
 // least of these ends, since behind it somebody has said nothing yet.
+//
+// A distinct page of a walk leaves each group at a member that has a value on its replica. If that
+// member survives the merge, the key exists. Otherwise the replicas disagree, and
+// the coordinator asks again for all records.
 #include "node/core/types/range.h"
 
 #include "node/core/quorum/answer.h"
@@ -120,6 +124,25 @@ static void page_of_group(struct node *node, const struct key *key, const struct
     }
 }
 
+static int distinct_scan(struct node *node, const struct key *key, const struct store_scan *scan,
+                         struct store_page *out)
+{
+    const struct store_distinct ask = {*scan, node->topology->seed, key->bucket, node->expiry_ms};
+    int err = store_scan_distinct(node->store, &ask, &node->arena, out);
+
+    return !err && (out->broken || out->has_corrupt) ? ERR_DAMAGED : err;
+}
+
+static void page_of_distinct(struct node *node, const struct store_page *from, struct page *page)
+{
+    page->more = page->has_upto = from->more;
+    memcpy(page->upto, from->reached, TREE_KEY_SIZE);
+    page->items = arena_alloc(&node->arena, from->count * sizeof *page->items);
+    for (const struct store_item *item = from->items; page->count < from->count; item++)
+        page->items[page->count++] =
+            (struct page_item){.bucket = item->bucket, .key = item->key, .object = item->object};
+}
+
 // Attaches the expiry register of each set or hash in a page of a walk.
 static int walk_attach(struct node *node, const struct key *key, const struct store_page *found,
                        struct buffer *out)
@@ -151,6 +174,7 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
                               .bytes_max = RANGE_BYTES};
     struct page page = {.shard = key->shard, .context = *store_clock(node->store, key->shard)};
     bool has_kinds = bucket_class_of(key->bucket)->has_kinds;
+    bool is_distinct = range->distinct && has_kinds && is_walk(key);
     struct buffer bytes = {0}, attached = {0};
     // What is not there any more depends on the log as much as what is.
     uint64_t position = store_end(node->store);
@@ -159,11 +183,15 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
 
     scan.items_max += attached.size > 0; // the register takes no room in the page
     if (!err)
-        err = range_scan(node, key, &scan, &found);
+        err = is_distinct ? distinct_scan(node, key, &scan, &found)
+                          : range_scan(node, key, &scan, &found);
     if (!err && has_kinds && is_walk(key))
         err = walk_attach(node, key, &found, &attached);
     if (!err) {
-        page_of_group(node, key, &found, range->items_max, &page);
+        if (is_distinct)
+            page_of_distinct(node, &found, &page);
+        else
+            page_of_group(node, key, &found, range->items_max, &page);
         page_encode(&page, &bytes);
         buffer_add_slice(&bytes, buffer_slice(&attached));
         *out = arena_copy(&node->arena, buffer_slice(&bytes));
@@ -203,6 +231,7 @@ struct merge {
     uint64_t wall_ms;
     struct key group;         // of the last member
     struct lifetime lifetime; // of that group
+    bool is_cut;              // a side has left out the rest of the group of the last record
 };
 
 // Moves on to the next item of the group that lies in front of the end, from the present one on.
@@ -266,7 +295,7 @@ static const struct side *side_first(const struct merge *merge)
 }
 
 // What one side says of a record, with its full context: nothing, when it does not have it.
-static struct object side_take(struct node *node, const struct merge *merge, struct side *side,
+static struct object side_take(struct node *node, struct merge *merge, struct side *side,
                                const uint8_t tree_key[TREE_KEY_SIZE])
 {
     struct object object = {.rest = clock_in(&node->arena)};
@@ -280,6 +309,8 @@ static struct object side_take(struct node *node, const struct merge *merge, str
     object.versions = item->object.versions;
     object.count = item->object.count;
     side->at += 1;
+    merge->is_cut |=
+        merge->poll->range.distinct && side->at < side->page.count && !item[1].bucket.size;
     side_settle(node, merge, side);
     return object;
 }
@@ -365,7 +396,19 @@ static void erased_string_list(struct node *node, const struct merge *merge, str
                            .token = context_token(node, key->bucket, key->key, &seen)};
 }
 
-void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply)
+// Passes the records of a group that follow a cut, because they cannot be merged.
+static void group_pass(struct node *node, struct merge *merge, const uint8_t *tree_key)
+{
+    for (struct side *side = merge->sides; side < merge->sides + merge->count; side++) {
+        while (side->at < side->page.count && memcmp(side->tree_key, tree_key, HALF) == 0) {
+            side->at += 1;
+            side_settle(node, merge, side);
+        }
+    }
+    merge->is_cut = false;
+}
+
+bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply)
 {
     struct merge merge = {.poll = poll, .wall_ms = wall_ms};
     uint8_t last[TREE_KEY_SIZE] = {0}; // of those merged
@@ -388,6 +431,10 @@ void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
         item_merge(node, &merge, first, item);
         typed_view(item->versions, item->version_count, &view);
         reply->scan.item_count += view.kind != TYPED_NOTHING || poll->range.lists_gone;
+        if (merge.is_cut && view.kind == TYPED_NOTHING)
+            return false;
+        if (merge.is_cut)
+            group_pass(node, &merge, last);
     }
     if (poll->range.lists_gone && poll->op.origin.claim && !is_walk(&poll->key) &&
         !poll->range.has_after && !reply->scan.item_count && sides_differ(node, &merge))
@@ -396,4 +443,5 @@ void range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
         reply->more = walk_goes_on(node, &poll->key, merge.upto);
     if (reply->more)
         reply->after = arena_copy(&node->arena, slice_of(merge.upto, TREE_KEY_SIZE));
+    return true;
 }

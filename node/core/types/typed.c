@@ -44,6 +44,9 @@ static const char *record_wrong(const struct request *request)
     if (request->method == METHOD_GROUP && !request_is_ordered(request) &&
         request->list.after.size && request->list.after.size != TREE_KEY_SIZE)
         return "after must be the cursor from the previous reply";
+    if (request->method == METHOD_GROUP && request->list.distinct &&
+        (!has_kinds || request->key.size))
+        return "distinct: requires a bucket $redis.NAME and an empty key";
     if (request->method == METHOD_GROUP && !request->key.size && !request->list.counts)
         return NULL;
     if (group_decode(request->key, &group, &rest))

@@ -40,6 +40,12 @@ enum tls_mode {
 };
 
 // What anybody may see over HTTP while access is on.
+enum redis_cluster {
+    REDIS_CLUSTER_NO,   // it reports that it is standalone, but answers CLUSTER
+    REDIS_CLUSTER_YES,  // SCAN covers the node's own slots
+    REDIS_CLUSTER_NEVER // it refuses CLUSTER
+};
+
 enum http_open {
     HTTP_OPEN_NONE,
     HTTP_OPEN_HEALTH,  // /healthz and /readyz
@@ -122,10 +128,10 @@ struct settings {
     char gossip_label[GUARD_LABEL_MAX + 1];
     enum verify verify;
     bool redis_isolated_only;
-    bool redis_flush;   // FLUSHALL deletes all
-    bool redis_cluster; // SCAN speaks for the node's own slots
-    char *secrets;      // directory; NULL: none
-    unsigned given;     // the marks of the rows that were set explicitly
+    bool redis_flush; // FLUSHALL deletes all
+    enum redis_cluster redis_cluster;
+    char *secrets;  // directory; NULL: none
+    unsigned given; // the marks of the rows that were set explicitly
     enum tls_mode tls;
     char *tls_ca, *tls_cert, *tls_key; // files; NULL: not given
     char *tls_crl;                     // file; NULL: no certificate is revoked

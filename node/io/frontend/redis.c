@@ -450,15 +450,17 @@ int redis_open(struct redis *redis, const struct sockaddr *address, struct buffe
 {
     const struct settings *settings = redis->port.loop->settings;
 
-    redis->sessions = (struct sessions){.calls = &session_calls,
-                                        .value_max = settings->value_max,
-                                        .commands_max = (uint32_t)settings->in_flight_max,
-                                        .held_max = settings->buffers_max,
-                                        .output_pause = PORT_UNSENT_MAX,
-                                        .may_flush = settings->redis_flush,
-                                        .requires_isolation = settings->redis_isolated_only,
-                                        .is_cluster = settings->redis_cluster,
-                                        .started_ms = loop_wall_ms()};
+    redis->sessions =
+        (struct sessions){.calls = &session_calls,
+                          .value_max = settings->value_max,
+                          .commands_max = (uint32_t)settings->in_flight_max,
+                          .held_max = settings->buffers_max,
+                          .output_pause = PORT_UNSENT_MAX,
+                          .may_flush = settings->redis_flush,
+                          .requires_isolation = settings->redis_isolated_only,
+                          .is_cluster = settings->redis_cluster == REDIS_CLUSTER_YES,
+                          .refuses_cluster = settings->redis_cluster == REDIS_CLUSTER_NEVER,
+                          .started_ms = loop_wall_ms()};
     if (redis->sessions.commands_max > SESSION_COMMANDS_MAX)
         redis->sessions.commands_max = SESSION_COMMANDS_MAX;
     return port_open(&redis->port, &resp, address, why);

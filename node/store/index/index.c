@@ -89,6 +89,7 @@ void index_state_done(struct store *store)
     index_notes_done(&index->frozen);
     index_notes_done(&index->stale);
     index_gaps_clear(&index->gaps);
+    index_maps_clear(&index->maps);
     for (int i = 0; i < INDEX_RUNS_MAX; i++)
         free(index->cursors[i]);
     free(index);
@@ -115,6 +116,7 @@ static void away(struct store *store, uint64_t ms)
     index->purge = PURGE_NONE;
     index->check.is_running = false;
     index_gaps_clear(&index->gaps);
+    index_maps_clear(&index->maps);
     index->idle = false;
     index->due_ms = store->now_ms;
     index->again_ms = store->now_ms + ms;
@@ -152,6 +154,7 @@ static void run_add(struct store *store, struct index_run *run)
 
 void index_note(struct store *store, const struct key *key, struct memtable_entry *entry)
 {
+    index_maps_note(&store->index->maps, key->bucket, entry->tree_key);
     if (store->index->state == INDEX_OFF || entry->noted || !key_is_named(key))
         return;
     entry->noted = true;
@@ -212,6 +215,7 @@ void index_note_range(struct store *store, const struct key_range *range)
     struct key key;
 
     index_gaps_clear(&store->index->gaps);
+    index_maps_clear(&store->index->maps);
     while (store->index->state != INDEX_OFF && walk_next(store, &left, &walk) == 0) {
         if (!walk.damaged && object_record_names(walk.found.body, &key).size && key_is_named(&key))
             record_note(store, &store->index->active, &key, walk.tree_key, walk.found.body);

@@ -6,6 +6,7 @@
 #include "node/store/index/index.h"
 #include "node/store/index/index_gaps.h"
 #include "node/store/index/index_job.h"
+#include "node/store/index/index_map.h"
 
 enum index_state {
     INDEX_OFF,  // not wanted
@@ -50,6 +51,7 @@ struct index {
     struct index_check check;
     struct index_cursor *cursors[INDEX_RUNS_MAX]; // heap; one for each run, kept between pages
     struct index_gaps gaps;
+    struct index_maps maps;
 };
 
 #endif

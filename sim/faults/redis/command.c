@@ -309,6 +309,9 @@ bool redis_command_read(struct redis_command *command, const struct redis_reply 
     case FORM_SIZE:
         op->result.number = reply->count;
         return reply->type == TYPE_LIST;
+    case FORM_BYTES:
+        op->result.number = reply->type == TYPE_NUMBER;
+        return op->result.number ? reply->number > 0 : reply->type == TYPE_NULL;
     case FORM_SIBLINGS: // the reply does not say which of several wins
         op->action.shape = reply->count > 2 ? SHAPE_OK : op->action.shape;
         return reply->count == 2 ? read_value(&reply->items[1], 0, op) : reply->count > 0;

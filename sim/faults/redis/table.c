@@ -108,6 +108,8 @@ const struct redis_row redis_rows[] = {
 
     {"exists $k", ANY, VERB_READ, REDIS_NONE, SHAPE_EXISTS, IF_ALWAYS, 0, FORM_PLAIN},
     {"touch $k $K", ANY, VERB_READ, REDIS_NONE, SHAPE_EXISTS, IF_ALWAYS, 0, FORM_SUM},
+    {"memory usage $k samples 0", ANY, VERB_READ, REDIS_NONE, SHAPE_EXISTS, IF_ALWAYS, 0,
+     FORM_BYTES},
     {"type $k", ANY, VERB_READ, REDIS_NONE, SHAPE_TYPE, IF_ALWAYS, 0, FORM_PLAIN},
     {"ttl $k", ANY, VERB_READ, REDIS_NONE, SHAPE_TTL, IF_ALWAYS, 0, FORM_SECONDS},
     {"pttl $k", ANY, VERB_READ, REDIS_NONE, SHAPE_TTL, IF_ALWAYS, 0, FORM_MS},

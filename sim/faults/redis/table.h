@@ -14,6 +14,7 @@ enum redis_form {
     FORM_SCAN,     // the same, after a cursor
     FORM_ONE,      // any one name, or nil
     FORM_SIZE,     // the length of the list is the number
+    FORM_BYTES,    // a positive number if the key exists, otherwise nil
     FORM_SIBLINGS, // a causal context, then the values
     FORM_SECONDS,
     FORM_MS,

@@ -53,8 +53,10 @@ at 1 'INFO stats' | grep -q 'unisolated_blocks:2\b' || fail 'these blocks are no
 [ "$(grep -c 'without isolation' "$TMPDIR/n1.log")" = 1 ] || fail 'the first one is not logged once'
 
 node_stop 1
-node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only yes
+node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only yes \
+    --redis-cluster never
 node_ready 1
+[[ $(at 1 'CLUSTER SLOTS') = *'cluster support disabled'* ]] || fail 'CLUSTER is not refused'
 [[ $(at 1 "$unrelated") = *NOTSUPPORTED*'hash tag'* ]] || fail 'the setting does not refuse it'
 [ "$(at 2 'MGET a b')" = '"2","2"' ] || fail 'the refused block has written'
 

@@ -20,7 +20,7 @@ read dbsize, keys *, scan 0, exists t, touch t, type t, ttl t, pttl t, expiretim
 read get t, mget t, getrange t 0 -1, substr t 0 -1, strlen t, quorate get t
 read hexists h f, hget h f, hgetall h, hkeys h, hlen h, hmget h f, hscan h 0, hstrlen h f, hvals h
 read scard s, sdiff s, sinter s, sintercard 1 s, sismember s m, smembers s, smismember s m, sscan s 0
-read sunion s, srandmember s, hrandfield h, watch t
+read sunion s, srandmember s, hrandfield h, watch t, memory usage h
 login wait 0 0, script load return, script flush, eval return 0, evalsha x 0, evalsha_ro x 0
 read eval_ro return(redis.call(unpack(ARGV))) 1 t get t, eval return(redis.call(unpack(ARGV))) 1 t get t
 write eval return(redis.call(unpack(ARGV))) 1 t set t x, eval return(redis.call(unpack(ARGV))) 1 h del h

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sends the same random sorted-set commands to redis-server and to quorate, and compares the bytes.
+"""Sends the same commands on sets and sorted sets to redis-server and quorate, and compares them.
 
 Usage: redis_sorted.py SEED STEPS REDIS_PORT QUORATE_PORT...
 """
@@ -19,6 +19,8 @@ while ARGV[at] do
     at = at + ARGV[at] + 1
 end
 return replies"""
+SET_SCRIPT = "local r = redis.pcall(ARGV[1], unpack(KEYS)) table.sort(r) return r.err and 0 or r"
+UNORDERED = ["sinter", "sdiff", "sunion", "keys"]
 
 
 class Connection:
@@ -123,6 +125,20 @@ class Key:
         return commands
 
 
+def set_steps(count):
+    """The sizes lie around those at which a set is probed instead of read."""
+    sizes = {"{t}s3": 3, "s20": 20, "{t}s40": 40, "s300": 300, "{t}s1100": 1100}
+    yield [["sadd", name, *random.sample(range(size + 20), size)] for name, size in sizes.items()]
+    for _ in range(count):
+        names = random.choices([*sizes] * 4 + ["{t}none", "{t}hash"], k=random.randint(1, 3))
+        command = random.choice(["sinter", "sinter", "sdiff", "sdiff", "sunion"])
+        yield [[random.choice(["sadd", "srem"]), random.choice([*sizes]), random.randrange(40)],
+               ["sintercard", len(names), *names, *maybe("limit", 5)], [command, *names]]
+        if all(name.startswith("{t}") for name in names):
+            yield [["eval", SET_SCRIPT, len(names), *names, command]]
+    yield [["keys", "*"], ["dbsize"], ["del", *sizes]]
+
+
 def steps(count):
     keys = [Key("small", 8), Key("names", 8, True), Key("medium", 400), Key("words", 200, True)]
     yield [["set", "{t}string", 1], ["hset", "{t}hash", "m1", 1], ["zadd", "one", 1.5, "a"]]
@@ -136,6 +152,7 @@ def steps(count):
     for _ in range(count):
         yield random.choice(keys).step(random.choice(keys))
     yield [["zrange", key.name, 0, -1, "withscores"] for key in keys[-7:]]
+    yield from set_steps(count // 10)
 
 
 def main(seed, count, theirs, *ours):
@@ -151,7 +168,7 @@ def main(seed, count, theirs, *ours):
         redis, *nodes = random.choice(servers)
         for command, wanted, got in zip(commands, redis.run(commands),
                                         random.choice(nodes).run(commands)):
-            if got != wanted:
+            if got != wanted and not (command[0] in UNORDERED and sorted(got) == sorted(wanted)):
                 sys.exit(f"seed {seed}: {command!r:.900}\nof {commands!r:.900}\n"
                          f"Redis:   {wanted!r:.900}\nquorate: {got!r:.900}")
 

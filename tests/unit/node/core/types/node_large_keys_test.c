@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+// Distinct walks and the purge of expired members, on whole nodes with one shard.
+#include "base/err.h"
+#include "node/data/group.h"
+#include "tests/lib/typed.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { SECOND_US = 1000000 };
+
+static struct world *world_of(uint32_t nodes)
+{
+    struct world *world = world_new(&(struct world_settings){
+        .nodes = nodes, .seed = 1, .delay_us_max = 200, .finalizes = true, .indexed = true});
+
+    assert_int_equal(world_init(world, 1, nodes), 0);
+    world_run(world, 3 * SECOND_US);
+    return world;
+}
+
+// Sends the request for the members of a set with the numbers from `first` up to `end`.
+static void members_ask(struct world *world, struct request request, const char *set, int first,
+                        int end)
+{
+    char rest[16];
+
+    for (int i = first; i < end; i++) {
+        snprintf(rest, sizeof rest, "s%d", i);
+        request.key = typed_key(set, rest);
+        assert_int_equal(query(world, 0, &request).err, 0);
+    }
+}
+
+static void members_add(struct world *world, const char *set, int count, uint64_t ttl_ms)
+{
+    struct request put = typed_put("", "", "");
+
+    put.write.ttl_ms = ttl_ms;
+    members_ask(world, put, set, 0, count);
+}
+
+// Expects the keys, each named by a letter. Returns the number of pages.
+static int walk_expect(struct world *world, const char *expected)
+{
+    struct request request = typed_request(METHOD_GROUP, "", "");
+    const struct reply *reply;
+    uint32_t found = 0, wanted = 0;
+    int pages = 0;
+
+    request.key.size = 0;
+    request.list.distinct = true;
+    request.r = LEVEL_ALL;
+    do {
+        reply = query(world, 0, &request).reply;
+        assert_int_equal(reply->err, 0);
+        for (uint32_t i = 0; i < reply->scan.item_count; i++)
+            found |= 1u << (reply->scan.items[i].key.data[1] - 'a');
+        request.list.after = reply->after;
+        pages += 1;
+    } while (reply->more);
+    for (; *expected; expected++)
+        wanted |= 1u << (*expected - 'a');
+    assert_int_equal(found, wanted);
+    return pages;
+}
+
+static void a_walk_sends_one_member_of_each_key(void **state)
+{
+    struct world *world = world_of(3);
+    struct request named = typed_request(METHOD_GROUP, "a", "");
+
+    (void)state;
+    members_add(world, "a", 100, 0);
+    members_add(world, "b", 100, 0);
+    walk_expect(world, "ab");
+    assert_in_range(world_sent_bytes(world, MESSAGE_RANGED), 1, 600);
+    named.list.distinct = true;
+    assert_int_equal(query(world, 0, &named).err, ERR_INVALID);
+    world_free(world);
+}
+
+// Each replica in turn misses the deletes, and then offers a member that the others have deleted.
+static void a_lagging_replica_neither_hides_nor_revives_a_key(void **state)
+{
+    (void)state;
+    for (uint32_t lagging = 1; lagging < 3; lagging++) {
+        struct world *world = world_of(3);
+
+        members_add(world, "a", 30, 0);
+        members_add(world, "b", 30, 0);
+        world_set_mute(world, MESSAGE_SYNCED, true);
+        world_cut(world, lagging, 0, true);
+        world_cut(world, lagging, 3 - lagging, true);
+        members_ask(world, typed_request(METHOD_DELETE, "", ""), "a", 1, 30);
+        members_ask(world, typed_request(METHOD_DELETE, "", ""), "b", 0, 30);
+        members_add(world, "c", 3, 0);
+        world_heal(world);
+        world_run(world, SECOND_US / 10);
+        walk_expect(world, "ac");
+        world_free(world);
+    }
+}
+
+static void a_walk_learns_to_skip_other_buckets(void **state)
+{
+    struct world *world = world_of(1);
+    struct request other = query_put("", "v");
+
+    (void)state;
+    members_add(world, "a", 3, 0);
+    members_add(world, "b", 3, 0);
+    members_ask(world, other, "x", 0, 4200);
+    assert_int_equal(walk_expect(world, "ab"), 2);
+    members_add(world, "c", 1, 0);
+    assert_int_equal(walk_expect(world, "abc"), 1);
+    world_free(world);
+}
+
+static uint64_t set_read_bytes(struct world *world, uint32_t node, uint32_t members)
+{
+    struct request request = typed_request(METHOD_GROUP, "a", "");
+    uint64_t before = world_sent_bytes(world, MESSAGE_RANGED);
+    const struct reply *reply = query(world, node, &request).reply;
+
+    assert_int_equal(reply->err, 0);
+    assert_int_equal(reply->scan.item_count, members);
+    return world_sent_bytes(world, MESSAGE_RANGED) - before;
+}
+
+static void a_write_purges_expired_members_while_an_owner_is_down(void **state)
+{
+    struct world *world = world_of(3);
+
+    (void)state;
+    members_add(world, "a", 600, 2000);
+    world_crash(world, 2);
+    world_tell_members(world, 2);
+    world_run(world, 8 * SECOND_US);
+    assert_true(set_read_bytes(world, 0, 0) > 10000);
+    members_add(world, "a", 5, 0);
+    world_run(world, 3 * SECOND_US);
+    assert_in_range(set_read_bytes(world, 0, 5), 1, 600);
+    world_restart(world, 2);
+    world_run(world, 5 * SECOND_US);
+    assert_in_range(set_read_bytes(world, 2, 5), 1, 1200);
+    world_free(world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_walk_sends_one_member_of_each_key),
+        cmocka_unit_test(a_lagging_replica_neither_hides_nor_revives_a_key),
+        cmocka_unit_test(a_walk_learns_to_skip_other_buckets),
+        cmocka_unit_test(a_write_purges_expired_members_while_an_owner_is_down),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
